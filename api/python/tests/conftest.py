@@ -119,16 +119,14 @@ def closed_url():
 
 @pytest.fixture
 def connections(monkeypatch):
-    """The sockets that clients open from now on. Those of the proxy are left out."""
+    """The sockets that clients open from now on."""
 
-    def create_connection(*arguments, create=socket.create_connection):
-        connected = create(*arguments)
-        if "process_request_thread" not in threading.current_thread().name:
-            opened.append(connected)
-        return connected
+    def connect(*arguments, connect=dgt._http.connect):
+        opened.append(connect(*arguments))
+        return opened[-1]
 
     opened = []
-    monkeypatch.setattr(socket, "create_connection", create_connection)
+    monkeypatch.setattr(dgt._http, "connect", connect)
     return opened
 
 

@@ -79,7 +79,7 @@ def test_an_unknown_outcome_carries_the_batch(client, proxy, key, name):
 
 
 def test_a_refusal_after_a_lost_answer_is_no_rejection(proxy, key, name):
-    refusal = b'{"error": {"code": 100, "message": "too large"}}'
+    refusal = b'{"error": {"code": 100, "title": "No", "message": "too large"}}'
     proxy.faults["/batches"] = iter([Relay.lose_answer, lambda it: it.reply(413, body=refusal)])
     proxy.faults["/batch_statuses"] = repeat(lambda it: it.reply(502))
     with pytest.raises(dgt.OutcomeUnknown, match="too large"):
@@ -152,7 +152,7 @@ def test_answers_are_bounded_and_checked(proxy, closed_url):
             dgt.Client(proxy.url, timeout=timeout).state(address)
 
 
-def test_without_a_timeout_a_request_has_time_while_its_bytes_move(proxy, key, name, monkeypatch):
+def test_a_request_has_time_while_its_bytes_move(proxy, key, name, monkeypatch):
     def steady(request):
         request.reply(200)
         for _ in range(15):
@@ -168,8 +168,7 @@ def test_without_a_timeout_a_request_has_time_while_its_bytes_move(proxy, key, n
     client = dgt.Client(proxy.url)
     proxy.faults |= {"/steady": repeat(steady, 2), "/batches": iter([late])}
     assert client.get("/steady") == 7
-    with pytest.raises(dgt.Unavailable):
-        dgt.Client(proxy.url, timeout=1).get("/steady")
+    assert dgt.Client(proxy.url, timeout=1).get("/steady") == 7
     payload, address = cbor2.dumps({"Verb": "set", "Name": name, "Value": 1}), intkey_address(name)
     large = dgt.Transaction.sign(key, "intkey", "1.0", payload, inputs=[address] * 1000, outputs=[address] * 1000)
     batch = dgt.Batch.sign(key, [large])

@@ -117,7 +117,7 @@ def test_a_short_timeout_still_lets_the_first_node_wait_for_the_commit(proxy, ke
 
 @pytest.mark.parametrize("status", [401, 403])
 def test_a_node_that_refuses_the_token_is_left(node, proxy, status):
-    proxy.faults["/blocks"] = repeat(answering(b'{"error": {"code": 136, "message": "No."}}', status))
+    proxy.faults["/blocks"] = repeat(answering(b'{"error": {"code": 136, "title": "No", "message": "No."}}', status))
     client = dgt.Client([proxy.url, node.url])
     with pytest.raises(dgt.NodeError):
         client.get("/blocks")
@@ -159,7 +159,7 @@ def test_a_node_is_excused_once_for_closing_as_a_request_sets_out(node, proxy, k
 
 
 def test_a_post_on_a_connection_that_then_ends_may_have_arrived(client, proxy, key, name):
-    refusal = answering(b'{"error": {"code": 100, "message": "too large"}}', 413)
+    refusal = answering(b'{"error": {"code": 100, "title": "No", "message": "too large"}}', 413)
     proxy.faults = {"/batches": iter([lose_answer, refusal]), "/batch_statuses": repeat(answering(b"", 502))}
     with pytest.raises(dgt.OutcomeUnknown, match="too large"):
         client.submit(intkey_batch(key, "set", name, 1))
@@ -169,7 +169,7 @@ def test_a_post_on_a_connection_that_then_ends_may_have_arrived(client, proxy, k
 def test_only_a_whole_success_keeps_its_connection(connections, proxy):
     client = dgt.Client(proxy.url, timeout=1)
     for fault in (answering(b"{}", missing=1), answering(b"<html>"), answering(b"", 404), lambda it: None):
-        proxy.faults["/blocks"] = iter([fault])
+        proxy.faults["/blocks"] = repeat(fault)
         with pytest.raises(dgt.Error):
             client.get("/blocks")
         assert not still_open(connections)

@@ -140,7 +140,7 @@ def test_events_leave_a_node_that_is_behind(node, client, proxy, key, name):
 
     client.submit(intkey_batch(key, "set", name, 1))
     began = time.monotonic()
-    for fault in (idle, answering({"error": {"code": 107, "message": "no such height"}}, 400)):
+    for fault in (idle, answering({"error": {"code": 107, "title": "No", "message": "no such height"}}, 400)):
         proxy.faults["/events"] = repeat(fault)
         with closing(dgt.Client([proxy.url, node.url]).events(after=0)) as blocks:
             assert next(blocks).height == 1

@@ -177,7 +177,7 @@ def test_an_interrupted_attempt_may_pay(proxy, key, payer):
 
 
 def test_an_attempt_that_the_node_refused_cannot_pay(proxy, payer):
-    proxy.faults["/batches"] = iter([answering({"error": {"code": 30, "message": "No."}}, 400)])
+    proxy.faults["/batches"] = iter([answering({"error": {"code": 30, "title": "No", "message": "No."}}, 400)])
     raised(dgt.NodeError, payer.pay, PAYEE, 400, transfer_id="a")
     assert raised(dgt.Rejected, payer.pay, PAYEE, 400, transfer_id="a").is_final
 
@@ -205,7 +205,7 @@ def test_a_repeated_cancel_is_certain_only_with_the_route(proxy, payer):
 
 def test_a_doubtful_answer_leaves_the_outcome_unknown(proxy, payer):
     faults = {
-        "HTTP 403": answering({"error": {"code": 1, "message": "No."}}, 403),
+        "HTTP 403": answering({"error": {"code": 1, "title": "No", "message": "No."}}, 403),
         "malformed": answering({"data": {}}),
         "lacks the block": changing(block_num="0"),
         "another transfer id": changing(id="another"),

@@ -31,6 +31,7 @@ from ._names import KeyName
 from ._outcomes import Payment, PendingApproval
 from ._receipts import Receipt
 from ._simulation import Simulation
+from ._streams import Subscription
 from ._subscription import Event, EventBlock, Selector
 from ._transactions import Batch, Transaction
 from ._transfers import Cancellation, Execution, Order, PendingOrder, Transfer
@@ -74,6 +75,7 @@ __all__ = [
     "Simulation",
     "SlipWarning",
     "StillPending",
+    "Subscription",
     "Transaction",
     "Transfer",
     "TransferIdUsed",

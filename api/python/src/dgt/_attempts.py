@@ -4,7 +4,6 @@ Such an order may wait at a node that is cut off, and pay after its repeat was r
 all wallets, because many programs make a new one for each call.
 """
 
-import os
 import threading
 from collections import OrderedDict, defaultdict
 from dataclasses import dataclass
@@ -13,6 +12,7 @@ from datetime import datetime
 from ._client import Client
 from ._commands import Signing
 from ._errors import Error, reading_answer
+from ._forks import PerProcess
 from ._values import time_of
 
 # How long an attempt is kept after it has expired by the signer's clock. The chain's time may be behind that, but no
@@ -44,12 +44,12 @@ class Attempts:
     def __init__(self) -> None:
         # By network, since each has its own time, and then by account and transfer id. The latest id comes last.
         self._open: dict[str, OrderedDict[tuple[str, str], list[Attempt]]] = defaultdict(OrderedDict)
-        self._lock = threading.Lock()
+        self._lock = PerProcess(threading.Lock)
 
     def begin(self, signing: Signing, batch_id: str) -> list[Attempt]:
         """Notes an attempt before it is posted, and returns the open ones with the same transfer id."""
         key = signing.account, signing.transfer_id
-        with self._lock:
+        with self._lock.get():
             ids = self._open[signing.network]
             while ids and not _recent(next(iter(ids.values())), signing.time_ms):
                 ids.popitem(last=False)
@@ -61,15 +61,11 @@ class Attempts:
     def end(self, signing: Signing, batch_id: str) -> None:
         """The batch is decided, or no node has taken it."""
         key = signing.account, signing.transfer_id
-        with self._lock:
+        with self._lock.get():
             ids = self._open[signing.network]
             ids[key] = [attempt for attempt in ids.get(key, []) if attempt.batch_id != batch_id]
             if not ids[key]:
                 del ids[key]
-
-    def after_fork(self) -> None:
-        """A child lacks the thread that may hold the lock."""
-        self._lock = threading.Lock()
 
 
 def _recent(attempts: list[Attempt], now_ms: int) -> list[Attempt]:
@@ -77,6 +73,3 @@ def _recent(attempts: list[Attempt], now_ms: int) -> list[Attempt]:
 
 
 OPEN_ATTEMPTS = Attempts()
-
-if hasattr(os, "register_at_fork"):
-    os.register_at_fork(after_in_child=OPEN_ATTEMPTS.after_fork)

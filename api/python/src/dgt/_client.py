@@ -7,18 +7,17 @@ import math
 import secrets
 import ssl
 import time
-from collections.abc import Callable, Generator, Iterable, Iterator, Mapping, Sequence
-from contextlib import suppress
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, TypeVar
 from urllib.parse import parse_qsl, urlsplit
 
+from ._deadline import Deadline, Limit
 from ._errors import (
     BadAnswer,
     Error,
     NodeError,
     OutcomeUnknown,
-    Rejected,
     Unsupported,
     WouldBeRejected,
     reading_answer,
@@ -26,16 +25,18 @@ from ._errors import (
 )
 from ._events import Block, follow
 from ._failover import Failover
+from ._failures import Passing
 from ._gathering import Gathering
-from ._holders import check_holder, containers_of
-from ._http import Deadline, Node, Passing, Stale, Token
+from ._http import Node, Token
 from ._keys import Actor, Key
 from ._names import KeyName, name_of
 from ._receipts import Receipt, receipt_of
-from ._session import POSITION, Session
+from ._session import Session, checked_position
 from ._simulation import Simulation, simulation_of
+from ._streams import Subscription
+from ._submission import Submission, await_commit
 from ._subscription import EventBlock, Selector, selection_of, subscribe
-from ._transactions import ADDRESS, ID, PREFIX, PUBLIC_KEY, Batch, Transaction, checked, listed, post_of
+from ._transactions import ADDRESS, ID, PREFIX, PUBLIC_KEY, Batch, Transaction, checked, listed
 from ._values import Value, to_parameter, to_query
 
 T = TypeVar("T")
@@ -43,7 +44,6 @@ C = TypeVar("C", bound="Client")
 
 _HEAD_NOT_FOUND, _BATCH_NOT_FOUND, _STATE_NOT_FOUND = 50, 71, 75
 _TIMEOUT = 60.0
-_LONGEST_WAIT = 10
 # Unless its rejection is final, anyone can post a call again until it expires.
 _CALL_VALID_SECONDS = 300
 _MOST_DECLARED = 1000
@@ -51,6 +51,7 @@ _MOST_DECLARED = 1000
 _REMEMBERED_SECONDS = 60
 # They go into one URL, whose length proxies limit.
 _KEYS_IN_REQUEST = 50
+_TOO_LARGE = (413, 414, 431)
 # A payment that is postdated by this much expires while its transfer id still protects it.
 _BELIEVED_AHEAD_MS = 3 * 86_400_000
 
@@ -78,12 +79,13 @@ class Result:
 class Client:
     """Talks to one node, or to several of one network. Threads may share it.
 
-    A request is repeated, on the next node if there is one, for up to `timeout` seconds. Without one it has 60, and
-    more while a large transfer moves. No read goes below the client's `position`. `tls` replaces the system's trusted
-    certificates. `token` is for nodes with a login: one for all, a dict from URLs to tokens, or a function, which gets
-    the node's URL before each request. `trust_chain_time` lifts the limit of `now_ms`. With `use_proxy`, requests
-    follow the proxy variables, such as `HTTPS_PROXY` and `NO_PROXY`. With `gather`, the batches that threads commit at
-    the same time share a request; each waits up to 250 ms for that, and up to 2 s for the verdicts of the others.
+    A request is repeated, on the next node if there is one, for up to `timeout` seconds, by default 60. Bytes that move
+    add time, and so does waiting behind other requests that succeed. No read goes below the client's `position`. `tls`
+    replaces the system's trusted certificates. `token` is for nodes with a login: one for all, a dict from URLs to
+    tokens, or a function, which gets the node's URL before each request. `trust_chain_time` lifts the limit of
+    `now_ms`. With `use_proxy`, requests follow the proxy variables, such as `HTTPS_PROXY` and `NO_PROXY`. With
+    `gather`, the batches that threads commit at the same time share a request; each waits up to 250 ms for that, and up
+    to 2 s for the verdicts of the others.
     """
 
     def __init__(
@@ -111,6 +113,7 @@ class Client:
         self._nodes = Failover(nodes, self._session, timeout or _TIMEOUT, is_firm=timeout is not None)
         self._trusts_chain_time = trust_chain_time
         self._is_fresh = False
+        self._keys_in_request = _KEYS_IN_REQUEST
         self._gatherings = {node: Gathering(node) for node in nodes if gather}
         # The contracts whose calls may declare all addresses: when that was learned, and the chain's time then.
         self._known_contracts: dict[tuple[str, str], tuple[float, float]] = {}
@@ -138,7 +141,7 @@ class Client:
 
     def see(self, position: str) -> None:
         """Makes later reads include the block at a position, such as that of another process."""
-        self._session.see(checked(position, POSITION))
+        self._session.see(checked_position(position))
 
     def fresh(self: C) -> C:
         """A view of this client whose reads see every block that was final when they began, or fail.
@@ -181,115 +184,18 @@ class Client:
     def submit(self, batch: Batch) -> None:
         """Posts a batch, and returns when it is committed. It is safe to submit the same batch again.
 
-        Raises `Rejected` or `NodeError` if the batch was refused, and `OutcomeUnknown` after any other failure.
+        Raises `Rejected` if a block rejected it, and `OutcomeUnknown` if a node may have it. After any other `Error`,
+        no node has taken it in this call.
         """
         self._submit(batch, {})
 
     def _submit(self, batch: Batch, extras: Mapping[str, str]) -> Any:
         """Returns the status of the committed batch. `extras` are the parameters that ask for more in it."""
-        path, content = post_of(batch)
-        containers = containers_of(batch)
-        posts = 0
-        refusal: NodeError | None = None
-        # The nodes that have the batch. Posting it again would only fill a slow link.
-        takers: set[Node] = set()
-
-        def attempt(node: Node, deadline: Deadline) -> Any:
-            nonlocal posts, refusal
-            answer, is_first = None, posts == 0
-            try:
-                if node not in takers:
-                    for name in containers:
-                        check_holder(node, deadline, name, self._after())
-                    posts += 1
-                    query = {"verdict": str(self._patience(deadline)), **extras}
-                    if node in self._gatherings and not batch.bodies:
-                        answer = self._gatherings[node].post(deadline, query, content)
-                    else:
-                        answer = node.ask(deadline, path, query, ("application/octet-stream", content))
-            except NodeError as error:
-                # After an earlier post, or from a proxy, a refusal does not show that no node has the batch.
-                if is_first and error.code is not None:
-                    refusal = error
-                raise
-            except Passing:
-                # Only a commit counts here. A rejection may be older than the post whose answer was lost.
-                with suppress(Passing, Error):
-                    return self._decision(node, deadline, batch.id, extras, wait=0)
-                raise
-            takers.discard(node)
-            try:
-                # Nodes before 0.3.0 ignore `verdict`.
-                if isinstance(answer, dict) and "data" in answer:
-                    return self._committed(node, deadline, batch.id, answer)
-                return self._decision(node, deadline, batch.id, extras)
-            except Passing as failure:
-                if isinstance(failure, Stale) or str(failure).startswith("PENDING"):
-                    takers.add(node)
-                raise
-
-        try:
-            return self._nodes.run(attempt, [_BATCH_NOT_FOUND], sent=len(content))
-        except Error as error:
-            if isinstance(error, Rejected) or error is refusal:
-                raise
-            raise OutcomeUnknown(str(error), batch.id, batch) from error
+        return Submission(self._nodes, batch, extras, self._gatherings, self._after).run()
 
     def wait(self, batch_id: str) -> None:
         """Returns when a batch that was posted before is committed. Raises `Rejected` or `OutcomeUnknown`."""
-        checked(batch_id, ID)
-        try:
-            self._nodes.run(lambda node, deadline: self._decision(node, deadline, batch_id, {}))
-        except Rejected:
-            raise
-        except Error as error:
-            raise OutcomeUnknown(str(error), batch_id) from error
-
-    def _patience(self, deadline: Deadline) -> int:
-        """The seconds for which a node may hold its answer back until a batch is decided."""
-        # Without any wait, a healthy node answers PENDING, and would be left for the next one.
-        least = 1 if len(self._nodes.nodes) > 1 else 0
-        return max(least, min(_LONGEST_WAIT, math.floor(deadline.left() / 2)))
-
-    def _decision(
-        self, node: Node, deadline: Deadline, batch_id: str, extras: Mapping[str, str], wait: int = _LONGEST_WAIT
-    ) -> Any:
-        """Returns only if the batch is committed."""
-        wait = min(wait, self._patience(deadline))
-        query = {"id": batch_id, **extras} | ({"wait": str(wait)} if wait else {})
-        return self._committed(node, deadline, batch_id, node.ask(deadline, "/batch_statuses", query))
-
-    def _committed(self, node: Node, deadline: Deadline, batch_id: str, answer: Any) -> Any:
-        """The status in `answer` if it is COMMITTED. Later reads then see the batch."""
-        with reading_answer():
-            [found] = answer["data"]
-            if found["id"] != batch_id:
-                raise BadAnswer(f"{node.name} answered for another batch")
-            if found["status"] == "INVALID":
-                culprit = found["invalid_transactions"][0]
-                reason = str(culprit.get("message", "rejected without a reason"))
-                matches = node.ask(deadline, "/find", {"id": batch_id})["data"]
-                block: Any = next((match for match in matches if match["kind"] == "rejected"), {})
-                block_num = found.get("block_num", block.get("block_num"))
-                raise Rejected(
-                    reason,
-                    batch_id,
-                    culprit["id"],
-                    block.get("block_id"),
-                    is_final=found.get("final") is True,
-                    height=None if block_num is None else int(block_num),
-                )
-            if found["status"] != "COMMITTED":
-                raise Passing(found["status"] + (f": {found['reason']}" if "reason" in found else ""))
-        if "block_num" in found:
-            with reading_answer():
-                height = int(found["block_num"])
-        else:
-            matches = node.ask(deadline, "/find", {"id": batch_id, "after": batch_id})
-            with reading_answer():
-                [height] = (int(match["block_num"]) for match in matches["data"] if match["kind"] == "batch")
-        self._session.see_batch(height, batch_id)
-        return found
+        await_commit(self._nodes, checked(batch_id, ID))
 
     def get(self, path: str, query: Mapping[str, str | int] | None = None) -> Any:
         """The JSON of any route, such as `get("/blocks", {"limit": 1})`."""
@@ -297,6 +203,9 @@ class Client:
             raise ValueError("a path begins with / and has no query; pass that as a dict")
         texts = self._after() | ({} if "head" in (query or {}) else self._freshness())
         texts |= {name: to_query(value) for name, value in (query or {}).items()}
+        # Nodes before 0.5.0 take "True", but not "False".
+        if texts.get("fresh", "").lower() == "false":
+            del texts["fresh"]
         # These two codes also come from a node that lacks a block which another one has.
         behind = [_HEAD_NOT_FOUND] if "head" in texts and len(self._nodes.nodes) > 1 else []
         if "after" in texts and not path.startswith("/batches/"):
@@ -360,11 +269,11 @@ class Client:
             [receipt] = answer["data"]
             return _checked_receipt(receipt, transaction_id)
 
-    def events(self, prefixes: Iterable[str] = (), *, after: int | None = None) -> Generator[Block, None, None]:
+    def events(self, prefixes: Iterable[str] = (), *, after: int | None = None) -> Subscription[Block]:
         """Each block once and in order: from the newest at this call, or from the one `after` a height.
 
         `prefixes` selects the changes by address. Blocks without any such change come, too.
-        It ends only with an error, such as `Unavailable` when no node has served it for `timeout` seconds.
+        It ends only with `close`, or an error such as `Unavailable` when no node has served it for `timeout` seconds.
         """
         selected = [checked(prefix, PREFIX) for prefix in listed(prefixes)]
         if after is not None and (type(after) is not int or after < 0):
@@ -373,18 +282,18 @@ class Client:
 
     def subscribe(
         self, select: str | Selector | Iterable[str | Selector], *, after: str | None = None, start: int | None = None
-    ) -> Generator[EventBlock, None, None]:
+    ) -> Subscription[EventBlock]:
         """The events of these types, such as "contract/token/*", block by block, each once and in order.
 
         They begin `after` a block's `position`; without one, at the height `start`; without that, after the block that
         is the newest when the first item is read. That item only confirms the starting point. Store each `position`
         together with what you make of the block's events, also if there are none.
-        It ends only with an error: `NodeError` with code 149 if the position was undone and 138 if it was pruned, or
-        `Unavailable` when no node has served it for `timeout` seconds.
+        It ends only with `close` or an error: `NodeError` with code 149 if the position was undone and 138 if it was
+        pruned, or `Unavailable` when no node has served it for `timeout` seconds.
         """
         query = {"select": selection_of(select)}
         if after is not None:
-            query["position"] = checked(after, POSITION)
+            query["position"] = checked_position(after)
         if start is not None:
             if type(start) is not int or start < 0:
                 raise ValueError("`start` must be the height of a block")
@@ -406,7 +315,7 @@ class Client:
         lowest, _ = self._session.newest
         query = self._freshness() | ({"private": "true"} if private else {})
 
-        def attempt(node: Node, deadline: Deadline) -> Result:
+        def attempt(node: Node, deadline: Limit) -> Result:
             answer = node.ask(deadline, "/query", query, ("application/json", body))
             with reading_answer():
                 rows = [tuple(row) for row in answer["rows"]]
@@ -433,15 +342,19 @@ class Client:
         """
         wanted = list(dict.fromkeys(checked(key, PUBLIC_KEY) for key in listed(keys)))
         names: dict[str, KeyName] = {}
-        for at in range(0, len(wanted), _KEYS_IN_REQUEST):
+        while asked := wanted[: self._keys_in_request]:
             try:
-                answer = self.get("/names", {"key": ",".join(wanted[at : at + _KEYS_IN_REQUEST])})
+                answer = self.get("/names", {"key": ",".join(asked)})
             except NodeError as error:
+                if error.status in _TOO_LARGE and len(asked) > 1:
+                    self._keys_in_request = len(asked) // 2
+                    continue
                 if (error.status, error.code) == (404, None):
                     raise Unsupported("the node", "the names of keys") from error
                 raise
             with reading_answer():
                 names |= {found["key"]: name_of(found) for found in answer["data"]}
+            del wanted[: len(asked)]
         return names
 
     def simulate(self, signer: str | Actor, family: str, version: str, payload: bytes) -> Simulation:

@@ -16,7 +16,7 @@ class Error(Exception):
 
 
 class Unavailable(Error):
-    """No node served the request in time. The message has the last failure of each."""
+    """No node served the request in time, or took its batch. The message has the last failure of each."""
 
 
 class BadAnswer(Error):

@@ -3,18 +3,21 @@
 import base64
 import json
 import time
-from collections.abc import Generator, Iterator, Mapping
-from contextlib import ExitStack, closing, contextmanager, suppress
+from collections.abc import Generator, Iterable, Mapping
+from contextlib import ExitStack, closing, suppress
 from dataclasses import dataclass, field
 from http.client import HTTPResponse
 
+from ._deadline import Deadline, Limit, Stop
 from ._errors import BadAnswer, Unavailable, reading_answer
 from ._failover import Failover
-from ._http import Deadline, Node, Passing
+from ._failures import Passing
+from ._http import Node
+from ._session import POSITION_HEADER, height_of
+from ._streams import RECONNECT_SECONDS, SILENCE_SECONDS, Subscription, messages, open_stream
 
-# A node sends a comment after 20 s without a block.
-_SILENCE_SECONDS = 45.0
-RECONNECT_SECONDS = 0.1
+# No proxy takes a stream for idle sooner.
+_IDLE_SECONDS = 1.0
 _INVALID_HEIGHT = 107
 _HISTORY_NOT_KEPT = 138
 
@@ -29,9 +32,10 @@ class Block:
     changes: Mapping[str, bytes | None] = field(repr=False)
 
 
-def follow(nodes: Failover, query: Mapping[str, str], after: int | None) -> Generator[Block, None, None]:
+def follow(nodes: Failover, query: Mapping[str, str], after: int | None) -> Subscription[Block]:
     """Without `after`, the first block is read at once, so that none is missed before the caller begins to iterate."""
-    blocks = _follow(nodes, query, after)
+    stop = Stop()
+    blocks = _follow(nodes, query, after, stop)
     first = [next(blocks)] if after is None else []
 
     def joined() -> Generator[Block, None, None]:
@@ -39,17 +43,17 @@ def follow(nodes: Failover, query: Mapping[str, str], after: int | None) -> Gene
             yield from first
             yield from blocks
 
-    return joined()
+    return Subscription(joined(), stop)
 
 
-def _follow(nodes: Failover, query: Mapping[str, str], after: int | None) -> Generator[Block, None, None]:
+def _follow(nodes: Failover, query: Mapping[str, str], after: int | None, stop: Stop) -> Generator[Block, None, None]:
     last_id = None
     # It runs while streams end without a sign of life.
     patience: Deadline | None = None
 
-    def connect(node: Node, deadline: Deadline) -> tuple[Node, Deadline, HTTPResponse]:
+    def connect(node: Node, limit: Limit) -> tuple[Node, Limit, HTTPResponse]:
         headers = {} if after is None else {"Last-Event-ID": str(after)}
-        return node, deadline, stream.enter_context(open_stream(node, deadline, query, headers))
+        return node, limit, stream.enter_context(open_stream(node, limit, query, headers))
 
     while True:
         with suppress(Passing), ExitStack() as stream:
@@ -58,10 +62,14 @@ def _follow(nodes: Failover, query: Mapping[str, str], after: int | None) -> Gen
             behind = [_INVALID_HEIGHT] if may_lag else []
             # Another node may keep more history.
             behind += [_HISTORY_NOT_KEPT] if len(nodes.nodes) > 1 else []
-            node, deadline, answer = nodes.run(connect, behind)
+            node, limit, answer = nodes.run(connect, behind, is_read=False, stop=stop)
+            opened_at = time.monotonic()
+            if nodes.move_if_unready(node, limit):
+                continue
             # A node that is cut off from its peers still serves streams, so each new stream goes to the next node.
             stream.callback(nodes.leave, node)
-            for block in _blocks(answer, deadline):
+            limit.reset(SILENCE_SECONDS)
+            for block in _blocks(messages(answer, limit)):
                 patience = None
                 if block is None:
                     # An idle node cannot be told from one that is cut off, except by asking another.
@@ -75,44 +83,23 @@ def _follow(nodes: Failover, query: Mapping[str, str], after: int | None) -> Gen
                 after, last_id = block.height, block.id
                 nodes.session.see(f"{block.height}:{block.id}")
                 yield block
+        if _was_idle(answer, after, time.monotonic() - opened_at):
+            patience = None
         patience = patience or Deadline(nodes.timeout)
         if patience.is_over():
             raise Unavailable(f"for {nodes.timeout:g} s, each stream ended without an event; the last: {node.name}")
         time.sleep(RECONNECT_SECONDS)
 
 
-@contextmanager
-def open_stream(
-    node: Node, deadline: Deadline, query: Mapping[str, str], headers: Mapping[str, str]
-) -> Iterator[HTTPResponse]:
-    with node.open(deadline, "/events", query, headers, None) as answer:
-        if answer.headers.get_content_type() != "text/event-stream":
-            raise BadAnswer(f"the answer of {node.name} is not a stream of events")
-        yield answer
+def _was_idle(answer: HTTPResponse, after: int | None, seconds: float) -> bool:
+    """Whether the node had nothing to send. A proxy may end such a stream before the node's first comment."""
+    newest = height_of(answer.getheader(POSITION_HEADER))
+    return after is not None and (newest <= after if newest >= 0 else _IDLE_SECONDS <= seconds < SILENCE_SECONDS)
 
 
-def messages(answer: HTTPResponse, deadline: Deadline) -> Iterator[tuple[bytes, bytes]]:
-    """The kind and the data of each message. A comment, by which an idle node shows that it is alive, has no kind."""
-    kind, data = b"", b""
-    while (line := answer.readline()).endswith(b"\n"):
-        name, _, value = line.partition(b":")
-        if name == b"event":
-            kind = value.strip()
-        elif name == b"data":
-            data = value
-        elif not name:
-            yield b"", b""
-            deadline.reset(_SILENCE_SECONDS)
-        elif not line.strip() and kind:
-            yield kind, data
-            deadline.reset(_SILENCE_SECONDS)
-            kind, data = b"", b""
-
-
-def _blocks(answer: HTTPResponse, deadline: Deadline) -> Generator[Block | None, None, None]:
+def _blocks(received: Iterable[tuple[bytes, bytes]]) -> Generator[Block | None, None, None]:
     """The blocks of one stream, and None for each comment."""
-    deadline.reset(_SILENCE_SECONDS)
-    for kind, data in messages(answer, deadline):
+    for kind, data in received:
         if kind in (b"", b"state-delta"):
             yield _block(data) if kind else None
 

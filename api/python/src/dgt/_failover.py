@@ -1,64 +1,107 @@
 """Tries the nodes of one network in turn, until one of them serves a request."""
 
-import math
 import random
+import threading
 import time
 from collections.abc import Callable, Collection, Sequence
+from contextlib import suppress
 from typing import TypeVar
 
-from ._errors import BadAnswer, NodeError, Unavailable, reading_answer
-from ._http import Deadline, Node, Passing, Stale
+from ._deadline import LEAST_RATE, Deadline, Limit, Stop
+from ._errors import BadAnswer, Error, NodeError, Unavailable, reading_answer
+from ._failures import Passing, Silent, Stale, TooLarge
+from ._forks import PerProcess
+from ._http import Node, Request
 from ._session import Session
 
 T = TypeVar("T")
 
 _FIRST_PAUSE = 0.1
 _LONGEST_PAUSE = 2.0
+# After this long without an answer, or a quarter of a shorter timeout, a connection is taken for dead.
+_SILENCE_SECONDS = 10.0
+# How long a node has to say that it is ready, and how long the client does not ask again if none was.
+_READY_SECONDS = 1.0
+_NONE_READY_SECONDS = 10.0
 
 
 class Failover:
-    """Stays with a node until it fails. Unless the timeout `is_firm`, transfers that move add to it."""
+    """Stays with a node until it fails, or says that it is not ready.
+
+    Unless the timeout `is_firm`, a large body gets its time in advance: a replica answers only after passing it on.
+    """
 
     def __init__(self, nodes: Sequence[Node], session: Session, timeout: float, is_firm: bool) -> None:
         self.nodes, self.session, self.timeout, self._is_firm = nodes, session, timeout, is_firm
+        self.silence = min(_SILENCE_SECONDS, timeout / 4)
         self._current = 0
+        self._searching = PerProcess(threading.Lock)
+        # What the last search for a ready node has found, and until when that holds.
+        self._found_ready: Node | None = None
+        self._found_until = 0.0
 
     def run(
         self,
-        attempt: Callable[[Node, Deadline], T],
+        attempt: Callable[[Node, Limit], T],
         behind: Collection[int] = (),
+        *,
+        is_read: bool = True,
         is_slow: bool = False,
         sent: int = 0,
         names_network: bool = False,
+        stop: Stop | None = None,
     ) -> T:
         """Repeats `attempt` while it raises `Passing`, or an error whose code says that its node is `behind`.
 
         An attempt gets a share of the time, so that a silent node leaves some for the others. One that `is_slow` gets
-        all of it, while its node answers probes. The time for `sent` bytes is added once. A request that
-        `names_network` leaves that check to the node.
+        all of it, while its node answers probes. `sent` is the size of its body. A request that `names_network` leaves
+        that check to the node. One that `is_read` is repeated if its node is not ready, and another one is.
         """
-        deadline = Deadline(self.timeout, time.monotonic() + self.timeout if self._is_firm else math.inf)
-        deadline.count_sent(sent)
+        deadline, sending = Deadline(self.timeout, stop), sent / LEAST_RATE
+        deadline.grant(0 if self._is_firm else sending)
         share = self.timeout if is_slow else self.timeout / min(len(self.nodes), 3)
+        share += min(sending, (self.timeout - share) / 2) if self._is_firm else sending
+        # A post that the deadline cuts short leaves the outcome open, so none begins at the last moment.
+        reserve = min(self.timeout / 8, 1.0) if sent else 0.0
         # When each node may be asked next. Among equals, the first in this order is chosen.
         ready = dict.fromkeys([*self.nodes[self._current :], *self.nodes[: self._current]], 0.0)
         pauses = dict.fromkeys(self.nodes, _FIRST_PAUSE)
         failures: dict[str, str] = {}
-        excused: set[Node] = set()
+        excused: set[tuple[Node, type[Passing]]] = set()
+
+        def limit_at(node: Node) -> Limit:
+            limit = Limit(min(deadline.left(), share), stop, deadline)
+            limit.silence, limit.may_give_up = self.silence, (node, Silent) not in excused
+            limit.is_probed = is_slow and len(self.nodes) > 1
+            return limit
+
+        def ask_if_ready(node: Node) -> T:
+            """An error such as "not found" may be as outdated as a success."""
+            limit = limit_at(node)
+            if not names_network:
+                self.network_of(node, limit)
+            try:
+                answer = attempt(node, limit)
+            except NodeError:
+                if (other := self.move_if_unready(node, limit)) and is_read:
+                    with suppress(Passing):
+                        return attempt(other, limit_at(other))
+                raise
+            if (other := self.move_if_unready(node, limit)) and is_read:
+                with suppress(Passing):
+                    return attempt(other, limit_at(other))
+            return answer
+
         while True:
             node = min(ready, key=ready.__getitem__)
             pause = max(ready[node] - time.monotonic(), 0.0)
-            if pause >= deadline.left() or deadline.is_over():
+            if pause + reserve >= deadline.left() or deadline.is_over():
                 reasons = "; ".join(f"{name}: {reason}" for name, reason in failures.items())
                 raise Unavailable(f"no success within {self.timeout:g} s: {reasons}")
-            time.sleep(pause)
+            deadline.sleep(pause)
             self._current = self.nodes.index(node)
             try:
-                probed = node if is_slow and len(self.nodes) > 1 else None
-                limit = Deadline(min(deadline.left(), share), deadline.latest, probed)
-                if not names_network:
-                    self.network_of(node, limit)
-                return attempt(node, limit)
+                return ask_if_ready(node)
             except BadAnswer:
                 self.leave(node)
                 raise
@@ -74,19 +117,46 @@ class Failover:
             # An attempt that the deadline cut short says less than the one before it.
             if node.name not in failures or not deadline.is_over():
                 failures[node.name] = str(failure)
+            if isinstance(failure, TooLarge):
+                continue
             # That says nothing about the node, unless it happens again.
-            if isinstance(failure, Stale) and node not in excused:
-                excused.add(node)
+            if isinstance(failure, Stale | Silent) and (node, type(failure)) not in excused:
+                excused.add((node, type(failure)))
                 continue
             ready[node] = time.monotonic() + max(failure.pause, pauses[node] * random.uniform(0.5, 1))
             pauses[node] = min(2 * pauses[node], _LONGEST_PAUSE)
             self.leave(node)
 
+    def move_if_unready(self, node: Node, limit: Limit) -> Node | None:
+        """The ready node to which the client has moved, if the attempt's last answer said that `node` is not."""
+        if not limit.is_unready:
+            return None
+        # Threads that learn it at the same time share one search.
+        with self._searching.get():
+            if time.monotonic() >= self._found_until or self._found_ready is node:
+                at = self.nodes.index(node)
+                others = [*self.nodes[at + 1 :], *self.nodes[:at]]
+                self._found_ready = next(filter(self._is_ready, others), None)
+                self._found_until = time.monotonic() + (_READY_SECONDS if self._found_ready else _NONE_READY_SECONDS)
+            if self._found_ready:
+                self._current = self.nodes.index(self._found_ready)
+            return self._found_ready
+
+    def _is_ready(self, node: Node) -> bool:
+        limit = Limit(_READY_SECONDS)
+        limit.silence = _READY_SECONDS / 2
+        with suppress(Passing, Error):
+            with node.open(limit, Request("/readyz", {}, {})):
+                pass
+            # It must also belong to this network, and accept this client.
+            return bool(self.network_of(node, limit))
+        return False
+
     def leave(self, node: Node) -> None:
         """Makes the next request begin with the node after this one."""
         self._current = (self.nodes.index(node) + 1) % len(self.nodes)
 
-    def network_of(self, node: Node, deadline: Deadline) -> str:
+    def network_of(self, node: Node, deadline: Limit) -> str:
         """The id of a node's network. A node of another network than the others would give wrong answers."""
         networks = self.session.networks
         if node.name not in networks:

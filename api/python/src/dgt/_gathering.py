@@ -1,36 +1,77 @@
-"""Sends the batches that threads commit at the same time in one request.
+"""Request coalescing: sends the batches that threads commit at the same time in one request.
 
 A batch leaves at once unless a post is under way at its node. Then it waits for the end of that post, but never long,
 and leaves with all that have come meanwhile. Each thread learns what a post of its own would have told it, so failover
-and verdicts work as without gathering.
+and verdicts work as without gathering. If a proxy does not pass a list, the next ones are at most half as large.
 """
 
 import copy
-import os
+import math
 import threading
+import time
 from collections.abc import Mapping
 from typing import Any
 
+from ._deadline import Limit
 from ._errors import Error, NodeError, reading_answer
-from ._http import Deadline, Node, Passing
+from ._failures import Passing, Reset, TooLarge, may_have_arrived, refusal_in
+from ._forks import PerProcess
+from ._http import Node
 
 # How long a slow post can hold up the next one, and an undecided batch the verdicts of the others.
-_LONGEST_WAIT, _VERDICT_SECONDS = 0.25, 2
+_LONGEST_WAIT, SHARED_VERDICT_SECONDS = 0.25, 2
 _MOST_BATCHES = 100
 # A larger batch gains nothing, and would slow the others down.
 _BATCH_BYTES = 8 << 10
+# A limit may be raised, or may have been something else.
+_LIMIT_KEPT_SECONDS = 600.0
 _BYTES = "application/octet-stream"
 
 
 class _List:
     def __init__(self) -> None:
         self.contents: list[bytes] = []
+        self.size = 0
+        self.is_full = False
         self.is_answered = threading.Event()
         self.answer: Any = None
         self.error: Exception | None = Passing("the thread that posted the batch was interrupted")
 
-    def is_full(self) -> bool:
-        return len(self.contents) >= _MOST_BATCHES
+
+class _Posts:
+    """The posts of one process. `changed` guards them."""
+
+    def __init__(self) -> None:
+        self.changed = threading.Condition()
+        self.under_way = 0
+        self.open: _List | None = None
+
+
+class _SizeLimit:
+    """What the way to a node has shown about the size of lists."""
+
+    def __init__(self) -> None:
+        self._bytes, self._until = 0, 0.0
+        # The size of a list that was reset, until one as large has passed.
+        self._suspect: int | None = None
+
+    def most_bytes(self) -> float:
+        return self._bytes if time.monotonic() < self._until else math.inf
+
+    def note_success(self, size: int) -> None:
+        if size >= (self._suspect or 0):
+            self._suspect = None
+
+    def shrinks_after(self, failure: Exception, size: int) -> bool:
+        """Proxies refuse a size with 413, but also with 400 or 403, or by a reset. One reset may have any cause."""
+        if isinstance(failure, Reset) and self._suspect is None:
+            self._suspect = size
+            return False
+        is_refused = isinstance(failure, NodeError) and (failure.code is None or failure.status == 413)
+        if is_refused or isinstance(failure, Reset):
+            self._bytes, self._until = int(min(self.most_bytes(), size // 2)), time.monotonic() + _LIMIT_KEPT_SECONDS
+            return True
+        return False
 
 
 class Gathering:
@@ -38,60 +79,66 @@ class Gathering:
 
     def __init__(self, node: Node) -> None:
         self._node = node
-        self._reset()
+        self._posts = PerProcess(_Posts)
+        self._size_limit = _SizeLimit()
 
-    def _reset(self) -> None:
-        self._process = os.getpid()
-        self._changed = threading.Condition()
-        self._under_way = 0
-        self._open: _List | None = None
-
-    def post(self, deadline: Deadline, query: Mapping[str, str], content: bytes) -> Any:
-        """The answer of `POST /batches` for one encoded batch. It has no `data` while the batch is undecided."""
+    def post(self, limit: Limit, query: Mapping[str, str], content: bytes) -> Any:
+        """The answer of `POST /batches` for one encoded batch."""
         # A caller that is nearly out of time would end the request for all.
-        if len(content) > _BATCH_BYTES or deadline.left() < _VERDICT_SECONDS + 1:
-            return self._node.ask(deadline, "/batches", query, (_BYTES, content))
-        if self._process != os.getpid():
-            # A forked process lacks the threads that were to post.
-            self._reset()
-        with self._changed:
-            if self._open is None or self._open.is_full():
-                self._open = _List()
-            joined, place = self._open, len(self._open.contents)
-            joined.contents.append(content)
-            if joined.is_full():
-                self._changed.notify_all()
+        if len(content) > _BATCH_BYTES or limit.left() < SHARED_VERDICT_SECONDS + 1 or not limit.may_give_up:
+            return self._node.ask(limit, "/batches", query, (_BYTES, content))
+        joined, place = self._join(content)
         if place == 0:
             try:
-                self._lead(joined, deadline, query)
+                self._lead(joined, limit, query)
             finally:
                 joined.is_answered.set()
-        elif not joined.is_answered.wait(deadline.left()):
+        elif not self._node.lanes.get().posts.wait_for(joined.is_answered, limit):
             raise Passing("timed out")
         if (error := joined.error) is None:
             with reading_answer():
                 status = joined.answer["data"][place] if "data" in joined.answer else None
                 return {"data": [status]} if status and status["status"] != "PENDING" else {}
         # The node takes all or none, so another batch may be the cause.
-        is_refusal = error.code is not None if isinstance(error, NodeError) else getattr(error, "status", 0) == 429
-        if is_refusal and len(joined.contents) > 1:
-            return self._node.ask(deadline, "/batches", query, (_BYTES, content))
+        refusal = refusal_in(error)
+        if refusal and refusal.status < 500 and not may_have_arrived(error) and len(joined.contents) > 1:
+            return self._node.ask(limit, "/batches", query, (_BYTES, content))
         raise copy.copy(error)
 
-    def _lead(self, led: _List, deadline: Deadline, query: Mapping[str, str]) -> None:
-        query = {"verdict": str(min(int(query["verdict"]), _VERDICT_SECONDS)), "receipts": "true"}
-        with self._changed:
+    def _join(self, content: bytes) -> tuple[_List, int]:
+        posts = self._posts.get()
+        with posts.changed:
+            joined = posts.open
+            if joined and joined.size + len(content) > self._size_limit.most_bytes():
+                joined.is_full = True
+                posts.changed.notify_all()
+            if joined is None or joined.is_full:
+                joined = posts.open = _List()
+            joined.contents.append(content)
+            joined.size += len(content)
+            if len(joined.contents) >= _MOST_BATCHES:
+                joined.is_full = True
+                posts.changed.notify_all()
+            return joined, len(joined.contents) - 1
+
+    def _lead(self, led: _List, limit: Limit, query: Mapping[str, str]) -> None:
+        query = {"verdict": str(min(int(query["verdict"]), SHARED_VERDICT_SECONDS)), "receipts": "true"}
+        posts = self._posts.get()
+        with posts.changed:
             try:
-                self._changed.wait_for(lambda: self._under_way == 0 or led.is_full(), _LONGEST_WAIT)
+                posts.changed.wait_for(lambda: posts.under_way == 0 or led.is_full, _LONGEST_WAIT)
             finally:
-                self._open = None if self._open is led else self._open
-            self._under_way += 1
+                posts.open = None if posts.open is led else posts.open
+            posts.under_way += 1
         try:
-            led.answer = self._node.ask(deadline, "/batches", query, (_BYTES, b"".join(led.contents)))
+            led.answer = self._node.ask(limit, "/batches", query, (_BYTES, b"".join(led.contents)))
             led.error = None
+            self._size_limit.note_success(led.size)
         except (Passing, Error) as error:
             led.error = error
+            if len(led.contents) > 1 and self._size_limit.shrinks_after(error, led.size) and may_have_arrived(error):
+                led.error = TooLarge(str(error))
         finally:
-            with self._changed:
-                self._under_way -= 1
-                self._changed.notify_all()
+            with posts.changed:
+                posts.under_way -= 1
+                posts.changed.notify_all()

@@ -5,8 +5,10 @@ from contextlib import suppress
 
 import cbor2
 
+from ._deadline import Limit
 from ._errors import NodeError, reading_answer
-from ._http import Deadline, Node, Passing
+from ._failures import Passing
+from ._http import Node
 from ._transactions import Batch
 
 _NOT_HOLDER = 143
@@ -23,7 +25,7 @@ def containers_of(batch: Batch) -> set[str]:
     return names
 
 
-def check_holder(node: Node, deadline: Deadline, name: str, after: Mapping[str, str]) -> None:
+def check_holder(node: Node, deadline: Limit, name: str, after: Mapping[str, str]) -> None:
     """Raises unless the node says that it holds the container's private values now."""
     container, status = node.ask(deadline, f"/containers/{name}", after), node.ask(deadline, "/status", {})
     with reading_answer():

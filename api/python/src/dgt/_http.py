@@ -1,118 +1,88 @@
-"""HTTP with one node. Each request has a deadline and a size limit, and no redirects."""
+"""HTTP with one node. Each request has a deadline and a size limit, and no redirects.
 
-import email.utils
+A firewall may forget a connection without telling either end. So a request that stays unanswered is hedged: a copy goes
+out on a new connection, and the first answer counts. A slow node is not cut off by that. A post of batches is given up
+instead, because the node would execute a copy of a rejected batch again.
+"""
+
 import http.client
-import io
 import ipaddress
 import json
+import logging
 import math
 import re
+import secrets
 import socket
 import ssl
 import time
 from collections.abc import Callable, Iterator, Mapping
-from contextlib import contextmanager, suppress
+from contextlib import ExitStack, contextmanager, suppress
+from dataclasses import dataclass
 from typing import Any, cast
 from urllib.parse import quote, urlencode, urlsplit
 
+from ._deadline import LEAST_RATE, Limit
 from ._errors import BadAnswer, NodeError
+from ._failures import Passing, Reset, Silent, Stale, Unsent, failure_of, refusal_of
+from ._forks import PerProcess
 from ._pool import Pool
 from ._proxy import basic, proxy_for
 from ._session import FOREIGN, POSITION_HEADER, Session
+from ._turns import Lanes
+from ._wire import CONNECT_SECONDS, Wire, connect
 
-_LARGEST_ANSWER = 256 << 20
-_LARGEST_ERROR = 64 << 10
-_CONNECT_SECONDS = 5.0
-# In bytes per second. A transfer that keeps to it never runs out of time.
-_LEAST_RATE = 32 << 10
+_READY_HEADER = "dgt-ready"
+# The silence after a larger body says little, and a copy would fill a slow link. So it gets a new connection at once.
+_LARGE_BODY = 128 << 10
+# A node may hold an answer back for a second, however short the timeout is.
+_LEAST_SILENCE_OF_WAITS = 1.5
+# How long a hedged request listens on one connection before it turns to the other.
+_LISTEN_SECONDS = 0.05
 # A node that keeps a query waiting is probed after this long, and has as long to answer.
 _PROBE_SECONDS = 2.0
 _MISSED_PROBES = 2
 _FRESH_UNSUPPORTED = 154
-_PASSING_STATUSES = (408, 429, 500, 502, 503, 504)
+_RESETS = (ConnectionError, ssl.SSLEOFError, ssl.SSLZeroReturnError)
 _TOKEN = re.compile(r"[A-Za-z0-9._~+/=-]+")
 _TOKEN_IN_URL = re.compile(r"(dgt_[0-9a-f]{64}|eyJ[\w-]+\.[\w-]+\.[\w-]+)[:@]")
+
+_log = logging.getLogger("dgt")
 
 Token = str | Callable[[str], str] | None
 
 
-class Passing(Exception):
-    """A failure that another node, or the same one after `pause` seconds, may not have."""
+@dataclass(frozen=True)
+class Request:
+    """With a `body`, it is a post. One that is `in_session` reads no older block than the client has seen."""
 
-    def __init__(self, reason: str, pause: float = 0.0, status: int | None = None) -> None:
-        super().__init__(reason)
-        self.pause, self.status = pause, status
+    path: str
+    query: Mapping[str, str]
+    headers: Mapping[str, str]
+    body: bytes | None = None
+    in_session: bool = False
 
+    @property
+    def is_fresh(self) -> bool:
+        return self.query.get("fresh", "false") != "false"
 
-class Stale(Passing):
-    """A kept connection ended without an answer. It may have been closed for being idle, or the request has arrived."""
+    @property
+    def has_batches(self) -> bool:
+        return self.body is not None and self.path.endswith("/batches")
 
+    @property
+    def is_large(self) -> bool:
+        return len(self.body or b"") > _LARGE_BODY
 
-class Deadline:
-    """A moment on the monotonic clock, and a count of the bytes received on the way to it.
+    @property
+    def is_stream(self) -> bool:
+        return self.path == "/events"
 
-    Transfers postpone it, but never beyond `latest`. While an answer is due, a `probed` node must show that it lives.
-    """
-
-    def __init__(self, seconds: float, latest: float = math.inf, probed: "Node | None" = None) -> None:
-        self.reset(seconds)
-        self.latest, self.probed = latest, probed
-
-    def reset(self, seconds: float) -> None:
-        self._end, self._seconds, self.latest = time.monotonic() + seconds, seconds, math.inf
-        self.received = 0
-
-    def count_sent(self, count: int) -> None:
-        """Adds the time in advance: buffers take a body at once, and a replica answers only after passing it on."""
-        # A silent node must leave some for the others.
-        self._end += min(count / _LEAST_RATE, (self.latest - self._end) / 2)
-
-    def count_received(self, count: int) -> None:
-        """Adds time, but a fast beginning does not pay for a long silence."""
-        self.received += count
-        self._end += min(count / _LEAST_RATE, max(self._seconds - self.left(), 0.0), self.latest - self._end)
-
-    def left(self) -> float:
-        # To a socket, a timeout of 0 means something else.
-        return max(self._end - time.monotonic(), 0.001)
-
-    def is_over(self) -> bool:
-        return time.monotonic() >= self._end
-
-
-class _TimedSocket(io.RawIOBase):
-    """Reads until a deadline or the size limit.
-
-    A socket's own timeout starts again with each byte, and `http.client` reads a chunk of size -1 without any limit.
-    """
-
-    def __init__(self, connected: socket.socket, deadline: Deadline) -> None:
-        self._socket, self._deadline = connected, deadline
-
-    def readable(self) -> bool:
-        return True
-
-    def readinto(self, buffer: Any) -> int:
-        count = self._receive(buffer)
-        self._deadline.count_received(count)
-        if self._deadline.received > _LARGEST_ANSWER:
-            raise BadAnswer(f"the node's answer is larger than {_LARGEST_ANSWER >> 20} MiB")
-        return count
-
-    def _receive(self, buffer: Any) -> int:
-        deadline, misses = self._deadline, 0
-        while not deadline.is_over() and misses < _MISSED_PROBES:
-            self._socket.settimeout(min(deadline.left(), _PROBE_SECONDS if deadline.probed else math.inf))
-            try:
-                return self._socket.recv_into(buffer)
-            except TimeoutError:
-                if not deadline.probed:
-                    raise
-            misses = 0 if deadline.probed.is_alive(min(deadline.left(), _PROBE_SECONDS)) else misses + 1
-        raise TimeoutError("timed out")
-
-    def makefile(self, _mode: str) -> io.BufferedReader:
-        return io.BufferedReader(self)
+    def silence(self, limit: Limit) -> float:
+        """How long it may go unanswered on one connection."""
+        if self.is_large or (self.has_batches and not limit.may_give_up):
+            return math.inf
+        least = _LEAST_SILENCE_OF_WAITS if self.has_batches or "wait" in self.query else 0
+        return max(limit.silence, least) + len(self.body or b"") / LEAST_RATE
 
 
 class Node:
@@ -135,8 +105,9 @@ class Node:
             raise ValueError("with `tls`, each URL must begin with https://, or it would not be encrypted")
         self._tls = (tls or ssl.create_default_context()) if parts.scheme == "https" else None
         self._host, self._port = host, port or (443 if self._tls else 80)
+        self._authority = f"{f'[{host}]' if ':' in host else host}:{self._port}"
         self._path = quote(parts.path.rstrip("/"), safe="/%")
-        self._headers = {"User-Agent": "dgt-client (Python)"}
+        self._headers = {"User-Agent": "dgt-client (Python)", "Cache-Control": "no-cache"}
         if parts.username is not None:
             self._headers["Authorization"] = basic(parts.username, parts.password)
         self.name = f"{parts.scheme}://{parts.netloc.rpartition('@')[2]}{self._path}"
@@ -146,10 +117,10 @@ class Node:
         may_use_proxy = use_proxy and not _is_own_machine(host)
         self._proxy = proxy_for(parts.scheme, host, self._port) if may_use_proxy else None
         if self._proxy and not self._tls:
-            # A proxy needs the whole URL, and must not answer from its cache.
-            self._path = f"http://{f'[{host}]' if ':' in host else host}:{self._port}{self._path}"
-            self._headers |= {**self._proxy.headers, "Cache-Control": "no-cache"}
-        self.pool, self._session = Pool(), session
+            # A proxy needs the whole URL.
+            self._path = f"http://{self._authority}{self._path}"
+            self._headers |= self._proxy.headers
+        self.pool, self.lanes, self._session = Pool(), PerProcess(Lanes), session
         session.nodes.add(self.name)
         self._token = token
         if not callable(token):
@@ -164,90 +135,127 @@ class Node:
             raise ValueError("a token must be the word that `dgt client add` printed, or a JWT")
         return {"Authorization": f"Bearer {token.strip()}"}
 
-    def _connect(self, connection: http.client.HTTPConnection, kept: socket.socket | None) -> None:
-        if self._tls and self._proxy:
-            connection.set_tunnel(self._host, self._port, self._proxy.headers)
-        if self._tls:
-            connection.default_port = 443
-        if kept:
-            connection.sock = kept
-            return
-        connection.connect()
-        if self._tls:
-            # A certificate has its names without the final dot, and `HTTPSConnection` would compare them with it.
-            connection.sock = self._tls.wrap_socket(connection.sock, server_hostname=self._host.removesuffix("."))
+    def _connect(self, limit: Limit, sockets: ExitStack) -> socket.socket:
+        host, port = self._proxy[:2] if self._proxy else (self._host, self._port)
+        connected = sockets.enter_context(connect(host, port, limit))
+        if not self._tls:
+            return connected
+        if self._proxy:
+            wire = Wire(connected, Limit(min(limit.left(), CONNECT_SECONDS)))
+            self._write(wire, "CONNECT", self._authority, self._proxy.headers, None)
+            with _answer_on(wire) as answer:
+                if answer.status != 200:
+                    raise OSError(f"the proxy refuses the tunnel: {answer.status} {answer.reason}")
+        connected.settimeout(min(limit.left(), CONNECT_SECONDS))
+        # A certificate has its names without the final dot, and `HTTPSConnection` would compare them with it.
+        return sockets.enter_context(self._tls.wrap_socket(connected, server_hostname=self._host.removesuffix(".")))
+
+    def _write(self, wire: Wire, method: str, target: str, headers: Mapping[str, str], body: bytes | None) -> None:
+        writer = http.client.HTTPConnection(self._host, self._port)
+        writer.sock, writer.default_port = cast(socket.socket, wire), 443 if self._tls else 80
+        try:
+            writer.request(method, target, body, headers)
+        except (BrokenPipeError, ConnectionResetError):
+            # A node that refuses a large body answers before it has read it.
+            if body is None:
+                raise
+            wire.is_whole = False
+
+    def _target(self, request: Request) -> str:
+        query = dict(request.query)
+        if request.in_session and (seen := self._session.position):
+            query = {"seen": seen, **query}
+        if request.body is None and (request.is_fresh or request.path == "/batch_statuses"):
+            # Nodes before 0.5.0 do not forbid caching, and most caches ignore a client's `Cache-Control`.
+            query["nonce"] = secrets.token_hex(8)
+        return self._path + quote(request.path) + (f"?{urlencode(query, quote_via=quote)}" if query else "")
 
     @contextmanager
-    def open(
-        self,
-        deadline: Deadline,
-        path: str,
-        query: Mapping[str, str],
-        headers: Mapping[str, str],
-        body: bytes | None,
-        keep: bool = False,
-        in_session: bool = False,
-    ) -> Iterator[http.client.HTTPResponse]:
-        """Sends a request, and gives the answer if it is a success.
-
-        With `keep`, the caller reads all of it or raises, so that the connection can serve another request.
-        """
+    def open(self, limit: Limit, request: Request) -> Iterator[http.client.HTTPResponse]:
+        """Sends a request, and gives the answer if it is a success. A connection is kept if all of that was read."""
         try:
-            headers = {**self._headers, **self._login(), **headers}
+            headers = {**self._headers, **self._login(), **request.headers}
         except Exception as error:
             # This may happen after a batch was posted, so it must count as any other failure of a request.
-            raise Passing(f"the function in `token` failed: {type(error).__name__}: {error}"[:200]) from error
-        host, port = self._proxy[:2] if self._proxy else (self._host, self._port)
-        connection = http.client.HTTPConnection(host, port, timeout=min(deadline.left(), _CONNECT_SECONDS))
-        if in_session and (seen := self._session.position):
-            query = {"seen": seen, **query}
-        target = self._path + quote(path) + (f"?{urlencode(query, quote_via=quote)}" if query else "")
-        kept = self.pool.take()
-        may_be_stale = kept is not None
-        try:
-            self._connect(connection, kept)
-            connected = cast(socket.socket, connection.sock)
-            deadline.count_sent(len(body or b""))
-            connected.settimeout(deadline.left())
+            raise Unsent(f"the function in `token` failed: {type(error).__name__}: {error}"[:200]) from error
+        kept = None if request.is_large else self.pool.take()
+        has_left = is_answered = False
+
+        def send(connected: socket.socket | None) -> Wire:
+            nonlocal has_left
+            wire = Wire(connected or self._connect(limit, sockets), limit)
+            has_left = True
+            self._write(wire, "GET" if request.body is None else "POST", self._target(request), headers, request.body)
+            return wire
+
+        with ExitStack() as sockets:
             try:
-                connection.request("GET" if body is None else "POST", target, body, headers)
-            except (BrokenPipeError, ConnectionResetError):
-                # A node that refuses a large body answers before it has read it.
-                if body is None:
-                    raise
-                keep = False
-            with http.client.HTTPResponse(cast(socket.socket, _TimedSocket(connected, deadline))) as answer:
-                answer.begin()
-                may_be_stale = False
-                refusal = None if 200 <= answer.status < 300 else _refusal(answer)
-                if in_session:
-                    self._learn(answer, refusal, is_fresh=query.get("fresh", "false") != "false")
-                if refusal and answer.status in _PASSING_STATUSES:
-                    raise Passing(str(refusal), _seconds(answer.getheader("Retry-After", "").strip()), answer.status)
-                if refusal:
-                    raise refusal
-                yield answer
-            if keep and not answer.will_close:
-                connection.sock = None
-                self.pool.keep(connected)
-        except ssl.SSLCertVerificationError as error:
-            # Waiting does not make a certificate trusted.
-            raise Passing(f"its certificate is not trusted: {error.verify_message}; see `tls`", math.inf) from error
-        except (OSError, ValueError, http.client.HTTPException) as error:
-            # The idle connections have probably met the same fate, and each would cost another attempt.
-            self.pool.close()
-            if type(error) is http.client.BadStatusLine:
-                raise Passing("the answer is not HTTP; is this a REST port, and does it need https://?") from None
-            is_stale = may_be_stale and isinstance(error, ConnectionError | ssl.SSLEOFError | ssl.SSLZeroReturnError)
-            raise (Stale if is_stale else Passing)(f"{type(error).__name__}: {error}"[:200]) from error
-        finally:
-            connection.close()
+                wire = self._await_answer(limit, request, send(kept and sockets.enter_context(kept)), send)
+                if request.is_stream:
+                    # Its reader limits the silence.
+                    wire.stall_seconds = math.inf
+                with _answer_on(wire) as answer:
+                    is_answered = True
+                    self._check(limit, request, answer)
+                    yield answer
+                    is_reusable = wire.is_whole and answer.isclosed() and not (answer.will_close or request.is_stream)
+                if is_reusable:
+                    sockets.pop_all()
+                    self.pool.keep(wire.socket)
+            except ssl.SSLCertVerificationError as error:
+                # Waiting does not make a certificate trusted.
+                raise Unsent(f"its certificate is not trusted: {error.verify_message}; see `tls`", math.inf) from error
+            except (OSError, ValueError, http.client.HTTPException) as error:
+                # The idle connections have probably met the same fate, and each would cost another attempt.
+                self.pool.close()
+                if type(error) is http.client.BadStatusLine:
+                    raise Passing("the answer is not HTTP; is this a REST port, and does it need https://?") from None
+                if isinstance(error, TimeoutError) and (not limit.is_over() or (request.is_stream and is_answered)):
+                    _log.warning("%s has gone silent (%s); trying a new connection", self.name, error)
+                is_reset = not is_answered and isinstance(error, _RESETS)
+                kind = Unsent if not has_left else Passing if not is_reset else Stale if kept else Reset
+                raise kind(f"{type(error).__name__}: {error}"[:200]) from error
+
+    def _await_answer(self, limit: Limit, request: Request, first: Wire, send: Callable[[None], Wire]) -> Wire:
+        """The connection on which the answer has begun. Any other one is closed."""
+        wires, misses, silence = [first], 0, request.silence(limit)
+        hedge_at = time.monotonic() + silence
+        probe_at = time.monotonic() + _PROBE_SECONDS if limit.is_probed else math.inf
+        while misses < _MISSED_PROBES:
+            for wire in wires:
+                turn_at = time.monotonic() + _LISTEN_SECONDS if len(wires) > 1 else math.inf
+                if wire.has_answer(min(hedge_at, probe_at, turn_at)):
+                    if wire is not first:
+                        _log.warning("a connection to %s has gone silent; a new one has answered", self.name)
+                    for loser in set(wires) - {wire}:
+                        loser.socket.close()
+                    return wire
+            if time.monotonic() >= hedge_at:
+                self.pool.close()
+                if request.has_batches:
+                    _log.warning("%s has not answered a post for %.0f s; trying a new connection", self.name, silence)
+                    raise Silent(f"no answer for {silence:.0f} s")
+                wires.append(send(None))
+                hedge_at = math.inf
+            if time.monotonic() >= probe_at:
+                misses = 0 if self._is_alive(min(limit.left(), _PROBE_SECONDS)) else misses + 1
+                probe_at = time.monotonic() + _PROBE_SECONDS
+        raise TimeoutError("timed out")
+
+    def _check(self, limit: Limit, request: Request, answer: http.client.HTTPResponse) -> None:
+        """Learns from the head of an answer, and raises unless it is a success."""
+        limit.is_unready = answer.getheader(_READY_HEADER) == "false"
+        refusal = None if 200 <= answer.status < 300 else refusal_of(answer)
+        if request.in_session:
+            self._learn(answer, refusal, request.is_fresh)
+        if refusal:
+            raise failure_of(refusal, answer)
 
     def _learn(self, answer: http.client.HTTPResponse, refusal: NodeError | None, is_fresh: bool) -> None:
         position, code = answer.getheader(POSITION_HEADER), refusal.code if refusal else None
         self._session.learn(self.name, position, code)
         if code == FOREIGN and self._session.position:
-            raise Passing(str(refusal))
+            raise Passing(str(refusal), refusal=refusal)
         if is_fresh and position is None and (refusal is None or answer.status == 404):
             raise NodeError(
                 409,
@@ -257,10 +265,10 @@ class Node:
                 "`dgt proposal create dgt.protocol=5`",
             )
 
-    def is_alive(self, seconds: float) -> bool:
+    def _is_alive(self, seconds: float) -> bool:
         """Whether the node answers at all."""
         try:
-            with suppress(NodeError, BadAnswer), self.open(Deadline(seconds), "/healthz", {}, {}, None):
+            with suppress(NodeError, BadAnswer), self.open(Limit(seconds), Request("/healthz", {}, {})):
                 pass
         except Passing:
             return False
@@ -268,16 +276,17 @@ class Node:
 
     def ask(
         self,
-        deadline: Deadline,
+        limit: Limit,
         path: str,
         query: Mapping[str, str],
         body: tuple[str, bytes] | None = None,
         in_session: bool = True,
     ) -> Any:
-        """Gets JSON. With a `body`, which is a content type and bytes, it posts."""
-        headers = {"Content-Type": body[0]} if body else {}
-        content = bytearray()
-        with self.open(deadline, path, query, headers, body[1] if body else None, True, in_session) as answer:
+        """Gets JSON when it is this request's turn. With a `body`, which is a content type and bytes, it posts."""
+        request = Request(path, query, {"Content-Type": body[0]} if body else {}, body[1] if body else None, in_session)
+        lanes, content = self.lanes.get(), bytearray()
+        lane = lanes.posts if request.has_batches else lanes.waits if "wait" in query else lanes.reads
+        with lane.turn(limit), self.open(limit, request) as answer:
             while piece := answer.read(1 << 16):
                 content += piece
             if answer.length:
@@ -288,26 +297,15 @@ class Node:
                 raise BadAnswer(f"the answer of {self.name} is not JSON; is this a node's REST port?") from None
 
 
+@contextmanager
+def _answer_on(wire: Wire) -> Iterator[http.client.HTTPResponse]:
+    with http.client.HTTPResponse(cast(socket.socket, wire)) as answer:
+        answer.begin()
+        yield answer
+
+
 def _is_own_machine(host: str) -> bool:
     try:
         return ipaddress.ip_address(host).is_loopback
     except ValueError:
         return host == "localhost"
-
-
-def _refusal(answer: http.client.HTTPResponse) -> NodeError:
-    try:
-        described = json.loads(answer.read(_LARGEST_ERROR))["error"]
-        return NodeError(answer.status, int(described["code"]), str(described["message"]))
-    except (ArithmeticError, LookupError, RecursionError, TypeError, ValueError):
-        return NodeError(answer.status, None, answer.reason[:200])
-
-
-def _seconds(retry_after: str) -> float:
-    """`Retry-After` is a number of seconds, or a date."""
-    try:
-        if retry_after.isdigit():
-            return float(retry_after)
-        return email.utils.parsedate_to_datetime(retry_after).timestamp() - time.time()
-    except (OverflowError, ValueError):
-        return 0.0

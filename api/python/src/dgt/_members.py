@@ -74,7 +74,7 @@ def _read_id(client: Client, public_key: str) -> str:
         name = client.names([public_key]).get(public_key)
     except (NodeError, Unsupported) as error:
         # An old node, or a proxy that passes only some routes.
-        if isinstance(error, NodeError) and error.code is not None:
+        if isinstance(error, NodeError) and not (error.code is None and error.status in (403, 404)):
             raise
         return public_key
     if name is None or name.member is None or name.kind not in ("member", "retired"):

@@ -13,7 +13,7 @@ from ._attempts import OPEN_ATTEMPTS
 from ._balance_changes import BalanceChange, balance_change_of
 from ._client import Client, _checked_payload
 from ._commands import Signing, Terms, sign_cancel, sign_hold, sign_send
-from ._errors import BadAnswer, NodeError, Rejected, Unsupported, reading_answer
+from ._errors import BadAnswer, Error, NodeError, OutcomeUnknown, Rejected, Unsupported, reading_answer
 from ._keys import Actor, Key, checked_key
 from ._members import id_of
 from ._outcomes import Payment, PendingApproval, outcome_of_send, payment_of
@@ -163,14 +163,16 @@ class Wallet:
     ) -> Payment | PendingApproval:
         """Posts an order. If it is committed, `read` tells its outcome from the batch's last receipt."""
         earlier = OPEN_ATTEMPTS.begin(signing, batch.id)
-        outcome: Payment | PendingApproval | Rejected | NodeError
+        outcome: Payment | PendingApproval | Error
         try:
             outcome = self._client._commit(batch, read)
-        except (Rejected, NodeError) as error:
+        except OutcomeUnknown:
+            raise
+        except Error as error:
             outcome = error
         # After any other exception, also `KeyboardInterrupt`, the attempt stays open.
         OPEN_ATTEMPTS.end(signing, batch.id)
-        if isinstance(outcome, NodeError):
+        if isinstance(outcome, Error) and not isinstance(outcome, Rejected):
             raise outcome
         if not isinstance(outcome, Rejected):
             return outcome

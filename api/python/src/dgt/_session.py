@@ -7,6 +7,9 @@ waits or refuses. If the block was undone, the caller gets one error, and the cl
 import re
 import threading
 
+from ._forks import PerProcess
+from ._transactions import checked
+
 POSITION = ("[0-9]{1,20}:[0-9a-f]{128}(:[0-9a-f]{64})?", "a `position`, such as that of a block of events")
 POSITION_HEADER = "dgt-position"
 UNDONE, FOREIGN = 149, 150
@@ -14,7 +17,15 @@ UNDONE, FOREIGN = 149, 150
 
 def height_of(position: str | None) -> int:
     """-1 unless it is a position."""
-    return int(position.partition(":")[0]) if position and re.fullmatch(POSITION[0], position) else -1
+    height = int(position.partition(":")[0]) if position and re.fullmatch(POSITION[0], position) else -1
+    return height if height < 1 << 64 else -1
+
+
+def checked_position(position: str) -> str:
+    position = checked(position, POSITION)
+    if height_of(position) < 0:
+        raise ValueError("the height of a position must fit 64 bits")
+    return position
 
 
 class Session:
@@ -28,24 +39,24 @@ class Session:
         self.nodes: set[str] = set()
         # Those that have found the position to be of another network.
         self._foreign: set[str] = set()
-        self._lock = threading.Lock()
+        self._lock = PerProcess(threading.Lock)
 
     def see(self, position: str) -> None:
-        with self._lock:
+        with self._lock.get():
             if height_of(position) >= max(height_of(self.position), 0):
                 known = (self.position or "").split(":")
                 self.position = ":".join([*position.split(":"), *known[2:]][:3])
 
     def see_batch(self, height: int, batch_id: str) -> None:
         """Commits are reported in any order, so only the height tells which batch a read must wait for."""
-        with self._lock:
+        with self._lock.get():
             self.newest = max(self.newest, (height, batch_id))
 
     def learn(self, node: str, position: str | None, code: int | None) -> None:
         """Notes an answer, with its node's position and the code of its error."""
         if position is None or height_of(position) < 0:
             return
-        with self._lock:
+        with self._lock.get():
             # A rollback gives the network a new id.
             if not position.endswith(self.networks.get(node, "")):
                 self.networks = {}

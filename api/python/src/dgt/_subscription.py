@@ -11,11 +11,13 @@ from datetime import datetime
 from itertools import chain
 from typing import Any
 
+from ._deadline import Limit, Stop
 from ._errors import BadAnswer, BehindWarning, NodeError, Unsupported, reading_answer
-from ._events import RECONNECT_SECONDS, messages, open_stream
 from ._failover import Failover
-from ._http import Deadline, Node, Passing
+from ._failures import Passing
+from ._http import Node
 from ._session import POSITION, POSITION_HEADER, height_of
+from ._streams import RECONNECT_SECONDS, Subscription, messages, open_stream
 from ._transactions import checked
 from ._values import time_of
 
@@ -80,12 +82,17 @@ def selection_of(select: str | Selector | Iterable[str | Selector]) -> str:
     return json.dumps(selectors, separators=(",", ":"))
 
 
-def subscribe(nodes: Failover, query: dict[str, str]) -> Generator[EventBlock, None, None]:
+def subscribe(nodes: Failover, query: dict[str, str]) -> Subscription[EventBlock]:
+    stop = Stop()
+    return Subscription(_follow(nodes, query, stop), stop)
+
+
+def _follow(nodes: Failover, query: dict[str, str], stop: Stop) -> Generator[EventBlock, None, None]:
     """Each block replaces the position in `query`."""
     is_confirmed = False
     refusing: set[Node] = set()
 
-    def connect(node: Node, deadline: Deadline) -> tuple[Node, Iterable[tuple[bytes, bytes]]]:
+    def connect(node: Node, deadline: Limit) -> tuple[Node, Limit, Iterable[tuple[bytes, bytes]]]:
         refusing.discard(node)
         try:
             with ExitStack() as attempt:
@@ -101,9 +108,9 @@ def subscribe(nodes: Failover, query: dict[str, str]) -> Generator[EventBlock, N
                 # A node that was restored sends nothing until it has other blocks at that height.
                 if not first[0] and 0 <= newest < last:
                     behind = f"{node.name} is at block {newest}, and the events continue after block {last}"
-                    warnings.warn(behind, BehindWarning, stacklevel=4)
+                    warnings.warn(behind, BehindWarning, stacklevel=7)
                 stream.enter_context(attempt.pop_all())
-                return node, chain([first], received)
+                return node, deadline, chain([first], received)
         except (NodeError, Unsupported) as error:
             if isinstance(error, NodeError) and error.code not in _ABOUT_THE_NODE:
                 raise
@@ -116,8 +123,11 @@ def subscribe(nodes: Failover, query: dict[str, str]) -> Generator[EventBlock, N
     while True:
         with suppress(Passing), ExitStack() as stream:
             # After a rollback the nodes have another network id, and must get to say what it means for the position.
-            node, received = nodes.run(connect, names_network=query.get("position", "").count(":") == 2)
+            names_network = query.get("position", "").count(":") == 2
+            node, limit, received = nodes.run(connect, is_read=False, names_network=names_network, stop=stop)
             refusing.clear()
+            if nodes.move_if_unready(node, limit):
+                continue
             stream.callback(nodes.leave, node)
             for kind, data in received:
                 # An idle node cannot be told from one that is cut off, except by asking another.
