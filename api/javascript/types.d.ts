@@ -8,7 +8,10 @@ export type Bytes = ReturnType<InstanceType<typeof TextEncoder>['encode']>;
 // Connecting
 
 export interface ClientOptions {
-  /** The limit for a request, with its repeats. Without one it has 60,000, and more while a large transfer moves. */
+  /**
+   * The limit for a request, with its repeats; by default 60,000. Bytes that move add time, and so does waiting behind
+   * other requests that succeed.
+   */
   timeoutMs?: number;
   /** Lifts the limit of `Client.now`. */
   trustChainTime?: boolean;
@@ -17,7 +20,10 @@ export interface ClientOptions {
    * the verdicts of the others.
    */
   gather?: boolean;
-  /** Replaces the global `fetch`, for example to use a proxy or a certificate of your own. */
+  /**
+   * Replaces the global `fetch`, for example to use a proxy or a certificate of your own. It must heed `init.signal`.
+   * Any failure of it leaves the outcome of a post open, and the bytes that it sends add no time.
+   */
   fetch?: (url: string, init: RequestInit) => Promise<Response>;
 }
 /** The word that `dgt client add` printed, or a JWT. A function is called for each request. */

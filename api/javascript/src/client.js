@@ -5,13 +5,21 @@ import { randomBytes, signBatch, signTransaction } from './batch.js';
 import { fromBase64, toBase64, toHex } from './core/codec/bytes.js';
 import { awaitCommit, post } from './decision.js';
 import { Endpoint } from './endpoint.js';
-import { BadAnswer, Passing, Undecided, WouldBeRejected, hasCode, orUnsupported, reading } from './errors.js';
+import {
+  BadAnswer,
+  NodeError,
+  Passing,
+  Undecided,
+  WouldBeRejected,
+  hasCode,
+  orUnsupported,
+  reading,
+} from './errors.js';
 import { follow, selectionOf } from './events.js';
 import { Failover } from './failover.js';
 import {
   ADDRESS,
   ID,
-  POSITION,
   PUBLIC_KEY,
   checkSigner,
   checked,
@@ -23,7 +31,7 @@ import {
 import { Gathering } from './gathering.js';
 import { encodeJson } from './json.js';
 import { privateQuery } from './private.js';
-import { Session } from './session.js';
+import { Session, checkedPosition } from './session.js';
 import { toParameter } from './values.js';
 
 /** @typedef {{ inputs: string[], outputs: string[], timeMs: number }} Declared */
@@ -40,6 +48,7 @@ const MOST_DECLARED = 1000;
 const REMEMBERED_MS = 60_000;
 /** They go into one URL, whose length proxies limit. */
 const KEYS_IN_REQUEST = 50;
+const TOO_LARGE = [413, 414, 431];
 
 /**
  * Talks to one node, or to several of one network. A request that fails is repeated, on the next node if there is one.
@@ -49,6 +58,7 @@ export class Client {
   #nodes;
   #trustsChainTime;
   #isFresh = false;
+  #keysInRequest = KEYS_IN_REQUEST;
   /**
    * The last simulation of each contract that is called without one. Calls that are made at once share it.
    * @type {Map<string, { since: number, found: Promise<any> }>}
@@ -84,7 +94,7 @@ export class Client {
    * @param {string} position
    */
   see(position) {
-    this.#nodes.session.see(checked(position, POSITION));
+    this.#nodes.session.see(checkedPosition(position));
   }
 
   /**
@@ -204,7 +214,8 @@ export class Client {
 
   /**
    * Posts a batch, and returns when it is committed. It is safe to submit the same batch again.
-   * Throws `Rejected` or `NodeError` if the batch was refused, and `Undecided` after any other failure.
+   * Throws `Rejected` if a block rejected it, and `Undecided` if a node may have it. After any other `DgtError`, no
+   * node has taken it in this call.
    * @param {Dgt.Batch} batch
    */
   async submit(batch) {
@@ -247,6 +258,8 @@ export class Client {
     // Two dots could lead to another node behind the same proxy, which must not get this one's token.
     checked(path, [/^(\/(?!(\.|%2e){2}(\/|$))[^/\\?#\s]*)+$/i, 'a path that begins with /, without a query or ..']);
     const all = { ...this.#terms(query.head), ...query };
+    // Nodes before 0.5.0 take 'True', but not 'False'.
+    if (/^false$/i.test(`${all.fresh}`)) all.fresh = null;
     // These two codes also come from a node that lacks a block which another one has.
     const behind = query.head && this.#nodes.nodes.length > 1 ? [HEAD_NOT_FOUND] : [];
     if (all.after && !path.startsWith('/batches/')) behind.push(BATCH_NOT_FOUND);
@@ -312,7 +325,7 @@ export class Client {
     checkedOptions(options, 'private', 'complete');
     const body = { type: 'application/json', bytes: encodeJson({ sql, parameters: parameters.map(toParameter) }) };
     const [{ height }, terms] = [this.#nodes.session.newest, this.#terms()];
-    /** @type {(node: Endpoint, limit: import('./core/rest.js').TimeLimit) => Promise<Dgt.QueryResult>} */
+    /** @type {(node: Endpoint, limit: import('./limit.js').Limit) => Promise<Dgt.QueryResult>} */
     const attempt = async (node, limit) => {
       const answer = await node.ask(limit, '/query', { ...terms, ...privateQuery(options) }, body);
       const result = reading(() => resultOf(answer));
@@ -333,10 +346,16 @@ export class Client {
     /** @type {Map<string, Dgt.KeyName>} */
     const names = new Map();
     while (wanted.length) {
-      const { data } = await this.get('/names', { key: wanted.splice(0, KEYS_IN_REQUEST).join() }).catch(error => {
-        throw orUnsupported(error, 'the names of keys');
-      });
-      reading(() => listOf(data, it => names.set(it.key, nameOf(it))));
+      const asked = wanted.slice(0, this.#keysInRequest);
+      try {
+        const { data } = await this.get('/names', { key: asked.join() });
+        reading(() => listOf(data, it => names.set(it.key, nameOf(it))));
+        wanted.splice(0, asked.length);
+      } catch (error) {
+        const isTooLong = error instanceof NodeError && TOO_LARGE.includes(error.status) && asked.length > 1;
+        if (!isTooLong) throw orUnsupported(error, 'the names of keys');
+        this.#keysInRequest = asked.length >> 1;
+      }
     }
     return names;
   }
@@ -352,7 +371,7 @@ export class Client {
     const { after, from, signal } = checkedOptions(options, 'after', 'from', 'signal');
     const query = {
       select: selectionOf([select].flat()),
-      position: after === undefined ? undefined : checked(after, POSITION),
+      position: after === undefined ? undefined : checkedPosition(after),
       from: from === undefined ? undefined : checkedInteger(from),
     };
     return follow(this.#nodes, query, signal);

@@ -1,27 +1,34 @@
 // Posts a batch, and learns what became of it.
+//
+// Only a node's own refusal, or a failure before any byte has left, shows that a post was not taken. After anything
+// else the outcome is open until a status decides it, whatever later posts are told.
 
 import { integerOf, listOf } from './answers.js';
 import { encodeBatch } from './batch.js';
 import { concat } from './core/codec/bytes.js';
 import { encodeMessage } from './encode.js';
-import { BadAnswer, NodeError, Passing, Rejected, Undecided, reading } from './errors.js';
+import { BadAnswer, NodeError, Passing, Rejected, Unavailable, Undecided, reading } from './errors.js';
+import { mayHaveArrived, refusalIn } from './failures.js';
 import { checkBatch } from './forms.js';
+import { SHARED_VERDICT_SECONDS } from './gathering.js';
 
-/** @typedef {import('./core/rest.js').TimeLimit} TimeLimit */
+/** @typedef {import('./limit.js').Limit} Limit */
 /** @typedef {import('./endpoint.js').Endpoint} Endpoint */
 /** @typedef {import('./failover.js').Failover} Failover */
 /** @typedef {{ height: bigint, receipts?: unknown[] }} Commit The receipts are there if the node sent them along. */
 
-const LONGEST_WAIT_SECONDS = 10;
 const NOT_HOLDER = 143;
 const BODIES_FIELD = 15;
 
 /**
- * Without any wait, a healthy node answers PENDING, and would be left for the next one.
- * @type {(nodes: Failover, limit: TimeLimit) => number}
+ * The seconds for which a node may hold its answer back. It must come before the connection counts as silent.
+ * @type {(nodes: Failover, limit: Limit) => number}
  */
-const waitWithin = ({ nodes }, limit) =>
-  Math.max(Math.min(LONGEST_WAIT_SECONDS, Math.floor(limit.left() / 2000)), nodes.length > 1 ? 1 : 0);
+function holdWithin({ nodes, silenceMs }, limit) {
+  // Without any wait, a healthy node answers PENDING, and would be left for the next one.
+  const least = nodes.length > 1 ? 1 : 0;
+  return Math.max(least, Math.floor(Math.min(Math.max(0.8 * silenceMs, 1000), limit.left() / 2) / 1000));
+}
 
 /**
  * Posts the same bytes until a node has decided. One request is enough, unless the node is old, slow or lost.
@@ -34,60 +41,77 @@ export async function post(nodes, batch, wantsReceipts) {
   const [path, receipts] = [batch.private ? '/private/batches' : '/batches', wantsReceipts || null];
   /** The nodes that have the batch. Posting it again would only fill a slow link. */
   const takers = new Set();
-  let mayHaveArrived = false;
+  let isOpen = false;
+  /** @type {NodeError | undefined} */
+  let lastRefusal;
 
-  /** @type {(node: Endpoint, limit: TimeLimit) => Promise<any>} */
+  /**
+   * The batch's status, unless the node has yet to be asked for it.
+   * @type {(node: Endpoint, limit: Limit) => Promise<any>}
+   */
   async function send(node, limit) {
     if (batch.private) await checkHolder(node, limit, batch.private.holders);
-    const hadArrived = mayHaveArrived;
-    mayHaveArrived = true;
+    // While other posts wait for their turn, this one must not keep it for long.
+    const isCrowded = node.lanes.posts.load >= 1;
+    const verdict = Math.min(holdWithin(nodes, limit), isCrowded ? SHARED_VERDICT_SECONDS : Infinity);
+    const query = { verdict, receipts };
     try {
-      const query = { verdict: waitWithin(nodes, limit), receipts };
-      if (node.gathering && !batch.private) return await node.gathering.post(limit, query, bytes);
-      return (await node.ask(limit, path, query, { type: 'application/octet-stream', bytes })).data?.[0];
-    } catch (error) {
-      if (isRefusal(error)) mayHaveArrived = hadArrived;
-      if (!(error instanceof Passing)) throw error;
-      // Only a commit counts here. A rejection may be older than the post whose answer was lost.
+      const status =
+        node.gathering && !batch.private
+          ? await node.gathering.post(limit, query, bytes)
+          : (await node.ask(limit, path, query, { type: 'application/octet-stream', bytes })).data?.[0];
+      isOpen = true;
+      return isCrowded && status?.status === 'PENDING' ? undefined : status;
+    } catch (failure) {
+      if (mayHaveArrived(failure)) isOpen = true;
+      else lastRefusal = refusalIn(failure) ?? lastRefusal;
+      if (failure instanceof NodeError && !isOpen) throw failure;
+      // Also after a refusal: an earlier call may have committed the batch.
       const status = await statusOf(node, limit, { id: batch.id, receipts }).catch(() => undefined);
-      if (status?.status !== 'COMMITTED') throw error;
-      return status;
+      // Any other rejection may be older than the post whose answer was lost.
+      const isDecided = status?.status === 'COMMITTED' || status?.final === true;
+      if (!isDecided && status?.status !== 'PENDING') throw failure;
+      isOpen = true;
+      return isDecided ? status : undefined;
     }
   }
 
-  /** @type {(node: Endpoint, limit: TimeLimit) => Promise<Commit>} */
+  /** @type {(node: Endpoint, limit: Limit) => Promise<Commit>} */
   async function attempt(node, limit) {
     let status = takers.delete(node) ? undefined : await send(node, limit);
-    status ??= await statusOf(node, limit, { id: batch.id, wait: waitWithin(nodes, limit), receipts });
+    status ??= await awaitStatus(nodes, node, limit, { id: batch.id, receipts });
     if (status.status === 'PENDING') takers.add(node);
     return commitOf(node, limit, batch.id, status);
   }
 
   try {
-    return await nodes.run(attempt, { sent: bytes.length });
+    return await nodes.run(attempt, { isRead: false, sent: bytes.length });
   } catch (error) {
-    throw error instanceof Rejected || (isRefusal(error) && !mayHaveArrived) ? error : new Undecided(batch, error);
+    if (error instanceof Rejected) throw error;
+    if (isOpen) throw new Undecided(batch, error);
+    throw error instanceof Unavailable ? (lastRefusal ?? error) : error;
   }
 }
 
 /** @type {(nodes: Failover, id: string) => Promise<Commit>} */
 export async function awaitCommit(nodes, id) {
+  /** @type {(node: Endpoint, limit: Limit) => Promise<Commit>} */
+  const attempt = async (node, limit) => commitOf(node, limit, id, await awaitStatus(nodes, node, limit, { id }));
   try {
-    return await nodes.run(async (node, limit) =>
-      commitOf(node, limit, id, await statusOf(node, limit, { id, wait: waitWithin(nodes, limit) })),
-    );
+    return await nodes.run(attempt, { isRead: false });
   } catch (error) {
     throw error instanceof Rejected ? error : new Undecided(id, error);
   }
 }
 
 /**
- * A proxy's refusal, which has no code, does not show that the node lacks the batch.
- * @type {(error: unknown) => boolean}
+ * Half of the lane stays free of long polls, so that any number of callers can ask.
+ * @type {(nodes: Failover, node: Endpoint, limit: Limit, query: Dgt.Query) => Promise<any>}
  */
-const isRefusal = error => error instanceof NodeError && error.code !== null;
+const awaitStatus = (nodes, node, limit, query) =>
+  statusOf(node, limit, { ...query, wait: node.lanes.waits.load < 0.5 ? holdWithin(nodes, limit) : 0 });
 
-/** @type {(node: Endpoint, limit: TimeLimit, query: Dgt.Query) => Promise<any>} */
+/** @type {(node: Endpoint, limit: Limit, query: Dgt.Query) => Promise<any>} */
 async function statusOf(node, limit, query) {
   const answer = await node.ask(limit, '/batch_statuses', query);
   return reading(() => ({ ...answer.data[0] }));
@@ -95,7 +119,7 @@ async function statusOf(node, limit, query) {
 
 /**
  * Returns only if the batch is committed.
- * @type {(node: Endpoint, limit: TimeLimit, batchId: string, status: any) => Promise<Commit>}
+ * @type {(node: Endpoint, limit: Limit, batchId: string, status: any) => Promise<Commit>}
  */
 async function commitOf(node, limit, batchId, found) {
   const { id, status, reason, invalid_transactions, block_num, receipts } = found;
@@ -122,7 +146,7 @@ async function commitOf(node, limit, batchId, found) {
 
 /**
  * A node sees the values that are posted to it before it refuses them.
- * @type {(node: Endpoint, limit: TimeLimit, holders: string[]) => Promise<void>}
+ * @type {(node: Endpoint, limit: Limit, holders: string[]) => Promise<void>}
  */
 async function checkHolder(node, limit, holders) {
   const store = (await node.ask(limit, '/status')).data?.node?.private;

@@ -1,13 +1,21 @@
-// HTTP with one node. `fetch` keeps the connections open.
+// HTTP with one node: its login, its turns, and what its answers mean.
 
-import { RestError, TimeLimit, readJson } from './core/rest.js';
-import { BadAnswer, DENIALS, NodeError, Passing, messageOf } from './errors.js';
+import { randomBytes } from './batch.js';
+import { toHex } from './core/codec/bytes.js';
+import { RestError, readJson } from './core/rest.js';
+import { BadAnswer, DENIALS, NodeError, Passing } from './errors.js';
+import { Unsent, failureOf, whyLost } from './failures.js';
 import { checked, checkedOptions } from './forms.js';
+import { Lane } from './lane.js';
+import { unlessAborted } from './limit.js';
 import { FOREIGN, POSITION_HEADER } from './session.js';
+import { Transport, warnOfSilence } from './transport.js';
 
+/** @typedef {import('./limit.js').Limit} Limit */
+/** @typedef {import('./transport.js').Answer} Answer */
 /** @typedef {{ type: string, bytes: Dgt.Bytes }} Body */
 
-const PASSING_STATUSES = [408, 429, 500, 502, 503, 504];
+const READY_HEADER = 'dgt-ready';
 const FRESH_UNSUPPORTED = 154;
 const OWN_MACHINE = /^(localhost|127(\.\d+){3}|\[::1\])$/;
 /** @type {import('./forms.js').Form} */
@@ -32,8 +40,13 @@ function parseUrl(text) {
 
 export class Endpoint {
   #token;
-  #fetch;
+  #transport;
   #session;
+  /**
+   * Each kind of request has its own, so that waiting for verdicts holds up neither reads nor posts. Together they take
+   * at most a quarter of the 512 connections that a node has by default.
+   */
+  lanes = { reads: new Lane(32), posts: new Lane(64), waits: new Lane(32) };
   /** @type {import('./gathering.js').Gathering | undefined} */
   gathering;
 
@@ -53,18 +66,27 @@ export class Endpoint {
     this.#token = token;
     this.#session = session;
     session.nodes.add(this.url);
-    // A browser's `fetch` refuses to be called as a method.
-    this.#fetch = send.bind(undefined);
+    this.#transport = new Transport(this.url, send);
   }
 
   /**
-   * Gets JSON, as of the session's position or later. With a `body`, it posts.
-   * @type {(limit: TimeLimit, path: string, query?: Dgt.Query, body?: Body) => Promise<any>}
+   * Gets JSON when it is this request's turn, as of the session's position or later. With a `body`, it posts.
+   * @type {(limit: Limit, path: string, query?: Dgt.Query, body?: Body) => Promise<any>}
    */
-  async ask(limit, path, query = {}, body = undefined) {
-    const response = await this.#send(limit, path, { seen: this.#session.position, ...query }, body);
-    const position = response.headers.get(POSITION_HEADER);
-    if (query.fresh && query.fresh !== 'false' && !position && (response.ok || response.status === 404)) {
+  ask(limit, path, query = {}, body = undefined) {
+    const { reads, posts, waits } = this.lanes;
+    const lane = hasBatches(path, body) ? posts : query.wait == null ? reads : waits;
+    return lane.inTurn(limit, () => this.#askInSession(limit, path, query, body));
+  }
+
+  /** @type {(limit: Limit, path: string, query: Dgt.Query, body?: Body) => Promise<any>} */
+  async #askInSession(limit, path, query, body) {
+    // Nodes before 0.5.0 do not forbid caching, and most caches ignore a client's `Cache-Control`.
+    const nonce = !body && (query.fresh || path === '/batch_statuses') ? toHex(randomBytes(8)) : null;
+    const answer = await this.#send(limit, path, { seen: this.#session.position, nonce, ...query }, body);
+    const { ok, status, headers } = answer.response;
+    const position = headers.get(POSITION_HEADER);
+    if (query.fresh && !position && (ok || status === 404)) {
       const reason =
         `Fresh reads and conditional writes need dgt.protocol 5: ${this.url} has version 0.3.0 or older, or a proxy ` +
         `drops the header ${POSITION_HEADER}. Once all nodes are upgraded, the members vote: ` +
@@ -72,104 +94,79 @@ export class Endpoint {
       throw new NodeError(409, FRESH_UNSUPPORTED, reason);
     }
     try {
-      const answer = await this.#read(response, limit);
+      const json = await this.#read(answer);
       this.#session.learn(this.url, position);
-      return answer;
+      return json;
     } catch (error) {
       if (!(error instanceof NodeError)) throw error;
       this.#session.learn(this.url, position, error.code);
-      throw error.code === FOREIGN && this.#session.position ? new Passing(error.message) : error;
+      throw error.code === FOREIGN && this.#session.position ? new Passing(error.message, 0, error) : error;
     }
   }
 
   /**
    * Gets JSON from a node that may belong to any network.
-   * @type {(limit: TimeLimit, path: string) => Promise<any>}
+   * @type {(limit: Limit, path: string) => Promise<any>}
    */
-  async askApart(limit, path) {
-    return this.#read(await this.#send(limit, path, {}), limit);
+  askApart(limit, path) {
+    return this.lanes.reads.inTurn(limit, async () => this.#read(await this.#send(limit, path, {})));
   }
 
   /**
-   * Whether the node answers at all.
-   * @type {(ms: number, signal: AbortSignal) => Promise<boolean>}
-   */
-  async isAlive(ms, signal) {
-    const limit = new TimeLimit(ms, signal);
-    const error = await this.askApart(limit, '/healthz').catch(error => error);
-    limit.end();
-    return !(error instanceof Passing);
-  }
-
-  /**
-   * Sends a request, and gives the response if it is a success.
-   * @type {(limit: TimeLimit, path: string, query: Dgt.Query) => Promise<Response>}
+   * Sends a request without waiting for a turn, and gives the response if it is a success.
+   * @type {(limit: Limit, path: string, query: Dgt.Query) => Promise<Response>}
    */
   async open(limit, path, query) {
-    const response = await this.#send(limit, path, query);
-    if (!response.ok) await this.#read(response, limit);
-    return response;
+    const answer = await this.#send(limit, path, query);
+    if (!answer.response.ok) await this.#read(answer);
+    return answer.response;
   }
 
-  /** @type {(limit: TimeLimit, path: string, query: Dgt.Query, body?: Body) => Promise<Response>} */
+  /** @type {(limit: Limit, path: string, query: Dgt.Query, body?: Body) => Promise<Answer>} */
   async #send(limit, path, query, body = undefined) {
     const pairs = Object.entries(query).flatMap(([name, value]) => (value == null ? [] : [[name, `${value}`]]));
+    const answer = await this.#transport.exchange(limit, {
+      target: `${path}${pairs.length ? `?${new URLSearchParams(pairs)}` : ''}`,
+      headers: { ...(await this.#login(limit)), ...(body && { 'Content-Type': body.type }) },
+      body: body?.bytes,
+      hasBatches: hasBatches(path, body),
+      isHeld: (query.wait ?? query.verdict) != null,
+    });
+    limit.isUnready = answer.response.headers.get(READY_HEADER) === 'false';
+    return answer;
+  }
+
+  /** @param {Limit} limit */
+  async #login(limit) {
+    if (this.#token === undefined) return undefined;
     try {
-      // A function that fails may do so after a batch was posted, so it counts as any other failure of a request.
-      const login = await this.#login(limit);
-      return await this.#fetch(`${this.url}${path}${pairs.length ? `?${new URLSearchParams(pairs)}` : ''}`, {
-        method: body ? 'POST' : 'GET',
-        headers: { ...login, ...(body && { 'Content-Type': body.type }) },
-        body: body?.bytes,
-        signal: limit.signal,
-        cache: 'no-store',
-        // A redirect would take tokens and private values elsewhere.
-        redirect: 'manual',
-        // Otherwise a browser asks for a password when the token is refused.
-        credentials: login ? 'omit' : 'same-origin',
-      });
+      limit.signal.throwIfAborted();
+      const token = typeof this.#token === 'function' ? this.#token() : this.#token;
+      return { Authorization: bearer(await unlessAborted(token, limit.signal)) };
     } catch (error) {
-      throw lost(error, limit);
+      // A function that fails may do so after a batch was posted, so it counts as any other failure of a request.
+      throw new Unsent(whyLost(error, limit));
     }
   }
 
-  /** @param {TimeLimit} limit */
-  async #login({ signal }) {
-    if (this.#token === undefined) return undefined;
-    signal.throwIfAborted();
-    const token = typeof this.#token === 'function' ? this.#token() : this.#token;
-    const timedOut = new Promise((_, reject) => signal.addEventListener('abort', reject));
-    return { Authorization: bearer(await Promise.race([token, timedOut])) };
-  }
-
-  /** @type {(response: Response, limit: TimeLimit) => Promise<any>} */
-  async #read(response, limit) {
+  /** @type {(answer: Answer) => Promise<any>} */
+  async #read({ response, transfer }) {
     try {
-      return await readJson(response, limit);
+      transfer.received(0);
+      return await readJson(response, transfer);
     } catch (error) {
-      if (!(error instanceof RestError)) throw lost(error, limit);
+      if (transfer.hasStalled) warnOfSilence(this.url);
+      if (!(error instanceof RestError)) throw new Passing(whyLost(error, transfer));
       if (response.ok) throw new BadAnswer(`the answer of ${this.url} is too large or not JSON; is this a REST port?`);
-      const code = typeof error.code === 'number' ? error.code : null;
+      const code = Number.isInteger(error.code) && error.message ? Number(error.code) : null;
       const source = DENIALS.includes(response.status) ? `${this.url}: ` : '';
       const refusal = new NodeError(response.status, code, source + error.message.slice(0, code ? 65_536 : 200));
-      if (!PASSING_STATUSES.includes(response.status)) throw refusal;
-      throw new Passing(refusal.message, pauseOf(response), response.status);
+      throw failureOf(refusal, response);
+    } finally {
+      transfer.end();
     }
   }
 }
 
-/**
- * Node.js has the reason in `cause`. A browser tells none, also if the node's `api.cors` lacks the page's origin.
- * @type {(error: any, limit: TimeLimit) => Passing}
- */
-export const lost = (error, { signal }) =>
-  new Passing(signal.aborted ? 'timed out' : (messageOf(error?.cause ?? '') || messageOf(error)).slice(0, 200));
-
-/**
- * `Retry-After` is a number of seconds, or a date.
- * @type {(response: Response) => number}
- */
-function pauseOf({ headers }) {
-  const text = headers.get('Retry-After') ?? '';
-  return (/^\d+$/.test(text) ? 1000 * Number(text) : Date.parse(text) - Date.now()) || 0;
-}
+/** @type {(path: string, body?: Body) => boolean} */
+const hasBatches = (path, body) => !!body && path.endsWith('/batches');

@@ -4,20 +4,29 @@
 
 /** The base of all errors that come from a node or from the way to it. */
 export class DgtError extends Error {
-  name = this.constructor.name;
+  // Each class spells its name out, because a minifier renames classes.
+  name = 'DgtError';
 }
 
-/** No node served the request in time. The message has the last failure of each. */
-export class Unavailable extends DgtError {}
+/** No node served the request in time, or took its batch. The message has the last failure of each. */
+export class Unavailable extends DgtError {
+  name = 'Unavailable';
+}
 
 /** An answer is malformed or too large, or belongs to another chain. */
-export class BadAnswer extends DgtError {}
+export class BadAnswer extends DgtError {
+  name = 'BadAnswer';
+}
 
 /** A node's proof does not show what was asked for. */
-export class InvalidProof extends BadAnswer {}
+export class InvalidProof extends BadAnswer {
+  name = 'InvalidProof';
+}
 
 /** The node runs a version from before this feature. */
 export class Unsupported extends DgtError {
+  name = 'Unsupported';
+
   /** @param {string} feature */
   constructor(feature, since = '0.3.0') {
     super(`the node does not serve ${feature}; that needs dgt ${since} or later`);
@@ -26,6 +35,8 @@ export class Unsupported extends DgtError {
 
 /** A node refused a request. `code` is null if the answer is not one of dgt's, but a proxy's for example. */
 export class NodeError extends DgtError {
+  name = 'NodeError';
+
   /**
    * @param {number} status
    * @param {number | null} code
@@ -42,6 +53,7 @@ export class NodeError extends DgtError {
  * The network executed a batch and rejected it. The message is the network's. It has changed nothing so far.
  */
 export class Rejected extends DgtError {
+  name = 'Rejected';
   // As a public field, a bigint would make `JSON.stringify` throw in a program's log. So would a transfer, below.
   #height;
 
@@ -76,6 +88,7 @@ export class Rejected extends DgtError {
 
 /** An order with this transfer id awaits approval, and so may still pay. `transfer.pending` has it. */
 export class StillPending extends Rejected {
+  name = 'StillPending';
   #transfer;
 
   /**
@@ -98,6 +111,8 @@ export class StillPending extends Rejected {
 
 /** A simulation was rejected, so nothing was sent. */
 export class WouldBeRejected extends DgtError {
+  name = 'WouldBeRejected';
+
   /** @param {string} [reason] */
   constructor(reason, isForbidden = false) {
     super(reason);
@@ -111,6 +126,7 @@ export class WouldBeRejected extends DgtError {
  * From a `Wallet`, it is said of the transfer id, which another batch may pay. Repeat the call, or cancel the id.
  */
 export class Undecided extends DgtError {
+  name = 'Undecided';
   // It may have private values, which must not reach a log together with the error.
   #batch;
 
@@ -134,6 +150,7 @@ export class Undecided extends DgtError {
 
 /** This call paid nothing: its transfer id was cancelled, or used for another order. */
 export class TransferIdUsed extends DgtError {
+  name = 'TransferIdUsed';
   #transfer;
 
   /**
@@ -153,6 +170,7 @@ export class TransferIdUsed extends DgtError {
 
 /** It is too late to cancel. `transfer.execution` says what the id has paid. */
 export class AlreadyPaid extends DgtError {
+  name = 'AlreadyPaid';
   #transfer;
 
   /** @param {Dgt.TransferState} transfer */
@@ -168,6 +186,8 @@ export class AlreadyPaid extends DgtError {
 
 /** A history may lack its oldest changes, because the node no longer has the blocks up to `height`. */
 export class Pruned extends DgtError {
+  name = 'Pruned';
+
   /** @param {bigint} height */
   constructor(height) {
     super(`the node no longer has the blocks up to ${height}; ask another one`);
@@ -177,10 +197,13 @@ export class Pruned extends DgtError {
 
 /** A failure that another node, or the same one after `pauseMs`, may not have. It never reaches the caller. */
 export class Passing extends Error {
-  /** @param {string} reason */
-  constructor(reason, pauseMs = 0, status = 0) {
+  /**
+   * @param {string} reason
+   * @param {NodeError} [refusal] The answer, if there was one.
+   */
+  constructor(reason, pauseMs = 0, refusal = undefined) {
     super(reason);
-    this.status = status;
+    this.refusal = refusal;
     this.pauseMs = pauseMs;
   }
 }

@@ -1,18 +1,19 @@
 // Follows the events of receipts, across the ends of streams and across nodes.
 
 import { eventBlockOf } from './answers.js';
-import { LARGEST_ANSWER, TimeLimit, piecesOf } from './core/rest.js';
-import { lost } from './endpoint.js';
+import { LARGEST_ANSWER, piecesOf } from './core/rest.js';
 import { BadAnswer, Passing, Unsupported, hasCode, messageOf, reading } from './errors.js';
-import { pause } from './failover.js';
+import { whyLost } from './failures.js';
 import { TEXT, checked, checkedOptions } from './forms.js';
+import { Limit, pause } from './limit.js';
 import { POSITION_HEADER, heightOf } from './session.js';
+import { warnOfSilence } from './transport.js';
 
 /** @typedef {import('./endpoint.js').Endpoint} Endpoint */
 /** @typedef {{ kind: string, data: string }} Message A comment, which shows that an idle node lives, has no kind. */
-/** @typedef {{ node: Endpoint, limit: TimeLimit, first: Message | void, rest: AsyncIterator<Message, void> }} Stream */
+/** @typedef {{ node: Endpoint, limit: Limit, first: Message | void, rest: AsyncIterator<Message, void> }} Stream */
 
-/** A node sends a comment after 20 s without a block. */
+/** An idle node sends a comment within 10 s, or before 0.5.0 within 20 s. */
 const SILENCE_MS = 45_000;
 const RECONNECT_MS = 100;
 /** Another node may keep more history, or have the latest rollback. */
@@ -47,11 +48,14 @@ export async function* follow(nodes, query, signal) {
   const refusing = new Set();
   let isConfirmed = false;
 
-  /** @type {(node: Endpoint, limit: TimeLimit) => Promise<Stream>} */
+  /** @type {(node: Endpoint, limit: Limit) => Promise<Stream>} */
   async function connect(node, limit) {
     refusing.delete(node);
+    // The stream outlives the attempt.
+    const own = new Limit(limit.left(), signal);
+    own.silenceMs = limit.silenceMs;
     try {
-      return await open(node, new TimeLimit(limit.left(), signal), query);
+      return await open(node, own, query);
     } catch (error) {
       const mayDiffer = error instanceof Unsupported || hasCode(error, ...ABOUT_THE_NODE);
       // Such a refusal is final only if it comes from every node.
@@ -62,9 +66,10 @@ export async function* follow(nodes, query, signal) {
   for (; ; await pause(RECONNECT_MS, signal)) {
     // After a rollback the nodes have another network id, and must get to say what it means for the position.
     const namesNetwork = query.position?.split(':').length === 3;
-    const { node, limit, first, rest } = await nodes.run(connect, { namesNetwork, signal });
+    const { node, limit, first, rest } = await nodes.run(connect, { isRead: false, namesNetwork, signal });
     refusing.clear();
     try {
+      if (await nodes.moveIfUnready(node, limit)) continue;
       for (let message = first; message; message = (await rest.next()).value) {
         signal?.throwIfAborted();
         // An idle node cannot be told from one that is cut off, except by asking another.
@@ -86,6 +91,7 @@ export async function* follow(nodes, query, signal) {
       }
     } catch (error) {
       if (!(error instanceof Passing)) throw error;
+      if (limit.signal.aborted && !signal?.aborted) warnOfSilence(node.url);
     } finally {
       limit.end();
     }
@@ -96,7 +102,7 @@ export async function* follow(nodes, query, signal) {
 
 /**
  * A stream counts as open when its first message has come.
- * @type {(node: Endpoint, limit: TimeLimit, query: Dgt.Query) => Promise<Stream>}
+ * @type {(node: Endpoint, limit: Limit, query: Dgt.Query) => Promise<Stream>}
  */
 async function open(node, limit, query) {
   try {
@@ -121,7 +127,7 @@ async function open(node, limit, query) {
   }
 }
 
-/** @type {(response: Response, limit: TimeLimit) => AsyncGenerator<Message, void>} */
+/** @type {(response: Response, limit: Limit) => AsyncGenerator<Message, void>} */
 async function* messagesOf(response, limit) {
   let [kind, data] = ['', ''];
   for await (const line of linesOf(response, limit)) {
@@ -137,7 +143,7 @@ async function* messagesOf(response, limit) {
   }
 }
 
-/** @type {(response: Response, limit: TimeLimit) => AsyncGenerator<string, void>} */
+/** @type {(response: Response, limit: Limit) => AsyncGenerator<string, void>} */
 async function* linesOf(response, limit) {
   let begun = '';
   try {
@@ -149,6 +155,6 @@ async function* linesOf(response, limit) {
       yield* lines;
     }
   } catch (error) {
-    throw error instanceof BadAnswer ? error : lost(error, limit);
+    throw error instanceof BadAnswer ? error : new Passing(whyLost(error, limit));
   }
 }

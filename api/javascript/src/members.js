@@ -89,7 +89,8 @@ async function readId(client, publicKey) {
     return member && ['member', 'retired'].includes(kind) ? reading(() => checked(member, PUBLIC_KEY)) : publicKey;
   } catch (error) {
     // An old node, or a proxy that passes only some routes.
-    if (error instanceof Unsupported || (error instanceof NodeError && error.code === null)) return publicKey;
+    const isBarred = error instanceof NodeError && error.code === null && error.status === 403;
+    if (error instanceof Unsupported || isBarred) return publicKey;
     throw error;
   }
 }

@@ -3,7 +3,7 @@
 // Each answer has its node's position. The client returns the highest with each request, so a node that lacks that
 // block waits or refuses. If the block was undone, the caller gets one error, and the client starts anew.
 
-import { POSITION } from './forms.js';
+import { POSITION, checked } from './forms.js';
 
 export const POSITION_HEADER = 'dgt-position';
 export const [UNDONE, FOREIGN] = [149, 150];
@@ -12,7 +12,16 @@ export const [UNDONE, FOREIGN] = [149, 150];
  * -1 unless it is a position.
  * @type {(position?: string | null) => bigint}
  */
-export const heightOf = position => (position && POSITION[0].test(position) ? BigInt(position.split(':')[0]) : -1n);
+export function heightOf(position) {
+  const height = position && POSITION[0].test(position) ? BigInt(position.split(':')[0]) : -1n;
+  return height < 2n ** 64n ? height : -1n;
+}
+
+/** @type {(position: string) => string} */
+export function checkedPosition(position) {
+  if (heightOf(checked(position, POSITION)) < 0) throw new RangeError('the height of a position must fit 64 bits');
+  return position;
+}
 
 /** The nodes of a client share it. They are known by their URLs. */
 export class Session {

@@ -1,7 +1,7 @@
 // Payments with the network's coin, the family `dec`.
 
 import { shortHash } from './core/addresses.js';
-import { BadAnswer, NodeError, Rejected, Undecided, Unsupported, hasCode, reading } from './errors.js';
+import { BadAnswer, DgtError, Rejected, Undecided, Unsupported, hasCode, reading } from './errors.js';
 import { DECIMAL, TEXT, checkSigner, checked, checkedBytes, checkedInteger, checkedOptions, isActor } from './forms.js';
 import { idOf } from './members.js';
 import { decimalOf } from './values.js';
@@ -186,12 +186,12 @@ export class Wallet {
   async #give(signing, terms, batch, read) {
     const earlier = beginAttempt(signing, batch.id);
     const result = await this.#client.commit(batch).catch(error => {
-      if (error instanceof Rejected || error instanceof NodeError) return error;
+      if (error instanceof DgtError && !(error instanceof Undecided)) return error;
       // The attempt stays open, also if the caller's own `fetch` was aborted.
       throw error;
     });
     endAttempt(signing, batch.id);
-    if (result instanceof NodeError) throw result;
+    if (result instanceof DgtError && !(result instanceof Rejected)) throw result;
     if (!(result instanceof Rejected)) return read(result);
     const verdict = new Verdict(this.#client, signing, batch, result);
     return standing.afterRejection(verdict, terms, earlier).catch(error => {

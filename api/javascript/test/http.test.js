@@ -3,24 +3,14 @@
 import assert from 'node:assert/strict';
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { createServer, get } from 'node:http';
+import { get } from 'node:http';
 import { Readable, pipeline } from 'node:stream';
 import test from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { BadAnswer, Client, Unavailable } from 'dgt-client';
+import { serve } from './server.js';
 
-const STATUS = JSON.stringify({ data: { node: { network_id: '0'.repeat(64) } } });
 const EXAMPLE = fileURLToPath(new URL('../example/serve.js', import.meta.url));
-
-/** A server that has a network's id, and leaves all other routes to `answer`. */
-async function serve(context, answer) {
-  const server = createServer(({ url }, response) => (url === '/status' ? response.end(STATUS) : answer(response)));
-  const seen = { connections: 0 };
-  server.on('connection', () => seen.connections++);
-  context.after(() => server.close().closeAllConnections());
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  return Object.assign(seen, { url: `http://127.0.0.1:${server.address().port}` });
-}
 
 function* forever(piece) {
   for (;;) yield piece;
@@ -83,8 +73,9 @@ test('a short timeout still lets the first node wait for the commit', async cont
 
 test('a node that refuses the token is named, and left', async context => {
   const good = await serve(context, response => response.end('{"data":1}'));
+  const refusal = JSON.stringify({ error: { code: 136, title: 'No', message: 'No.' } });
   for (const status of [401, 403]) {
-    const { url } = await serve(context, it => it.writeHead(status).end('{"error":{"code":136,"message":"No."}}'));
+    const { url } = await serve(context, it => it.writeHead(status).end(refusal));
     const client = new Client([{ url, token: 'secret' }, good.url]);
     await assert.rejects(client.get('/blocks'), { status, message: `${url}: No. (HTTP ${status}, code 136)` });
     assert.deepEqual(await client.get('/blocks'), { data: 1 });

@@ -10,10 +10,11 @@ export class RestError extends Error {
   constructor({ title, message, code }, status = 0) {
     super(message);
     this.name = title;
-    this.code = code;
+    // Some gateways' errors have the same fields, with the status as code.
+    this.code = title && code !== status ? code : undefined;
     this.status = status;
     // A proxy answers 5xx for a node that it cannot reach.
-    this.isRefusal = !!code || (status >= 400 && status < 500);
+    this.isRefusal = !!this.code || (status >= 400 && status < 500);
   }
 }
 

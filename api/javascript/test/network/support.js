@@ -54,7 +54,7 @@ export async function edited(pass, change) {
 }
 
 export const refusal = (status, code, headers) =>
-  Response.json({ error: { code, message: 'No.' } }, { status, headers });
+  Response.json({ error: { code, title: 'No', message: 'No.' } }, { status, headers });
 
 /** The tutorial's contract with a new key, and another key to pay to. */
 export async function newPayer(client) {
