@@ -1,16 +1,43 @@
 // Runs the JavaScript library for drivers.rs: one order per line, and one answer for each.
 
+import { createHash, randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
+import { setTimeout as sleep } from 'node:timers/promises';
 import * as dgt from '../../../../api/javascript/src/index.js';
 
 const { urls, token, timeout_ms, key_file } = JSON.parse(process.argv[2]);
 const nodes = urls.map((url, at) => (token && at === 0 ? { url, token } : url));
-const client = new dgt.Client(nodes, { timeoutMs: timeout_ms ?? undefined });
+const connect = (gather = false) => new dgt.Client(nodes, { timeoutMs: timeout_ms ?? undefined, gather });
+const client = connect();
 const key = await dgt.Key.fromHex(...[key_file, key_file.replace(/priv$/, 'pub')].map(it => readFileSync(it, 'utf8')));
 
-async function perform({ op, fresh, table: name = 'plain', key: id, v, version, bytes, after }) {
-  const reader = fresh ? client.fresh() : client;
+async function newBatch() {
+  const name = randomBytes(8).toString('hex');
+  const addresses = [`1cf126${createHash('sha512').update(name).digest('hex').slice(-64)}`];
+  const payload = dgt.encodeCbor({ Verb: 'set', Name: name, Value: 1n });
+  const draft = { family: 'intkey', version: '1.0', payload, inputs: addresses, outputs: addresses };
+  return dgt.signBatch(key, [await dgt.signTransaction(key, draft)]);
+}
+
+async function many({ count, each, gather }) {
+  const shared = gather ? connect(true) : client;
+  return (await Promise.all(Array.from({ length: count }, () => perform(each, shared)))).length;
+}
+
+/** The library has only one kind of stream. */
+async function idle({ ms }) {
+  const signal = AbortSignal.timeout(ms);
+  try {
+    for await (const _ of client.subscribe('*', { signal }));
+  } catch (error) {
+    if (error !== signal.reason) throw error;
+  }
+}
+
+async function perform(order, caller = client) {
+  const { op, fresh, table: name = 'plain', key: id, v, version, bytes, after } = order;
+  const reader = fresh ? caller.fresh() : caller;
   const table = new dgt.Container(reader, name, key);
   switch (op) {
     case 'get':
@@ -27,7 +54,7 @@ async function perform({ op, fresh, table: name = 'plain', key: id, v, version, 
       return (await reader.query('SELECT v FROM plain WHERE id = ?', [id])).rows[0]?.[0] ?? 0;
     case 'post': {
       const draft = { family: 'intkey', version: '1.0', payload: new Uint8Array(bytes), inputs: [], outputs: [] };
-      return client.submit(await dgt.signBatch(key, [await dgt.signTransaction(key, draft)]));
+      return caller.submit(await dgt.signBatch(key, [await dgt.signTransaction(key, draft)]));
     }
     case 'event':
       for await (const _ of client.subscribe('*')) return null;
@@ -36,6 +63,17 @@ async function perform({ op, fresh, table: name = 'plain', key: id, v, version, 
         console.warn = resolve;
         client.subscribe('*', { after, signal: AbortSignal.timeout(10_000) }).next().catch(reject);
       });
+    case 'commit':
+      return caller.submit(await newBatch());
+    case 'many':
+      return many(order);
+    case 'begin_waits':
+      for (let begun = 0; begun < order.count; begun++) client.wait(randomBytes(64).toString('hex')).catch(() => {});
+      return sleep(1000);
+    case 'idle':
+      return idle(order);
+    case 'see':
+      return client.see(order.position);
   }
 }
 
@@ -44,6 +82,7 @@ function failure(error) {
   if (error instanceof dgt.Rejected) return { error: error.isConflict && error.isFinal ? 'conflict' : 'rejected', text };
   if (error instanceof dgt.Undecided) return { error: 'undecided', text };
   if (error instanceof dgt.DgtError) return { error: 'failed', text, code: error.code };
+  if (error instanceof RangeError) return { error: 'invalid', text };
   throw error;
 }
 
@@ -66,7 +105,6 @@ function failureOfWallet(error) {
   }
   if (error instanceof dgt.AlreadyPaid) return { error: 'too late', text };
   if (error instanceof dgt.TransferIdUsed) return { error: 'id used', text };
-  if (error instanceof RangeError) return { error: 'invalid', text };
   return failure(error);
 }
 

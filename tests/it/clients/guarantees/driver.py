@@ -1,24 +1,72 @@
 """Runs the Python library for drivers.rs: one order per line, and one answer for each."""
 
+import hashlib
 import json
 import queue
+import secrets
 import sys
 import threading
+import time
 import warnings
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
+
+import cbor2
 
 import dgt
 
 options = json.loads(sys.argv[1])
 urls, token, timeout_ms = options["urls"], options["token"], options["timeout_ms"]
-client = dgt.Client(
-    urls,
-    token=token and {urls[0]: token},
-    **({"timeout": timeout_ms / 1000} if timeout_ms else {}),
-)
 key = dgt.Key.load(options["key_file"])
 
 
-def perform(order):
+def connect(gather: bool = False) -> dgt.Client:
+    timeout = timeout_ms / 1000 if timeout_ms else None
+    return dgt.Client(
+        urls, token=token and {urls[0]: token}, timeout=timeout, gather=gather
+    )
+
+
+client = connect()
+
+
+def new_batch() -> dgt.Batch:
+    name = secrets.token_hex(8)
+    addresses = ["1cf126" + hashlib.sha512(name.encode()).hexdigest()[-64:]]
+    payload = cbor2.dumps({"Verb": "set", "Name": name, "Value": 1})
+    transaction = dgt.Transaction.sign(
+        key, "intkey", "1.0", payload, inputs=addresses, outputs=addresses
+    )
+    return dgt.Batch.sign(key, [transaction])
+
+
+def many(order: dict) -> int:
+    shared = connect(gather=True) if order.get("gather") else client
+    together = threading.Barrier(order["count"])
+
+    def call(_: int) -> object:
+        together.wait()
+        return perform(order["each"], shared)
+
+    with ThreadPoolExecutor(order["count"]) as threads:
+        return len(list(threads.map(call, range(order["count"]))))
+
+
+def wait_in_vain() -> None:
+    with suppress(dgt.Error):
+        client.wait(secrets.token_hex(64))
+
+
+def idle(order: dict) -> None:
+    blocks = client.subscribe("*") if order["stream"] == "events" else client.events()
+    with ThreadPoolExecutor(1) as threads:
+        following = threads.submit(list, blocks)
+        time.sleep(order["ms"] / 1000)
+        blocks.close()
+        following.result()
+
+
+def perform(order, client=client):
     reader = client.fresh() if order.get("fresh") else client
     table = dgt.Container(reader, order.get("table", "plain"), key)
     version = order.get("version")
@@ -60,6 +108,18 @@ def perform(order):
                 daemon=True,
             ).start()
             return said.get(timeout=10)
+        case "commit":
+            return client.submit(new_batch())
+        case "many":
+            return many(order)
+        case "begin_waits":
+            for _ in range(order["count"]):
+                threading.Thread(target=wait_in_vain, daemon=True).start()
+            return time.sleep(1)
+        case "idle":
+            return idle(order)
+        case "see":
+            return client.see(order["position"])
 
 
 def use_wallet(order):
@@ -101,8 +161,6 @@ def answer_about_money(order):
         return {"error": "too late", "text": str(error)}
     except dgt.TransferIdUsed as error:
         return {"error": "id used", "text": str(error)}
-    except ValueError as error:
-        return {"error": "invalid", "text": str(error)}
 
 
 for order in map(json.loads, sys.stdin):
@@ -121,4 +179,6 @@ for order in map(json.loads, sys.stdin):
             "text": str(error),
             "code": getattr(error, "code", None),
         }
+    except ValueError as error:
+        answer = {"error": "invalid", "text": str(error)}
     print(json.dumps(answer), flush=True)
