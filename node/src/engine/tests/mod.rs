@@ -122,7 +122,6 @@ impl Bench {
             is_quorum_voting: is_quorum_heard,
             offenders: 0,
             relays: false,
-            compacts: false,
             fallbacks: 0,
         };
         EngineHandle {
