@@ -16,7 +16,7 @@
 //!   frames messages for the component port.
 //! - Tools: [`lmdb`] runs the distribution's LMDB tools, [`trace`] analyses strace recordings, and [`tools`] checks
 //!   that a test has what it needs. [`postgres`] runs a PostgreSQL server, [`processors`] Sawtooth's transaction
-//!   processors, [`chromium`] a browser, and [`wasm`] the toolchain that builds contracts.
+//!   processors, [`nginx`] a proxy, [`chromium`] a browser, and [`wasm`] the toolchain that builds contracts.
 //!
 //! [`load_generator`] is the implementation of the binary `load`. `fuzz/` and `tests/it/faults/fuzz.rs` run [`fuzz_bodies`].
 #![forbid(unsafe_code)]
@@ -34,6 +34,7 @@ pub mod docker;
 pub mod epochs;
 pub mod faults;
 pub mod feed;
+pub mod firewall;
 pub mod front;
 pub mod full_site;
 pub mod fuzz_bodies;
@@ -52,6 +53,7 @@ pub mod mixed_calls;
 pub mod money;
 pub mod namespaces;
 pub mod network_file;
+pub mod nginx;
 pub mod node;
 pub mod notes;
 pub mod page;

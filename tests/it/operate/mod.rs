@@ -17,6 +17,7 @@ mod memory_limit;
 mod monitoring;
 mod platforms;
 mod proposals;
+mod proxies;
 mod replicas;
 mod tls;
 mod users;
