@@ -26,12 +26,13 @@ pub(crate) type Hook = Arc<dyn Fn(&Error) + Send + Sync>;
 
 /// A blocking client for one or more nodes of a network.
 ///
-/// It uses one node at a time, and goes on to the next when a request fails [temporarily](Error::is_temporary). Clones
-/// are cheap, share their connections and their [position](Self::position), and may be used by many threads.
+/// It uses one node at a time, and goes on to the next when a request fails [temporarily](Error::is_temporary), or
+/// when that node says that it is not ready and another one is. Clones are cheap, share their connections and their
+/// [position](Self::position), and may be used by many threads.
 #[derive(Clone)]
 pub struct Client {
     /// Never empty.
-    nodes: Arc<[Node]>,
+    pub(crate) nodes: Arc<[Node]>,
     pub(crate) current: Arc<AtomicUsize>,
     answered: Arc<AtomicUsize>,
     pub(crate) patience: Duration,
@@ -54,7 +55,6 @@ pub struct Builder {
     /// By URL.
     tokens: BTreeMap<String, String>,
     session: Option<Session>,
-    on_retry: Option<Hook>,
 }
 
 impl Client {
@@ -70,7 +70,7 @@ impl Client {
     pub fn builder(url: &str) -> Builder {
         let rules = Rules {
             timeout: Duration::from_secs(30),
-            is_paced: true,
+            pays_in_advance: true,
             connect_timeout: None,
             silence: None,
             response_bytes: 64 << 20,
@@ -80,13 +80,15 @@ impl Client {
             token: None,
             credentials: Credentials::default(),
             gathers: false,
+            connections: 128,
+            repeats_stalled_reads: false,
+            on_retry: None,
         };
         Builder {
             urls: vec![url.to_owned()],
             rules,
             tokens: BTreeMap::new(),
             session: Some(Session::default()),
-            on_retry: None,
         }
     }
 
@@ -134,12 +136,13 @@ impl Client {
 
     /// Sends a request to any route, with failover, and parses the JSON response.
     pub fn call<T: DeserializeOwned>(&self, request: &Request) -> Result<T> {
-        self.on_any(|client| client.send(request)?.json())
+        let attempt = |client: &Self| client.send(request)?.json();
+        if request.is_read() { self.on_any(attempt) } else { self.retry(|error| Some(error), attempt) }
     }
 
-    /// Sends a request once, to the node in use. Any HTTP status counts as a response.
+    /// Sends a request to the node in use, without failover. Any HTTP status counts as a response.
     pub fn send(&self, request: &Request) -> Result<Response> {
-        self.exchange(request).map(|(response, _)| response)
+        self.node().unless_stalled(request, || self.exchange(request)).map(|(response, _)| response)
     }
 
     /// Failover for several requests that must go to the same node. `attempt` gets a client for a single node, and is
@@ -147,8 +150,21 @@ impl Client {
     pub fn retry<T, E>(
         &self,
         cause: impl Fn(&E) -> Option<&Error>,
-        mut attempt: impl FnMut(&Self) -> Result<T, E>,
+        attempt: impl FnMut(&Self) -> Result<T, E>,
     ) -> Result<T, E> {
+        let (result, served_by) = self.try_in_turn(cause, attempt);
+        if let Some(at) = served_by {
+            self.leave_if_unready(at);
+        }
+        result
+    }
+
+    /// Also returns the node whose result that is, unless the client has given up.
+    pub(crate) fn try_in_turn<T, E>(
+        &self,
+        cause: impl Fn(&E) -> Option<&Error>,
+        mut attempt: impl FnMut(&Self) -> Result<T, E>,
+    ) -> (Result<T, E>, Option<usize>) {
         let start = Instant::now();
         let first = self.current.load(Ordering::Relaxed);
         let mut on_retry = self.on_retry.as_deref();
@@ -158,11 +174,13 @@ impl Client {
             if let Ok(_) | Err(Some(Error::Undecided { cause: None, .. })) = result.as_ref().map_err(&cause) {
                 self.answered.store(at, Ordering::Relaxed);
             }
-            let Err(error) = result else { return result };
-            let Some(cause) = cause(&error).filter(|cause| self.moves_on(cause)) else { return Err(error) };
+            let Err(error) = result else { return (result, Some(at)) };
+            let Some(cause) = cause(&error).filter(|cause| self.moves_on(cause)) else {
+                return (Err(error), Some(at));
+            };
             at = self.leave(at);
             if at == first && start.elapsed() >= self.patience {
-                return Err(error);
+                return (Err(error), None);
             }
             if let Some(hook) = on_retry.take_if(|_| !matches!(cause, Error::Undecided { .. })) {
                 hook(cause);
@@ -173,7 +191,7 @@ impl Client {
                 std::thread::sleep(rest.clamp(PAUSE, left));
                 let mut order = (first..self.nodes.len()).chain(0..first);
                 let Some(rested) = order.find(|at| self.nodes[*at].rest().is_zero()) else {
-                    return Err(error);
+                    return (Err(error), None);
                 };
                 at = rested;
                 self.current.store(at, Ordering::Relaxed);
@@ -203,10 +221,6 @@ impl Client {
     /// A client for the reads that belong to a write.
     pub(crate) fn at_newest(&self) -> Self {
         Self { is_fresh: false, head: None, ..self.clone() }
-    }
-
-    pub(crate) fn on_any<T>(&self, attempt: impl FnMut(&Self) -> Result<T>) -> Result<T> {
-        self.retry(|error| Some(error), attempt)
     }
 
     /// A GET request with the parameters of [`Client::as_of`] and [`Client::after`].
@@ -266,22 +280,24 @@ impl Builder {
         self
     }
 
-    /// Calls `hook` when an operation has failed for the first time and is tried again.
-    pub fn on_retry(self, hook: impl Fn(&Error) + Send + Sync + 'static) -> Self {
-        Self { on_retry: Some(Arc::new(hook)), ..self }
-    }
-
-    /// Limits a whole request, not counting the time that it asks the node to wait. It replaces the
-    /// [`stall_timeout`](Self::stall_timeout), so a large request may never get through a slow link.
-    pub fn timeout(mut self, limit: Duration) -> Self {
-        (self.rules.timeout, self.rules.is_paced) = (limit, false);
+    /// Calls `hook` when an operation has failed for the first time and is tried again, and when a connection has
+    /// gone silent and is replaced. Without a hook, the latter is logged through `tracing`.
+    pub fn on_retry(mut self, hook: impl Fn(&Error) + Send + Sync + 'static) -> Self {
+        self.rules.on_retry = Some(Arc::new(hook));
         self
     }
 
-    /// Like [`timeout`](Self::timeout), but each 32 KiB of the request add a second. So do those of the response, up to
-    /// `limit` from their arrival. The default is 30 s.
+    /// Limits a request, not counting the time that it asks the node to wait. Each 32 KiB that have moved add a second,
+    /// up to `limit` from then. So a slow transfer goes on, and a silent node ends it after `limit`.
+    pub fn timeout(mut self, limit: Duration) -> Self {
+        (self.rules.timeout, self.rules.pays_in_advance) = (limit, false);
+        self
+    }
+
+    /// Like [`timeout`](Self::timeout), but the request's bytes add their time in advance, and a query may take as
+    /// long as its node allows. The default is 30 s.
     pub fn stall_timeout(mut self, limit: Duration) -> Self {
-        (self.rules.timeout, self.rules.is_paced) = (limit, true);
+        (self.rules.timeout, self.rules.pays_in_advance) = (limit, true);
         self
     }
 
@@ -294,6 +310,13 @@ impl Builder {
     /// Limits each read, write and name lookup, also while the node was asked to wait.
     pub fn silence_timeout(mut self, limit: Duration) -> Self {
         self.rules.silence = Some(limit);
+        self
+    }
+
+    /// Limits the requests that are under way at each node. Half may be posts, a quarter reads, and a quarter waits for
+    /// statuses, but at least one each. Further ones wait for their turn. Subscriptions do not count. The default is 128.
+    pub fn connections(mut self, limit: usize) -> Self {
+        self.rules.connections = limit;
         self
     }
 
@@ -350,6 +373,13 @@ impl Builder {
         self
     }
 
+    /// For the commands, which try a node only once, but must not lose a long download to one forgotten connection.
+    #[doc(hidden)]
+    pub fn repeating_stalled_reads(mut self) -> Self {
+        self.rules.repeats_stalled_reads = true;
+        self
+    }
+
     #[doc(hidden)]
     pub fn session(self, session: Session) -> Self {
         Self { session: Some(session), ..self }
@@ -377,7 +407,7 @@ impl Builder {
             current: Arc::default(),
             answered: Arc::default(),
             patience: Duration::ZERO,
-            on_retry: self.on_retry,
+            on_retry: self.rules.on_retry,
             head: None,
             after: None,
             needs_complete: false,

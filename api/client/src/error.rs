@@ -2,6 +2,7 @@
 
 use std::fmt;
 use std::io::ErrorKind as IoErrorKind;
+use std::sync::Arc;
 use std::time::Duration;
 
 use dgt_api_types::{ErrorKind, LINKS_FULL, NOT_FORWARDED};
@@ -120,19 +121,45 @@ impl Error {
     }
 
     /// Whether a node may have accepted the batches of a request that failed with this error.
+    ///
+    /// Only a node's own refusal rules that out, or a failure before the request left. A gateway may give any answer
+    /// after it has passed the request on.
     pub fn may_have_arrived(&self) -> bool {
         match self {
-            Self::NoAnswer { cause, .. } => match &*cause.0 {
-                ureq::Error::Io(error) => error.kind() != IoErrorKind::ConnectionRefused,
-                ureq::Error::HostNotFound | ureq::Error::BadUri(_) => false,
-                _ => true,
-            },
-            Self::BrokenAnswer { .. } | Self::Undecided { .. } => true,
+            Self::NoAnswer { cause, .. } => cause.was_sent,
+            Self::BrokenAnswer { .. }
+            | Self::Http { .. }
+            | Self::Unexpected { .. }
+            | Self::Undecided { .. } => true,
             // A replica's source may have taken them without answering.
             Self::Refused(refusal) if refusal.message.contains(NOT_FORWARDED) => true,
-            _ => {
-                self.status().is_some_and(|it| it.is_server_error() && it != StatusCode::SERVICE_UNAVAILABLE)
+            Self::Refused(Refusal { status, .. }) => {
+                status.is_server_error() && *status != StatusCode::SERVICE_UNAVAILABLE
             }
+            _ => false,
+        }
+    }
+
+    /// Whether the request was refused for its size.
+    pub fn is_too_large(&self) -> bool {
+        self.status().is_some_and(|status| matches!(status.as_u16(), 413 | 414 | 431))
+    }
+
+    /// The failure of a shared request, for one of its callers.
+    pub(crate) fn shared(&self, url: &str) -> Self {
+        match self {
+            Self::NoAnswer { url, cause } => Self::NoAnswer { url: url.clone(), cause: cause.clone() },
+            Self::Refused(refusal) => Self::Refused(refusal.clone()),
+            Self::Http { url, status, text } => {
+                Self::Http { url: url.clone(), status: *status, text: text.clone() }
+            }
+            Self::Unexpected { url, problem } => {
+                Self::Unexpected { url: url.clone(), problem: problem.clone() }
+            }
+            _ => Self::NoAnswer {
+                url: url.to_owned(),
+                cause: TransportError::new(std::io::Error::other(self.to_string())),
+            },
         }
     }
 }
@@ -185,17 +212,54 @@ pub(crate) fn escaped(text: &str) -> String {
 }
 
 /// A failure of the connection, of TLS or of HTTP itself.
-#[derive(Debug, thiserror::Error)]
-#[error(transparent)]
-pub struct TransportError(Box<ureq::Error>);
+#[derive(Clone, Debug)]
+pub struct TransportError {
+    cause: Arc<ureq::Error>,
+    /// Whether any byte of the request has left.
+    was_sent: bool,
+}
+
+impl fmt::Display for TransportError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.cause.fmt(f)
+    }
+}
+
+impl std::error::Error for TransportError {
+    fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
+        self.cause.source()
+    }
+}
 
 impl TransportError {
     pub(crate) fn new(error: impl Into<ureq::Error>) -> Self {
-        Self(Box::new(error.into()))
+        Self { cause: Arc::new(error.into()), was_sent: true }
+    }
+
+    pub(crate) fn unsent(error: impl Into<ureq::Error>) -> Self {
+        Self { was_sent: false, ..Self::new(error) }
+    }
+
+    /// Whether the other end was silent for too long, as opposed to closing or refusing the connection.
+    pub(crate) fn is_silence(&self) -> bool {
+        match &*self.cause {
+            ureq::Error::Timeout(_) => true,
+            // The system reports the last obstacle that it met, if there was one.
+            ureq::Error::Io(error) => matches!(
+                error.kind(),
+                IoErrorKind::TimedOut | IoErrorKind::HostUnreachable | IoErrorKind::NetworkUnreachable
+            ),
+            _ => false,
+        }
+    }
+
+    /// Whether the other end has closed the connection instead of answering.
+    pub(crate) fn is_reset(&self) -> bool {
+        self.was_sent && !self.is_silence()
     }
 
     fn hint(&self, url: &str) -> &'static str {
-        match *self.0 {
+        match *self.cause {
             _ if url.starts_with("https:") => {
                 "is the node running, with TLS, and is its certificate trusted?"
             }

@@ -10,6 +10,7 @@ use serde_json::json;
 use crate::client::{Client, PAUSE};
 use crate::error::{Error, Result, TransportError};
 use crate::request::Request;
+use crate::stopper::Stopper;
 use crate::stream::{PATH, Stream};
 
 /// An iterator over the selected events, block by block, without gaps or repeats. When a connection ends, it resumes at
@@ -33,6 +34,7 @@ pub struct EventSubscription {
     stream: Option<Stream>,
     has_yielded: bool,
     has_warned: bool,
+    stopper: Stopper,
     is_over: bool,
 }
 
@@ -49,6 +51,7 @@ impl Client {
             stream: None,
             has_yielded: false,
             has_warned: false,
+            stopper: Stopper::default(),
             is_over: false,
         }
     }
@@ -63,6 +66,11 @@ impl EventSubscription {
     /// Continues after this position, if there is one.
     pub fn after(self, position: impl Into<Option<Position>>) -> Self {
         Self { position: position.into(), stream: None, has_yielded: false, ..self }
+    }
+
+    /// A handle with which another thread ends this subscription.
+    pub fn stopper(&self) -> Stopper {
+        self.stopper.clone()
     }
 
     fn read(&mut self) -> Result<EventBlock> {
@@ -99,7 +107,8 @@ impl EventSubscription {
     fn read_node(&mut self) -> Result<Option<EventBlock>> {
         let node = self.client.only(self.at);
         let mut is_alive = self.stream.is_some();
-        let mut stream = self.stream.take().map_or_else(|| Stream::open(&node, self.request()), Ok)?;
+        let mut stream =
+            self.stream.take().map_or_else(|| Stream::open(&node, self.request(), &self.stopper), Ok)?;
         while let Some(message) = stream.next_message()? {
             if !std::mem::replace(&mut is_alive, true) && message.name.is_empty() {
                 self.warn_if_behind(node.url(), stream.position);
@@ -172,11 +181,12 @@ impl Iterator for EventSubscription {
     type Item = Result<EventBlock>;
 
     fn next(&mut self) -> Option<Self::Item> {
-        if self.is_over {
+        if self.is_over || self.stopper.is_stopped() {
             return None;
         }
         let block = self.read();
         self.is_over = block.as_ref().is_err_and(|error| !error.is_temporary());
-        Some(block)
+        // A read that was stopped ends with an error, which is of no interest.
+        Some(block).filter(|block| block.is_ok() || !self.stopper.is_stopped())
     }
 }

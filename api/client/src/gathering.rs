@@ -1,25 +1,27 @@
-//! Sends the batches that threads commit at the same time in one request.
+//! Sends the batches that threads commit at the same time in one request. This is request coalescing.
 //!
 //! A batch leaves at once unless a post is under way at its node. Then it waits for the end of that post, but never
 //! long, and leaves with all that have come meanwhile. Each thread learns what a post of its own would have told it, so
-//! failover and verdicts work as without gathering.
+//! failover and verdicts work as without gathering. If a list is too large for a proxy, later ones are half as large.
 
 use std::io;
 use std::sync::mpsc::{Sender, channel};
 use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
-use dgt_api_types::BatchStatus;
 use ledger_types::proto::client::Batch;
 use prost::Message as _;
 
-use crate::error::{Error, Result, TransportError};
+use crate::error::{Error, TransportError};
+use crate::submit::Handover;
 
 /// How long a slow post can hold up the next one.
 const LONGEST_WAIT: Duration = Duration::from_millis(250);
 const MOST_BATCHES: usize = 100;
 /// A larger batch gains nothing, and would slow the others down.
 const BATCH_BYTES: usize = 8 * 1024;
+/// How long lists stay small. A node that restarts looks like a proxy that resets large requests.
+const LIMIT_KEPT: Duration = Duration::from_secs(300);
 
 #[derive(Default)]
 pub(crate) struct Gathering {
@@ -30,9 +32,26 @@ pub(crate) struct Gathering {
 #[derive(Default)]
 struct Lists {
     under_way: usize,
-    /// The lists that wait, each with its number and without its first batch, whose thread will post it.
-    waiting: Vec<(u64, Vec<Follower>)>,
+    /// In the order of their numbers.
+    waiting: Vec<List>,
     count: u64,
+    limit: Option<SizeLimit>,
+}
+
+/// Batches that will leave together. The thread of the first one posts them.
+struct List {
+    number: u64,
+    batches: Vec<Batch>,
+    /// One for each batch.
+    callers: Vec<Sender<Share>>,
+    bytes: usize,
+}
+
+/// Half the size of the smallest list that was too large.
+#[derive(Clone, Copy)]
+struct SizeLimit {
+    bytes: usize,
+    since: Instant,
 }
 
 /// A post that is under way. It ends also if a token's function panics.
@@ -45,76 +64,88 @@ impl Drop for Turn<'_> {
     }
 }
 
-type Follower = (Batch, Sender<Share>);
-
 /// What became of a list, for one of its batches.
 enum Share {
-    Taken(Option<BatchStatus>),
+    Answered(Handover),
     /// The node takes all or none, so another batch may be the cause.
     Refused,
-    Lost(String),
+    TooLarge {
+        may_have_arrived: bool,
+    },
 }
 
 impl Gathering {
-    /// Returns the batch's status, if the answer has one. `send` posts a list to the node at `url`.
-    pub(crate) fn post(
-        &self,
-        url: &str,
-        batch: &Batch,
-        send: impl Fn(&[Batch]) -> Result<Vec<BatchStatus>>,
-    ) -> Result<Vec<BatchStatus>> {
+    /// `send` posts a list to the node at `url`.
+    pub(crate) fn post(&self, url: &str, batch: &Batch, send: impl Fn(&[Batch]) -> Handover) -> Handover {
         let alone = || send(std::slice::from_ref(batch));
         if batch.encoded_len() > BATCH_BYTES {
             return alone();
         }
-        let (sender, share) = channel();
+        let mut is_repeated = false;
+        let last = loop {
+            match self.share(url, batch, &send) {
+                Share::Answered(handover) => break handover,
+                Share::Refused => break alone(),
+                Share::TooLarge { may_have_arrived } => is_repeated |= may_have_arrived,
+            }
+        };
+        Handover { is_repeated: is_repeated || last.is_repeated, ..last }
+    }
+
+    /// Joins the newest list, or begins one and posts it.
+    fn share(&self, url: &str, batch: &Batch, send: impl Fn(&[Batch]) -> Handover) -> Share {
+        let (caller, share) = channel();
         let mut lists = self.lock();
-        match lists.waiting.last_mut().filter(|(_, followers)| !is_full(followers)) {
-            Some((_, followers)) => {
-                followers.push((batch.clone(), sender));
-                if is_full(followers) {
+        let room = lists.most_bytes().saturating_sub(batch.encoded_len());
+        match lists.waiting.last_mut().filter(|list| !list.is_full() && list.bytes <= room) {
+            Some(list) => {
+                list.add(batch, caller);
+                if list.is_full() {
                     self.changed.notify_all();
                 }
                 drop(lists);
             }
             None => {
-                let (mut batches, mut senders): (Vec<_>, Vec<_>) = self.await_turn(lists).into_iter().unzip();
-                batches.insert(0, batch.clone());
-                senders.insert(0, sender);
+                lists.count += 1;
+                let mut list =
+                    List { number: lists.count, batches: Vec::new(), callers: Vec::new(), bytes: 0 };
+                list.add(batch, caller);
+                let list = self.await_turn(lists, list);
                 let turn = Turn(self);
-                let answer = send(&batches);
+                let handover = send(&list.batches);
                 drop(turn);
-                if batches.len() == 1 {
-                    return answer;
+                if list.batches.len() == 1 {
+                    return Share::Answered(handover);
                 }
-                senders.iter().zip(shares(answer)).for_each(|(sender, share)| _ = sender.send(share));
+                if handover.answer.as_ref().is_err_and(may_be_too_large) {
+                    self.lock().shrink_below(list.bytes);
+                }
+                for (at, caller) in list.callers.iter().enumerate() {
+                    let _ = caller.send(share_of(&handover, at, url));
+                }
             }
         }
-        match share
-            .recv()
-            .unwrap_or_else(|_| Share::Lost("the thread that posted the batch has panicked".into()))
-        {
-            Share::Taken(status) => Ok(Vec::from_iter(status)),
-            Share::Refused => alone(),
-            Share::Lost(cause) => Err(Error::NoAnswer {
-                url: url.to_owned(),
-                cause: TransportError::new(io::Error::other(cause)),
-            }),
-        }
+        share.recv().unwrap_or_else(|_| {
+            let cause =
+                TransportError::new(io::Error::other("the thread that posted the batch has panicked"));
+            Share::Answered(Handover {
+                answer: Err(Error::NoAnswer { url: url.to_owned(), cause }),
+                is_repeated: false,
+            })
+        })
     }
 
-    /// Begins a list, and returns those that have joined it by the time that it may leave.
-    fn await_turn(&self, mut lists: MutexGuard<'_, Lists>) -> Vec<Follower> {
-        lists.count += 1;
-        let number = lists.count;
-        lists.waiting.push((number, Vec::new()));
-        let place = |lists: &Lists| lists.waiting.partition_point(|(other, _)| *other < number);
-        let must_wait = |lists: &mut Lists| lists.under_way > 0 && !is_full(&lists.waiting[place(lists)].1);
+    /// Lets others join a new list, and returns it when it may leave.
+    fn await_turn(&self, mut lists: MutexGuard<'_, Lists>, list: List) -> List {
+        let number = list.number;
+        lists.waiting.push(list);
+        let place = |lists: &Lists| lists.waiting.partition_point(|other| other.number < number);
+        let must_wait = |lists: &mut Lists| lists.under_way > 0 && !lists.waiting[place(lists)].is_full();
         let waited = self.changed.wait_timeout_while(lists, LONGEST_WAIT, must_wait);
         let (mut lists, _) = waited.unwrap_or_else(PoisonError::into_inner);
         lists.under_way += 1;
         let place = place(&lists);
-        lists.waiting.remove(place).1
+        lists.waiting.remove(place)
     }
 
     fn lock(&self) -> MutexGuard<'_, Lists> {
@@ -122,17 +153,42 @@ impl Gathering {
     }
 }
 
-fn is_full(followers: &[Follower]) -> bool {
-    followers.len() + 1 >= MOST_BATCHES
+impl Lists {
+    fn most_bytes(&self) -> usize {
+        self.limit.filter(|limit| limit.since.elapsed() < LIMIT_KEPT).map_or(usize::MAX, |limit| limit.bytes)
+    }
+
+    fn shrink_below(&mut self, failed_bytes: usize) {
+        self.limit =
+            Some(SizeLimit { bytes: self.most_bytes().min(failed_bytes / 2), since: Instant::now() });
+    }
 }
 
-/// One for each batch of the list, and more.
-fn shares(answer: Result<Vec<BatchStatus>>) -> impl Iterator<Item = Share> {
-    let mut answer = answer.map(Vec::into_iter);
-    std::iter::repeat_with(move || match &mut answer {
-        Ok(statuses) => Share::Taken(statuses.next()),
-        Err(error) if !error.may_have_arrived() => Share::Refused,
-        Err(Error::NoAnswer { cause, .. }) => Share::Lost(cause.to_string()),
-        Err(error) => Share::Lost(error.to_string()),
-    })
+impl List {
+    fn add(&mut self, batch: &Batch, caller: Sender<Share>) {
+        self.bytes += batch.encoded_len();
+        self.batches.push(batch.clone());
+        self.callers.push(caller);
+    }
+
+    fn is_full(&self) -> bool {
+        self.batches.len() >= MOST_BATCHES
+    }
+}
+
+/// Some proxies close the connection while a request that they refuse is still being sent.
+fn may_be_too_large(error: &Error) -> bool {
+    error.is_too_large() || matches!(error, Error::NoAnswer { cause, .. } if cause.is_reset())
+}
+
+fn share_of(handover: &Handover, at: usize, url: &str) -> Share {
+    let answer = match &handover.answer {
+        Ok(statuses) => Ok(Vec::from_iter(statuses.get(at).cloned())),
+        Err(error) if may_be_too_large(error) => {
+            return Share::TooLarge { may_have_arrived: error.may_have_arrived() };
+        }
+        Err(error) if !error.may_have_arrived() => return Share::Refused,
+        Err(error) => Err(error.shared(url)),
+    };
+    Share::Answered(Handover { answer, is_repeated: handover.is_repeated })
 }

@@ -1,23 +1,26 @@
 //! One request to one node.
 
-use std::fmt;
 use std::str::FromStr;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
+use std::{fmt, io};
 
-use dgt_api_types::ErrorKind;
-use dgt_api_types::transfer::time_for;
+use dgt_api_types::{ErrorKind, READY_HEADER};
 use ureq::config::RedirectAuthHeaders;
 use ureq::http::header::{AUTHORIZATION, RETRY_AFTER, WWW_AUTHENTICATE};
-use ureq::http::{self, Method};
+use ureq::http::{self, Method, StatusCode};
 use ureq::{AsSendBody, Body};
 
+use crate::client::Hook;
 use crate::credentials::Credentials;
 use crate::error::{Error, Result, TransportError};
 use crate::gathering::Gathering;
 use crate::known_contracts::KnownContracts;
+use crate::lanes::{Lanes, Turn};
+use crate::readiness::Readiness;
 use crate::request::{Request, Response, TimeLimit};
-use crate::transport::paced::{self, Pace};
+use crate::timing::{Timing, finite};
+use crate::transport::watch::{PROBE_EVERY, Progress, Watch};
 use crate::transport::ways::Ways;
 use crate::transport::{self, Proxies, pinned};
 use crate::url::{base, check, has_token, is_own_machine, parsed, without_password};
@@ -26,19 +29,13 @@ use crate::url::{base, check, has_token, is_own_machine, parsed, without_passwor
 const REDIRECTS: u32 = 10;
 /// A shorter token is no secret, and may be a part of any word.
 const SECRET_BYTES: usize = 16;
-/// Longer time limits count as none. ureq adds them to the current time, and would panic on `Duration::MAX`.
-const LONGEST: Duration = Duration::from_secs(u32::MAX as u64);
-
-fn finite(limit: Option<Duration>) -> Option<Duration> {
-    limit.filter(|limit| *limit < LONGEST)
-}
 
 /// How a client treats each of its nodes. [`Builder`](crate::Builder) describes the fields.
 #[derive(Clone)]
 pub(crate) struct Rules {
     pub(crate) timeout: Duration,
-    /// Whether the timeout is a stall timeout.
-    pub(crate) is_paced: bool,
+    /// Whether the timeout is a stall timeout, under which a body earns its time before it is sent.
+    pub(crate) pays_in_advance: bool,
     pub(crate) connect_timeout: Option<Duration>,
     pub(crate) silence: Option<Duration>,
     pub(crate) response_bytes: u64,
@@ -48,26 +45,14 @@ pub(crate) struct Rules {
     pub(crate) token: Option<String>,
     pub(crate) credentials: Credentials,
     pub(crate) gathers: bool,
+    pub(crate) connections: usize,
+    pub(crate) repeats_stalled_reads: bool,
+    pub(crate) on_retry: Option<Hook>,
 }
 
 impl Rules {
-    /// The limit on the whole request, and the one that its answer extends.
-    fn time_of(&self, request: &Request) -> (Option<Duration>, Option<Pace>) {
-        let (wait, most) = match request.time {
-            TimeLimit::After(wait) => (wait, None),
-            TimeLimit::AtMost(most) => (Duration::ZERO, Some(most)),
-            TimeLimit::WhileAlive => return ((!self.is_paced).then_some(self.timeout), None),
-            TimeLimit::Exactly(limit) => return (limit, None),
-        };
-        let time = self.timeout.saturating_add(wait);
-        if !self.is_paced {
-            return (most.or(Some(time)), None);
-        }
-        // The body earns its time in advance. Buffers take it at once, and a replica answers only after passing it on.
-        let time = time.saturating_add(time_for(request.body.len() as u64));
-        let pace =
-            finite(Some(time)).map(|time| Pace { deadline: Instant::now() + time, patience: self.timeout });
-        (most.or(Some(time.saturating_add(time_for(self.response_bytes)))), pace)
+    fn time_to_connect(&self) -> Duration {
+        self.connect_timeout.unwrap_or(self.timeout)
     }
 }
 
@@ -77,6 +62,8 @@ pub(crate) struct Node {
     pub(crate) url: String,
     ways: Ways,
     rules: Rules,
+    lanes: Arc<Lanes>,
+    pub(crate) readiness: Arc<Readiness>,
     /// When the node's last answer asked to be left alone, and for how long.
     resting: Arc<Mutex<Option<(Instant, Duration)>>>,
     pub(crate) gathering: Option<Arc<Gathering>>,
@@ -91,6 +78,23 @@ pub(crate) struct Opened {
     limit: u64,
     /// The token that was sent. Errors end up in logs, and a server may quote it.
     token: Option<String>,
+    /// Whether the request had left once before, on a connection that gave no answer.
+    pub(crate) is_repeated: bool,
+    turn: Option<Turn>,
+}
+
+/// One sending of a request.
+#[derive(Clone, Copy)]
+struct Attempt<'a> {
+    request: &'a Request,
+    /// The URL to show in messages.
+    url: &'a str,
+    added: &'a [(&'a str, &'a str)],
+    token: Option<&'a str>,
+    silence: Option<Duration>,
+    timing: &'a Timing,
+    began: Instant,
+    needs_new_connection: bool,
 }
 
 impl Node {
@@ -113,8 +117,7 @@ impl Node {
         if rules.token.is_some() || url != whole {
             rules.credentials = Credentials::default();
         }
-        let mut config =
-            transport::config(&whole).timeout_connect(finite(rules.connect_timeout.or(Some(rules.timeout))));
+        let mut config = transport::config(&whole).timeout_connect(finite(Some(rules.time_to_connect())));
         if has_token {
             config = config.redirect_auth_headers(RedirectAuthHeaders::Never);
         }
@@ -123,7 +126,17 @@ impl Node {
         }
         let proxies = if rules.uses_proxy { Proxies::of_environment() } else { Proxies::default() };
         let ways = Ways::new(&url, config.build(), proxies, pins.filter(|_| url.starts_with("https:")));
-        Ok(Self { url, ways, rules, resting: Arc::default(), gathering, known_contracts: Arc::default() })
+        let lanes = Arc::new(Lanes::new(rules.connections));
+        Ok(Self {
+            url,
+            ways,
+            rules,
+            lanes,
+            readiness: Arc::default(),
+            resting: Arc::default(),
+            gathering,
+            known_contracts: Arc::default(),
+        })
     }
 
     /// What is left of the node's last `Retry-After`.
@@ -132,46 +145,97 @@ impl Node {
         resting.map_or(Duration::ZERO, |(since, pause)| pause.saturating_sub(since.elapsed()))
     }
 
-    /// Whether the node answers at all.
-    fn is_alive(&self) -> bool {
-        let probe = Request::get("/healthz").timeout(Some(paced::PROBE_EVERY));
-        self.open(&probe, &[], None).and_then(Opened::read).is_ok()
+    /// Makes a request, and once more if its answer stalls and the rules ask for that.
+    pub(crate) fn unless_stalled<T>(&self, request: &Request, exchange: impl Fn() -> Result<T>) -> Result<T> {
+        let first = exchange();
+        match &first {
+            Err(error @ Error::BrokenAnswer { cause, .. })
+                if cause.is_silence() && self.rules.repeats_stalled_reads && request.is_read() =>
+            {
+                self.report_silence(error);
+                exchange()
+            }
+            _ => first,
+        }
     }
 
-    /// Sends a request with `added` parameters, and reads the response's head. `silence` applies unless the rules have a
-    /// limit.
+    /// Says that a connection has gone silent, and that the client goes on with another.
+    pub(crate) fn report_silence(&self, error: &Error) {
+        match &self.rules.on_retry {
+            Some(hook) => hook(error),
+            None => {
+                tracing::warn!(target: "dgt::http", %error, "a connection has gone silent; making a new one")
+            }
+        }
+    }
+
+    /// Whether the node answers at all. The request that wants to know has a turn, so this needs none.
+    fn is_alive(&self) -> bool {
+        let probe = Request::get("/healthz").timeout(Some(PROBE_EVERY));
+        self.open_in(None, &probe, &[], None).and_then(Opened::read).is_ok()
+    }
+
+    /// Sends a request with `added` parameters when it is its turn, and reads the response's head. `silence` applies
+    /// unless the rules have a limit.
     pub(crate) fn open(
         &self,
         request: &Request,
         added: &[(&str, &str)],
         silence: Option<Duration>,
     ) -> Result<Opened> {
+        // A stream would never give its place back.
+        if matches!(request.time, TimeLimit::Exactly(None)) {
+            return self.open_in(None, request, added, silence);
+        }
+        let patience = Timing::of(request, &self.rules).patience.unwrap_or(self.rules.timeout);
+        let turn = self.lanes.of(request).enter(patience).ok_or_else(|| {
+            let cause =
+                io::Error::new(io::ErrorKind::TimedOut, "all connections are waiting for earlier answers");
+            Error::NoAnswer {
+                url: format!("{}{}", self.url, request.path),
+                cause: TransportError::unsent(cause),
+            }
+        })?;
+        self.open_in(Some(turn), request, added, silence)
+    }
+
+    fn open_in(
+        &self,
+        turn: Option<Turn>,
+        request: &Request,
+        added: &[(&str, &str)],
+        silence: Option<Duration>,
+    ) -> Result<Opened> {
         let url = format!("{}{}", self.url, request.path);
-        let silence = self.rules.silence.or(silence);
         let search = self.rules.credentials.search(&self.url)?;
         if search.found.is_some() {
             check_confidential(&self.url)?;
         }
         let token = search.found.as_ref().map(|found| &*found.token).or(self.rules.token.as_deref());
-        let response = match request.method {
-            Method::GET => self.run((request, added), (), token, silence),
-            _ => self.run((request, added), &request.body, token, silence),
+        let timing = Timing::of(request, &self.rules);
+        let first = Attempt {
+            request,
+            url: &url,
+            added,
+            token,
+            silence: self.rules.silence.or(silence),
+            timing: &timing,
+            began: turn.as_ref().map_or_else(Instant::now, |turn| turn.began),
+            needs_new_connection: timing.kept.is_none(),
         };
-        let response = match response {
-            Ok(response) => response,
-            Err(ureq::Error::Other(obstacle)) => {
-                return Err(Error::Proxy { url, problem: obstacle.to_string() });
+        let (response, is_repeated) = match self.send(first) {
+            (Err(failure), Progress::Unheard) if !timing.is_over(first.began) => {
+                (self.repeat(first, failure)?, true)
             }
-            Err(ureq::Error::Http(error)) => {
-                return Err(Error::InvalidRequest { url, problem: error.to_string() });
-            }
-            Err(error) => return Err(Error::NoAnswer { url, cause: TransportError::new(error) }),
+            (response, _) => (response?, false),
         };
+        turn.iter().for_each(Turn::note_answer);
         if let Some(problem) = transport::redirection(&response) {
             return Err(Error::Unexpected { url, problem });
         }
-        let opened =
-            Opened { url, response, limit: self.rules.response_bytes, token: token.map(str::to_owned) };
+        let (limit, token) = (self.rules.response_bytes, token.map(str::to_owned));
+        let opened = Opened { url, response, limit, token, is_repeated, turn };
+        self.readiness.note(&opened);
         let pause =
             opened.header(RETRY_AFTER.as_str()).map(|seconds| (Instant::now(), Duration::from_secs(seconds)));
         *self.resting.lock().unwrap_or_else(PoisonError::into_inner) = pause;
@@ -181,13 +245,50 @@ impl Node {
         }
     }
 
-    fn run(
-        &self,
-        (request, added): (&Request, &[(&str, &str)]),
-        body: impl AsSendBody,
-        token: Option<&str>,
-        silence: Option<Duration>,
-    ) -> Result<http::Response<Body>, ureq::Error> {
+    /// Sends a request again on a new connection, because a kept one was closed or has stayed silent.
+    fn repeat(&self, first: Attempt<'_>, failure: Error) -> Result<http::Response<Body>> {
+        if matches!(&failure, Error::NoAnswer { cause, .. } if cause.is_silence()) {
+            self.report_silence(&failure);
+        }
+        // A query may only have been slow, and then needs all of its time again.
+        let began =
+            if matches!(first.request.time, TimeLimit::WhileAlive) { Instant::now() } else { first.began };
+        let (response, _) = self.send(Attempt { began, needs_new_connection: true, ..first });
+        let is_accepted = response.as_ref().is_ok_and(|response| response.status() == StatusCode::ACCEPTED);
+        // A refusal of the second copy says nothing about the first.
+        if first.request.is_submission() && !is_accepted { Err(failure) } else { response }
+    }
+
+    fn send(&self, attempt: Attempt<'_>) -> (Result<http::Response<Body>>, Progress) {
+        let Attempt { request, timing, .. } = attempt;
+        let probed = matches!(request.time, TimeLimit::WhileAlive).then(|| self.clone());
+        let watch = Watch {
+            pace: timing.pace(attempt.began),
+            kept_limit: timing.kept,
+            needs_new: attempt.needs_new_connection,
+            probe: probed.map(|node| Arc::new(move || node.is_alive()) as _),
+            stopper: request.stopper.clone(),
+        };
+        let (response, progress) = watch.over(|| match request.method {
+            Method::GET => self.run(attempt, ()),
+            _ => self.run(attempt, &request.body),
+        });
+        let failure = |error| {
+            let url = attempt.url.to_owned();
+            match error {
+                ureq::Error::Other(obstacle) => Error::Proxy { url, problem: obstacle.to_string() },
+                ureq::Error::Http(error) => Error::InvalidRequest { url, problem: error.to_string() },
+                _ if progress == Progress::Unsent => {
+                    Error::NoAnswer { url, cause: TransportError::unsent(error) }
+                }
+                _ => Error::NoAnswer { url, cause: TransportError::new(error) },
+            }
+        };
+        (response.map_err(failure), progress)
+    }
+
+    fn run(&self, attempt: Attempt<'_>, body: impl AsSendBody) -> Result<http::Response<Body>, ureq::Error> {
+        let Attempt { request, added, token, silence, timing, began, .. } = attempt;
         let mut head =
             http::Request::builder().method(&request.method).uri(self.url.clone() + &request.target(added));
         for (name, value) in &request.headers {
@@ -197,17 +298,19 @@ impl Node {
             head = head.header(AUTHORIZATION, format!("Bearer {token}"));
         }
         let is_read = request.method == Method::GET;
-        let (time, pace) = self.rules.time_of(request);
-        let began = Instant::now();
-        let agent = self.ways.choose(&self.url, self.rules.timeout.min(time.unwrap_or(Duration::MAX)));
-        let time = time.map(|time| time.saturating_sub(began.elapsed()).max(time / 2));
-        let step = finite(self.rules.silence.or(pace.map(|pace| pace.patience)));
-        let probed = matches!(request.time, TimeLimit::WhileAlive).then(|| self.clone());
-        paced::set(pace, probed.map(|node| Arc::new(move || node.is_alive()) as _));
+        let agent =
+            self.ways.choose(&self.url, self.rules.timeout.min(timing.whole.unwrap_or(Duration::MAX)));
+        // To ureq, zero is no limit.
+        let left = |limit: Duration| limit.saturating_sub(began.elapsed()).max(Duration::from_millis(1));
+        let connect = self.rules.time_to_connect().min(timing.patience.map_or(Duration::MAX, left));
+        let step = finite(self.rules.silence.or(timing.pace(began).map(|pace| pace.patience)));
+        // Probes end with the answer's head, and its body must not stall for ever either.
+        let silence = silence.or(matches!(request.time, TimeLimit::WhileAlive).then_some(self.rules.timeout));
         let mut configured = agent
             .configure_request(head.body(body)?)
-            .timeout_global(finite(time))
+            .timeout_global(timing.whole.map(left))
             .timeout_resolve(step)
+            .timeout_connect(finite(Some(connect)))
             .timeout_per_write(step)
             .timeout_per_read(finite(silence))
             .max_redirects(if is_read && self.rules.follows_redirects { REDIRECTS } else { 0 });
@@ -215,10 +318,7 @@ impl Node {
             // The same host may redirect to another port.
             configured = configured.redirect_auth_headers(RedirectAuthHeaders::Never);
         }
-        let response = agent.run(configured.build()).inspect_err(|_| self.ways.forget());
-        // The probe holds the agent, which must not outlive its client.
-        paced::set(pace, None);
-        response
+        agent.run(configured.build()).inspect_err(|_| self.ways.forget())
     }
 }
 
@@ -240,11 +340,19 @@ impl Opened {
         self.response.headers().get(name)?.to_str().ok()?.parse().ok()
     }
 
+    pub(crate) fn is_from_unready_node(&self) -> bool {
+        self.header(READY_HEADER) == Some(false)
+    }
+
     /// Reads the body. An error keeps its status even if its body cannot be read.
     pub(crate) fn read(self) -> Result<Response> {
-        let Self { url, mut response, limit, token } = self;
+        let Self { url, mut response, limit, token, turn, .. } = self;
         let status = response.status();
-        match response.body_mut().with_config().limit(limit).read_to_vec() {
+        let body = response.body_mut().with_config().limit(limit).read_to_vec();
+        if let Some(turn) = turn.filter(|_| body.is_ok()) {
+            turn.note_answer();
+        }
+        match body {
             Err(error) if status.is_success() => {
                 Err(Error::BrokenAnswer { url, cause: TransportError::new(error) })
             }
@@ -261,7 +369,7 @@ impl Opened {
 
     fn asks_for_login(&self) -> bool {
         let challenge = self.header::<String>(WWW_AUTHENTICATE.as_str());
-        self.response.status() == http::StatusCode::UNAUTHORIZED
+        self.response.status() == StatusCode::UNAUTHORIZED
             && challenge.is_some_and(|it| it.contains(r#"realm="dgt""#))
     }
 

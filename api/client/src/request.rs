@@ -15,9 +15,23 @@ use txfamilies::container::{Identifier, Payload, Verb};
 use ureq::http::{Method, StatusCode};
 
 use crate::error::{Error, Refusal, Result};
+use crate::stopper::Stopper;
 
 /// All but the characters that RFC 3986 calls unreserved.
 const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
+/// The routes that take a POST and may get it twice: they only read, or take batches, each of which commits only once.
+const IDEMPOTENT_POSTS: [&str; 8] = [
+    "/batches",
+    "/batch_statuses",
+    "/private/batches",
+    "/private/bodies",
+    "/private/reports",
+    "/query",
+    "/receipts",
+    "/simulate",
+];
+/// A node's codes are below this. Gateways whose errors have the same fields use the HTTP status as their code.
+const FIRST_FOREIGN_CODE: u16 = 400;
 
 /// A request for [`Client::call`](crate::Client::call) or [`Client::send`](crate::Client::send).
 #[derive(Clone)]
@@ -32,6 +46,7 @@ pub struct Request {
     pub(crate) time: TimeLimit,
     /// The containers whose private values are in the body.
     pub(crate) containers: Vec<Identifier>,
+    pub(crate) stopper: Option<Stopper>,
 }
 
 /// Leaves out the body, which may have private values.
@@ -49,7 +64,7 @@ pub(crate) enum TimeLimit {
     /// The client's timeout, and this limit on the whole request.
     AtMost(Duration),
     Exactly(Option<Duration>),
-    /// For as long as the node answers probes, unless the client has a limit on whole requests.
+    /// For as long as the node answers probes, unless the client has an explicit timeout.
     WhileAlive,
 }
 
@@ -65,6 +80,7 @@ impl Request {
             body: Vec::new(),
             time,
             containers: Vec::new(),
+            stopper: None,
         }
     }
 
@@ -118,7 +134,8 @@ impl Request {
         Self { body: body.into(), ..self }
     }
 
-    /// Replaces the client's timeout. With `None`, only connecting has a time limit.
+    /// Replaces the client's timeout. With `None`, only connecting has a time limit, and a node that has vanished is
+    /// noticed after 45 s.
     pub fn timeout(self, limit: Option<Duration>) -> Self {
         Self { time: TimeLimit::Exactly(limit), ..self }
     }
@@ -132,7 +149,28 @@ impl Request {
     }
 
     pub(crate) fn is_submission(&self) -> bool {
-        self.method == Method::POST && self.path.split('?').next().is_some_and(|it| it.ends_with("/batches"))
+        self.method == Method::POST && self.route().ends_with("/batches")
+    }
+
+    /// Whether a node may get it twice.
+    pub(crate) fn is_idempotent(&self) -> bool {
+        self.method == Method::GET || self.method == Method::POST && IDEMPOTENT_POSTS.contains(&self.route())
+    }
+
+    pub(crate) fn is_read(&self) -> bool {
+        self.is_idempotent() && !self.is_submission()
+    }
+
+    /// How long it asks the node to hold the answer back.
+    pub(crate) fn asked_wait(&self) -> Duration {
+        let in_path = self.path.split(['?', '&']).skip(1).filter_map(|pair| pair.split_once('='));
+        let added = self.query.iter().map(|(name, value)| (name.as_str(), value.as_str()));
+        let waits = in_path.chain(added).filter(|(name, _)| ["wait", "verdict", "fresh"].contains(name));
+        Duration::from_secs(waits.filter_map(|(_, seconds)| seconds.parse().ok()).max().unwrap_or(0))
+    }
+
+    fn route(&self) -> &str {
+        self.path.split_once('?').map_or(&self.path, |(route, _)| route)
     }
 
     /// The request's own parameters come before `added` ones of the same name, and so count.
@@ -178,10 +216,10 @@ impl Response {
     pub fn into_error(self) -> Error {
         let Self { url, status, body } = self;
         match serde_json::from_slice(&body) {
-            Ok(ErrorAnswer { error: ErrorDetail { code, message, title } }) => {
+            Ok(ErrorAnswer { error: ErrorDetail { code, message, title } }) if code < FIRST_FOREIGN_CODE => {
                 Error::Refused(Refusal { status, code, title, message })
             }
-            Err(_) => Error::Http { url, status, text: String::from_utf8_lossy(&body).trim().to_owned() },
+            _ => Error::Http { url, status, text: String::from_utf8_lossy(&body).trim().to_owned() },
         }
     }
 }

@@ -4,8 +4,9 @@
 //! lacks that block waits or refuses. If the block was undone, the caller gets one error, and the client starts anew.
 
 use std::collections::BTreeSet;
+use std::hash::{BuildHasher as _, RandomState};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use dgt_api_types::{ErrorKind, Position};
 use ureq::http::StatusCode;
@@ -78,7 +79,9 @@ impl Client {
     /// Sends a request to the node in use, with the client's position.
     pub(crate) fn open(&self, request: &Request, fresh: Option<&str>) -> Result<Opened> {
         let seen = self.position().map(|position| position.to_string());
-        let added = [("seen", seen.as_deref()), ("fresh", fresh)];
+        // No cache has an answer for a URL that is new, even if it ignores all headers. Nodes ignore the parameter.
+        let nonce = fresh.map(|_| format!("{:016x}", RandomState::new().hash_one(SystemTime::now())));
+        let added = [("seen", seen.as_deref()), ("fresh", fresh), ("nonce", nonce.as_deref())];
         self.node().open(
             request,
             &Vec::from_iter(added.iter().filter_map(|(name, it)| Some((*name, (*it)?)))),
@@ -103,7 +106,10 @@ impl Client {
         let is = |kind| error.as_ref().is_some_and(|error| error.is(kind));
         let is_unconfirmed =
             opening.is_some() && (is(ErrorKind::FreshUnconfirmed) || is(ErrorKind::FreshUnsupported));
-        let is_ignored = position.is_none() && (error.is_none() || response.status == StatusCode::NOT_FOUND);
+        // A proxy's 404 has no position either, and says nothing about the node.
+        let is_absent =
+            matches!(&error, Some(Error::Refused(refusal)) if refusal.status == StatusCode::NOT_FOUND);
+        let is_ignored = position.is_none() && (error.is_none() || is_absent);
         if let Some(session) = session.filter(|_| is_fresh || is_unconfirmed || is_ignored) {
             session.lock().opening = None;
         }

@@ -8,16 +8,19 @@ use serde::de::DeserializeOwned;
 use ureq::http::StatusCode;
 
 use crate::client::Client;
-use crate::error::{Error, Result};
+use crate::error::{Error, Result, TransportError};
+use crate::node::Node;
 use crate::request::Request;
+use crate::stopper::Stopper;
 
 pub(crate) const PATH: &str = "/events";
-/// A node sends a comment after 20 s without a block, so a stream that is silent for this long is broken.
+/// A node sends a comment after at most 20 s without a block, so a stream that is silent for this long is broken.
 const SILENCE: Duration = Duration::from_secs(50);
 /// Size limit of an event. A block's writes stay below it.
 const LINE_BYTES: u64 = 256 << 20;
 
 pub(crate) struct Stream {
+    node: Node,
     url: String,
     /// The node's newest block when the stream began.
     pub(crate) position: Option<Position>,
@@ -32,8 +35,12 @@ pub(crate) struct StreamMessage {
 }
 
 impl Stream {
-    pub(crate) fn open(node: &Client, request: Request) -> Result<Self> {
-        let opened = node.node().open(&request.timeout(None), &[], Some(SILENCE))?;
+    pub(crate) fn open(node: &Client, request: Request, stopper: &Stopper) -> Result<Self> {
+        if stopper.is_stopped() {
+            return Err(node.unexpected(PATH, "the subscription was stopped"));
+        }
+        let request = Request { stopper: Some(stopper.clone()), ..request.timeout(None) };
+        let opened = node.node().open(&request, &[], Some(SILENCE))?;
         let is_stream =
             opened.header("content-type").is_some_and(|it: String| it.starts_with("text/event-stream"));
         if opened.response.status() != StatusCode::OK || !is_stream {
@@ -41,7 +48,7 @@ impl Stream {
         }
         let position = opened.header(Position::HEADER);
         let lines = BufReader::new(Box::new(opened.response.into_body().into_reader()) as Box<_>);
-        Ok(Self { url: opened.url, position, lines })
+        Ok(Self { node: node.node().clone(), url: opened.url, position, lines })
     }
 
     /// Returns `None` if the stream ends or breaks before the message is complete.
@@ -49,11 +56,17 @@ impl Stream {
         let mut name = String::new();
         loop {
             let mut line = Vec::new();
-            let is_read = self.lines.by_ref().take(LINE_BYTES).read_until(b'\n', &mut line).is_ok();
+            if let Err(error) = self.lines.by_ref().take(LINE_BYTES).read_until(b'\n', &mut line) {
+                let cause = TransportError::new(error);
+                if cause.is_silence() {
+                    self.node.report_silence(&Error::BrokenAnswer { url: self.url.clone(), cause });
+                }
+                return Ok(None);
+            }
             if line.len() as u64 == LINE_BYTES {
                 return Err(self.unexpected("an event is too large".to_owned()));
             }
-            if !is_read || !line.ends_with(b"\n") {
+            if !line.ends_with(b"\n") {
                 return Ok(None);
             }
             if let Some(event) = line.strip_prefix(b"event:") {

@@ -2,6 +2,9 @@
 //!
 //! A batch commits only once, no matter how often it is posted, so after a failure the same signed batches are simply
 //! posted again.
+//!
+//! Only a node's own refusal shows that a post was not taken. After any other failure that
+//! [may have arrived](Error::may_have_arrived), the outcome is open until a node reports the batch's status.
 
 use std::collections::VecDeque;
 use std::fmt::{self, Display};
@@ -18,6 +21,7 @@ use ureq::http::StatusCode;
 
 use crate::client::Client;
 use crate::error::{Error, Result};
+use crate::node::Opened;
 use crate::request::{Request, TimeLimit};
 
 /// How long one node is asked to wait for a decision before the next one is asked.
@@ -25,6 +29,14 @@ const POLL: Duration = Duration::from_secs(5);
 /// The same for [`Client::wait_for`], which keeps closer to its time.
 const SHORT_POLL: Duration = Duration::from_secs(2);
 const IDS_PER_REQUEST: usize = 100;
+
+/// What came of one post to one node.
+pub(crate) struct Handover {
+    /// The statuses, if the answer has any.
+    pub(crate) answer: Result<Vec<BatchStatus>>,
+    /// Whether an earlier copy may have arrived, whatever the answer is.
+    pub(crate) is_repeated: bool,
+}
 
 impl Client {
     /// Posts a batch and waits until it is committed. While nodes fail or lose the batch, it is posted again. After
@@ -120,17 +132,26 @@ impl Client {
     /// `send` posts the batches to one node, which must hold the `containers` of their bodies.
     fn post_by(
         &self,
-        send: impl Fn(&Self) -> Result<Vec<BatchStatus>>,
+        send: impl Fn(&Self) -> Handover,
         containers: &[Identifier],
         batches: Vec<Batch>,
         bodies: &[Bytes],
     ) -> Result<Posted> {
         let mut is_open = false;
-        let taken = self.on_any(|node| {
+        let attempt = |node: &Self| {
             node.check_holder(containers)?;
-            let verdicts = send(node).inspect_err(|error| is_open |= error.may_have_arrived())?;
+            let Handover { answer, is_repeated } = send(node);
+            is_open |= is_repeated || answer.as_ref().is_err_and(Error::may_have_arrived);
+            let verdicts = match answer {
+                // Whoever has answered in the node's place may pass a question on.
+                Err(error) if error.may_have_arrived() && !matches!(error, Error::NoAnswer { .. }) => {
+                    node.statuses_if_taken(&batches).ok_or(error)?
+                }
+                answer => answer?,
+            };
             Ok((node.url().to_owned(), verdicts))
-        });
+        };
+        let taken = self.retry(|error| Some(error), attempt);
         let (taker, verdicts) = taken.map_err(|error| match batches.first() {
             Some(batch) if is_open => undecided(batch, Some(error)),
             _ => error,
@@ -145,6 +166,16 @@ impl Client {
             takers: vec![taker],
             is_repeated: is_open,
         })
+    }
+
+    /// The statuses, if they show that the node has all the batches. A rejection that is not final may be an old one.
+    fn statuses_if_taken(&self, batches: &[Batch]) -> Option<Vec<BatchStatus>> {
+        let ids = Vec::from_iter(batches.iter().map(|batch| &batch.header_signature));
+        let statuses = self.at_newest().statuses(&ids, Duration::ZERO).ok()?;
+        let is_taken = |it: &BatchStatus| {
+            it.is_final || matches!(it.status, BatchState::Pending | BatchState::Committed)
+        };
+        (!statuses.is_empty() && statuses.iter().all(is_taken)).then_some(statuses)
     }
 
     /// Waits until the status of each batch `is_enough`, or for `patience`, and returns the last statuses in order. While
@@ -169,15 +200,19 @@ impl Client {
         }
     }
 
-    /// Sends a [`Request::batches`] once, to the node in use. Only 202 counts as success.
+    /// Sends a [`Request::batches`] to the node in use, without failover. Only 202 counts as success.
     pub fn deliver(&self, request: &Request) -> Result<()> {
         self.check_holder(&request.containers)?;
-        self.hand_over(request).map(drop)
+        self.hand_over(request).answer.map(drop)
     }
 
-    /// Like [`Self::deliver`], and returns the statuses if the answer has any.
-    fn hand_over(&self, request: &Request) -> Result<Vec<BatchStatus>> {
-        let opened = self.open(request, None)?;
+    fn hand_over(&self, request: &Request) -> Handover {
+        let opened = self.open(request, None);
+        let is_repeated = opened.as_ref().is_ok_and(|opened| opened.is_repeated);
+        Handover { answer: opened.and_then(|opened| self.read_acceptance(opened)), is_repeated }
+    }
+
+    fn read_acceptance(&self, opened: Opened) -> Result<Vec<BatchStatus>> {
         let position = opened.header(Position::HEADER);
         if opened.response.status() != StatusCode::ACCEPTED {
             let error = opened.refuse("202 Accepted");
@@ -201,9 +236,16 @@ impl Client {
         let path = format!("/batch_statuses?wait={}", wait.as_secs());
         let mut request = Request::post(&path, &ids.iter().map(ToString::to_string).collect());
         request.time = TimeLimit::After(wait);
-        match self.call::<Data<Vec<T>>>(&request)?.data {
-            statuses if statuses.len() == ids.len() => Ok(statuses),
-            _ => Err(self.unexpected(&path, "expected one status per batch in the response")),
+        match self.call::<Data<Vec<T>>>(&request).map(|answer| answer.data) {
+            Ok(statuses) if statuses.len() == ids.len() => Ok(statuses),
+            Ok(_) => Err(self.unexpected(&path, "expected one status per batch in the response")),
+            Err(error) if error.is_too_large() && ids.len() > 1 => {
+                let (start, (some, others)) = (Instant::now(), ids.split_at(ids.len() / 2));
+                let mut statuses = self.statuses_as(some, wait)?;
+                statuses.extend(self.statuses_as::<T>(others, wait.saturating_sub(start.elapsed()))?);
+                Ok(statuses)
+            }
+            Err(error) => Err(error),
         }
     }
 
@@ -228,7 +270,7 @@ impl Client {
         poll: impl Fn() -> Duration,
         mut is_enough: impl FnMut(&BatchStatus) -> bool,
     ) -> Result<()> {
-        let followed = self.at_newest().on_any(|node| {
+        let ask = |node: &Self| {
             let end = Instant::now() + poll();
             for posted in posts.iter_mut() {
                 let is_lost = posted.ask(node, end)?;
@@ -241,7 +283,8 @@ impl Client {
             let all = posts.iter().flat_map(|posted| posted.batches.iter().zip(&posted.statuses));
             let open = Vec::from_iter(all.filter(|(_, status)| !status.as_ref().is_some_and(&mut is_enough)));
             open.first().map_or(Ok(()), |(batch, _)| Err(undecided(batch, None)))
-        });
+        };
+        let followed = self.at_newest().retry(|error| Some(error), ask);
         let open = posts.iter().find_map(|posted| Some(&posted.batches[posted.open().next()?]));
         followed.map_err(|error| match (error, open) {
             (error @ Error::Undecided { .. }, _) | (error, None) => error,

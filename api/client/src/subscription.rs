@@ -9,6 +9,7 @@ use ledger_types::{AddressPrefix, BlockId};
 use crate::client::{Client, PAUSE};
 use crate::error::{Error, Result, TransportError};
 use crate::request::Request;
+use crate::stopper::Stopper;
 use crate::stream::{PATH, Stream};
 
 /// A stream that ends sooner than this without a block has failed.
@@ -34,13 +35,21 @@ pub struct Subscription {
     /// The block before the next one. Its id is known once this subscription has delivered it.
     last: Option<(u64, Option<BlockId>)>,
     stream: Option<Stream>,
+    stopper: Stopper,
     is_over: bool,
 }
 
 impl Client {
     /// Follows the chain, beginning with the block that is the newest when the first event is read.
     pub fn subscribe(&self) -> Subscription {
-        Subscription { client: self.clone(), prefixes: Vec::new(), last: None, stream: None, is_over: false }
+        Subscription {
+            client: self.clone(),
+            prefixes: Vec::new(),
+            last: None,
+            stream: None,
+            stopper: Stopper::default(),
+            is_over: false,
+        }
     }
 }
 
@@ -61,6 +70,11 @@ impl Subscription {
     pub fn under(mut self, prefix: AddressPrefix) -> Self {
         self.prefixes.push(prefix.to_string());
         Self { stream: None, ..self }
+    }
+
+    /// A handle with which another thread ends this subscription.
+    pub fn stopper(&self) -> Stopper {
+        self.stopper.clone()
     }
 
     fn read(&mut self) -> Result<BlockEvent> {
@@ -100,7 +114,7 @@ impl Subscription {
         if let Some((height, _)) = self.last {
             request = request.header("last-event-id", height);
         }
-        Stream::open(node, request)
+        Stream::open(node, request, &self.stopper)
     }
 
     /// Reads the two events of a block. Returns `None` if the stream ends or breaks before both are complete.
@@ -146,11 +160,12 @@ impl Iterator for Subscription {
     type Item = Result<BlockEvent>;
 
     fn next(&mut self) -> Option<Self::Item> {
-        if self.is_over {
+        if self.is_over || self.stopper.is_stopped() {
             return None;
         }
         let event = self.read();
         self.is_over = event.as_ref().is_err_and(|error| !error.is_temporary());
-        Some(event)
+        // A read that was stopped ends with an error, which is of no interest.
+        Some(event).filter(|event| event.is_ok() || !self.stopper.is_stopped())
     }
 }

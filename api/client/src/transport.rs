@@ -2,16 +2,17 @@
 
 mod exempt;
 mod forward;
-pub(crate) mod paced;
 pub(crate) mod pinned;
 mod proxy;
+mod tcp;
+pub(crate) mod watch;
 pub(crate) mod ways;
 
 use std::sync::{Arc, LazyLock};
 
 use ureq::config::{ConfigBuilder, RedirectAuthHeaders};
-use ureq::http::header::{AUTHORIZATION, LOCATION};
-use ureq::http::{Request, Response};
+use ureq::http::header::{AUTHORIZATION, CACHE_CONTROL, LOCATION};
+use ureq::http::{HeaderValue, Request, Response};
 use ureq::middleware::MiddlewareNext;
 use ureq::tls::{Certificate, RootCerts, TlsConfig, TlsConfigBuilder};
 use ureq::typestate::AgentScope;
@@ -48,6 +49,8 @@ pub(crate) fn config(url: &str) -> ConfigBuilder<AgentScope> {
             if let Some(header) = &authorization {
                 request.headers_mut().entry(AUTHORIZATION).or_insert_with(|| header.clone());
             }
+            // Nodes of 0.4.0 and older do not forbid caches to keep their answers.
+            request.headers_mut().entry(CACHE_CONTROL).or_insert(HeaderValue::from_static("no-cache"));
             next.handle(request)
         })
 }

@@ -12,6 +12,7 @@ use serde_json::Value;
 
 use super::client::PATIENCE;
 use super::credentials::pins_of;
+use super::in_flight::warn_of_retry;
 use super::local_node::{HomeFlag, Port};
 use super::output::printable;
 use super::own_node::OwnNode;
@@ -79,6 +80,7 @@ impl AdminConnection {
         let url = self.home.url_or(Port::Admin, self.url.as_deref())?;
         let builder =
             Client::builder(&url).stall_timeout(PATIENCE).no_redirects().without_position().credentials(pins);
+        let builder = builder.repeating_stalled_reads().on_retry(warn_of_retry);
         let client = token.iter().fold(builder, |builder, token| builder.token(token)).build()?;
         Ok(AdminClient { client, has_token: token.is_some() })
     }
@@ -125,7 +127,7 @@ impl AdminClient {
         self.send(&Request::new(Method::PUT, path).body(text))
     }
 
-    /// Sends a POST request and waits indefinitely for the response.
+    /// Sends a POST request and waits for the response for as long as the node exists.
     pub(super) fn post<T: DeserializeOwned>(&self, path: &str, document: &impl Serialize) -> Result<T> {
         self.send(&Request::new(Method::POST, path).body(serde_json::to_string(document)?).timeout(None))
     }

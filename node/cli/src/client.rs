@@ -16,7 +16,7 @@ use super::ask::{confirm, tell};
 use super::local_node::{HomeFlag, Port};
 use super::output::shell_word;
 use super::own_node::{FolderPins, Naming, OwnNode};
-use super::{credentials, freshness};
+use super::{credentials, freshness, in_flight};
 use dgt::clock::wall_ms;
 use dgt::home::Home;
 
@@ -144,6 +144,8 @@ impl Connection {
         );
         Ok(freshness::of_command(Client::builder(&url), &url)
             .stall_timeout(PATIENCE)
+            .repeating_stalled_reads()
+            .on_retry(in_flight::warn_of_retry)
             .credentials(credentials))
     }
 

@@ -67,6 +67,13 @@ pub(super) fn remove(id: &str) {
     IN_FLIGHT.lock().batches.remove(id);
 }
 
+/// Forgets the batches of a post that has failed, unless a node may have taken them.
+pub(super) fn remove_unless_open<'a>(ids: impl IntoIterator<Item = &'a String>, failure: &Error) {
+    if !matches!(failure, Error::Undecided { .. }) {
+        ids.into_iter().for_each(|id| remove(id));
+    }
+}
+
 /// Forgets a batch if this status is its outcome, and returns whether it is.
 pub(super) fn is_settled_by(status: &BatchStatus) -> bool {
     let is_decided = matches!(status.status, BatchState::Committed | BatchState::Invalid);

@@ -10,8 +10,9 @@ use super::client::{Connection, typed};
 
 /// Batch ids per status request.
 const IDS_PER_REQUEST: usize = 100;
-/// The longest wait of one status request, in seconds.
-const LONGEST_WAIT: u128 = 300;
+/// The longest wait of one status request, in seconds. A connection that has gone silent is noticed only after it, and
+/// gateways end a request after 15 s.
+const LONGEST_WAIT: u128 = 10;
 
 /// Fetches the statuses of any number of batches. `wait` limits the total time spent waiting while any is pending.
 pub(super) fn statuses(connection: &Connection, ids: &[String], wait: Duration) -> Result<Vec<BatchStatus>> {

@@ -53,14 +53,27 @@ pub(super) fn run(out: &mut dyn Write, connection: &Connection, file: &Path, wai
         if wait.is_zero() { statuses(connection, &ids, wait).unwrap_or_default() } else { Vec::new() };
     let mut sent = Sent::to(connection)?;
     let mut accepted = 0;
-    for batches in requests(list.batches) {
-        let count = batches.len();
-        sent.keep_order(wait.max(PATIENCE))
-            .and_then(|()| sent.post(&batches, &[], wait.max(BACKLOG_PATIENCE)))
-            .with_context(|| {
-                format!("{accepted} of {} batches were accepted before this error", ids.len())
-            })?;
-        accepted += count;
+    let mut most_bytes = REQUEST_BYTES;
+    while let rest @ [_, ..] = &list.batches[accepted..] {
+        let batches = next_request(rest, most_bytes);
+        let ordered = sent.keep_order(wait.max(PATIENCE));
+        match ordered.and_then(|()| sent.post(batches, &[], wait.max(BACKLOG_PATIENCE))) {
+            Ok(()) => accepted += batches.len(),
+            // A proxy may allow less than a node.
+            Err(error)
+                if batches.len() > 1
+                    && most_bytes > 0
+                    && error.downcast_ref().is_some_and(Error::is_too_large) =>
+            {
+                most_bytes = batches.iter().map(proto::Batch::encoded_len).sum::<usize>() / 2;
+            }
+            Err(error) => {
+                return Err(error.context(format!(
+                    "{accepted} of {} batches were accepted before this error",
+                    ids.len()
+                )));
+            }
+        }
     }
     if wait.is_zero() {
         for (at, id) in ids.iter().enumerate() {
@@ -80,8 +93,7 @@ struct Sent {
 
 impl Sent {
     fn to(connection: &Connection) -> Result<Self> {
-        let client = connection.client_with(|nodes| nodes.on_retry(in_flight::warn_of_retry))?;
-        Ok(Self { connection: Connection::of(&client), posts: Vec::new() })
+        Ok(Self { connection: Connection::of(&connection.client()?), posts: Vec::new() })
     }
 
     fn one(connection: &Connection, batch: proto::Batch, bodies: &[Bytes], wait: Duration) -> Result<Self> {
@@ -113,11 +125,7 @@ impl Sent {
     fn post_once(&mut self, batches: Vec<proto::Batch>, bodies: &[Bytes]) -> Result<()> {
         let ids = batches.iter().map(|batch| batch.header_signature.clone());
         let new = in_flight::add(ids, self.connection.client()?)?;
-        let forget = |error: &Error| {
-            if !error.may_have_arrived() {
-                new.iter().for_each(|id| in_flight::remove(id));
-            }
-        };
+        let forget = |error: &Error| in_flight::remove_unless_open(&new, error);
         self.posts.push(
             self.connection.ask(|node| {
                 node.post(batches, bodies).inspect_err(forget).map_err(in_flight::last_failure)
@@ -355,29 +363,19 @@ fn read_file(file: &Path) -> Result<Vec<u8>> {
     }
 }
 
-/// Splits batches, in order, into requests that are small enough for a node to accept.
-fn requests(batches: Vec<proto::Batch>) -> Vec<Vec<proto::Batch>> {
-    let mut requests: Vec<Vec<proto::Batch>> = Vec::new();
+/// The first batches, as many as fit into one request, and at least one.
+fn next_request(batches: &[proto::Batch], most_bytes: usize) -> &[proto::Batch] {
     let mut bytes = 0;
-    for batch in batches {
-        let len = batch.encoded_len();
-        match requests.last_mut() {
-            Some(last) if last.len() < BATCHES_PER_LIST && bytes + len <= REQUEST_BYTES => {
-                last.push(batch);
-                bytes += len;
-            }
-            _ => {
-                requests.push(vec![batch]);
-                bytes = len;
-            }
-        }
-    }
-    requests
+    let fitting = batches.iter().take(BATCHES_PER_LIST).take_while(|batch| {
+        bytes += batch.encoded_len();
+        bytes <= most_bytes
+    });
+    &batches[..fitting.count().max(1)]
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{BATCHES_PER_LIST, REQUEST_BYTES, proto, requests};
+    use super::{BATCHES_PER_LIST, REQUEST_BYTES, next_request, proto};
 
     fn batch(bytes: usize) -> proto::Batch {
         proto::Batch { header: vec![0; bytes].into(), ..proto::Batch::default() }
@@ -385,7 +383,13 @@ mod tests {
 
     #[test]
     fn requests_respect_the_count_and_size_limits() {
-        let sizes = |batches| requests(batches).iter().map(Vec::len).collect::<Vec<_>>();
+        let sizes = |batches: Vec<proto::Batch>| {
+            let mut sizes = Vec::new();
+            while let rest @ [_, ..] = &batches[sizes.iter().sum::<usize>()..] {
+                sizes.push(next_request(rest, REQUEST_BYTES).len());
+            }
+            sizes
+        };
         assert_eq!(sizes(vec![batch(1); 2 * BATCHES_PER_LIST + 1]), [BATCHES_PER_LIST, BATCHES_PER_LIST, 1]);
         assert_eq!(sizes(vec![batch(REQUEST_BYTES / 2); 3]), [1, 1, 1]);
         assert_eq!(sizes(vec![batch(REQUEST_BYTES / 3); 3]), [2, 1]);

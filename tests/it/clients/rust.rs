@@ -1,5 +1,8 @@
 //! The library `dgt-client` and its examples, against real nodes.
 
+mod connections;
+mod vanishing;
+
 use std::io::Write as _;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
@@ -287,14 +290,16 @@ fn a_request_has_time_while_its_bytes_move_at_the_least_rate() {
         write!(client, "HTTP/1.1 200 OK\r\ncontent-length: {}\r\n\r\n", 20 * piece.len())?;
         (0..20).try_for_each(|_| client.write_all(&piece).map(|()| std::thread::sleep(LIMIT / 10)))
     });
-    let [paced, fixed] = [dgt_client::Builder::stall_timeout, dgt_client::Builder::timeout]
+    let [paced, explicit] = [dgt_client::Builder::stall_timeout, dgt_client::Builder::timeout]
         .map(|limit| limit(Client::builder(&url), LIMIT).build().unwrap());
     let post = |bytes| Request::new(dgt_client::Method::POST, "/0").body(vec![0; bytes]);
     std::thread::scope(|scope| {
         for (client, request, is_in_time) in [
             (&paced, Request::get("/32768"), true),
             (&paced, Request::get("/100"), false),
-            (&fixed, Request::get("/32768"), false),
+            (&explicit, Request::get("/32768"), true),
+            (&explicit, Request::get("/100"), false),
+            (&explicit, post(1 << 20), false),
             (&paced, post(1 << 20), true),
             (&paced, post(100), false),
         ] {

@@ -5,6 +5,7 @@ mod basics;
 mod batches;
 mod config;
 mod export;
+mod gateways;
 mod help;
 mod homes;
 mod lost_batches;

@@ -14,12 +14,9 @@ pub(super) struct Forwarded {
 
 impl Forwarded {
     pub(super) fn new(connection: Box<dyn Transport>, origin: String, proxy: &Proxy) -> Self {
-        // A proxy must not answer from its cache, for example that a block does not exist yet.
-        let mut headers = b"cache-control: no-cache\r\n".to_vec();
-        if let Some(login) = authorization(&proxy.uri().to_string()) {
-            headers.extend([b"proxy-authorization: ", login.as_bytes(), b"\r\n"].concat());
-        }
-        Self { connection, additions: Some((origin, headers)) }
+        let login = authorization(&proxy.uri().to_string());
+        let header = login.map(|login| [b"proxy-authorization: ", login.as_bytes(), b"\r\n"].concat());
+        Self { connection, additions: Some((origin, header.unwrap_or_default())) }
     }
 }
 

@@ -8,12 +8,13 @@ use ureq::config::Config;
 use ureq::http::Uri;
 use ureq::unversioned::resolver::{DefaultResolver, ResolvedSocketAddrs, Resolver};
 use ureq::unversioned::transport::{
-    ConnectProxyConnector, ConnectionDetails, Connector, DefaultConnector, NextTimeout, Transport,
+    ConnectProxyConnector, ConnectionDetails, Connector, NextTimeout, RustlsConnector, Transport,
 };
 use ureq::{Error, Proxy, ProxyProtocol};
 
 use super::exempt::is_exempt;
 use super::forward::Forwarded;
+use super::tcp::Dialer;
 use crate::url::{is_own_machine, parsed};
 
 /// The proxies for plain HTTP and for HTTPS, or why they cannot be used. The default has none.
@@ -123,5 +124,6 @@ impl Connector for Proxies {
 
 /// Connects to a proxy itself.
 fn dial(details: &ConnectionDetails<'_>) -> Result<Box<dyn Transport>, Error> {
-    DefaultConnector::default().connect(details, None)?.ok_or(Error::ConnectionFailed)
+    let connector = ().chain(Dialer::default()).chain(RustlsConnector::default());
+    connector.connect(details, None)?.map(Transport::boxed).ok_or(Error::ConnectionFailed)
 }

@@ -8,12 +8,13 @@ use std::time::Duration;
 
 use dgt_api_types::Health;
 use ureq::config::Config;
-use ureq::unversioned::transport::{Connector as _, RustlsConnector, TcpConnector};
+use ureq::unversioned::transport::{Connector as _, RustlsConnector};
 use ureq::{Agent, Error};
 
-use super::paced::{self, PacedConnector};
 use super::pinned::{PinnedConnector, Pins};
 use super::proxy::Proxies;
+use super::tcp::Dialer;
+use super::watch::{Watch, WatchConnector};
 
 const LONGEST_PROBE: Duration = Duration::from_secs(5);
 const PROBE_BYTES: u64 = 1_024;
@@ -84,14 +85,15 @@ impl Ways {
 /// An agent that asks `proxies` and `pins` for each connection, so that neither a redirect nor a renewed certificate can
 /// mislead it. It checks all ports without a pin as `config` says.
 fn agent(config: Config, proxies: Proxies, pins: Option<Arc<dyn Pins>>) -> Agent {
-    let plain = proxies.clone().chain(TcpConnector::default());
+    let plain = proxies.clone().chain(Dialer::default());
     let secured = plain.chain(PinnedConnector(pins)).chain(RustlsConnector::default());
-    Agent::with_parts(config, secured.chain(PacedConnector), proxies)
+    Agent::with_parts(config, secured.chain(WatchConnector), proxies)
 }
 
 fn probe(agent: &Agent, url: &str, limit: Duration, refusals: &[u16]) -> Reach {
-    paced::set(None, None);
-    match agent.get(format!("{url}/healthz")).config().timeout_global(Some(limit)).build().call() {
+    let request = agent.get(format!("{url}/healthz")).config().timeout_global(Some(limit)).build();
+    let (answer, _) = Watch { needs_new: true, ..Watch::default() }.over(|| request.call());
+    match answer {
         Ok(response) if FAILURES.contains(&response.status().as_u16()) => Reach::Tried,
         Ok(response) if refusals.contains(&response.status().as_u16()) => Reach::Blocked,
         Ok(mut response) => {

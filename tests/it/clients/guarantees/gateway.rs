@@ -80,8 +80,10 @@ impl Gateway {
                 return None;
             }
             "caches" if request.head.starts_with("GET") => {
+                // Other scenarios add blocks. On an idle network, the position would stay the same.
+                let key = target.split(['?', '&']).filter(|part| !part.starts_with("seen=")).collect();
                 let mut cache = self.cache.lock();
-                cache.entry(target.to_owned()).or_insert_with(|| request.pass_to(url("current"))).clone()
+                cache.entry(key).or_insert_with(|| request.pass_to(url("current"))).clone()
             }
             "is slow" if reads_rows => {
                 return Some(trickle(&request.pass_to(url("current")), 10 << 10, client));

@@ -7,7 +7,7 @@ use std::time::Duration;
 use dgt_client::api::EventSelector;
 use dgt_client::families::container::{Condition, Payload, Value as Cell, Verb};
 use dgt_client::families::intkey;
-use dgt_client::{Builder, Client, Error, SealedPut, new_nonce, sign_final};
+use dgt_client::{Builder, Client, Error, SealedPut, Stopper, new_nonce, sign_final};
 use ledger_types::PrivateKey;
 use ledger_types::signature::Curve;
 use parking_lot::Mutex;
@@ -94,7 +94,15 @@ impl Performer {
                 std::thread::sleep(Duration::from_secs(1));
                 Value::Null
             }
-            "idle" => json!("cannot be stopped"),
+            "idle" => {
+                let time = Duration::from_millis(number("ms"));
+                let (blocks, events) = (client.subscribe(), events());
+                match order["stream"] == "blocks" {
+                    true => follow_for(time, &blocks.stopper(), blocks)?,
+                    false => follow_for(time, &events.stopper(), events)?,
+                }
+                Value::Null
+            }
             _ => self.write(client, (table, id), order).map(|()| Value::Null)?,
         })
     }
@@ -132,6 +140,19 @@ impl Performer {
         };
         client.commit_private(&batch, &bodies, self.options.patience()).map(drop)
     }
+}
+
+fn follow_for<T>(
+    time: Duration,
+    stopper: &Stopper,
+    mut stream: impl Iterator<Item = Result<T, Error>> + Send,
+) -> Result<(), Error> {
+    std::thread::scope(|scope| {
+        let follower = scope.spawn(move || stream.try_for_each(|item| item.map(drop)));
+        std::thread::sleep(time);
+        stopper.stop();
+        follower.join().unwrap()
+    })
 }
 
 fn failure(error: &Error) -> Value {

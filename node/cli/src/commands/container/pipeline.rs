@@ -73,10 +73,8 @@ impl<'a> BatchPipeline<'a> {
         let batch = self.writer.sign((sent, &Groups::new()), self.condition(&payload.verb)?.as_ref())?;
         in_flight::add([batch.header_signature.clone()].into_iter(), self.writer.nodes.client.clone())?;
         let posted = self.batches.push_private(&batch, bodies);
-        if posted.as_ref().is_err_and(|error| !error.may_have_arrived()) {
-            in_flight::remove(&batch.header_signature);
-        }
-        posted.map_err(in_flight::last_failure)?;
+        let forget = |error: &_| in_flight::remove_unless_open([&batch.header_signature], error);
+        posted.inspect_err(forget).map_err(in_flight::last_failure)?;
         self.pending.push_back(payload.clone());
         self.newest = batch.header_signature;
         Ok(())
