@@ -153,6 +153,7 @@ export class Failover {
       try {
         await node.open(limit, '/readyz', {});
         // It must also belong to this network, and accept this client.
+        limit.set(READY_MS);
         await this.networkOf(node, limit);
         return node;
       } catch {

@@ -30,7 +30,8 @@ const STALL_MS = 30_000;
 /** A node that keeps a query waiting is probed after this long, and has as long to answer. */
 const PROBE_MS = 2000;
 const MISSED_PROBES = 2;
-const RENEWAL_MS = 500;
+/** How long a renewal waits for any answer, and then for `fetch` to close the connections. */
+const [RENEWAL_MS, CLOSING_MS] = [500, 10];
 const MOST_RENEWED = 128;
 const HEALTH = { target: '/healthz' };
 
@@ -96,7 +97,8 @@ export class Transport {
   /** A caller's own `fetch` may need the body as bytes, and may have made several attempts when it fails. */
   #isOwnFetch;
   #underWay = 0;
-  #mostUnderWay = 0;
+  /** How many `fetch` may have kept. It can open another one while it is still taking one back. */
+  #connections = 0;
   #renewal = { began: -Infinity, ended: Promise.resolve() };
   /** @type {Promise<boolean> | undefined} */
   #probe;
@@ -132,7 +134,7 @@ export class Transport {
       waiting.signal.throwIfAborted();
       return this.#send((second = new Transfer(limit)), request);
     };
-    this.#mostUnderWay = Math.max(this.#mostUnderWay, ++this.#underWay);
+    this.#connections = Math.max(this.#connections, 2 * ++this.#underWay);
     try {
       const probing = limit.isProbed ? [this.#untilDead(waiting.signal)] : [];
       answer = await Promise.race([this.#send(first, request), hedge(), ...probing]);
@@ -194,11 +196,15 @@ export class Transport {
    */
   #renew(since) {
     if (this.#renewal.began < since) {
-      // `fetch` may open another connection while it is still taking one back.
-      const count = Math.min(2 * this.#mostUnderWay - this.#underWay + 1, MOST_RENEWED);
+      const count = Math.min(this.#connections, MOST_RENEWED);
       const limits = Array.from({ length: count }, () => new TimeLimit(RENEWAL_MS));
-      const end = () => limits.forEach(limit => limit.end());
+      const end = () => {
+        for (const limit of limits) limit.end();
+        return pause(CLOSING_MS);
+      };
       const ended = Promise.any(limits.map(limit => this.#send(new Transfer(limit), HEALTH))).then(end, end);
+      // These requests, and the repeats, may have added some.
+      this.#connections = count + 2 * this.#underWay;
       this.#renewal = { began: performance.now(), ended };
     }
     return this.#renewal.ended;

@@ -33,6 +33,22 @@ test('a silent node ends the calls that wait for a turn', async context => {
   assert(performance.now() - began < 6000);
 });
 
+test('calls go on however often all connections are forgotten', async context => {
+  const [known, forgotten] = [new Set(), new Set()];
+  const { url } = await serve(context, response => {
+    known.add(response.socket);
+    if (!forgotten.has(response.socket)) setTimeout(() => response.end('7'), 20);
+  });
+  const warn = context.mock.method(console, 'warn', () => {});
+  const client = new Client(url, { timeoutMs: 3000 });
+  await Promise.all(times(8, () => client.get('/blocks')));
+  for (let round = 0; round < 4; round++) {
+    known.forEach(socket => forgotten.add(socket));
+    for (let call = 0; call < 3; call++) assert.equal(await client.get('/blocks'), 7);
+  }
+  assert.match(warn.mock.calls[0].arguments[0], /has gone silent/);
+});
+
 test('an upload that moves outlasts the timeout', async context => {
   const { url } = await serve(context, async response => {
     // At 8 MB/s. The kernel's buffers hide the last megabytes.

@@ -149,7 +149,7 @@ class Failover:
             with node.open(limit, Request("/readyz", {}, {})):
                 pass
             # It must also belong to this network, and accept this client.
-            return bool(self.network_of(node, limit))
+            return bool(self.network_of(node, Limit(_READY_SECONDS)))
         return False
 
     def leave(self, node: Node) -> None:
