@@ -5,6 +5,8 @@
 //! clients can reach every node. This requires root, `ip` and `nft`. Everything is removed after the test. If a test
 //! process is killed, the next test process removes what it left behind.
 
+mod firewall;
+
 use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::net::Ipv4Addr;
@@ -17,6 +19,8 @@ use rustix::process::{Pid, Signal, kill_process};
 use crate::binary::{Ran, run};
 use crate::testnet::Testnet;
 use crate::tools;
+
+pub use firewall::Firewall;
 
 /// The prefix of all namespace names. It is followed by the test's process id.
 const PREFIX: &str = "dgt-cut-";
@@ -93,20 +97,16 @@ impl Namespaces {
         ip(&["address", "add", &format!("{}/24", self.host(TESTS_HOST)), "dev", &outside]);
         ip(&["link", "set", &outside, "up"]);
         ip(&["-n", &switch, "link", "set", "tests", "master", "br0", "up"]);
-        for host in 0..self.hosts {
-            let name = self.name(host);
-            let cable = format!("node{host}");
-            ip(&["netns", "add", &name]);
-            ip(&[
-                "-n", &switch, "link", "add", &cable, "type", "veth", "peer", "name", "eth0", "netns", &name,
-            ]);
-            ip(&["-n", &switch, "link", "set", &cable, "master", "br0", "up"]);
-            let address = self.address(host);
-            self.ip_batch(
-                host,
-                &format!("address add {address}/24 dev eth0\nlink set eth0 up\nlink set lo up"),
-            );
-        }
+        (0..self.hosts).for_each(|host| self.add_host(host));
+    }
+
+    fn add_host(&self, host: usize) {
+        let (switch, name, cable) = (self.switch(), self.name(host), format!("node{host}"));
+        ip(&["netns", "add", &name]);
+        ip(&["-n", &switch, "link", "add", &cable, "type", "veth", "peer", "name", "eth0", "netns", &name]);
+        ip(&["-n", &switch, "link", "set", &cable, "master", "br0", "up"]);
+        let address = self.address(host);
+        self.ip_batch(host, &format!("address add {address}/24 dev eth0\nlink set eth0 up\nlink set lo up"));
     }
 
     fn settings(&self, network: &Testnet, own: usize) -> String {

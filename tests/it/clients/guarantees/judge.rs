@@ -1,121 +1,45 @@
-//! Records what clients see under kills, pauses and cuts, and across the vote for protocol 6. `tests/judge` checks that
-//! the history of rows is linearizable, and [`audit`] that all which payers were told is true.
+//! Records what clients see under kills, pauses and cuts, across the vote for protocol 6, and behind a bank's
+//! [`surroundings`]. `tests/judge` checks that the history of [`rows`] is linearizable, and [`audit`] that all which
+//! payers were told is true.
 //!
 //! `DGT_JUDGE_SECONDS` is how long the faults last. `DGT_SEED` repeats their order.
 
 mod audit;
+mod bursts;
+mod gateway;
 mod payers;
+mod rows;
+mod surroundings;
 
-use std::collections::BTreeMap;
-use std::io::Write as _;
-use std::process::{Command, Stdio};
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use parking_lot::Mutex;
 use serde_json::{Value, json};
 use tests::epochs::network_file;
 use tests::measure::number_from_env;
 use tests::membership::ADMIN;
-use tests::namespaces::{End, Namespaces};
+use tests::namespaces::{End, Firewall, Namespaces};
 use tests::network_file::begin_with;
 use tests::random::Random;
 use tests::replicas::follow;
 use tests::testnet::Testnet;
 use tests::wait::PATIENCE;
-use tests::{front, tools};
 
 use self::audit::Told;
+use self::bursts::Bursts;
 use self::payers::{CERTAIN, Payers};
+use self::rows::{History, over_rest, verdict};
+use self::surroundings::{Entrance, Party, Surroundings};
 use super::customer::Customer;
-use super::drivers::{self, Driver, Kind, LIBRARIES, Options};
+use super::drivers::{self, CLIENTS, Kind, LIBRARIES, Options};
 
 const NODES: usize = 4;
-/// Clients go on to new keys this often, so that some rows are absent, and each key's history is short.
-const KEY_SECONDS: u64 = 5;
-/// A value has the number of its row's changes above this bit, and a number of its own below.
-const CHANGE: u64 = 1 << 24;
 /// Before protocol 6, an account has only 1,000 transfer ids.
 const LATEST_VOTE: Duration = Duration::from_secs(120);
 /// Longer than any fault.
 const PATIENT_MS: u64 = 6_000;
 /// Shorter than most faults, so that payers leave attempts behind.
 const IMPATIENT_MS: u64 = 1_500;
-
-struct History {
-    began: Instant,
-    calls: Mutex<Vec<Value>>,
-    written: AtomicU64,
-}
-
-impl History {
-    fn record(&self, driver: &mut Driver, order: &Value, outcome: impl Fn(&Value) -> Option<Value>) -> Value {
-        let begun_us = self.began.elapsed().as_micros();
-        let answer = driver(order);
-        if let Some(mut call) = outcome(&answer) {
-            (call["key"], call["begun_us"]) = (order["key"].clone(), json!(begun_us));
-            call["ended_us"] = json!(self.began.elapsed().as_micros());
-            self.calls.lock().push(call);
-        }
-        answer
-    }
-
-    /// The value and its version, unless the read fails.
-    fn read(&self, driver: &mut Driver, key: u64, is_fresh: bool) -> Option<(u64, Value)> {
-        let outcome = |answer: &Value| Some(json!({"outcome": "read", "value": answer.get("ok")?[0]}));
-        let answer =
-            self.record(driver, &json!({"op": "get_version", "key": key, "fresh": is_fresh}), outcome);
-        answer.get("ok").map(|ok| (ok[0].as_u64().unwrap(), ok[1].clone()))
-    }
-
-    /// Returns the new value if it is certain to be written.
-    fn change(&self, driver: &mut Driver, key: u64, (from, version): (u64, Value)) -> Option<u64> {
-        let value = (from / CHANGE + 1) * CHANGE + self.written.fetch_add(1, Ordering::Relaxed);
-        let outcome = |answer: &Value| {
-            let outcome = answer["error"]
-                .as_str()
-                .map_or("written", |it| if it == "conflict" { it } else { "undecided" });
-            assert!(answer["error"] != "rejected", "{answer}");
-            Some(json!({"outcome": outcome, "from": from, "value": value}))
-        };
-        self.record(driver, &json!({"op": "put", "key": key, "v": value, "version": version}), outcome)
-            .get("ok")
-            .map(|_| value)
-    }
-
-    /// Returns how many of its writes are certain.
-    fn work(&self, kind: Kind, mut driver: Driver, mut random: Random, is_over: &AtomicBool) -> usize {
-        let (mut seen, mut written) = (BTreeMap::new(), 0);
-        while !is_over.load(Ordering::Relaxed) {
-            let key = 2 * (self.began.elapsed().as_secs() / KEY_SECONDS) + random.below(0..2);
-            let newest = seen.entry(key).or_insert(0);
-            if kind != Kind::Commands {
-                let op = if random.once_in(2) { "get" } else { "sql" };
-                let plain = driver(&json!({"op": op, "key": key}))["ok"].as_u64().unwrap_or(*newest);
-                assert!(plain >= *newest, "C2: {kind:?} has read {plain} after {newest}");
-                *newest = plain;
-            }
-            let Some(read) = self.read(&mut driver, key, true) else { continue };
-            *newest = read.0;
-            if let Some(value) = random.once_in(2).then(|| self.change(&mut driver, key, read)).flatten() {
-                (*newest, written) = (value, written + 1);
-            }
-            // That leaves the cores to the nodes.
-            std::thread::sleep(Duration::from_millis(random.below(0..200)));
-        }
-        written
-    }
-}
-
-fn verdict(calls: &[Value]) -> String {
-    let mut judge = Command::new(tools::installed("judge/debug/judge"))
-        .stdin(Stdio::piped())
-        .stdout(Stdio::piped())
-        .spawn()
-        .unwrap();
-    judge.stdin.take().unwrap().write_all(json!(calls).to_string().as_bytes()).unwrap();
-    String::from_utf8(judge.wait_with_output().unwrap().stdout).unwrap().trim().to_owned()
-}
 
 fn cut_off(namespaces: &Namespaces, nodes: &[usize]) {
     let others = (0..NODES).filter(|it| !nodes.contains(it));
@@ -130,11 +54,12 @@ fn vote_for_protocol_6(network: &Testnet, payers: &Payers) {
     payers.note_vote();
 }
 
-/// Returns the number of faults, once the payers have had every outcome. Meanwhile the members vote, and up to three
+/// Returns the number of faults, once the clients have had every outcome and trouble. Meanwhile the members vote, and up to three
 /// nodes change their keys, which ends an epoch each.
 fn cause_faults(
     network: &mut Testnet,
     namespaces: &Namespaces,
+    surroundings: &Surroundings<'_>,
     payers: &Payers,
     random: &mut Random,
     span: Duration,
@@ -154,6 +79,9 @@ fn cause_faults(
             rotated += 1;
         }
         let (node, lasts) = (random.index(NODES), Duration::from_millis(random.below(1_000..4_000)));
+        if faults % 6 == 1 {
+            surroundings.firewall.forget();
+        }
         match faults % 4 {
             0 => cut_off(namespaces, &[node]),
             1 => drop(network.kill(node)),
@@ -171,6 +99,7 @@ fn cause_faults(
     }
     assert!(network.epoch(0) > 0 || network.epoch(1) > 0, "the committee should have changed");
     payers.await_outcomes(&[Told::Paid], payers.voted_ms());
+    surroundings.await_troubles();
     payers.await_outcomes(&CERTAIN, 0);
     faults
 }
@@ -178,14 +107,15 @@ fn cause_faults(
 fn judge_payments(network: &Testnet, payers: &Payers) {
     network.wait_same_head();
     let books = payers.books(network.client(0).url());
-    let counts = CERTAIN.map(|told| (told, payers.count(told)));
-    println!("{} payments; {counts:?}, and {} unknown", books.payments.len(), payers.count(Told::Unknown));
+    let counts =
+        CERTAIN.into_iter().chain([Told::NotSent, Told::Unknown]).map(|told| (told, payers.count(told)));
+    println!("{} payments; {:?}", books.payments.len(), Vec::from_iter(counts));
     books.audit().unwrap_or_else(|fault| panic!("{fault}"));
     books.assert_refuses_forgeries();
 }
 
 #[test]
-#[ignore = "needs root, the libraries' tools and the judge"]
+#[ignore = "needs root, nginx, the libraries' tools and the judge"]
 fn rows_are_linearizable_and_payers_are_told_the_truth() {
     let span = Duration::from_secs(number_from_env("DGT_JUDGE_SECONDS", 20));
     let (mut network, mut random) = (Testnet::create(1, NODES as u16), Random::from_env());
@@ -201,59 +131,72 @@ fn rows_are_linearizable_and_payers_are_told_the_truth() {
     let replica = follow(&network.home(0).beside("replica"), network.home(0), urls[2..].join(",")).serve();
     replica.client().wait_same_head(network.client(0));
     urls.push(replica.client().url().to_owned());
-    let mut turns = urls.clone().into_iter().cycle();
-    let balancer =
-        format!("http://{}", front::forward(move || turns.next().unwrap().replace("http://", ""), drop));
-    let start = |kind, urls: &[String]| {
-        drivers::start(
-            kind,
-            &user,
-            &Options { urls: urls.to_vec(), token: None, timeout_ms: Some(PATIENT_MS) },
-        )
-    };
+    let surroundings = &Surroundings::new(Firewall::new(&namespaces), network.home(0), &urls);
+    let options =
+        |urls: &[String], ms| Options { urls: urls.to_vec(), timeout_ms: Some(ms), ..Options::default() };
+    let start = |kind, urls: &[String]| drivers::start(kind, &user, &options(urls, PATIENT_MS));
+    let mut seeds = random.fork();
+    let mut enter = |party| surroundings.entrance(party, seeds.fork());
 
-    let history = &History { began: Instant::now(), calls: Mutex::default(), written: AtomicU64::new(1) };
-    let (is_over, balanced) = (&AtomicBool::new(false), std::slice::from_ref(&balancer));
-    let mut clients = vec![(Kind::Commands, start(Kind::Commands, balanced))];
-    let start_payer = |kind, urls: &[String], timeout_ms| {
-        let customer = Customer::at(network.client(0));
-        let options = Options { urls: urls.to_vec(), token: None, timeout_ms: Some(timeout_ms) };
-        (kind, customer.payer.account, drivers::start(kind, &customer.user, &options))
-    };
-    let mut paying =
-        Vec::from_iter([PATIENT_MS, IMPATIENT_MS].map(|ms| start_payer(Kind::Commands, balanced, ms)));
-    for kind in LIBRARIES {
+    // Each library also works with the nodes' own URLs, among which it fails over.
+    let (mut clients, mut paying) = (Vec::new(), Vec::new());
+    for kind in CLIENTS {
+        let party = Party::Client(kind);
         urls.rotate_right(1);
-        clients.extend([(kind, start(kind, &urls)), (kind, start(kind, balanced))]);
-        paying.extend([start_payer(kind, &urls, PATIENT_MS), start_payer(kind, balanced, IMPATIENT_MS)]);
-    }
-    let payers = &Payers::new(&network, &Vec::from_iter(paying.iter().map(|(_, signer, _)| *signer)));
-    let (faults, written) = std::thread::scope(|scope| {
-        let spawn = |(kind, driver), random| scope.spawn(move || history.work(kind, driver, random, is_over));
-        let clients = Vec::from_iter(clients.into_iter().map(|client| spawn(client, random.fork())));
-        for (kind, signer, driver) in paying {
-            let random = random.fork();
-            scope.spawn(move || payers.work(kind, signer, driver, random, is_over));
+        let is_library = LIBRARIES.contains(&kind);
+        let urls_of = |entrance: &Option<Entrance<'_>>| {
+            entrance.as_ref().map_or(urls.clone(), |it| vec![it.url.clone()])
+        };
+        for entrance in [Some(enter(party))].into_iter().chain(is_library.then_some(None)) {
+            clients.push((party, start(kind, &urls_of(&entrance)), entrance));
         }
-        let faults =
-            scope.spawn(|| cause_faults(&mut network, &namespaces, payers, &mut random, span)).join();
+        for (entrance, ms) in
+            [(Some(enter(party)), IMPATIENT_MS), ((!is_library).then(|| enter(party)), PATIENT_MS)]
+        {
+            let customer = Customer::at(network.client(0));
+            let driver = drivers::start(kind, &customer.user, &options(&urls_of(&entrance), ms));
+            paying.push((kind, customer.payer.account, driver, entrance.filter(|_| ms == IMPATIENT_MS)));
+        }
+    }
+    let entrance = enter(Party::Rest);
+    let rest = over_rest(&entrance.url, Duration::from_millis(PATIENT_MS), start(Kind::Rust, &urls));
+    clients.push((Party::Rest, rest, Some(entrance)));
+
+    let payers = &Payers::new(&network, &Vec::from_iter(paying.iter().map(|(_, signer, ..)| *signer)));
+    let (history, bursts, is_over) = (&History::new(), &Bursts::default(), &AtomicBool::new(false));
+    let (faults, written) = std::thread::scope(|scope| {
+        let clients = Vec::from_iter(clients.into_iter().map(|(party, driver, entrance)| {
+            let random = random.fork();
+            scope.spawn(move || history.work(party, driver, entrance.as_ref(), random, is_over))
+        }));
+        for (kind, signer, driver, entrance) in paying {
+            let random = random.fork();
+            scope.spawn(move || payers.work(kind, signer, driver, entrance.as_ref(), random, is_over));
+        }
+        for kind in CLIENTS {
+            let (user, entrance, random) = (&user, enter(Party::Client(kind)), random.fork());
+            scope.spawn(move || bursts.work(kind, user, &entrance, random, is_over));
+        }
+        let faults = scope
+            .spawn(|| cause_faults(&mut network, &namespaces, surroundings, payers, &mut random, span))
+            .join();
         is_over.store(true, Ordering::Relaxed);
         (faults.unwrap(), Vec::from_iter(clients.into_iter().map(|it| it.join().unwrap())))
     });
     network.wait_linked();
     judge_payments(&network, payers);
+    bursts.audit(network.client(0));
     let url = |node: usize| [network.client(node).url().to_owned()];
-    let (mut last, keys) =
-        (start(Kind::Rust, &url(0)), 2 * (history.began.elapsed().as_secs() / KEY_SECONDS + 1));
+    let (mut last, keys) = (start(Kind::Rust, &url(0)), history.keys());
     (0..keys).for_each(|key| drop(history.read(&mut last, key, true).expect("C4")));
-    let mut calls = history.calls.lock().clone();
+    let mut calls = history.calls();
     let count = |outcome: &str| calls.iter().filter(|it| it["outcome"] == outcome).count();
     let counts = ["read", "written", "conflict", "undecided"].map(|it| (it, count(it)));
     println!(
         "{faults} faults, {} epochs; {counts:?}; written by each client: {written:?}",
         network.epoch(0) + 1
     );
-    assert_eq!(verdict(&calls), "Ok");
+    assert_eq!(verdict(&calls), "Ok", "the history of rows should be linearizable");
     assert!(count("written") >= span.as_secs() as usize / 4, "too few writes to judge");
 
     calls.iter_mut().rfind(|it| it["outcome"] == "read" && it["value"] != 0).unwrap()["value"] = json!(0);
@@ -267,5 +210,5 @@ fn rows_are_linearizable_and_payers_are_told_the_truth() {
     history.change(&mut writer, keys, (0, Value::Null)).unwrap();
     assert_eq!(history.read(&mut at_cut_off, keys, true), None, "C3");
     history.read(&mut at_cut_off, keys, false).unwrap();
-    assert_eq!(verdict(&history.calls.lock()), "Illegal", "a plain read at a node that is cut off");
+    assert_eq!(verdict(&history.calls()), "Illegal", "a plain read at a node that is cut off");
 }

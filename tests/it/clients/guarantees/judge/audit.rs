@@ -20,6 +20,8 @@ pub(super) enum Told {
     /// Nobody's call pays with this id.
     Cancelled,
     TooLate,
+    /// This call does not pay. It says nothing about others.
+    NotSent,
     Unknown,
 }
 
@@ -96,6 +98,7 @@ impl Books {
         for told in [Told::Paid, Told::PaidBefore, Told::TooLate] {
             refuses_call(Call { told, id: cancelled.id.clone(), ..paid.clone() });
         }
+        refuses_call(Call { told: Told::NotSent, begun_ms: 0, ..paid.clone() });
         refuses_call(Call { amount: Some(0), ..paid.clone() });
         refuses_call(Call { answer: serde_json::json!({"transaction": "another"}), ..paid.clone() });
         let later = Call { signer: AccountId::of_text("another client"), begun_ms: u64::MAX, ..paid.clone() };
@@ -119,6 +122,7 @@ fn is_true(call: &Call, payment: Option<&Payment>) -> bool {
         Told::NotPaid if is_own => call.ended_ms <= payment.signed_ms,
         // Another client's attempt may have been on its way, but not on the chain (D2).
         Told::NotPaid => call.begun_ms <= payment.block_ms,
+        Told::NotSent => !(is_own && call.begun_ms < payment.signed_ms && payment.signed_ms < call.ended_ms),
         Told::IdUsed => !is_same_order,
         Told::Cancelled => false,
         Told::TooLate | Told::Unknown => true,

@@ -17,6 +17,8 @@ use txfamilies::dec::{AccountId, AccountOptions, Command, Signers};
 use txfamilies::describe::dec_command;
 
 use super::audit::{Books, Call, Payment, Told};
+use super::gateway::Mishap;
+use super::surroundings::Entrance;
 use crate::clients::guarantees::drivers::{CLIENTS, Driver, Kind};
 
 pub(super) const CERTAIN: [Told; 6] =
@@ -28,6 +30,8 @@ const RICH_PRICE: u64 = 2;
 const POOR_PRICE: u64 = 7;
 /// Clients compete for so many of the newest invoices.
 const RECENT: u64 = 4;
+/// Once a payer has had each outage of its gateway, one of so many of its orders has another.
+const ORDERS_PER_OUTAGE: u64 = 6;
 
 pub(super) struct Payers {
     rich: AccountId,
@@ -61,11 +65,13 @@ impl Payers {
         }
     }
 
+    /// The gateway of its `entrance`, if that is given, has outages during its calls.
     pub(super) fn work(
         &self,
         kind: Kind,
         signer: AccountId,
         mut driver: Driver,
+        entrance: Option<&Entrance<'_>>,
         mut random: Random,
         is_over: &AtomicBool,
     ) {
@@ -79,13 +85,20 @@ impl Payers {
         };
         let mut unsettled = None;
         while !is_over.load(Ordering::Relaxed) {
+            if let Some((entrance, mishap)) = entrance.zip(entrance.and_then(Entrance::owed_mishap)) {
+                entrance.suffer(mishap, || call(&self.uncontested_order(&mut random)));
+                continue;
+            }
             let invoice =
                 unsettled.filter(|_| random.once_in(2)).unwrap_or_else(|| self.pick_invoice(&mut random));
             let order = match self.was_told(kind, Told::Paid, self.voted_ms()) {
                 true => self.order(invoice, &mut random),
                 false => self.uncontested_order(&mut random),
             };
-            let told = call(&order);
+            let told = match entrance.filter(|_| random.once_in(ORDERS_PER_OUTAGE)) {
+                Some(entrance) => entrance.suffer(Mishap::draw(&mut random), || call(&order)),
+                None => call(&order),
+            };
             if matches!(told, Told::Paid | Told::PaidBefore) {
                 // Chance alone would take long to give a slow client every outcome.
                 for (outcome, sequel) in sequels(&order) {
@@ -94,7 +107,7 @@ impl Payers {
                     }
                 }
             }
-            unsettled = matches!(told, Told::Unknown | Told::NotPaid).then_some(invoice);
+            unsettled = matches!(told, Told::Unknown | Told::NotPaid | Told::NotSent).then_some(invoice);
             // That leaves the cores to the nodes.
             std::thread::sleep(Duration::from_millis(random.below(0..200)));
         }
@@ -206,7 +219,11 @@ fn told_by(answer: &Value) -> Told {
         "id used" => Told::IdUsed,
         "cancelled" => Told::Cancelled,
         "too late" => Told::TooLate,
-        "rejected" | "undecided" | "failed" => Told::Unknown,
+        "failed" => Told::NotSent,
+        "undecided" if answer["text"].as_str().is_some_and(|it| it.contains("nothing is paid so far")) => {
+            Told::NotSent
+        }
+        "rejected" | "undecided" => Told::Unknown,
         _ => panic!("no payment of a sole signer should give {answer}"),
     }
 }
