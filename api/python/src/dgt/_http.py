@@ -29,15 +29,13 @@ from ._pool import Pool
 from ._proxy import basic, proxy_for
 from ._session import FOREIGN, POSITION_HEADER, Session
 from ._turns import Lanes
-from ._wire import CONNECT_SECONDS, Wire, connect
+from ._wire import CONNECT_SECONDS, Wire, connect, first_to_answer
 
 _READY_HEADER = "dgt-ready"
 # The silence after a larger body says little, and a copy would fill a slow link. So it gets a new connection at once.
 _LARGE_BODY = 128 << 10
 # A node may hold an answer back for a second, however short the timeout is.
 _LEAST_SILENCE_OF_WAITS = 1.5
-# How long a hedged request listens on one connection before it turns to the other.
-_LISTEN_SECONDS = 0.05
 # A node that keeps a query waiting is probed after this long, and has as long to answer.
 _PROBE_SECONDS = 2.0
 _MISSED_PROBES = 2
@@ -222,14 +220,12 @@ class Node:
         hedge_at = time.monotonic() + silence
         probe_at = time.monotonic() + _PROBE_SECONDS if limit.is_probed else math.inf
         while misses < _MISSED_PROBES:
-            for wire in wires:
-                turn_at = time.monotonic() + _LISTEN_SECONDS if len(wires) > 1 else math.inf
-                if wire.has_answer(min(hedge_at, probe_at, turn_at)):
-                    if wire is not first:
-                        _log.warning("a connection to %s has gone silent; a new one has answered", self.name)
-                    for loser in set(wires) - {wire}:
-                        loser.socket.close()
-                    return wire
+            if wire := first_to_answer(wires, limit, min(hedge_at, probe_at)):
+                if wire is not first:
+                    _log.warning("a connection to %s has gone silent; a new one has answered", self.name)
+                for loser in set(wires) - {wire}:
+                    loser.socket.close()
+                return wire
             if time.monotonic() >= hedge_at:
                 self.pool.close()
                 if request.has_batches:

@@ -8,7 +8,7 @@ import selectors
 import socket
 import time
 import weakref
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from contextlib import ExitStack, suppress
 from typing import Any
 
@@ -139,6 +139,18 @@ class Wire(io.RawIOBase):
             if error.errno == errno.ETIMEDOUT:
                 raise
         return None
+
+
+def first_to_answer(wires: Sequence[Wire], deadline: Deadline, until: float) -> Wire | None:
+    """The connection whose answer begins before a moment. It may return None earlier."""
+    if len(wires) > 1:
+        with selectors.DefaultSelector() as selector:
+            for wire in wires:
+                selector.register(wire.socket, selectors.EVENT_READ)
+            selector.select(deadline.next_wait(until))
+        # What has arrived may be only a message of TLS, so reading it must not block.
+        until = 0.0
+    return next((wire for wire in wires if wire.has_answer(until)), None)
 
 
 def _after_fork() -> None:
