@@ -36,6 +36,7 @@ pub use dgt_api_types::{
 pub use http::audit::{AuditCategory, AuditEvent, AuditSink, AuditedPort};
 pub use http::connection::serve;
 pub use http::limits::{ApiLimits, Cors};
+pub use http::places::PortMetrics;
 pub use http::ration::Ration;
 pub use http::tls::{Tls, TlsCertificate, TlsError};
 pub use http::turns::{Claimant, Turn, Turns};

@@ -4,6 +4,7 @@
 mod chain;
 mod roots;
 
+use std::future::pending;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -23,7 +24,9 @@ pub use crate::http::connection::accept_connections;
 pub use crate::http::error::ApiError;
 use crate::http::error::ApiResult;
 use crate::http::limits::ApiLimits;
+pub use crate::http::places::{Occupant, Place, Places, Work};
 use crate::http::query::{PageRequest, SortOrder};
+pub use crate::http::vanishing::{is_vanishing, watch_peer};
 pub use crate::http::wire::{InvalidMessage, submessages};
 pub use crate::metrics::Counted;
 pub use crate::reading::committed::ensure_block_kept;
@@ -88,8 +91,10 @@ impl ClientService {
     /// Waits up to `wait` for the batches to be decided.
     pub async fn statuses(&self, ids: Vec<BatchId>, wait: Duration) -> Result<Vec<BatchStatus>, ApiError> {
         let wait = Some(wait.min(self.limits().wait_max));
-        self.audited(AuditCategory::Query, "status", |_| statuses::await_statuses(&self.shared, ids, wait))
-            .await
+        self.audited(AuditCategory::Query, "status", |_| {
+            statuses::await_statuses(&self.shared, ids, wait, pending())
+        })
+        .await
     }
 
     /// The height and root of the state that a client names by its root, by default the newest. `None` if the node has no

@@ -217,6 +217,14 @@ groups:
           summary: "{{ $labels.instance }} returns server errors for {{ $labels.route }}"
           description: "503 means that the node is not ready. The log explains other errors."
 
+      - alert: DgtPortBusy
+        expr: (dgt_port_connections - dgt_port_idle_connections) / dgt_port_connection_limit > 0.8
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "Most connections to the {{ $labels.port }} port of {{ $labels.instance }} are in use"
+          description: "Further clients will wait for a place; see A full port in docs/operate/troubleshooting.md."
+
       - alert: DgtFramesDropped
         expr: rate(dgt_network_dropped_frames_total[5m]) > 1
         for: 5m

@@ -237,6 +237,33 @@ tests:
               summary: "a cannot use the files of its api certificate"
               description: "The node serves the earlier certificate until it stops. The log and `dgt doctor` say why."
 
+  - name: A port is full of working connections, and another of idle ones
+    interval: 1m
+    input_series:
+      - series: dgt_port_connection_limit{instance="a", port="api"}
+        values: "512x10"
+      - series: dgt_port_connections{instance="a", port="api"}
+        values: "512x10"
+      - series: dgt_port_idle_connections{instance="a", port="api"}
+        values: "3x10"
+      - series: dgt_port_connection_limit{instance="b", port="api"}
+        values: "512x10"
+      - series: dgt_port_connections{instance="b", port="api"}
+        values: "512x10"
+      - series: dgt_port_idle_connections{instance="b", port="api"}
+        values: "500x10"
+    alert_rule_test:
+      - eval_time: 4m
+        alertname: DgtPortBusy
+        exp_alerts: []
+      - eval_time: 6m
+        alertname: DgtPortBusy
+        exp_alerts:
+          - exp_labels: {severity: ticket, instance: a, port: api}
+            exp_annotations:
+              summary: "Most connections to the api port of a are in use"
+              description: "Further clients will wait for a place; see A full port in docs/operate/troubleshooting.md."
+
   - name: Processors
     interval: 1m
     input_series:

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use api::service::ClientService;
-use api::{ApiLimits, ApiState, AuditSink, AuditedPort};
+use api::{ApiLimits, ApiState, AuditSink, AuditedPort, Metrics};
 use component::Registry;
 use futures_util::FutureExt as _;
 use futures_util::future::OptionFuture;
@@ -37,6 +37,7 @@ pub(crate) fn listen(setting: &str, address: SocketAddr) -> Result<std::net::Tcp
 pub(crate) struct Servers {
     pub(crate) api: (TcpListener, axum::Router),
     pub(crate) tls: PortsTls,
+    pub(crate) metrics: Arc<Metrics>,
     pub(crate) audit: Arc<dyn AuditSink>,
     pub(crate) admin: (TcpListener, axum::Router),
     pub(crate) component: Option<(TcpListener, ApiState, Arc<Registry>)>,
@@ -68,7 +69,8 @@ impl Servers {
         mut stops: mpsc::Receiver<String>,
     ) -> Result<()> {
         let stop = CancellationToken::new();
-        let Self { api: (listener, router), tls, audit, admin: (admin, admin_router), component } = self;
+        let Self { api: (listener, router), tls, metrics, audit, admin: (admin, admin_router), component } =
+            self;
         let component = component.map(|(listener, state, processors)| {
             let clients = ClientService::new(state, limits.clone(), audit.clone());
             component::serve(listener, clients, processors, stop.clone().cancelled_owned())
@@ -78,10 +80,18 @@ impl Servers {
         let admin_limits =
             ApiLimits { connections: ADMIN_CONNECTIONS, wait_max: ADMIN_WAIT, ..ApiLimits::default() };
         let [api_tls, admin_tls] = [tls.api, tls.admin].map(|port| port.map(|port| port.served));
+        let [api_metrics, admin_metrics] = ["api", "admin"].map(|port| metrics.connections.of(port));
         let serving = async {
             tokio::try_join!(
-                api::serve(listener, router, limits, api_tls, stop.clone().cancelled_owned()),
-                api::serve(admin, admin_router, &admin_limits, admin_tls, stop.clone().cancelled_owned()),
+                api::serve(listener, router, limits, api_tls, api_metrics, stop.clone().cancelled_owned()),
+                api::serve(
+                    admin,
+                    admin_router,
+                    &admin_limits,
+                    admin_tls,
+                    admin_metrics,
+                    stop.clone().cancelled_owned()
+                ),
                 OptionFuture::from(component).map(Ok),
             )
             .map(drop)

@@ -424,6 +424,7 @@ impl RunningNode {
         let node = place.unwrap_or_else(|| service.state.description.endpoint.clone());
         let servers = Servers {
             audit: Arc::new(AuditLog { node, lines: service.log.lines }),
+            metrics: service.state.metrics.clone(),
             admin: (service.admin, api::admin_router(service.state.clone(), services)),
             component: service.component.map(|port| (port, service.state.clone(), service.processors)),
             api: (service.listener, api::router(service.state, limits.clone(), service.clients)),

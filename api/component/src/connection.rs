@@ -10,12 +10,13 @@ use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
 
-use api::service::{ClientService, Closing, accept_connections};
+use api::service::{
+    ClientService, Closing, Occupant, Place, Places, Work, accept_connections, is_vanishing, watch_peer,
+};
 use bytes::Bytes;
 use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
 use prost::Message as _;
-use rustix::net::sockopt;
 use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
 use tokio::net::{TcpListener, TcpStream};
@@ -34,11 +35,9 @@ use crate::request::{Envelope, Request};
 use crate::subscription::Subscription;
 use crate::zmtp::{self, FrameHeader, violation};
 
-/// Peers may be silent for days and must not be pinged, so TCP finds the dead ones: after a minute of silence, it sends
-/// six probes in another minute.
-const PROBE_AFTER: Duration = Duration::from_secs(60);
-const PROBE_EVERY: Duration = Duration::from_secs(10);
-const PROBES: u32 = 6;
+/// How long a client is safe from eviction after an answer. ZeroMQ reconnects at once, and so evicts the next one. This
+/// keeps that circle slow when there are more clients than places.
+const REST_GRACE: Duration = Duration::from_secs(5);
 
 /// Serves the port until `shutdown` completes. Then answers the requests in progress, and closes the connections.
 pub async fn serve(
@@ -52,10 +51,10 @@ pub async fn serve(
     let most = service.limits().connections - service.limits().connections / CONNECTION_PARTS;
     // Each connection holds a reference to the entry of its address.
     let mut addresses = BTreeMap::<IpAddr, Arc<()>>::new();
-    let start = |stream, peer: SocketAddr, slot| {
+    let start = |stream, peer: SocketAddr, place: Place| {
         addresses.retain(|_, entry| Arc::strong_count(entry) > 1);
         let entry = addresses.entry(peer.ip()).or_default();
-        if Arc::strong_count(entry) > most {
+        if Arc::strong_count(entry) > most && !place.occupant().evict_from_same_address() {
             api::rationed!(warn, %peer, "closed a connection to the component port: its address has {most} already (api.limits.connections)");
             return;
         }
@@ -63,9 +62,10 @@ pub async fn serve(
         let (service, registry) = (service.for_client(peer), registry.clone());
         let (waiting_ids, closing) = (waiting_ids.clone(), closing.clone());
         let task = async move {
-            // The entry goes first, so that the connection which gets the slot is not counted with this one.
-            let _held = (entry, slot, service.node().metrics.component.connection());
-            match converse(stream, service, &registry, waiting_ids, closing).await {
+            let occupant = Arc::clone(place.occupant());
+            // The entry goes first, so that the connection which gets the place is not counted with this one.
+            let _held = (entry, place, service.node().metrics.component.connection());
+            match converse(stream, occupant, service, &registry, waiting_ids, closing).await {
                 Err(error) if error.kind() == io::ErrorKind::InvalidData => {
                     api::rationed!(warn, %error, "closed a connection");
                 }
@@ -74,31 +74,36 @@ pub async fn serve(
         };
         tokio::spawn(task.instrument(tracing::info_span!("component", %peer)));
     };
-    accept_connections(listener, service.limits(), shutdown, close, start).await;
+    let metrics = service.node().metrics.connections.of("component");
+    let places = Places::new(service.limits().connections, REST_GRACE, metrics);
+    accept_connections(listener, places, service.limits(), shutdown, close, start).await;
 }
 
 async fn converse(
     stream: TcpStream,
+    occupant: Arc<Occupant>,
     service: ClientService,
     registry: &Registry,
     waiting_ids: Arc<Semaphore>,
     mut closing: Closing,
 ) -> io::Result<()> {
-    sockopt::set_socket_keepalive(&stream, true)?;
-    sockopt::set_tcp_keepidle(&stream, PROBE_AFTER)?;
-    sockopt::set_tcp_keepintvl(&stream, PROBE_EVERY)?;
-    sockopt::set_tcp_keepcnt(&stream, PROBES)?;
+    let vanished = watch_peer(&stream);
     let (reader, mut writer) = stream.into_split();
     let mut reader = BufReader::new(reader);
     let greeting = zmtp::greet(&mut reader, &mut writer);
     tokio::select! {
         greeted = in_time(service.limits().header_timeout, "the greeting did not arrive in time", greeting) => greeted?,
         () = closing.begun() => return Ok(()),
+        () = occupant.evicted() => return Ok(()),
     }
+    // A client that has greeted gets the grace period of one that was answered.
+    drop(occupant.work());
     let (processor, questions) = registry.attach();
     let connection = Connection {
         service,
         processor,
+        occupant,
+        standing_work: parking_lot::Mutex::default(),
         writer: Mutex::new(writer),
         subscription: watch::Sender::new(None),
         waiting_requests: Arc::new(Semaphore::new(WAITING_PER_CONNECTION)),
@@ -107,13 +112,26 @@ async fn converse(
     };
     let (waits, begun_waits) = mpsc::unbounded_channel();
     let requests = async { tokio::try_join!(connection.read(reader, waits), connection.wait(begun_waits)) };
-    tokio::select! {
-        ended = requests => ended.map(drop),
-        ended = connection.follow() => ended,
-        ended = connection.ask(questions) => ended,
-        // A processor that is alive connects and registers again.
-        () = connection.processor.stuck() => Err(violation("the transaction processor has stopped answering")),
+    let serving = async {
+        tokio::select! {
+            ended = requests => ended.map(drop),
+            ended = connection.follow() => ended,
+            ended = connection.ask(questions) => ended,
+            // A processor that is alive connects and registers again.
+            () = connection.processor.stuck() => Err(violation("the transaction processor has stopped answering")),
+        }
+    };
+    let ended = tokio::select! {
+        // A request that has arrived cancels an eviction.
+        biased;
+        ended = serving => ended,
+        () = connection.occupant.evicted() => Ok(()),
+        error = vanished => Err(error),
+    };
+    if ended.as_ref().is_err_and(is_vanishing) {
+        connection.occupant.report_vanished();
     }
+    ended
 }
 
 async fn in_time<T>(
@@ -127,6 +145,9 @@ async fn in_time<T>(
 struct Connection<'a> {
     service: ClientService,
     processor: Attachment<'a>,
+    occupant: Arc<Occupant>,
+    /// Held by a subscriber or a processor, which is not idle however long it is silent.
+    standing_work: parking_lot::Mutex<Option<Work>>,
     /// Locked for the whole of each frame.
     writer: Mutex<OwnedWriteHalf>,
     /// Changed only while `writer` is locked, so no event is cut off or precedes the answer.
@@ -143,6 +164,15 @@ struct Wait {
     query: StatusQuery,
     _request: OwnedSemaphorePermit,
     ids: OwnedSemaphorePermit,
+    _work: Work,
+}
+
+/// A frame from the peer, and what it holds until it is handled.
+struct Frame {
+    body: Bytes,
+    memory: Option<OwnedSemaphorePermit>,
+    /// `None` for a command of ZMTP. Heartbeats are no work.
+    work: Option<Work>,
 }
 
 /// What remains to be done after a request. Each answer is given by its content.
@@ -166,17 +196,17 @@ impl Connection<'_> {
         let mut closing = self.closing.clone();
         let mut reported = BTreeSet::new();
         loop {
-            let (header, body, memory) = tokio::select! {
+            let Frame { body, memory, work } = tokio::select! {
                 biased;
                 () = closing.begun() => return Ok(()),
                 frame = self.next_frame(&mut reader) => frame?,
             };
-            if header.is_command {
+            let Some(work) = work else {
                 if let Some(frame) = zmtp::answer_command(&body) {
                     self.write(&frame).await?;
                 }
                 continue;
-            }
+            };
             // Millions of tiny fields would stall a thread of the runtime, which also serves the votes.
             let decoded = if memory.is_some() && body.len() > INLINE_FRAME_BYTES {
                 self.service.heavy(move |_| Ok(Request::decode(body))).await.map_err(violation)?
@@ -197,9 +227,11 @@ impl Connection<'_> {
                     writer.write_all(&envelope.answer(envelope.plain(Outcome::Ok))).await?;
                 }
                 Reply::Later(query, request, ids) => {
-                    _ = waits.send(Wait { envelope, query, _request: request, ids });
+                    _ = waits.send(Wait { envelope, query, _request: request, ids, _work: work });
                 }
             }
+            let stands_by = self.subscription.borrow().is_some() || self.processor.has_registered();
+            *self.standing_work.lock() = stands_by.then(|| self.occupant.work());
         }
     }
 
@@ -207,20 +239,18 @@ impl Connection<'_> {
     ///
     /// A processor that is being asked reserves no memory, or clients could make it fail by using up the budget. The
     /// node asks only one at a time.
-    async fn next_frame(
-        &self,
-        reader: &mut BufReader<OwnedReadHalf>,
-    ) -> io::Result<(FrameHeader, Bytes, Option<OwnedSemaphorePermit>)> {
+    async fn next_frame(&self, reader: &mut BufReader<OwnedReadHalf>) -> io::Result<Frame> {
         reader.fill_buf().await?;
         let limits = self.service.limits();
         in_time(limits.body_timeout, "a frame did not arrive in time, or found no free memory", async {
             let header = FrameHeader::read(reader, limits.body_bytes).await?;
+            let work = (!header.is_command).then(|| self.occupant.work());
             let memory = match self.processor.is_asked() {
                 true => None,
                 false => Some(self.service.reserve_request(header.len).await.map_err(violation)?),
             };
             let body = header.read_body(reader).await?;
-            Ok((header, body, memory))
+            Ok(Frame { body, memory, work })
         })
         .await
     }

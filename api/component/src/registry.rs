@@ -372,6 +372,10 @@ impl Attachment<'_> {
         self.registry.publish(&peers);
     }
 
+    pub(crate) fn has_registered(&self) -> bool {
+        self.registry.peers.lock().contains_key(&self.number)
+    }
+
     /// Whether the node is waiting for this processor's verdict.
     pub(crate) fn is_asked(&self) -> bool {
         self.registry

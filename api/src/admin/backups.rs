@@ -1,7 +1,6 @@
 //! `/backups`: lists, creates, serves and deletes backup sets.
 
 use axum::extract::{Path, Query, Request, State};
-use axum::http::header::CACHE_CONTROL;
 use axum::response::{IntoResponse as _, Response};
 use dgt_api_types::{BackupRequest, OperatorAccount};
 use ledger::private::is_private_dump;
@@ -64,7 +63,7 @@ pub(super) async fn part(
     let (name, file) = (name.parse().map_err(invalid)?, file.parse().map_err(invalid)?);
     let Query(PartRequest { offset }) = Query::try_from_uri(request.uri()).map_err(invalid)?;
     let part = admin.call(move |node| node.backups.read(&name, &file, offset, PART_BYTES)).await?;
-    Ok(([(CACHE_CONTROL, "no-store")], part).into_response())
+    Ok(part.into_response())
 }
 
 /// `DELETE /backups/{name}`.

@@ -2,6 +2,7 @@
 
 use std::convert::Infallible;
 use std::str::FromStr;
+use std::sync::Arc;
 
 use axum::extract::FromRequestParts;
 use axum::http::header::{HeaderValue, IF_NONE_MATCH};
@@ -9,6 +10,7 @@ use axum::http::request::Parts;
 
 use super::error::ApiResult;
 use super::link::BaseUrl;
+use super::places::Occupant;
 use super::private::PrivateRight;
 use super::query::{Query, parse_id};
 use super::tls::OverTls;
@@ -20,6 +22,7 @@ pub(crate) struct Call {
     base_url: BaseUrl,
     /// `If-None-Match`: the ETags of the responses that the client has cached.
     known: Option<HeaderValue>,
+    occupant: Option<Arc<Occupant>>,
     pub(crate) query: Query,
     pub(crate) private_right: Option<PrivateRight>,
 }
@@ -30,6 +33,7 @@ impl Call {
             path: parts.uri.path().to_owned(),
             base_url: BaseUrl::of(&parts.headers, parts.extensions.get::<OverTls>().is_some()),
             known: parts.headers.get(IF_NONE_MATCH).cloned(),
+            occupant: parts.extensions.get().cloned(),
             query: Query::of(&parts.uri),
             private_right: parts.extensions.get().copied(),
         }
@@ -58,6 +62,14 @@ impl Call {
     pub(crate) fn knows(&self, tag: &str) -> bool {
         let known = self.known.as_ref().and_then(|known| known.to_str().ok());
         known.is_some_and(|known| known.split(',').any(|known| known.trim() == tag))
+    }
+
+    /// Waits until a long poll must answer with what it has, because the port needs its place.
+    pub(crate) async fn hurried(&self) {
+        match &self.occupant {
+            Some(occupant) => occupant.hurried().await,
+            None => std::future::pending().await,
+        }
     }
 
     /// A copy of the request with its parameters percent-encoded. Links in Sawtooth's format do not encode parameters,

@@ -9,7 +9,9 @@ use std::time::Duration;
 
 use axum::body::Body;
 use axum::extract::ConnectInfo;
-use axum::http::{Request, StatusCode};
+use axum::http::header::CONNECTION;
+use axum::http::{HeaderValue, Request, StatusCode};
+use axum::middleware::from_fn;
 use axum::serve::Listener;
 use axum::{Extension, Router};
 use hyper::body::Incoming;
@@ -19,18 +21,23 @@ use hyper_util::rt::TokioIo;
 use hyper_util::service::TowerToHyperService;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream};
-use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
+use tokio::sync::watch;
 use tokio::time::timeout;
 
+use super::caching;
 use super::closing::Closing;
 use super::guarded::GuardedBody;
 use super::limits::ApiLimits;
+use super::places::{Place, Places, PortMetrics};
 use super::socket::{ClientSocket, RequestCounter};
 use super::tls::{OverTls, Tls};
 
 /// The size of a connection's buffer. It has room for the headers plus the longest request line that the parser accepts
 /// (64 KiB).
 const BUFFER_BYTES: usize = 128 * 1024;
+/// How long a connection is safe from eviction after an answer. A client with more to ask has asked by then, so its
+/// request does not cross the node's closing of the connection.
+const REST_GRACE: Duration = Duration::from_secs(1);
 
 /// Serves requests until `shutdown` completes. Then closes subscriptions, and waits up to [`ApiLimits::shutdown_grace`]
 /// for requests in progress to finish. If `tls` is set, only TLS connections are served.
@@ -39,15 +46,17 @@ pub async fn serve(
     router: Router,
     limits: &ApiLimits,
     tls: Option<Tls>,
+    metrics: PortMetrics,
     shutdown: impl Future<Output = ()> + Send + 'static,
 ) -> io::Result<()> {
     tracing::debug!(address = %listener.local_addr()?, "serving");
     let (close, closing) = Closing::new();
     let router = router.layer(Extension(closing.clone()));
     let router = if tls.is_some() { router.layer(Extension(OverTls)) } else { router };
-    let start = |stream, client, slot| {
-        let turns = RequestCounter::default();
-        let socket = ClientSocket::new(stream, turns.clone(), limits, closing.clone(), slot);
+    let router = router.layer(from_fn(caching::label));
+    let start = |stream, client, place: Place| {
+        let turns = RequestCounter::new(Arc::clone(place.occupant()));
+        let socket = ClientSocket::new(stream, turns.clone(), limits, closing.clone(), place);
         let (router, closing) = (router.clone(), closing.clone());
         let patience = limits.header_timeout;
         match tls.clone() {
@@ -55,29 +64,30 @@ pub async fn serve(
             Some(tls) => tokio::spawn(converse_over(tls, socket, client, patience, router, turns, closing)),
         };
     };
-    accept_connections(listener, limits, shutdown, close, start).await;
+    let places = Places::new(limits.connections, REST_GRACE, metrics);
+    accept_connections(listener, places, limits, shutdown, close, start).await;
     Ok(())
 }
 
-/// Passes connections to `start`, each with a slot that it must keep until it ends. While no slot is free, connections
-/// wait in the kernel's queue. Once `shutdown` completes, begins the [`Closing`] that belongs to `close`, and waits up
-/// to [`ApiLimits::shutdown_grace`] for the connections to end.
+/// Passes connections to `start`, each with a place that it must keep until it ends. Once `shutdown` completes, begins
+/// the [`Closing`] that belongs to `close`, and waits up to [`ApiLimits::shutdown_grace`] for the connections to end.
 pub async fn accept_connections(
     mut listener: TcpListener,
+    places: Arc<Places>,
     limits: &ApiLimits,
     shutdown: impl Future<Output = ()>,
     close: watch::Sender<bool>,
-    mut start: impl FnMut(TcpStream, SocketAddr, OwnedSemaphorePermit),
+    mut start: impl FnMut(TcpStream, SocketAddr, Place),
 ) {
-    let connections = limits.connections.clamp(1, Semaphore::MAX_PERMITS.min(u32::MAX as usize));
-    let slots = Arc::new(Semaphore::new(connections));
     let accepting = async {
-        while let Ok(slot) = Arc::clone(&slots).acquire_owned().await {
+        loop {
+            // Accepting comes first, because nobody should give way unless a connection waits.
             let (stream, client) = Listener::accept(&mut listener).await;
             if let Err(error) = stream.set_nodelay(true) {
                 tracing::debug!(%error, "cannot set TCP_NODELAY: responses may be delayed");
             }
-            start(stream, client, slot);
+            let place = places.take(client).await;
+            start(stream, client, place);
         }
     };
     tokio::select! {
@@ -86,10 +96,8 @@ pub async fn accept_connections(
     }
     drop(listener);
     close.send_replace(true);
-    // Wait for all connections to end by acquiring every slot. This covers WebSockets too, because a connection keeps
-    // its slot when it is upgraded.
-    let all = u32::try_from(connections).expect("invariant: clamped above");
-    if timeout(limits.shutdown_grace, slots.acquire_many(all)).await.is_err() {
+    // This covers WebSockets too, because a connection keeps its place when it is upgraded.
+    if timeout(limits.shutdown_grace, places.emptied()).await.is_err() {
         tracing::info!("shutting down: dropping the requests that are still in progress");
     }
 }
@@ -125,13 +133,17 @@ async fn converse<S>(
     let answer = service_fn(move |mut request: Request<Incoming>| {
         request.extensions_mut().insert(ConnectInfo(client));
         request.extensions_mut().insert(turns.clone());
-        let turn = turns.begin();
+        let (turn, occupant) = (turns.begin(), Arc::clone(turns.occupant()));
+        request.extensions_mut().insert(Arc::clone(&occupant));
         let answering = router.call(request);
         async move {
-            let response = answering.await?;
+            let mut response = answering.await?;
             if response.status() == StatusCode::SWITCHING_PROTOCOLS {
                 turn.never_ends();
                 return Ok::<_, Infallible>(response);
+            }
+            if occupant.ends_turn() {
+                response.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
             }
             Ok(response.map(|body| Body::new(GuardedBody::new(body, turn))))
         }

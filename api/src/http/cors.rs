@@ -2,7 +2,7 @@
 
 use axum::http::header::{AUTHORIZATION, CONTENT_TYPE, HOST, HeaderName, HeaderValue, ORIGIN};
 use axum::http::{HeaderMap, Method};
-use dgt_api_types::{Position, UNREADABLE_ROWS_HEADER, run_headers};
+use dgt_api_types::{Position, READY_HEADER, UNREADABLE_ROWS_HEADER, run_headers};
 use tower_http::cors::{AllowOrigin, CorsLayer};
 
 use super::limits::Cors;
@@ -27,6 +27,8 @@ impl Cors {
             UNREADABLE_ROWS_HEADER,
             Position::HEADER,
             Position::FRESH_HEADER,
+            READY_HEADER,
+            "retry-after",
         ];
         Some(
             CorsLayer::new()

@@ -2,20 +2,33 @@
 
 use std::convert::Infallible;
 use std::fmt::Display;
+use std::time::Duration;
 
 use axum::body::Body;
 use axum::http::StatusCode;
-use axum::http::header::{CACHE_CONTROL, ETAG, HeaderValue, VARY};
+use axum::http::header::{ETAG, HeaderValue, VARY};
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
 use dgt_api_types::{Accepted, Answer, BatchStatus, Data, Pinned};
+use futures_util::stream::{iter, unfold};
 use futures_util::{Stream, StreamExt as _};
 use ledger_types::BlockId;
 use serde::Serialize;
+use tokio::time::timeout;
 
+use super::caching::Caching;
 use super::call::Call;
 use super::json;
 use super::link::FORWARDED;
+
+/// What a stream of events begins with, because some proxies hold the headers back until the body begins. Parsers skip
+/// an empty line. It must not be a comment: clients with several URLs take that for an idle node and move on to the next,
+/// so they would never get an event.
+const OPENING: &str = "\n";
+/// Shows clients and proxies that a quiet stream lives.
+pub(crate) const COMMENT: &str = ":\n\n";
+/// Envoy ends a stream after 15 s, and a client must have had a sign of life by then.
+const LONGEST_QUIET: Duration = Duration::from_secs(9);
 
 /// A response with status 200.
 pub(crate) fn ok(body: &impl Serialize) -> Response {
@@ -26,15 +39,27 @@ pub(crate) fn data(data: impl Serialize, link: Option<String>) -> Response {
     ok(&Data { data, link })
 }
 
-/// A stream of server-sent events.
-pub(crate) fn events(frames: impl Stream<Item: Into<Bytes>> + Send + 'static) -> Response {
+/// A stream of server-sent events. It gets a comment whenever it has been quiet for `ping_every`, or [`LONGEST_QUIET`]
+/// if that is shorter.
+pub(crate) fn events(
+    frames: impl Stream<Item: Into<Bytes>> + Send + 'static,
+    ping_every: Duration,
+) -> Response {
     let headers = [
         ("content-type", "text/event-stream"),
-        ("cache-control", "no-store"),
         // Without this header, nginx holds events back until its buffer is full.
         ("x-accel-buffering", "no"),
     ];
-    (headers, Body::from_stream(frames.map(|frame| Ok::<Bytes, Infallible>(frame.into())))).into_response()
+    let quiet = ping_every.min(LONGEST_QUIET);
+    let kept_alive = unfold(Box::pin(frames), move |mut frames| async move {
+        let frame = match timeout(quiet, frames.next()).await {
+            Ok(frame) => frame?.into(),
+            Err(_elapsed) => Bytes::from(COMMENT),
+        };
+        Some((frame, frames))
+    });
+    let body = iter([Bytes::from(OPENING)]).chain(kept_alive).map(Ok::<Bytes, Infallible>);
+    (headers, Body::from_stream(body)).into_response()
 }
 
 /// Data with a link to itself.
@@ -57,8 +82,8 @@ pub(crate) fn unless_known(item: impl Serialize, call: &Call, id: &impl Display)
         true => StatusCode::NOT_MODIFIED.into_response(),
         false => answer(item, call),
     };
+    response.extensions_mut().insert(Caching::RevalidatedByClient);
     let headers = response.headers_mut();
-    headers.insert(CACHE_CONTROL, HeaderValue::from_static("private, no-cache"));
     headers.insert(VARY, HeaderValue::from_static(FORWARDED));
     headers.extend(HeaderValue::try_from(tag).map(|tag| (ETAG, tag)));
     response

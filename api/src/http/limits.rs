@@ -32,7 +32,7 @@ pub struct ApiLimits {
     pub concurrent_heavy: usize,
     /// The longest time that a request may wait for the status of a batch.
     pub wait_max: Duration,
-    /// The maximum number of concurrent connections. Others wait to be accepted.
+    /// The maximum number of concurrent connections. When another arrives, one gives way to it.
     pub connections: usize,
     /// How long the header of a request may take to arrive, and how long a new connection may stay silent.
     pub header_timeout: Duration,
@@ -46,7 +46,7 @@ pub struct ApiLimits {
     pub stream_bytes: usize,
     /// The size limit for a message from a subscriber.
     pub message_bytes: usize,
-    /// How often the node pings a subscriber.
+    /// How often the node pings a subscriber. A quiet stream of server-sent events has a comment at least every 10 s.
     pub ping_every: Duration,
     /// How long a client may leave a response unread before its connection is dropped.
     pub write_timeout: Duration,

@@ -1,7 +1,9 @@
-//! A client's socket. It occupies a connection slot, and fails if the client makes no progress for too long.
+//! A client's socket. It occupies a place, and fails if the client makes no progress for too long, vanishes, or is
+//! evicted.
 
 use std::future::Future;
 use std::io;
+use std::mem::MaybeUninit;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -9,16 +11,20 @@ use std::task::{Context, Poll, ready};
 use std::time::{Duration, Instant};
 
 use dgt_api_types::transfer::extended;
+use futures_util::FutureExt as _;
+use futures_util::future::{BoxFuture, Fuse};
 use futures_util::task::AtomicWaker;
 use parking_lot::Mutex;
+use socket2::SockRef;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
-use tokio::sync::OwnedSemaphorePermit;
 use tokio::task::AbortHandle;
 use tokio::time::{Sleep, sleep};
 
 use super::closing::Closing;
 use super::limits::ApiLimits;
+use super::places::{Occupant, Place, Work};
+use super::vanishing::{is_vanishing, watch_peer};
 
 /// How long a client may continue to send after the last response. If the connection were closed while the client was
 /// still sending a body, the client might never read the error response.
@@ -30,11 +36,12 @@ const DISCARDED_BYTES: usize = 8 * 1024;
 
 /// A per-connection counter, incremented when a request begins and when its response ends. Odd while a request is in
 /// progress.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug)]
 pub(crate) struct RequestCounter(Arc<Count>);
 
-#[derive(Debug, Default)]
+#[derive(Debug)]
 struct Count {
+    occupant: Arc<Occupant>,
     turns: AtomicU64,
     /// The waker of the task that reads from the client. It is woken when a response ends, because the read timeout
     /// changes at that point.
@@ -56,13 +63,30 @@ impl Drop for Cutter {
 }
 
 /// A guard that marks a request as in progress until the guard is dropped.
-pub(crate) struct RequestInProgress(Option<RequestCounter>);
+pub(crate) struct RequestInProgress {
+    turns: Option<RequestCounter>,
+    _work: Work,
+}
 
 impl RequestCounter {
+    pub(crate) fn new(occupant: Arc<Occupant>) -> Self {
+        Self(Arc::new(Count {
+            occupant,
+            turns: AtomicU64::new(0),
+            reader: AtomicWaker::new(),
+            is_cut: AtomicBool::new(false),
+            cutter: Mutex::default(),
+        }))
+    }
+
+    pub(crate) fn occupant(&self) -> &Arc<Occupant> {
+        &self.0.occupant
+    }
+
     /// Counts a request whose header has arrived.
     pub(crate) fn begin(&self) -> RequestInProgress {
         self.0.turns.fetch_add(1, Ordering::Relaxed);
-        RequestInProgress(Some(self.clone()))
+        RequestInProgress { turns: Some(self.clone()), _work: self.0.occupant.work() }
     }
 
     /// Cuts the connection if `event` happens before the request in progress ends. That stops any kind of stream,
@@ -72,11 +96,15 @@ impl RequestCounter {
         let task = tokio::spawn(async move {
             event.await;
             if let Some(count) = count.upgrade() {
-                count.is_cut.store(true, Ordering::Release);
-                count.reader.wake();
+                Self(count).cut();
             }
         });
         *self.0.cutter.lock() = Some(Cutter(task.abort_handle()));
+    }
+
+    fn cut(&self) {
+        self.0.is_cut.store(true, Ordering::Release);
+        self.0.reader.wake();
     }
 
     fn unless_cut(&self) -> io::Result<()> {
@@ -94,13 +122,15 @@ impl RequestCounter {
 impl RequestInProgress {
     /// Leaves the request marked as in progress forever. Used when the connection is upgraded to a WebSocket.
     pub(crate) fn never_ends(mut self) {
-        self.0 = None;
+        if let Some(turns) = self.turns.take() {
+            turns.0.occupant.begin_work();
+        }
     }
 }
 
 impl Drop for RequestInProgress {
     fn drop(&mut self) {
-        if let Some(turns) = &self.0 {
+        if let Some(turns) = &self.turns {
             turns.0.cutter.lock().take();
             turns.0.turns.fetch_add(1, Ordering::Relaxed);
             turns.0.reader.wake();
@@ -108,15 +138,18 @@ impl Drop for RequestInProgress {
     }
 }
 
-/// A connection that occupies a slot, and fails if the client neither sends nor reads anything for too long.
+/// A connection that occupies a place, and fails if the client neither sends nor reads anything for too long.
 pub(crate) struct ClientSocket {
     stream: TcpStream,
     reading: ReadTimeouts,
     writing: Patience,
     /// The timers for [`LINGER`] and [`SILENCE`]. `None` until all responses are written.
     lingering: Option<(Patience, Patience)>,
+    /// Held while the socket takes no more bytes. The end of an answer waits in a buffer after its request has ended.
+    flushing: Option<Work>,
+    vanished: Fuse<BoxFuture<'static, io::Error>>,
     closing: Closing,
-    _slot: OwnedSemaphorePermit,
+    place: Place,
 }
 
 impl ClientSocket {
@@ -126,7 +159,7 @@ impl ClientSocket {
         turns: RequestCounter,
         limits: &ApiLimits,
         closing: Closing,
-        slot: OwnedSemaphorePermit,
+        place: Place,
     ) -> Self {
         let reading = ReadTimeouts {
             turns,
@@ -139,7 +172,29 @@ impl ClientSocket {
             patience: Patience::new(limits.header_timeout),
         };
         let writing = Patience::new(limits.write_timeout);
-        Self { stream, reading, writing, lingering: None, closing, _slot: slot }
+        let vanished = watch_peer(&stream).boxed().fuse();
+        Self { stream, reading, writing, lingering: None, flushing: None, vanished, closing, place }
+    }
+
+    /// Turns the outcome of a read or write into an error if the client has vanished.
+    fn unless_vanished<T>(
+        &mut self,
+        context: &mut Context<'_>,
+        outcome: Poll<io::Result<T>>,
+    ) -> Poll<io::Result<T>> {
+        let outcome = if outcome.is_ready() { outcome } else { self.vanished.poll_unpin(context).map(Err) };
+        if matches!(&outcome, Poll::Ready(Err(error)) if is_vanishing(error)) {
+            self.place.occupant().report_vanished();
+            self.reading.turns.cut();
+        }
+        outcome
+    }
+
+    /// Whether the connection must give way. A request may have arrived that the runtime has not noticed yet, so this
+    /// asks the kernel.
+    fn is_evicted(&self, context: &Context<'_>) -> bool {
+        self.place.occupant().poll_evicted(context).is_ready()
+            && !matches!(SockRef::from(&self.stream).peek(&mut [MaybeUninit::uninit()]), Ok(1..))
     }
 
     fn after_write(
@@ -147,11 +202,20 @@ impl ClientSocket {
         context: &mut Context<'_>,
         outcome: Poll<io::Result<usize>>,
     ) -> Poll<io::Result<usize>> {
+        let outcome = self.unless_vanished(context, outcome);
+        let is_blocked = outcome.is_pending();
+        if is_blocked != self.flushing.is_some() {
+            self.flushing = is_blocked.then(|| self.place.occupant().work());
+        }
         // A client also sends nothing while it reads a long response.
         if let (Awaited::Body, Poll::Ready(Ok(bytes))) = (self.reading.awaited, &outcome) {
             self.reading.patience.extend(*bytes);
         }
-        self.writing.limit(context, outcome)
+        let outcome = self.writing.limit(context, outcome);
+        if is_blocked && outcome.is_ready() {
+            self.place.occupant().report_unread();
+        }
+        outcome
     }
 
     /// Discards further input until the client closes the connection or a timer expires.
@@ -210,6 +274,7 @@ impl ReadTimeouts {
         }
         if has_received && self.awaited == Awaited::Request {
             self.await_next(Awaited::Head);
+            self.turns.occupant().await_request();
         }
         if self.awaited == Awaited::Body {
             self.turns.0.reader.register(context.waker());
@@ -270,6 +335,10 @@ impl AsyncRead for ClientSocket {
     ) -> Poll<io::Result<()>> {
         let before = buffer.filled().len();
         let outcome = Pin::new(&mut self.stream).poll_read(context, buffer);
+        let outcome = self.unless_vanished(context, outcome);
+        if outcome.is_pending() && self.is_evicted(context) {
+            return Poll::Ready(Err(io::ErrorKind::ConnectionAborted.into()));
+        }
         self.reading.limit(context, outcome, buffer.filled().len() > before)
     }
 }
@@ -306,9 +375,15 @@ impl AsyncWrite for ClientSocket {
 
     /// Closes the write half of the socket, and lets the client finish sending.
     fn poll_shutdown(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
+        // Such a client has nothing more to send, and another connection waits for its place.
+        if self.place.occupant().is_giving_way() {
+            return Poll::Ready(Ok(()));
+        }
         if self.lingering.is_none() {
             let outcome = Pin::new(&mut self.stream).poll_shutdown(context);
             ready!(self.writing.limit(context, outcome))?;
+            // Lingering has its own limits, and an eviction would not end it.
+            self.place.occupant().begin_work();
         }
         // A stopping node does not wait for clients that keep their connections open.
         if !self.closing.has_begun() {
@@ -322,9 +397,9 @@ impl AsyncWrite for ClientSocket {
 mod tests {
     use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
     use tokio::net::TcpListener;
-    use tokio::sync::Semaphore;
 
     use super::*;
+    use crate::http::places::{Places, PortMetrics};
 
     /// Whether the client may stay silent during a response that takes twice as long as the limit.
     async fn outlasts_its_limit(piece_bytes: usize) -> bool {
@@ -333,11 +408,11 @@ mod tests {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let mut client = TcpStream::connect(listener.local_addr().unwrap()).await.unwrap();
         tokio::spawn(async move { tokio::io::copy(&mut client, &mut tokio::io::sink()).await });
-        let (turns, slot) =
-            (RequestCounter::default(), Arc::new(Semaphore::new(1)).try_acquire_owned().unwrap());
+        let (stream, peer) = listener.accept().await.unwrap();
+        let place = Places::new(1, limit, PortMetrics::default()).take(peer).await;
+        let turns = RequestCounter::new(Arc::clone(place.occupant()));
         let _request = turns.begin();
-        let socket =
-            ClientSocket::new(listener.accept().await.unwrap().0, turns, &limits, Closing::new().1, slot);
+        let socket = ClientSocket::new(stream, turns, &limits, Closing::new().1, place);
         let (mut reader, mut writer) = tokio::io::split(socket);
         let respond = async {
             for _ in 0..20 {

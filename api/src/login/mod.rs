@@ -13,7 +13,7 @@ use std::sync::Arc;
 
 use axum::body::HttpBody as _;
 use axum::extract::{Request, State};
-use axum::http::header::{AUTHORIZATION, CACHE_CONTROL, CONNECTION, WWW_AUTHENTICATE};
+use axum::http::header::{AUTHORIZATION, CONNECTION, WWW_AUTHENTICATE};
 use axum::http::{HeaderMap, StatusCode};
 use axum::middleware::Next;
 use axum::response::{IntoResponse as _, Response};
@@ -99,7 +99,6 @@ pub(crate) async fn require(State(login): State<Arc<Login>>, request: Request, n
     // A connection with an unread body may be closed. Unless the client is told, it would send its next request there.
     let closes = (!request.body().is_end_stream()).then_some([(CONNECTION, "close")]);
     match login.admit(request, private).await {
-        Ok(request) if private => ([(CACHE_CONTROL, "no-store")], next.run(request).await).into_response(),
         Ok(request) => next.run(request).await,
         Err(error) => match error.into_response() {
             refusal if refusal.status() == StatusCode::UNAUTHORIZED => {

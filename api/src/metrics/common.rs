@@ -20,6 +20,11 @@ impl ValidatorLabels {
     }
 }
 
+#[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
+pub(super) struct PortLabels {
+    pub(super) port: &'static str,
+}
+
 /// A histogram with buckets from 0.25 ms to 16 s.
 pub(super) fn durations() -> Histogram {
     Histogram::new(exponential_buckets(0.000_25, 2.0, 17))

@@ -8,6 +8,7 @@
 mod common;
 mod component;
 mod pipeline;
+mod ports;
 mod private;
 mod processors;
 mod speed;
@@ -32,6 +33,7 @@ use common::{PREFIX, durations};
 use component::ComponentMetrics;
 pub use component::Counted;
 pub use pipeline::{CommitContents, Pipeline, Stage, ViewEnd};
+use ports::ConnectionMetrics;
 pub(crate) use speed::{INTERVAL_SECONDS, SpeedSample};
 use tls::TlsMetrics;
 pub use views::{ViewLog, ViewRecord};
@@ -43,6 +45,7 @@ pub struct Metrics {
     requests: Family<RequestLabels, Counter>,
     durations: Family<RouteLabels, Histogram, fn() -> Histogram>,
     pipeline: Arc<Pipeline>,
+    pub connections: ConnectionMetrics,
     pub tls: TlsMetrics,
     pub component: ComponentMetrics,
 }
@@ -68,9 +71,10 @@ impl Default for Metrics {
         let about = "Time from receiving a request's headers until the response headers are ready, by route";
         registry.register_with_unit("http_request_duration", about, Unit::Seconds, by_route.clone());
         let pipeline = Pipeline::register(&mut registry);
+        let connections = ConnectionMetrics::register(&mut registry);
         let tls = TlsMetrics::register(&mut registry);
         let component = ComponentMetrics::register(&mut registry);
-        Self { registry, requests, durations: by_route, pipeline, tls, component }
+        Self { registry, requests, durations: by_route, pipeline, connections, tls, component }
     }
 }
 

@@ -1,14 +1,10 @@
 //! Metrics of the certificates that the ports serve.
 
-use prometheus_client::encoding::EncodeLabelSet;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::registry::{Registry, Unit};
 
-#[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct PortLabels {
-    port: &'static str,
-}
+use super::common::PortLabels;
 
 #[derive(Debug, Default)]
 pub struct TlsMetrics {

@@ -5,6 +5,7 @@ pub(crate) mod fresh;
 pub(crate) mod intake;
 pub(crate) mod private;
 pub(crate) mod processors;
+pub(crate) mod readiness;
 pub(crate) mod runs;
 pub(crate) mod snapshots;
 pub(crate) mod sql;

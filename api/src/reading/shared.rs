@@ -26,6 +26,7 @@ use crate::metrics::Metrics;
 use crate::node::fresh::FreshSource;
 use crate::node::intake::BatchIntake;
 use crate::node::private::PrivateStore;
+use crate::node::readiness::Readiness;
 use crate::node::runs::RunSource;
 use crate::node::snapshots::SnapshotSource;
 use crate::node::sql::SqlSource;
@@ -65,6 +66,7 @@ pub struct ApiState {
 pub(crate) struct ApiContext {
     pub(crate) api: ApiState,
     pub(crate) limits: ApiLimits,
+    pub(crate) readiness: Arc<Readiness>,
     pub(crate) permissions: HeadPermissions,
     pub(crate) members: NameCache,
     pub(crate) preimages: Preimages,
@@ -99,6 +101,7 @@ impl ApiContext {
         let messages = permits(limits.stream_bytes).max(1) as usize;
         let semaphore = |permits| Arc::new(Semaphore::new(permits));
         Self {
+            readiness: Readiness::new(Arc::clone(&api.status)),
             permissions: HeadPermissions::new(api.reader.clone()),
             members: NameCache::default(),
             preimages: Preimages::default(),

@@ -21,7 +21,7 @@ use crate::login::{self, Login};
 use crate::node::clients::ClientDirectory;
 use crate::reading::shared::{ApiContext, ApiState};
 use crate::route::Parameter;
-use crate::routes::{metrics, pages};
+use crate::routes::{health, metrics, pages};
 use crate::table;
 
 /// Builds the router for a node's API. Every GET route also supports HEAD. With `clients`, some or all requests need a
@@ -51,7 +51,7 @@ pub fn router(state: ApiState, limits: ApiLimits, clients: Option<Arc<dyn Client
         .layer(from_fn_with_state(Arc::new(position::Positions::new(Arc::clone(&shared))), position::keep))
         .layer(CompressionLayer::new().quality(CompressionLevel::Fastest))
         .layer(CatchPanicLayer::custom(error::of_panic));
-    // Routes go above this point. Only CORS is outside, because browsers send no token with a preflight.
+    // Routes go above this point. CORS is outside the login, because browsers send no token with a preflight.
     let router = match login {
         Some(login) => router.layer(from_fn_with_state(login, login::require)),
         None => router,
@@ -60,7 +60,9 @@ pub fn router(state: ApiState, limits: ApiLimits, clients: Option<Arc<dyn Client
         Some(cors) => router.layer(cors),
         None => router,
     };
-    router.layer(from_fn_with_state(shared, metrics::count))
+    router
+        .layer(from_fn_with_state(Arc::clone(&shared), health::mark_unready))
+        .layer(from_fn_with_state(shared, metrics::count))
 }
 
 /// Reports a router's requests to the audit log.

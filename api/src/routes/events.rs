@@ -33,8 +33,6 @@ const LAST_EVENT_ID: HeaderName = HeaderName::from_static("last-event-id");
 /// How far `Last-Event-ID` may be above this node's head. A client may reconnect to a node that lags behind the one it
 /// used before.
 const BLOCKS_BEHIND: u64 = 1_000;
-/// An SSE comment that keeps proxies from closing a quiet stream.
-const KEEP_ALIVE: &str = ":\n\n";
 /// How long a node that is behind a subscriber's position keeps the stream. Then the subscriber asks again, and its
 /// client or a load balancer can choose another node.
 const BEHIND_FOR: Duration = Duration::from_secs(2);
@@ -58,6 +56,7 @@ pub(crate) async fn stream(
         let next = first_height(&headers, &shared.api.reader)?;
         (Content::Deltas { next, prefixes: call.query.prefixes(&shared.limits)? }, shared.stream_slot()?)
     };
+    let ping_every = shared.limits.ping_every;
     let feed = Feed {
         content,
         head: shared.api.head.clone(),
@@ -67,7 +66,7 @@ pub(crate) async fn stream(
         unsent: None,
         _slot: slot,
     };
-    Ok(envelope::events(unfold(feed, |mut feed| async { Some((feed.next().await?, feed)) })))
+    Ok(envelope::events(unfold(feed, |mut feed| async { Some((feed.next().await?, feed)) }), ping_every))
 }
 
 /// `Last-Event-ID` replaces `position`, because a browser reconnects to the URL with which it began.
@@ -119,8 +118,7 @@ enum Content {
 }
 
 impl Feed {
-    /// Waits for the next block and returns its events, or a keep-alive comment if the stream has been quiet for too
-    /// long. Returns `None` when the stream ends.
+    /// Waits for the next block and returns its events. Returns `None` when the stream ends.
     async fn next(&mut self) -> Option<String> {
         self.unsent = None;
         let end = self.end;
@@ -139,24 +137,24 @@ impl Feed {
             biased;
             () = closed => None,
             () = sleep_until(end) => None,
-            frame = self.block_or_ping() => frame,
+            frame = self.next_block() => frame,
         }
     }
 
-    async fn block_or_ping(&mut self) -> Option<String> {
+    async fn next_block(&mut self) -> Option<String> {
         loop {
             let (awaited, is_behind) = match &self.content {
                 Content::Deltas { next, .. } => (*next, false),
                 Content::Events(cursor) => (cursor.awaited(), cursor.is_ahead()),
             };
-            let patience =
-                self.shared.limits.ping_every.min(if is_behind { BEHIND_FOR } else { Duration::MAX });
+            let patience = if is_behind { BEHIND_FOR } else { Duration::MAX };
             match timeout(patience, self.head.wait_for(|head| *head >= awaited)).await {
                 Ok(Ok(_)) => {}
                 Ok(Err(_no_more_heads)) => return None,
                 Err(_elapsed) => {
-                    self.end = if is_behind { Instant::now() } else { self.end };
-                    return Some(KEEP_ALIVE.to_owned());
+                    // Without a last comment, clients would take the end for a failure.
+                    self.end = Instant::now();
+                    return Some(envelope::COMMENT.to_owned());
                 }
             }
             // An error ends the stream. A read error has been logged, and any other is the answer to the next request.

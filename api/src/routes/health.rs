@@ -4,9 +4,11 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use axum::Extension;
-use axum::extract::State;
+use axum::extract::{Request, State};
+use axum::http::HeaderValue;
+use axum::middleware::Next;
 use axum::response::Response;
-use dgt_api_types::Health;
+use dgt_api_types::{Health, READY_HEADER};
 
 use crate::http::envelope;
 use crate::http::error::{ApiError, ApiResult, ErrorKind};
@@ -27,12 +29,25 @@ pub(crate) async fn ready(
     State(shared): State<Arc<ApiContext>>,
     anonymous: Option<Extension<Anonymous>>,
 ) -> ApiResult {
-    match shared.api.status.status().not_ready() {
+    match shared.readiness.judge() {
         None => Ok(envelope::ok(&Health { status: "ready".to_owned() })),
         // A reason may name validators, sources and files.
         Some(_) if anonymous.is_some() => Err(ApiError::not_ready("`dgt status` says why")),
-        Some(reason) => Err(ApiError::not_ready(reason)),
+        Some(reason) => Err(ApiError::not_ready(&reason)),
     }
+}
+
+/// Marks the answers of a node that is not ready. Its reads still succeed, so a client would not know to look elsewhere.
+pub(crate) async fn mark_unready(
+    State(shared): State<Arc<ApiContext>>,
+    request: Request,
+    next: Next,
+) -> Response {
+    let mut response = next.run(request).await;
+    if !shared.readiness.is_ready().await {
+        response.headers_mut().insert(READY_HEADER, HeaderValue::from_static("false"));
+    }
+    response
 }
 
 /// `GET /spare`: 200 if the node is ready and the network would keep its quorum without it. The status gives a

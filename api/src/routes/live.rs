@@ -45,6 +45,7 @@ pub(crate) async fn stream(
     closing: Option<Extension<Closing>>,
 ) -> ApiResult {
     let slot = shared.stream_slot()?;
+    let ping_every = shared.limits.ping_every;
     let channel = channel.join(shared);
     let listener = LiveListener {
         events: (*channel).clone(),
@@ -59,7 +60,7 @@ pub(crate) async fn stream(
             None => std::future::pending().await,
         }
     };
-    Ok(envelope::events(events.flatten().take_until(closed)))
+    Ok(envelope::events(events.flatten().take_until(closed), ping_every))
 }
 
 struct LiveListener {

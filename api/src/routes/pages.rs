@@ -2,24 +2,24 @@
 
 use std::sync::Arc;
 
-use axum::Router;
 use axum::extract::State;
 use axum::http::header::{
-    ACCEPT, CACHE_CONTROL, CONTENT_SECURITY_POLICY, CONTENT_TYPE, HeaderValue, LOCATION, REFERRER_POLICY,
-    VARY, X_CONTENT_TYPE_OPTIONS,
+    ACCEPT, CONTENT_SECURITY_POLICY, CONTENT_TYPE, HeaderValue, LOCATION, REFERRER_POLICY, VARY,
+    X_CONTENT_TYPE_OPTIONS,
 };
 use axum::http::{HeaderMap, Method, StatusCode, Uri};
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::get;
+use axum::{Extension, Router};
 use dashboard::WebFile;
 
+use crate::http::caching::Caching;
 use crate::http::error::not_found;
 use crate::reading::shared::ApiContext;
 
-const REVALIDATE: &str = "no-cache";
-/// The `Cache-Control` value for the dashboard's assets. Debug builds require revalidation because they read the files
-/// from disk, where they may change.
-const KEEP: &str = if cfg!(debug_assertions) { REVALIDATE } else { "public, max-age=31536000, immutable" };
+/// The URLs of the dashboard's assets change with their content. Debug builds require revalidation because they read
+/// the files from disk, where they may change.
+const ASSETS: Caching = if cfg!(debug_assertions) { Caching::Revalidated } else { Caching::Immutable };
 
 /// `GET /docs`. The page renders `/openapi.json`.
 pub(crate) async fn docs() -> Response {
@@ -36,9 +36,9 @@ pub(crate) fn routes(with_dashboard: bool) -> Router<Arc<ApiContext>> {
     if !with_dashboard {
         return docs;
     }
-    let file = |uri: Uri| serve(uri.path().strip_prefix("/dashboard/").and_then(dashboard::file), KEEP);
+    let file = |uri: Uri| serve(uri.path().strip_prefix("/dashboard/").and_then(dashboard::file), ASSETS);
     docs.route("/dashboard", get(|| async { redirect("dashboard/") }))
-        .route("/dashboard/", get(|| serve(dashboard::index(), REVALIDATE)))
+        .route("/dashboard/", get(|| serve(dashboard::index(), Caching::Revalidated)))
         .route("/dashboard/{*file}", get(file))
 }
 
@@ -66,17 +66,16 @@ fn redirect(location: &'static str) -> Response {
 }
 
 async fn built_in(media_type: &'static str, content: &'static [u8]) -> Response {
-    serve(Some(WebFile { media_type, content: content.into() }), REVALIDATE).await
+    serve(Some(WebFile { media_type, content: content.into() }), Caching::Revalidated).await
 }
 
-async fn serve(file: Option<WebFile>, caching: &'static str) -> Response {
+async fn serve(file: Option<WebFile>, caching: Caching) -> Response {
     let Some(file) = file else { return not_found().await.into_response() };
     let headers = [
         (CONTENT_TYPE, file.media_type),
-        (CACHE_CONTROL, caching),
         (CONTENT_SECURITY_POLICY, dashboard::POLICY),
         (X_CONTENT_TYPE_OPTIONS, "nosniff"),
         (REFERRER_POLICY, "no-referrer"),
     ];
-    (headers, file.content).into_response()
+    (headers, Extension(caching), file.content).into_response()
 }

@@ -1,5 +1,6 @@
 //! `/runs/{height}`: final blocks with their receipts, for replicas and archives.
 
+use std::pin::pin;
 use std::sync::Arc;
 
 use axum::Extension;
@@ -26,6 +27,7 @@ pub(crate) async fn fetch(
         call.last_segment().parse().map_err(|_| ApiError::invalid_height(call.last_segment()))?;
     let deadline = Instant::now() + call.query.wait(&shared.limits).unwrap_or_default();
     let mut head = api.head.clone();
+    let mut hurried = pin!(call.hurried());
     loop {
         // Mark the head as seen before the lookup, so that a head published during the lookup wakes the request.
         head.mark_unchanged();
@@ -37,6 +39,7 @@ pub(crate) async fn fetch(
         let has_new_head = tokio::select! {
             changed = timeout_at(deadline, head.changed()) => matches!(changed, Ok(Ok(()))),
             () = closing.begun() => false,
+            () = &mut hurried => false,
         };
         if !has_new_head {
             return Ok((StatusCode::NO_CONTENT, headers(api)).into_response());
@@ -51,11 +54,8 @@ fn headers(api: &ApiState) -> AppendHeaders<Vec<(&'static str, String)>> {
     let head = api.reader.head();
     let is_current = status.is_quorum_heard && status.lag(head.height) == 0 && status.fault().is_none();
     let behind_ms = status.following.map(|following| following.behind_ms).or(is_current.then_some(0));
-    let mut headers = vec![
-        ("cache-control", "no-store".to_owned()),
-        (run_headers::HEIGHT, head.height.to_string()),
-        (run_headers::HEAD, head.id.to_string()),
-    ];
+    let mut headers =
+        vec![(run_headers::HEIGHT, head.height.to_string()), (run_headers::HEAD, head.id.to_string())];
     headers.extend(behind_ms.map(|ms| (run_headers::BEHIND_MS, ms.to_string())));
     AppendHeaders(headers)
 }

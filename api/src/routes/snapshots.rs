@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use axum::extract::State;
-use axum::http::header::{CACHE_CONTROL, HeaderValue, RETRY_AFTER};
+use axum::http::header::{HeaderValue, RETRY_AFTER};
 use axum::response::IntoResponse as _;
 
 use crate::http::call::Call;
@@ -12,8 +12,6 @@ use crate::http::error::{ApiError, ApiResult, ErrorKind};
 use crate::node::snapshots::{ChunkName, SnapshotRefusal};
 use crate::reading::shared::ApiContext;
 
-/// A rollback can change what a height stands for.
-const NO_STORE: HeaderValue = HeaderValue::from_static("no-store");
 const RETRY_SECONDS: HeaderValue = HeaderValue::from_static("1");
 
 /// `GET /snapshot?min_height=`.
@@ -21,9 +19,7 @@ pub(crate) async fn manifest(State(shared): State<Arc<ApiContext>>, call: Call) 
     let min_height = call.query.get("min_height").map_or(Ok(0), parse_height)?;
     shared
         .heavy(move |shared| match shared.api.snapshots.snapshot(min_height) {
-            Ok(snapshot) => {
-                Ok(([(CACHE_CONTROL, NO_STORE)], envelope::answer(&*snapshot, &call)).into_response())
-            }
+            Ok(snapshot) => Ok(envelope::answer(&*snapshot, &call)),
             Err(refusal) => refuse(refusal),
         })
         .await
@@ -44,7 +40,7 @@ pub(crate) async fn id_chunk(State(shared): State<Arc<ApiContext>>, call: Call) 
 
 async fn chunk(shared: &ApiContext, name: ChunkName) -> ApiResult {
     match shared.api.snapshots.chunk(name).await {
-        Ok(chunk) => Ok(([(CACHE_CONTROL, NO_STORE)], chunk).into_response()),
+        Ok(chunk) => Ok(chunk.into_response()),
         Err(refusal) => refuse(refusal),
     }
 }

@@ -1,5 +1,6 @@
 //! `/batch_statuses`: reports the status of batches, optionally waiting until they are decided.
 
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -52,7 +53,7 @@ pub(super) async fn verdicts(
     ids: Vec<BatchId>,
     wait: Option<Duration>,
 ) -> ApiResult<Vec<BatchStatus>> {
-    let mut statuses = await_statuses(shared, ids, wait).await?;
+    let mut statuses = await_statuses(shared, ids, wait, call.hurried()).await?;
     let is_committed = |status: &BatchStatus| status.status == BatchState::Committed;
     let committed = Vec::from_iter(statuses.iter().filter(|it| is_committed(it)).map(|it| it.id));
     if call.query.asks_for("receipts") && !committed.is_empty() {
@@ -67,13 +68,15 @@ pub(super) async fn verdicts(
     Ok(statuses)
 }
 
-/// Returns the statuses once no batch is PENDING, or when `wait` expires. An UNKNOWN batch may be in transit from
-/// another node or may not exist at all, so it delays the response only briefly.
+/// Returns the statuses once no batch is PENDING, when `wait` expires, or when `hurried` ends. An UNKNOWN batch may be
+/// in transit from another node or may not exist at all, so it delays the response only briefly.
 pub(crate) async fn await_statuses(
     shared: &Arc<ApiContext>,
     ids: Vec<BatchId>,
     wait: Option<Duration>,
+    hurried: impl Future<Output = ()>,
 ) -> ApiResult<Vec<BatchStatus>> {
+    let mut hurried = pin!(hurried);
     let mut head = shared.api.head.clone();
     let begun = Instant::now();
     let wait = wait.unwrap_or_default();
@@ -93,7 +96,10 @@ pub(crate) async fn await_statuses(
         }
         // Wait for a new head, because statuses change only with the head. After a timeout, read the statuses one last
         // time. An error from `changed` means that the node is stopping and will publish no more heads.
-        is_over = matches!(timeout_at(begun + patience, head.changed()).await, Ok(Err(_)));
+        is_over = tokio::select! {
+            changed = timeout_at(begun + patience, head.changed()) => matches!(changed, Ok(Err(_))),
+            () = &mut hurried => true,
+        };
         head.mark_unchanged();
         let open = |status: &&mut BatchStatus| status.status != BatchState::Committed && !status.is_final;
         let ids = statuses.iter_mut().filter(open).map(|status| status.id).collect();

@@ -143,7 +143,7 @@ async fn clients_revalidate_cached_items() {
         assert_eq!(undone.status, 404, "{route}");
     }
     for path in ["/blocks".into(), "/status".into(), format!("/state/{}", address(1))] {
-        assert!(!node.get(&path).await.head.contains("cache-control"), "{path}");
+        assert!(node.get(&path).await.head.contains("cache-control: no-store\r\n"), "{path}");
     }
 }
 
@@ -176,6 +176,7 @@ async fn only_permitted_origins_get_cors_headers() {
     assert_eq!(preflight.status, 405);
     let (get, preflight) = ask(Cors::Any, "https://a.example").await;
     assert!(get.contains("access-control-allow-origin: *"), "{get}");
+    assert!(get.contains(",dgt-ready,retry-after\r\n"), "pages should see these headers: {get}");
     assert_eq!(preflight.status, 200);
     let some = Cors::Origins(vec!["https://a.example".into()]);
     let (get, preflight) = ask(some.clone(), "https://a.example").await;

@@ -32,7 +32,8 @@ pub(crate) struct Stream {
 }
 
 impl Stream {
-    /// Sends a GET request and reads only the response's status line and headers.
+    /// Sends a GET request and reads only the response's status line and headers, and the empty line with which a
+    /// stream of events must begin.
     pub(crate) async fn open(address: SocketAddr, path: &str, headers: &str) -> (Answer, Self) {
         let mut stream = BufReader::new(TcpStream::connect(address).await.unwrap());
         let request = format!("GET {path} HTTP/1.1\r\nhost: node:8108\r\n{headers}\r\n");
@@ -42,7 +43,11 @@ impl Stream {
             assert_ne!(stream.read_line(&mut head).await.unwrap(), 0, "closed after {head:?}");
         }
         let status = head.split(' ').nth(1).unwrap().parse().unwrap();
-        (Answer { status, head: head.to_lowercase(), body: String::new() }, Self { stream })
+        let mut stream = Self { stream };
+        if head.contains("text/event-stream") {
+            assert_eq!(stream.next().await.as_deref(), Some("\n"));
+        }
+        (Answer { status, head: head.to_lowercase(), body: String::new() }, stream)
     }
 
     /// The next chunk, or `None` at the end of the response.

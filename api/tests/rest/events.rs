@@ -92,8 +92,7 @@ async fn a_quiet_stream_is_kept_alive_until_its_time_limit() {
         ..ApiLimits::default()
     };
     let node = Node::with_limits(limits).await;
-    let (_, mut stream) = Stream::open(node.address, "/events", "").await;
-    block(&stream.next().await.unwrap());
+    let (_, mut stream) = Stream::open(node.address, "/events", "last-event-id: 0\r\n").await;
     assert_eq!(stream.next().await.as_deref(), Some(":\n\n"));
     let end = async { while stream.next().await.is_some() {} };
     tokio::time::timeout(Duration::from_secs(20), end).await.expect("the stream should end");

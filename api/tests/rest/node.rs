@@ -276,10 +276,11 @@ impl Node {
         let address = listener.local_addr().unwrap();
         let (stop, stopped) = oneshot::channel::<()>();
         let api_state = state.clone();
+        let metrics = state.metrics.connections.of("api");
         let router = api::router(state, limits.clone(), None);
         let served = tokio::spawn(async move {
             let shutdown = async { drop(stopped.await) };
-            api::serve(listener, router, &limits, None, shutdown).await
+            api::serve(listener, router, &limits, None, metrics, shutdown).await
         });
         let stop = Some(stop);
         let served = Some(served);

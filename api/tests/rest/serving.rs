@@ -24,6 +24,34 @@ async fn a_connection_beyond_the_limit_waits_for_a_slot() {
 }
 
 #[tokio::test]
+async fn answers_say_that_the_node_is_not_ready_without_waiting_for_its_status() {
+    let node = Node::start().await;
+    let is_marked = async |path: &str| node.get(path).await.head.contains("dgt-ready: false\r\n");
+    assert!(!node.get("/blocks").await.head.contains("dgt-ready"));
+    node.lose_quorum("too few");
+    let marked = async { while !is_marked("/blocks").await {} };
+    tokio::time::timeout(Duration::from_secs(20), marked).await.expect("answers should get the header");
+    assert!(is_marked("/nothing").await && is_marked("/readyz").await);
+
+    // Consensus holds its lock for longer than a sample lasts.
+    let (engine, (release, released)) = (node.engine.clone(), std::sync::mpsc::channel::<()>());
+    let holder = std::thread::spawn(move || {
+        let _status = engine.status.lock();
+        released.recv_timeout(Duration::from_secs(20))
+    });
+    let begun = Instant::now();
+    while begun.elapsed() < Duration::from_millis(600) {
+        assert!(is_marked("/healthz").await);
+    }
+    release.send(()).expect("the answers should not wait for the lock");
+    holder.join().unwrap().unwrap();
+
+    node.engine.status.lock().obstacle = None;
+    assert_eq!(node.get("/readyz").await.status, 200);
+    assert!(!is_marked("/blocks").await, "answers should agree with /readyz at once");
+}
+
+#[tokio::test]
 async fn a_connection_that_sends_nothing_is_dropped() {
     let limits =
         ApiLimits { connections: 1, header_timeout: Duration::from_millis(20), ..ApiLimits::default() };
@@ -81,6 +109,7 @@ async fn a_request_that_panics_gets_an_error_and_does_not_affect_others() {
     let batch = batch(1, &["no".into()]);
     let answer = node.submit(&[&batch]).await;
     assert_eq!((answer.status, &answer.json()["error"]["code"]), (500, &10.into()));
+    assert!(answer.head.contains("cache-control: no-store\r\n"), "{}", answer.head);
     node.panic_on_submit(false);
     assert_eq!(node.submit(&[&batch]).await.status, 202);
 }

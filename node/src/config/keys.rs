@@ -162,7 +162,7 @@ pub const KEYS: &[SettingKey] = &[
     ),
     SettingKey::number(
         "api.limits.connections",
-        "The maximum number of concurrent connections; others wait to be accepted.",
+        "The maximum number of concurrent connections. When another arrives, the longest idle one gives way.",
         1..=1_000_000,
         |it| Field::Number(&mut it.limits.connections),
     ),
@@ -198,7 +198,7 @@ pub const KEYS: &[SettingKey] = &[
     ),
     SettingKey::number(
         "api.limits.ping_every_ms",
-        "How often the node pings a subscriber.",
+        "How often the node pings a subscriber. A quiet stream of server-sent events has a comment at least every 10 s.",
         1..=HOUR_MS,
         |it| Field::Millis(&mut it.limits.ping_every),
     ),

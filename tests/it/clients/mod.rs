@@ -1,6 +1,7 @@
 //! The libraries, and programs that use REST.
 
 mod chain_time;
+mod crowds;
 mod embedded_node;
 mod events;
 mod guarantees;
@@ -11,6 +12,7 @@ mod load_generator;
 mod many_calls;
 mod members;
 mod openapi;
+mod proxied;
 mod python;
 mod rust;
 mod verdicts;
