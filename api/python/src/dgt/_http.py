@@ -36,6 +36,8 @@ _READY_HEADER = "dgt-ready"
 _LARGE_BODY = 128 << 10
 # A node may hold an answer back for a second, however short the timeout is.
 _LEAST_SILENCE_OF_WAITS = 1.5
+# A new connection has just worked, so its silence more likely means a full node, whose queue copies would double.
+_PATIENCE_OF_NEW = 3
 # A node that keeps a query waiting is probed after this long, and has as long to answer.
 _PROBE_SECONDS = 2.0
 _MISSED_PROBES = 2
@@ -75,12 +77,12 @@ class Request:
     def is_stream(self) -> bool:
         return self.path == "/events"
 
-    def silence(self, limit: Limit) -> float:
+    def silence(self, limit: Limit, is_kept: bool) -> float:
         """How long it may go unanswered on one connection."""
         if self.is_large or (self.has_batches and not limit.may_give_up):
             return math.inf
         least = _LEAST_SILENCE_OF_WAITS if self.has_batches or "wait" in self.query else 0
-        return max(limit.silence, least) + len(self.body or b"") / LEAST_RATE
+        return max(limit.silence * (1 if is_kept else _PATIENCE_OF_NEW), least) + len(self.body or b"") / LEAST_RATE
 
 
 class Node:
@@ -188,7 +190,8 @@ class Node:
 
         with ExitStack() as sockets:
             try:
-                wire = self._await_answer(limit, request, send(kept and sockets.enter_context(kept)), send)
+                first = send(kept and sockets.enter_context(kept))
+                wire = self._await_answer(limit, request, first, request.silence(limit, kept is not None), send)
                 if request.is_stream:
                     # Its reader limits the silence.
                     wire.stall_seconds = math.inf
@@ -214,9 +217,11 @@ class Node:
                 kind = Unsent if not has_left else Passing if not is_reset else Stale if kept else Reset
                 raise kind(f"{type(error).__name__}: {error}"[:200]) from error
 
-    def _await_answer(self, limit: Limit, request: Request, first: Wire, send: Callable[[None], Wire]) -> Wire:
+    def _await_answer(
+        self, limit: Limit, request: Request, first: Wire, silence: float, send: Callable[[None], Wire]
+    ) -> Wire:
         """The connection on which the answer has begun. Any other one is closed."""
-        wires, misses, silence = [first], 0, request.silence(limit)
+        wires, misses = [first], 0
         hedge_at = time.monotonic() + silence
         probe_at = time.monotonic() + _PROBE_SECONDS if limit.is_probed else math.inf
         while misses < _MISSED_PROBES:
