@@ -1,10 +1,22 @@
 // Runs the JavaScript library for drivers.rs: one order per line, and one answer for each.
 
 import { createHash, randomBytes } from 'node:crypto';
+import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
+import { createServer } from 'node:http';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import * as dgt from '../../../../api/javascript/src/index.js';
+
+// The scripted nodes edit answers as text, so these must not be compressed.
+const send = globalThis.fetch;
+globalThis.fetch = (url, init) => send(url, { ...init, headers: { ...init.headers, 'Accept-Encoding': 'identity' } });
+
+// The first request loads and compiles the HTTP client, which must not count against an order's timeout.
+const own = createServer((_, response) => response.writeHead(200, { Connection: 'close' }).end());
+await once(own.listen(0, '127.0.0.1'), 'listening');
+await send(`http://127.0.0.1:${own.address().port}`);
+own.close();
 
 const { urls, token, timeout_ms, key_file } = JSON.parse(process.argv[2]);
 const nodes = urls.map((url, at) => (token && at === 0 ? { url, token } : url));
