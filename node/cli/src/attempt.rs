@@ -252,6 +252,11 @@ impl Attempt {
             self.withdraw(&id);
             return Err(error);
         }
+        // A busy node has not taken the order. The note stays, so that the next run is a repeat all the same.
+        let is_untaken = error.is::<dgt_client::Error>() && in_flight::advice().is_none();
+        if let Some(orders) = self.orders.as_ref().filter(|_| is_untaken && !self.earlier.contains(&id)) {
+            orders.remove(&id);
+        }
         if NotCommitted::rejection(&error).is_some() {
             let first = transactions.first().map_or("", |it| &it.header_signature);
             match has_transaction(connection, first) {
