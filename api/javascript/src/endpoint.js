@@ -158,7 +158,7 @@ export class Endpoint {
       if (transfer.hasStalled) warnOfSilence(this.url);
       if (!(error instanceof RestError)) throw new Passing(whyLost(error, transfer));
       if (response.ok) throw new BadAnswer(`the answer of ${this.url} is too large or not JSON; is this a REST port?`);
-      const code = Number.isInteger(error.code) && error.message ? Number(error.code) : null;
+      const code = error.code ?? null;
       const source = DENIALS.includes(response.status) ? `${this.url}: ` : '';
       const refusal = new NodeError(response.status, code, source + error.message.slice(0, code ? 65_536 : 200));
       throw failureOf(refusal, response);

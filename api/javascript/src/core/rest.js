@@ -11,7 +11,8 @@ export class RestError extends Error {
     super(message);
     this.name = title;
     // Some gateways' errors have the same fields, with the status as code.
-    this.code = title && code !== status ? code : undefined;
+    const isOwn = Number.isInteger(code) && code !== status && [title, message].every(it => typeof it === 'string');
+    this.code = isOwn ? code : undefined;
     this.status = status;
     // A proxy answers 5xx for a node that it cannot reach.
     this.isRefusal = !!this.code || (status >= 400 && status < 500);
