@@ -4,9 +4,9 @@
 mod certificates;
 mod postmaster;
 
-use std::io::{Seek as _, Write as _};
+use std::io::{BufRead as _, BufReader, Seek as _, Write as _};
 use std::path::{Path, PathBuf};
-use std::process::Command;
+use std::process::{Child, Command, Stdio};
 
 use tempfile::TempDir;
 
@@ -112,6 +112,18 @@ impl Postgres {
         run(self.client("psql").args(["-XqAtw", "-v", "ON_ERROR_STOP=1", "-d", database]).stdin(input))
     }
 
+    /// Runs statements in a transaction that keeps its locks until the result is dropped.
+    pub fn hold(&self, database: &str, statements: &str) -> OpenTransaction {
+        let mut psql = self.client("psql");
+        psql.args(["-XqAtw", "-v", "ON_ERROR_STOP=1", "-d", database])
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped());
+        let mut psql = psql.spawn().expect("starting psql");
+        writeln!(psql.stdin.as_mut().unwrap(), "BEGIN; {statements}; SELECT pg_backend_pid();").unwrap();
+        let line = BufReader::new(psql.stdout.as_mut().unwrap()).lines().next();
+        OpenTransaction { session: line.expect("the statements should succeed").unwrap(), psql }
+    }
+
     /// Repeats a query until it returns `expected`.
     pub fn await_answer(&self, database: &str, query: &str, expected: &str) {
         wait(&format!("{query} returns {expected:?}"), || {
@@ -198,6 +210,19 @@ impl Postgres {
         file.write_all(content).expect("writing the file");
         postmaster::give_to_server(file.path());
         file.persist(self.path("data").join(name)).expect("renaming the file");
+    }
+}
+
+pub struct OpenTransaction {
+    /// The process id of its session.
+    pub session: String,
+    psql: Child,
+}
+
+impl Drop for OpenTransaction {
+    fn drop(&mut self) {
+        // Waiting closes psql's input, which ends it.
+        let _ = self.psql.wait();
     }
 }
 

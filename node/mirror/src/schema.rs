@@ -23,6 +23,8 @@ const ROUTINES: [&str; 9] = [
     include_str!("../sql/rollback.sql"),
     include_str!("../sql/protection.sql"),
 ];
+/// Older feeds can use a mirror with or without it, so it needs no version of its own.
+const REPLICA_IDENTITY: &str = include_str!("../sql/replica_identity.sql");
 /// What `ledger.version()` returns. A feed stops at a version that it does not know.
 const VERSION: i32 = 2;
 /// Two feeds may start at once.
@@ -31,7 +33,7 @@ const INSPECT: &str = include_str!("../sql/queries/inspect.sql");
 
 /// The SQL that creates a mirror.
 pub fn schema_sql() -> String {
-    format!("{}\n{}", TABLES.join("\n"), routines())
+    format!("{}\n{REPLICA_IDENTITY}\n{}", TABLES.join("\n"), routines())
 }
 
 fn routines() -> String {
@@ -41,11 +43,10 @@ fn routines() -> String {
     )
 }
 
-/// Begins a transaction with READ COMMITTED isolation and no statement timeout, whatever the database's defaults are.
-/// With a timeout, storing a large block could fail on every retry.
+/// Begins a transaction with READ COMMITTED isolation and the feed's time limits, whatever the database's defaults are.
 pub(crate) async fn begin(client: &mut Client) -> Result<Transaction<'_>> {
     let database = client.build_transaction().isolation_level(IsolationLevel::ReadCommitted).start().await?;
-    database.batch_execute("SET LOCAL statement_timeout = 0").await?;
+    database.batch_execute(include_str!("../sql/queries/begin.sql")).await?;
     Ok(database)
 }
 
@@ -75,7 +76,11 @@ pub(crate) async fn update(database: &Transaction<'_>) -> Result<bool> {
     if !database.query_one(INSPECT, &[]).await?.try_get("is_complete")? {
         return Err(MirrorError::Incomplete);
     }
-    match database.query_one("SELECT ledger.version()", &[]).await?.try_get(0)? {
+    let version = database.query_one("SELECT ledger.version()", &[]).await?.try_get(0)?;
+    if version <= VERSION {
+        database.batch_execute(REPLICA_IDENTITY).await?;
+    }
+    match version {
         VERSION => Ok(false),
         1 => migrate(database, &routines()).await.map(|()| true),
         other => Err(MirrorError::Incompatible(format!(

@@ -4,19 +4,28 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use tokio_postgres::config::{ChannelBinding, SslMode};
+use tokio_postgres::tls::MakeTlsConnect;
 use tokio_postgres::{Config, NoTls};
 
+use super::capabilities;
 use super::error::{ConnectError, ConnectResult};
 use super::parameters::ConnectionParameters;
 use super::password_file::PasswordFile;
 use super::servers::DatabaseServer;
 use super::session::{DatabaseSession, SessionKind};
+use super::socket::{ObservedStream, SocketControl, SocketOptions};
 use super::tls::{Encryption, TlsPolicy};
+use super::watchdog::Watchdog;
 
-// These defaults differ from libpq's. With libpq's defaults, the feed would wait hours for a server that has vanished.
+/// libpq has no limit by default.
 const CONNECT_TIMEOUT_SECONDS: i32 = 30;
-const KEEPALIVE_IDLE_SECONDS: i32 = 60;
-const KEEPALIVE_INTERVAL_SECONDS: i32 = 10;
+
+/// A new session, with what a watchdog needs.
+struct Login {
+    session: DatabaseSession,
+    server: DatabaseServer,
+    socket: SocketControl,
+}
 
 #[derive(Clone)]
 pub struct Destination {
@@ -27,6 +36,7 @@ pub struct Destination {
     /// The settings that all servers share.
     config: Config,
     password_file: PathBuf,
+    socket: SocketOptions,
     tls: TlsPolicy,
     /// The time limit for connecting to each address, including TLS and authentication.
     timeout: Duration,
@@ -42,11 +52,12 @@ impl Destination {
     }
 
     fn new(parameters: &ConnectionParameters) -> ConnectResult<Self> {
+        capabilities::check(parameters)?;
         let user = parameters.text("user").map_or_else(system_user, |user| Ok(user.to_owned()))?;
         let password_file = parameters.path("passfile", ".pgpass");
         let ignored =
             PasswordFile::read(&password_file).err().filter(|_| parameters.text("password").is_none());
-        let timeout = parameters.positive("connect_timeout", CONNECT_TIMEOUT_SECONDS)?;
+        let timeout = parameters.seconds("connect_timeout", CONNECT_TIMEOUT_SECONDS)?;
         Ok(Self {
             database: parameters.text("dbname").unwrap_or(&user).to_owned(),
             user,
@@ -56,8 +67,9 @@ impl Destination {
                 .unwrap_or(&[SessionKind::Any]),
             config: shared_config(parameters)?,
             password_file,
+            socket: SocketOptions::new(parameters)?,
             tls: TlsPolicy::new(parameters)?,
-            timeout: timeout.map_or(Duration::MAX, seconds),
+            timeout: timeout.unwrap_or(Duration::MAX),
             warnings: ignored.iter().map(|reason| format!("ignoring the password file {reason}")).collect(),
         })
     }
@@ -69,6 +81,27 @@ impl Destination {
     /// Connects to the first suitable server. The password file and the certificates are read each time, so they
     /// can be replaced while the feed runs.
     pub async fn connect(&self) -> ConnectResult<DatabaseSession> {
+        Ok(self.first_login().await?.session)
+    }
+
+    /// Like [`Self::connect`], for a session that is in constant use. It ends if either side vanishes, and `warn` is
+    /// told what a long wait is for.
+    pub async fn connect_watched(&self, warn: fn(&str)) -> ConnectResult<DatabaseSession> {
+        let Login { session, server, socket } = self.first_login().await?;
+        let patience = self.socket.user_timeout;
+        let watchdog = Watchdog { destination: self.clone(), server, socket, patience, warn };
+        #[allow(clippy::disallowed_methods, reason = "after a panic, the limits of TCP still apply")]
+        tokio::spawn(watchdog.run());
+        session.client.batch_execute(include_str!("../../sql/queries/server_keepalives.sql")).await?;
+        Ok(session)
+    }
+
+    /// Connects to the address of an earlier session.
+    pub(super) async fn connect_to(&self, server: &DatabaseServer) -> ConnectResult<DatabaseSession> {
+        Ok(self.try_address(server, SessionKind::Any).await?.session)
+    }
+
+    async fn first_login(&self) -> ConnectResult<Login> {
         let mut attempts = Vec::new();
         for kind in self.kinds {
             attempts.extend(self.servers.iter().map(|server| self.try_server(server, *kind)));
@@ -77,49 +110,54 @@ impl Destination {
         connected.map_err(|error| error.context(format!("cannot connect to database {:?}", self.database)))
     }
 
-    async fn try_server(&self, server: &DatabaseServer, kind: SessionKind) -> ConnectResult<DatabaseSession> {
+    async fn try_server(&self, server: &DatabaseServer, kind: SessionKind) -> ConnectResult<Login> {
         let addresses = server.look_up().await.map_err(|error| error.context(server))?;
         let attempts = addresses.iter().map(|address| self.try_address(address, kind)).collect();
         first_success(attempts, ConnectError::is_temporary).await.map_err(|error| error.context(server))
     }
 
-    async fn try_address(
-        &self,
-        server: &DatabaseServer,
-        kind: SessionKind,
-    ) -> ConnectResult<DatabaseSession> {
+    async fn try_address(&self, server: &DatabaseServer, kind: SessionKind) -> ConnectResult<Login> {
         let encryptions = if server.is_socket() { &[Encryption::Off] } else { self.tls.attempts() };
         let attempts = encryptions.iter().map(|encryption| self.log_in(server, *encryption)).collect();
-        // Do not fall back to an unencrypted connection just because the server is not ready.
-        let session =
-            async { first_success(attempts, |error| !error.is_temporary()).await?.require(kind).await };
-        let timed_out = |_| ConnectError::temporary(format!("timed out after {} s", self.timeout.as_secs()));
-        tokio::time::timeout(self.timeout, session).await.map_err(timed_out)?
+        let login = async {
+            // Do not fall back to an unencrypted connection just because the server is not ready.
+            let login = first_success(attempts, |error| !error.is_temporary()).await?;
+            login.session.require(kind).await.map(|()| login)
+        };
+        let timed_out =
+            |_| ConnectError::unreachable(format!("timed out after {} s", self.timeout.as_secs()));
+        tokio::time::timeout(self.timeout, login).await.map_err(timed_out)?
     }
 
-    async fn log_in(
-        &self,
-        server: &DatabaseServer,
-        encryption: Encryption,
-    ) -> ConnectResult<DatabaseSession> {
+    async fn log_in(&self, server: &DatabaseServer, encryption: Encryption) -> ConnectResult<Login> {
         let mut config = self.config_for(server);
         let describe = |protection| format!("{} on {server} as {}, {protection}", self.database, self.user);
-        match encryption {
-            Encryption::Off => {
+        let tls = match encryption {
+            Encryption::Off => None,
+            Encryption::On => Some(self.tls.connector()?),
+        };
+        let opened = self.socket.open(server.address()).await;
+        let (stream, socket) =
+            opened.map_err(|error| ConnectError::unreachable(error).context("error connecting to server"))?;
+        let session = match tls {
+            None => {
                 let protection = if server.is_socket() { "Unix socket" } else { "not encrypted" };
-                DatabaseSession::open(config.ssl_mode(SslMode::Disable), NoTls, describe(protection)).await
+                DatabaseSession::open(config.ssl_mode(SslMode::Disable), stream, NoTls, describe(protection))
+                    .await?
             }
-            Encryption::On => {
-                let (connector, protection) = self.tls.connector()?;
-                DatabaseSession::open(config.ssl_mode(SslMode::Require), connector, describe(protection))
-                    .await
+            Some((mut connector, protection)) => {
+                let Ok(tls) =
+                    MakeTlsConnect::<ObservedStream>::make_tls_connect(&mut connector, &server.name());
+                config.ssl_mode(SslMode::Require).ssl_negotiation(self.tls.negotiation());
+                DatabaseSession::open(&config, stream, tls, describe(protection)).await?
             }
-        }
+        };
+        Ok(Login { session, server: server.clone(), socket })
     }
 
     fn config_for(&self, server: &DatabaseServer) -> Config {
         let mut config = self.config.clone();
-        server.add_to(config.dbname(&self.database).user(&self.user));
+        config.dbname(&self.database).user(&self.user);
         let wanted = [server.host_in_password_file(), &server.port.to_string(), &self.database, &self.user];
         if config.get_password().is_none()
             && let Some(password) = PasswordFile::read(&self.password_file).unwrap_or_default().find(wanted)
@@ -132,13 +170,13 @@ impl Destination {
 
 /// Runs attempts one after another, until one succeeds or fails with an error for which `may_continue` is false.
 async fn first_success(
-    attempts: Vec<impl Future<Output = ConnectResult<DatabaseSession>>>,
+    attempts: Vec<impl Future<Output = ConnectResult<Login>>>,
     may_continue: fn(&ConnectError) -> bool,
-) -> ConnectResult<DatabaseSession> {
+) -> ConnectResult<Login> {
     let mut errors = Vec::new();
     for attempt in attempts {
         match attempt.await {
-            Ok(session) => return Ok(session),
+            Ok(login) => return Ok(login),
             Err(error) => errors.push(error),
         }
         if !errors.last().is_some_and(may_continue) {
@@ -155,12 +193,10 @@ fn system_user() -> ConnectResult<String> {
 
 fn shared_config(parameters: &ConnectionParameters) -> ConnectResult<Config> {
     use ChannelBinding::{Disable, Prefer, Require};
-    // This client does not support GSSAPI, so refuse `gssencmode=require`.
-    parameters.choice("gssencmode", &[("disable", ()), ("prefer", ())])?;
     let binding = parameters
         .choice("channel_binding", &[("disable", Disable), ("prefer", Prefer), ("require", Require)])?;
     let name = parameters.text("application_name").or(parameters.text("fallback_application_name"));
-    let mut config = tcp_config(parameters)?;
+    let mut config = Config::new();
     config.channel_binding(binding.unwrap_or(Prefer)).application_name(name.unwrap_or("dgt feed"));
     if let Some(options) = parameters.text("options") {
         config.options(options);
@@ -169,26 +205,4 @@ fn shared_config(parameters: &ConnectionParameters) -> ConnectResult<Config> {
         config.password(password);
     }
     Ok(config)
-}
-
-fn tcp_config(parameters: &ConnectionParameters) -> ConnectResult<Config> {
-    let mut config = Config::new();
-    config.keepalives(parameters.positive("keepalives", 1)?.is_some());
-    if let Some(idle) = parameters.positive("keepalives_idle", KEEPALIVE_IDLE_SECONDS)? {
-        config.keepalives_idle(seconds(idle));
-    }
-    if let Some(interval) = parameters.positive("keepalives_interval", KEEPALIVE_INTERVAL_SECONDS)? {
-        config.keepalives_interval(seconds(interval));
-    }
-    if let Some(count) = parameters.positive("keepalives_count", 0)? {
-        config.keepalives_retries(count);
-    }
-    if let Some(milliseconds) = parameters.positive("tcp_user_timeout", 0)? {
-        config.tcp_user_timeout(Duration::from_millis(milliseconds.into()));
-    }
-    Ok(config)
-}
-
-fn seconds(count: u32) -> Duration {
-    Duration::from_secs(count.into())
 }

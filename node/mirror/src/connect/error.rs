@@ -13,37 +13,54 @@ pub(super) type ConnectResult<T> = Result<T, ConnectError>;
 #[error("{message}")]
 pub struct ConnectError {
     message: String,
-    is_temporary: bool,
+    outlook: Outlook,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Outlook {
+    /// The same settings will fail again.
+    Permanent,
+    /// The server has answered that it cannot serve the feed now.
+    NotReady,
+    Unreachable,
 }
 
 impl ConnectError {
     /// Whether the server was unreachable or not ready. If so, the same settings may work later.
     pub fn is_temporary(&self) -> bool {
-        self.is_temporary
+        self.outlook != Outlook::Permanent
+    }
+
+    pub(super) fn is_unreachable(&self) -> bool {
+        self.outlook == Outlook::Unreachable
     }
 
     pub(super) fn permanent(message: impl Display) -> Self {
-        Self { message: message.to_string(), is_temporary: false }
+        Self { message: message.to_string(), outlook: Outlook::Permanent }
     }
 
-    pub(super) fn temporary(message: impl Display) -> Self {
-        Self { message: message.to_string(), is_temporary: true }
+    pub(super) fn not_ready(message: impl Display) -> Self {
+        Self { message: message.to_string(), outlook: Outlook::NotReady }
+    }
+
+    pub(super) fn unreachable(message: impl Display) -> Self {
+        Self { message: message.to_string(), outlook: Outlook::Unreachable }
     }
 
     pub(super) fn context(self, context: impl Display) -> Self {
         Self { message: format!("{context}: {}", self.message), ..self }
     }
 
-    /// Combines the errors of several attempts. The combined error is temporary if the last error is.
+    /// Combines the errors of several attempts. The last one decides the outlook.
     pub(super) fn of_attempts(errors: Vec<Self>) -> Self {
-        let is_temporary = errors.last().is_none_or(Self::is_temporary);
+        let outlook = errors.last().map_or(Outlook::Unreachable, |error| error.outlook);
         let mut messages: Vec<String> = errors.into_iter().map(|error| error.message).collect();
         messages.dedup();
         // If an attempt without TLS failed too, the server's lack of TLS is not the cause.
         if messages.len() > 1 {
             messages.retain(|message| message != SERVER_LACKS_TLS);
         }
-        Self { message: messages.join("; "), is_temporary }
+        Self { message: messages.join("; "), outlook }
     }
 }
 
@@ -60,7 +77,12 @@ impl From<tokio_postgres::Error> for ConnectError {
                 }
                 (None, None) => error.is_closed(),
             };
-        Self { message: explain(&error), is_temporary }
+        let outlook = match (is_temporary, error.code()) {
+            (false, _) => Outlook::Permanent,
+            (true, Some(_)) => Outlook::NotReady,
+            (true, None) => Outlook::Unreachable,
+        };
+        Self { message: explain(&error), outlook }
     }
 }
 

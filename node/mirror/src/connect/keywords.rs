@@ -7,7 +7,8 @@ use super::error::{ConnectError, ConnectResult};
 pub(super) type KeywordValues = BTreeMap<&'static str, String>;
 type Keywords = &'static [(&'static str, Option<&'static str>)];
 
-const SUPPORTED: Keywords = &[
+/// `capabilities` refuses some values of these.
+const CHECKED: Keywords = &[
     ("application_name", Some("PGAPPNAME")),
     ("channel_binding", Some("PGCHANNELBINDING")),
     ("connect_timeout", Some("PGCONNECT_TIMEOUT")),
@@ -20,17 +21,27 @@ const SUPPORTED: Keywords = &[
     ("keepalives_count", None),
     ("keepalives_idle", None),
     ("keepalives_interval", None),
+    ("max_protocol_version", Some("PGMAXPROTOCOLVERSION")),
+    ("min_protocol_version", Some("PGMINPROTOCOLVERSION")),
     ("options", Some("PGOPTIONS")),
     ("passfile", Some("PGPASSFILE")),
     ("password", Some("PGPASSWORD")),
     ("port", Some("PGPORT")),
+    ("require_auth", Some("PGREQUIREAUTH")),
+    ("requirepeer", Some("PGREQUIREPEER")),
+    ("scram_client_key", None),
+    ("scram_server_key", None),
     ("service", Some("PGSERVICE")),
     ("ssl_max_protocol_version", Some("PGSSLMAXPROTOCOLVERSION")),
     ("ssl_min_protocol_version", Some("PGSSLMINPROTOCOLVERSION")),
     ("sslcert", Some("PGSSLCERT")),
+    ("sslcertmode", Some("PGSSLCERTMODE")),
     ("sslcrl", Some("PGSSLCRL")),
+    ("sslcrldir", Some("PGSSLCRLDIR")),
     ("sslkey", Some("PGSSLKEY")),
+    ("sslkeylogfile", None),
     ("sslmode", Some("PGSSLMODE")),
+    ("sslnegotiation", Some("PGSSLNEGOTIATION")),
     ("sslrootcert", Some("PGSSLROOTCERT")),
     ("sslsni", Some("PGSSLSNI")),
     ("target_session_attrs", Some("PGTARGETSESSIONATTRS")),
@@ -42,23 +53,20 @@ const SUPPORTED: Keywords = &[
 /// file.
 const IGNORED: Keywords = &[
     ("client_encoding", None),
+    ("gssdelegation", None),
     ("gsslib", None),
     ("krbsrvname", None),
     ("load_balance_hosts", None),
+    ("oauth_client_id", None),
+    ("oauth_client_secret", None),
+    ("oauth_issuer", None),
+    ("oauth_scope", None),
     ("sslcompression", None),
     ("sslpassword", None),
 ];
 
-/// Keywords that are refused, because ignoring them would skip a check that the user relies on.
-pub(super) const UNSUPPORTED: Keywords = &[
-    ("require_auth", Some("PGREQUIREAUTH")),
-    ("requirepeer", Some("PGREQUIREPEER")),
-    ("sslcertmode", Some("PGSSLCERTMODE")),
-    ("sslcrldir", Some("PGSSLCRLDIR")),
-];
-
 pub(super) fn all() -> impl Iterator<Item = (&'static str, Option<&'static str>)> {
-    [SUPPORTED, IGNORED, UNSUPPORTED].into_iter().flatten().copied()
+    [CHECKED, IGNORED].into_iter().flatten().copied()
 }
 
 /// Checks a parameter's name, and translates the spellings used by JDBC and by old versions of libpq.

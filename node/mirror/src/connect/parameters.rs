@@ -1,6 +1,7 @@
 //! Merges connection parameters. The command-line argument overrides the service file, which overrides the environment.
 
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use super::error::{ConnectError, ConnectResult};
 use super::keywords::{self, KeywordValues};
@@ -20,7 +21,10 @@ pub(super) struct ConnectionParameters {
 impl ConnectionParameters {
     pub(super) fn gather(argument: &str, variable: VariableLookup<'_>, home: PathBuf) -> ConnectResult<Self> {
         let given = conninfo::parse(argument)?;
-        if ["password", "sslpassword"].iter().filter_map(|name| given.get(name)).any(|text| !text.is_empty())
+        if ["password", "sslpassword", "oauth_client_secret"]
+            .iter()
+            .filter_map(|name| given.get(name))
+            .any(|text| !text.is_empty())
         {
             return Err(ConnectError::permanent(
                 "other users can see a password on the command line; put it in ~/.pgpass, a service file or PGPASSWORD",
@@ -33,12 +37,7 @@ impl ConnectionParameters {
         values.extend(given);
         // An empty value has already overridden the lower-priority sources. Remove it now, so that the default applies.
         values.retain(|_, value| !value.is_empty());
-        match keywords::UNSUPPORTED.iter().find(|(keyword, _)| values.contains_key(keyword)) {
-            Some((keyword, _)) => {
-                Err(ConnectError::permanent(format!("the connection parameter {keyword} is not supported")))
-            }
-            None => Ok(Self { values, home }),
-        }
+        Ok(Self { values, home })
     }
 
     pub(super) fn text(&self, keyword: &str) -> Option<&str> {
@@ -60,6 +59,10 @@ impl ConnectionParameters {
             |text: &str| text.trim().parse().map_err(|_| invalid_value(keyword, text, "a whole number"));
         let number = self.text(keyword).map_or(Ok(default), parse)?;
         Ok((number > 0).then_some(number.unsigned_abs()))
+    }
+
+    pub(super) fn seconds(&self, keyword: &str, default: i32) -> ConnectResult<Option<Duration>> {
+        Ok(self.positive(keyword, default)?.map(|count| Duration::from_secs(count.into())))
     }
 
     pub(super) fn choice<T: Copy>(&self, keyword: &str, choices: &[(&str, T)]) -> ConnectResult<Option<T>> {

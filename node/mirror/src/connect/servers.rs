@@ -1,10 +1,9 @@
 //! Builds the list of servers from the comma-separated parameters `host`, `hostaddr` and `port`.
 
 use std::fmt;
-use std::net::IpAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::num::NonZeroU16;
-
-use tokio_postgres::Config;
+use std::path::{Path, PathBuf};
 
 use super::error::{ConnectError, ConnectResult};
 use super::parameters::{ConnectionParameters, invalid_value};
@@ -20,6 +19,11 @@ pub(super) struct DatabaseServer {
     /// If set, this address is used and `host` is not resolved.
     address: Option<IpAddr>,
     pub(super) port: u16,
+}
+
+pub(super) enum ServerAddress {
+    Tcp(SocketAddr),
+    Unix(PathBuf),
 }
 
 impl DatabaseServer {
@@ -77,26 +81,30 @@ impl DatabaseServer {
         }
         let found = tokio::net::lookup_host((self.host.as_str(), self.port))
             .await
-            .map_err(ConnectError::temporary)?;
+            .map_err(ConnectError::unreachable)?;
         Ok(found.map(|socket| Self { address: Some(socket.ip()), ..self.clone() }).collect())
     }
 
-    pub(super) fn add_to(&self, config: &mut Config) {
-        config.port(self.port);
-        match (self.address, self.host.strip_prefix('@')) {
-            // A socket folder is not a valid TLS server name, so use the IP address instead.
-            (Some(address), _) if self.host_is_folder() => config.hostaddr(address).host(address.to_string()),
-            (Some(address), _) => config.hostaddr(address).host(&self.host),
-            (None, Some(abstract_name)) => config.host_path(format!("\0{abstract_name}")),
-            (None, None) => config.host(&self.host),
-        };
+    /// The address of a server that [`Self::look_up`] has returned.
+    pub(super) fn address(&self) -> ServerAddress {
+        if let Some(address) = self.address {
+            return ServerAddress::Tcp(SocketAddr::new(address, self.port));
+        }
+        let abstract_name = self.host.strip_prefix('@').map(|name| format!("\0{name}"));
+        let folder = Path::new(abstract_name.as_ref().unwrap_or(&self.host));
+        ServerAddress::Unix(folder.join(format!(".s.PGSQL.{}", self.port)))
+    }
+
+    /// The name for TLS and for messages. If a socket folder has an IP address beside it, that is used.
+    pub(super) fn name(&self) -> String {
+        let address = self.address.filter(|_| self.host_is_folder());
+        address.map_or_else(|| self.host.clone(), |address| address.to_string())
     }
 }
 
 impl fmt::Display for DatabaseServer {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let address = self.address.filter(|_| self.host_is_folder());
-        let host = address.map_or_else(|| self.host.clone(), |address| address.to_string());
+        let host = self.name();
         match host.contains(':') {
             true => write!(f, "[{host}]:{}", self.port),
             false => write!(f, "{host}:{}", self.port),

@@ -19,7 +19,8 @@ pub(super) fn find(service: &str, paths: &[PathBuf]) -> ConnectResult<KeywordVal
 
 fn read_section(service: &str, path: &Path) -> ConnectResult<Option<KeywordValues>> {
     let bytes = files::read(path)?;
-    let text = String::from_utf8_lossy(&bytes);
+    // With lone carriage returns, the whole file would pass for the heading of an empty service.
+    let text = String::from_utf8_lossy(&bytes).replace("\r\n", "\n").replace('\r', "\n");
     let lines = text.lines().map(str::trim_ascii).zip(1..);
     let mut lines = lines.filter(|(line, _)| !line.is_empty() && !line.starts_with('#'));
     let heading = format!("[{service}]");

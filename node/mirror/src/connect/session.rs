@@ -4,10 +4,11 @@ use std::future::poll_fn;
 use std::sync::Arc;
 
 use tokio::sync::Notify;
-use tokio_postgres::tls::MakeTlsConnect;
-use tokio_postgres::{AsyncMessage, Client, Config, SimpleQueryMessage, Socket};
+use tokio_postgres::tls::TlsConnect;
+use tokio_postgres::{AsyncMessage, Client, Config, SimpleQueryMessage};
 
 use super::error::{ConnectError, ConnectResult, explain};
+use super::socket::ObservedStream;
 
 /// A connection to a database. Dropping `client` closes it.
 pub struct DatabaseSession {
@@ -43,10 +44,11 @@ impl SessionKind {
 impl DatabaseSession {
     pub(super) async fn open(
         config: &Config,
-        tls: impl MakeTlsConnect<Socket, Stream: Send + 'static>,
+        stream: ObservedStream,
+        tls: impl TlsConnect<ObservedStream, Stream: Send + 'static>,
         description: String,
     ) -> ConnectResult<Self> {
-        let (client, mut connection) = config.connect(tls).await?;
+        let (client, mut connection) = config.connect_raw(stream, tls).await?;
         let notifications = Arc::new(Notify::new());
         let listener = notifications.clone();
         #[allow(
@@ -70,11 +72,11 @@ impl DatabaseSession {
         Ok(Self { client, notifications, description })
     }
 
-    pub(super) async fn require(self, kind: SessionKind) -> ConnectResult<Self> {
+    pub(super) async fn require(&self, kind: SessionKind) -> ConnectResult<()> {
         const READ_ONLY: &str = "SHOW transaction_read_only";
         const STANDBY: &str = "SELECT pg_catalog.pg_is_in_recovery()";
         let (query, expected, otherwise) = match kind {
-            SessionKind::Any => return Ok(self),
+            SessionKind::Any => return Ok(()),
             SessionKind::ReadWrite => (READ_ONLY, "off", "the session is read-only"),
             SessionKind::ReadOnly => (READ_ONLY, "on", "the session is not read-only"),
             SessionKind::Primary => (STANDBY, "f", "the server is a standby"),
@@ -82,8 +84,8 @@ impl DatabaseSession {
         };
         let is_expected = |message| matches!(message, SimpleQueryMessage::Row(row) if row.try_get(0).ok() == Some(Some(expected)));
         match self.client.simple_query(query).await?.into_iter().any(is_expected) {
-            true => Ok(self),
-            false => Err(ConnectError::temporary(otherwise)),
+            true => Ok(()),
+            false => Err(ConnectError::not_ready(otherwise)),
         }
     }
 }

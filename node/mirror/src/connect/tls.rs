@@ -9,6 +9,7 @@ use rustls::pki_types::PrivateKeyDer;
 use rustls::pki_types::pem::PemObject;
 use rustls::sign::{CertifiedKey, SingleCertAndKey};
 use rustls::{ClientConfig, SupportedProtocolVersion, version};
+use tokio_postgres::config::SslNegotiation;
 use tokio_postgres_rustls::MakeRustlsConnect;
 
 use super::error::{ConnectError, ConnectResult};
@@ -18,6 +19,9 @@ use super::trust::{Authorities, ServerTrust};
 
 /// The value of `sslrootcert` that selects the operating system's root certificates.
 const SYSTEM_ROOTS: &str = "system";
+
+const NEGOTIATIONS: [(&str, SslNegotiation); 2] =
+    [("postgres", SslNegotiation::Postgres), ("direct", SslNegotiation::Direct)];
 
 #[derive(Clone, Copy)]
 pub(super) enum Encryption {
@@ -48,7 +52,9 @@ const MODES: [(&str, TlsMode); 6] = [
 pub(super) struct TlsPolicy {
     mode: TlsMode,
     versions: Vec<&'static SupportedProtocolVersion>,
+    negotiation: SslNegotiation,
     sends_name: bool,
+    sends_certificate: bool,
     roots: PathBuf,
     revocations: PathBuf,
     certificate: PathBuf,
@@ -65,8 +71,22 @@ impl TlsPolicy {
             }
             (_, mode) => mode.unwrap_or(TlsMode::Prefer),
         };
+        let negotiation =
+            parameters.choice("sslnegotiation", &NEGOTIATIONS)?.unwrap_or(SslNegotiation::Postgres);
+        // A server before version 17 fails the direct handshake, and the next attempt would then be unencrypted.
+        if negotiation == SslNegotiation::Direct
+            && matches!(mode, TlsMode::Disable | TlsMode::Allow | TlsMode::Prefer)
+        {
+            return Err(ConnectError::permanent(
+                "sslnegotiation=direct needs sslmode=require, verify-ca or verify-full",
+            ));
+        }
         Ok(Self {
             mode,
+            negotiation,
+            sends_certificate: !parameters
+                .text("sslcertmode")
+                .is_some_and(|it| it.eq_ignore_ascii_case("disable")),
             versions: versions(parameters)?,
             sends_name: parameters.positive("sslsni", 1)?.is_some(),
             roots: parameters.path("sslrootcert", ".postgresql/root.crt"),
@@ -85,6 +105,10 @@ impl TlsPolicy {
         }
     }
 
+    pub(super) fn negotiation(&self) -> SslNegotiation {
+        self.negotiation
+    }
+
     /// Reads the certificate and key files. Returns the TLS client and a description of what it verifies.
     pub(super) fn connector(&self) -> ConnectResult<(MakeRustlsConnect, &'static str)> {
         let trust = self.trust()?;
@@ -94,11 +118,14 @@ impl TlsPolicy {
             .map_err(ConnectError::permanent)?
             .dangerous()
             .with_custom_certificate_verifier(Arc::new(trust));
-        let mut config = match self.certificate.exists() {
+        let mut config = match self.sends_certificate && self.certificate.exists() {
             true => builder.with_client_cert_resolver(Arc::new(self.identity()?)),
             false => builder.with_no_client_auth(),
         };
         config.enable_sni = self.sends_name;
+        if self.negotiation == SslNegotiation::Direct {
+            config.alpn_protocols = vec![b"postgresql".to_vec()];
+        }
         Ok((MakeRustlsConnect::new(config), description))
     }
 

@@ -12,9 +12,11 @@ BEGIN
         RETURN part.server;
     END IF;
     CREATE EXTENSION IF NOT EXISTS postgres_fdw SCHEMA partitions;
-    -- Without remote estimates, the planner fetches the whole partition to update a few rows.
+    -- Without remote estimates, the planner fetches the whole partition to update a few rows. Without the limits of
+    -- TCP, the feed's statement would wait hours for a server that has vanished.
     EXECUTE format($sql$CREATE SERVER IF NOT EXISTS %I FOREIGN DATA WRAPPER postgres_fdw
-        OPTIONS (%s, use_remote_estimate 'true', batch_size '100', connect_timeout '30')$sql$, server, address);
+        OPTIONS (%s, use_remote_estimate 'true', batch_size '100', connect_timeout '30',
+            keepalives_idle '10', keepalives_interval '5', tcp_user_timeout '25000')$sql$, server, address);
     FOREACH role IN ARRAY ARRAY[ledger.feed_role()::text, owner::text, 'CURRENT_USER'] LOOP
         EXECUTE format('CREATE USER MAPPING IF NOT EXISTS FOR %s SERVER %I OPTIONS (%s)',
             role, server, concat(login, ', password ' || quote_literal(part.password)));

@@ -2,14 +2,19 @@
 
 mod amounts;
 mod faults;
+mod gateways;
 mod history;
 mod page;
+mod parameters;
 mod partitions;
+mod publications;
 mod publishing;
 mod queries;
 mod refusals;
 mod rollback;
 mod tables;
+mod waiting;
 mod long {
     mod connecting;
+    mod vanishing;
 }

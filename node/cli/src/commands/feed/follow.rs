@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
 use ledger_types::BatchId;
-use mirror::connect::DatabaseSession;
+use mirror::connect::{ConnectError, DatabaseSession};
 use mirror::{Mirror, MirrorCursor, MirrorError};
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::{Instant, MissedTickBehavior, interval, sleep, sleep_until};
@@ -20,7 +20,8 @@ use dgt::home::signing_key::SigningKey;
 use dgt::runs::Cursor;
 
 const RECONNECT: Duration = Duration::from_millis(500);
-/// How often the feed polls for work, in case a connection pooler drops notifications.
+/// How often the feed polls for work, in case a connection pooler drops notifications. The connection's watchdog
+/// relies on this traffic.
 const CHECK: Duration = Duration::from_secs(2);
 /// With many tables or refused rows, the pause after an inspection is this many times its duration.
 const INSPECTION_PAUSE: u32 = 20;
@@ -40,7 +41,7 @@ pub(super) async fn run(plan: &FeedPlan, out: &mut dyn Write) -> Result<()> {
 }
 
 async fn keep_following(plan: &FeedPlan, report: &mut FeedReport<'_>) -> Result<()> {
-    let mut session = plan.destination.connect().await?;
+    let mut session = connect(plan).await?;
     // Install the schema only at startup. If the database is empty after a reconnect, someone is about to restore it
     // from a dump, so it must stay empty.
     let is_new = mirror::install(&mut session.client).await?;
@@ -52,6 +53,7 @@ async fn keep_following(plan: &FeedPlan, report: &mut FeedReport<'_>) -> Result<
         "database",
         format!("{}{}", session.description, if is_new { "; schema ledger created" } else { "" }),
     )?;
+    let mut server = session.description.clone();
     let mut opened = match open(plan, session).await {
         Err(MirrorError::CursorMoved) => Err(MirrorError::CursorMoved),
         first => Ok(first?),
@@ -66,8 +68,21 @@ async fn keep_following(plan: &FeedPlan, report: &mut FeedReport<'_>) -> Result<
             Some(_) => report.interrupted(&error),
         }
         sleep(RECONNECT).await;
-        opened = async { open(plan, plan.destination.connect().await?).await }.await;
+        opened = match connect(plan).await {
+            Ok(session) => {
+                if session.description != server {
+                    server.clone_from(&session.description);
+                    report.line("database", &server)?;
+                }
+                open(plan, session).await
+            }
+            Err(error) => Err(error.into()),
+        };
     }
+}
+
+async fn connect(plan: &FeedPlan) -> Result<DatabaseSession, ConnectError> {
+    plan.destination.connect_watched(|warning| eprintln!("warning: database: {warning}")).await
 }
 
 async fn open(plan: &FeedPlan, session: DatabaseSession) -> Result<Mirror, MirrorError> {
@@ -223,8 +238,10 @@ impl<'a, 'out> Following<'a, 'out> {
     }
 
     async fn record(&mut self, (batch, result): (BatchId, PostResult)) -> Result<()> {
-        self.publisher.answered(&mut self.mirror, batch, &result).await?;
-        let PostResult::Failed(trouble) = result else { return self.publish().await };
+        let may_shrink = self.publisher.answered(&mut self.mirror, batch, &result).await?;
+        let (PostResult::Failed { trouble, .. }, false) = (result, may_shrink) else {
+            return self.publish().await;
+        };
         ensure!(!self.plan.once, "cannot publish: {trouble}");
         self.report.warn(format!("cannot publish: {trouble}; retrying"));
         Ok(())

@@ -1,6 +1,7 @@
 //! The thread that posts the member's batches.
 
 use anyhow::{Context as _, Result};
+use dgt_client::StatusCode;
 use ledger_types::{Batch, BatchId};
 use tokio::sync::mpsc;
 
@@ -16,8 +17,12 @@ pub(super) enum PostResult {
     Accepted,
     /// A node found the batch invalid or too large.
     Refused(String),
-    /// No node takes batches now.
-    Failed(String),
+    /// No node has said that it takes the batch, or that it never will.
+    Failed {
+        trouble: String,
+        /// Whether a gateway has objected to its size. That is no verdict, but a smaller batch may pass.
+        is_too_large: bool,
+    },
 }
 
 /// A handle to the posting thread, which works on one request at a time.
@@ -66,12 +71,16 @@ impl Poster {
 /// Tries the nodes in order until one accepts or refuses the batch.
 fn post<'a>(nodes: impl Iterator<Item = &'a (String, RemoteNode)>, batch: &Batch) -> PostResult {
     let mut trouble = "no working node is available".to_owned();
+    let mut is_too_large = false;
     for (name, node) in nodes {
         trouble = match node.submit(std::slice::from_ref(batch), None) {
             Ok(()) => return PostResult::Accepted,
             Err(failure) if failure.is_final() => return PostResult::Refused(failure.message),
-            Err(failure) => format!("{name}: {}", failure.message),
+            Err(failure) => {
+                is_too_large |= failure.status == Some(StatusCode::PAYLOAD_TOO_LARGE);
+                format!("{name}: {}", failure.message)
+            }
         };
     }
-    PostResult::Failed(trouble)
+    PostResult::Failed { trouble, is_too_large }
 }

@@ -55,22 +55,29 @@ impl Publisher {
         Ok(())
     }
 
-    /// Takes note of a node's answer.
+    /// Takes note of a node's answer. Returns whether a smaller batch should follow at once.
     pub(super) async fn answered(
         &mut self,
         mirror: &mut Mirror,
         batch: BatchId,
         result: &PostResult,
-    ) -> Result<()> {
+    ) -> Result<bool> {
         let is_over = !matches!(result, PostResult::Accepted);
-        let sent = self.sent.take_if(|(sent, _)| is_over && sent.batch.id == batch);
-        if let (Some((sent, _)), PostResult::Refused(reason)) = (sent, result) {
-            self.limit = 1;
-            if let [alone] = &sent.submissions[..] {
+        let Some((sent, _)) = self.sent.take_if(|(sent, _)| is_over && sent.batch.id == batch) else {
+            return Ok(false);
+        };
+        match (result, &sent.submissions[..]) {
+            (PostResult::Refused(reason), [alone]) => {
+                self.limit = 1;
                 mirror.outbox().refuse(alone, reason).await?;
+                Ok(false)
             }
+            (PostResult::Refused(_) | PostResult::Failed { is_too_large: true, .. }, [_, _, ..]) => {
+                self.limit = 1;
+                Ok(true)
+            }
+            _ => Ok(false),
         }
-        Ok(())
     }
 
     /// Takes note of runs that the mirror has stored. Returns whether they decide the awaited batch.
