@@ -10,8 +10,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use api::{BatchIntake, ForwardMark, IntakeError, Submission};
+use dgt_client::Credentials;
 use dgt_client::api::NOT_FORWARDED;
-use dgt_client::{Credentials, StatusCode};
 use ledger::reader::IdPrefix;
 use ledger_types::limits::REST_BODY_BYTES;
 use ledger_types::{Batch, BatchId};
@@ -33,6 +33,7 @@ const HOPS: usize = 16;
 /// How many of the latest submissions a node recognizes.
 const REMEMBERED: usize = 1024;
 const SEEN: &str = "it has seen this submission before, so the sources lead in a circle";
+const REPEATED: &str = "it has had this submission before, and may have passed it on";
 
 /// A source that is a node rather than a folder.
 #[derive(Clone)]
@@ -40,7 +41,9 @@ pub(super) struct ForwardTarget {
     /// This target's index among all sources.
     pub(super) index: usize,
     pub(super) name: String,
-    pub(super) node: RemoteNode,
+    node: RemoteNode,
+    /// The same node, for confirming fresh reads.
+    pub(super) confirmer: RemoteNode,
     /// Whether the last submission to this target went in a circle. Such targets are tried last.
     led_back: Arc<AtomicBool>,
 }
@@ -50,7 +53,7 @@ pub(super) struct Forwarder {
     /// By the number of hops. With shared slots, two busy replicas that list each other would wait for each other.
     slots: [Arc<Semaphore>; HOPS],
     bytes: Arc<Semaphore>,
-    seen: Mutex<VecDeque<u64>>,
+    seen: Mutex<VecDeque<ForwardMark>>,
     pending: Arc<ForwardedBatches>,
     status: Arc<FollowerStatus>,
 }
@@ -67,6 +70,7 @@ impl Forwarder {
                 index,
                 name: source.to_string(),
                 node: RemoteNode::new(url, credentials),
+                confirmer: RemoteNode::keeping_position(url, credentials),
                 led_back: Arc::default(),
             }),
             ChainSource::Folder(_) => None,
@@ -79,11 +83,12 @@ impl Forwarder {
     /// Remembers a submission, or fails if it was here before.
     fn remember(&self, mark: ForwardMark) -> Result<(), IntakeError> {
         let mut seen = self.seen.lock();
-        if seen.contains(&mark.id) {
-            return Err(failed(SEEN));
+        if let Some(first) = seen.iter().find(|it| it.id == mark.id) {
+            // A circle adds hops. Without any, the sender or a gateway has repeated a request whose answer was lost.
+            return Err(failed(if first.hops == mark.hops { REPEATED } else { SEEN }));
         }
         seen.truncate(REMEMBERED - 1);
-        seen.push_front(mark.id);
+        seen.push_front(mark);
         Ok(())
     }
 
@@ -153,31 +158,33 @@ fn failed(error: impl std::fmt::Display) -> IntakeError {
 }
 
 /// Tries the targets in order until one accepts the batches or refuses them as invalid.
+///
+/// Only an error from [`failed`] leaves the outcome open for the client. So once a target may have the batches, no
+/// refusal by a later one replaces that error.
 fn post(targets: &[ForwardTarget], batches: &[Batch], mark: ForwardMark) -> Result<(), IntakeError> {
+    let mut doubt = None;
     let mut refusal = None;
-    let mut may_have_arrived = false;
     for ForwardTarget { name, node, led_back, .. } in targets {
         let answer = node.submit(batches, Some(mark));
         let is_circle = answer.as_ref().is_err_and(|failure| failure.message.ends_with(SEEN));
         led_back.store(is_circle, Ordering::Relaxed);
         let Err(failure) = answer else { return Ok(()) };
         let message = &failure.message;
-        may_have_arrived |= failure.may_have_arrived && !is_circle;
-        refusal = Some(match failure.status {
-            _ if failure.is_final() => {
-                let reason = message.split_once("Reason: ").map_or(message.as_str(), |(_, reason)| reason);
-                return Err(IntakeError::InvalidList(reason.to_owned()));
-            }
-            // A full queue would tell the client that no source has the batches.
-            Some(StatusCode::TOO_MANY_REQUESTS) if may_have_arrived => continue,
-            Some(StatusCode::TOO_MANY_REQUESTS) => match message.split_once("Reason: ") {
-                Some((_, reason)) => IntakeError::Busy(reason.to_owned()),
-                None => IntakeError::QueueFull,
-            },
+        let reason = message.split_once("Reason: ").map(|(_, reason)| reason.to_owned());
+        let unforwarded = failed(format!("{name}: {message}"));
+        if failure.is_final() {
+            refusal = Some(IntakeError::InvalidList(reason.unwrap_or(failure.message)));
+            break;
+        } else if failure.is_full() {
+            refusal = Some(reason.map_or(IntakeError::QueueFull, IntakeError::Busy));
+        } else if is_circle {
             // Any other refusal tells the client more.
-            _ if is_circle && refusal.is_some() => continue,
-            _ => failed(format!("{name}: {message}")),
-        });
+            refusal.get_or_insert(unforwarded);
+        } else if failure.may_have_arrived {
+            doubt = Some(unforwarded);
+        } else {
+            refusal = Some(unforwarded);
+        }
     }
-    Err(refusal.unwrap_or_else(|| failed("none of its sources works; `dgt status` says why")))
+    Err(doubt.or(refusal).unwrap_or_else(|| failed("none of its sources works; `dgt status` says why")))
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use anyhow::{Result, anyhow, bail, ensure};
 use api::ForwardMark;
-use dgt_client::{Client, Credentials, Error, Request, StatusCode};
+use dgt_client::{Builder, Client, Credentials, Error, Request, StatusCode};
 use ledger_types::Batch;
 
 use super::format::EncodedRun;
@@ -50,6 +50,8 @@ pub struct SourceFailure {
     pub status: Option<StatusCode>,
     /// Has no control characters.
     pub message: String,
+    /// Whether the status is the source's own, and not that of a gateway in front of it.
+    is_own: bool,
     /// Whether the source may have taken the batches all the same.
     pub(crate) may_have_arrived: bool,
 }
@@ -61,15 +63,16 @@ impl RemoteNode {
 
     /// For requests whose answers, of up to `answer_bytes`, are read into memory.
     pub(crate) fn with_limit(url: &str, credentials: &Credentials, answer_bytes: u64) -> Self {
-        // A source must not be able to direct a node to other hosts.
-        let client = Client::builder(url)
-            .credentials(credentials.clone())
-            .no_redirects()
-            .without_position()
-            .connect_timeout(CONNECT)
-            .stall_timeout(STALL)
-            .response_bytes(answer_bytes);
-        Self(client.build().map_err(|error| error.to_string()))
+        Self::of(builder(url, credentials).without_position().response_bytes(answer_bytes))
+    }
+
+    /// For requests whose answers matter for their position, which [`Client::position`] then returns.
+    pub(crate) fn keeping_position(url: &str, credentials: &Credentials) -> Self {
+        Self::of(builder(url, credentials).response_bytes(ANSWER_BYTES))
+    }
+
+    fn of(builder: Builder) -> Self {
+        Self(builder.build().map_err(|error| error.to_string()))
     }
 
     /// Requests the run that starts at `height`. The source waits up to `wait` for that block. `limit` is for the
@@ -119,16 +122,27 @@ impl RemoteNode {
         let client = self.0.as_ref().map_err(|why| SourceFailure {
             status: None,
             message: why.clone(),
+            is_own: false,
             may_have_arrived: false,
         })?;
         request(client).map_err(SourceFailure::of)
     }
 }
 
+fn builder(url: &str, credentials: &Credentials) -> Builder {
+    // A source must not be able to direct a node to other hosts.
+    Client::builder(url)
+        .credentials(credentials.clone())
+        .no_redirects()
+        .connect_timeout(CONNECT)
+        .stall_timeout(STALL)
+}
+
 impl SourceFailure {
     /// Leaves out the URL, because messages name the source themselves.
     fn of(error: Error) -> Self {
-        let (status, may_have_arrived) = (error.status(), error.may_have_arrived());
+        let (status, is_own) = (error.status(), matches!(error, Error::Refused(_)));
+        let may_have_arrived = error.may_have_arrived();
         let message = match error {
             Error::Refused(refusal) => refusal.message,
             Error::Http { status, .. } => format!("it responded with {status}"),
@@ -138,11 +152,16 @@ impl SourceFailure {
             error => error.to_string(),
         };
         let message = message.replace(char::is_control, " ").chars().take(MESSAGE_CHARS).collect();
-        Self { status, message, may_have_arrived }
+        Self { status, message, is_own, may_have_arrived }
     }
 
     /// Whether the source found the batches invalid or too large, as any other would.
     pub fn is_final(&self) -> bool {
-        matches!(self.status, Some(StatusCode::BAD_REQUEST | StatusCode::PAYLOAD_TOO_LARGE))
+        self.is_own && matches!(self.status, Some(StatusCode::BAD_REQUEST | StatusCode::PAYLOAD_TOO_LARGE))
+    }
+
+    /// Whether the source itself has no room for the batches now.
+    pub(crate) fn is_full(&self) -> bool {
+        self.is_own && self.status == Some(StatusCode::TOO_MANY_REQUESTS)
     }
 }

@@ -1,13 +1,10 @@
 //! Replicas that list each other as sources, and the limits on what they forward.
 
-use std::collections::VecDeque;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock};
 
-use dgt_client::api::NOT_FORWARDED;
-use parking_lot::Mutex;
 use tests::client::Outcome;
-use tests::front::{response, serve};
+use tests::front::serve;
 use tests::load::{batch, signed};
 use tests::node::Home;
 use tests::replicas::follow;
@@ -80,38 +77,4 @@ fn a_replica_holds_only_so_many_bytes_for_a_slow_source() {
         status
     });
     assert_eq!(status.unwrap(), 429);
-}
-
-#[test]
-fn a_replica_reports_a_full_queue_only_if_no_source_can_have_the_batch() {
-    const FULL: &str = "429 Too Many Requests";
-    const LOST: &str = "504 Gateway Timeout";
-    let [home, replica_home] = std::array::from_fn(|_| Home::new());
-    let validator = home.start();
-    // What the sources answer to the next posts.
-    let answers = Arc::new(Mutex::new(VecDeque::new()));
-    let sources = [(); 2].map(|()| {
-        let (url, answers) = (validator.client().url().to_owned(), answers.clone());
-        serve(move |request| match request.posts_batches() {
-            true => response(answers.lock().pop_front().unwrap()),
-            false => request.pass_to(&url),
-        })
-    });
-    let replica = follow(&replica_home, &home, sources.join(",")).serve();
-    for (given, expected) in [
-        ([FULL, FULL], 429),
-        (["503 Service Unavailable", FULL], 429),
-        ([LOST, FULL], 503),
-        ([FULL, LOST], 503),
-        ([FULL, "202 Accepted"], 202),
-    ] {
-        let answer = wait("the replica posts to both sources", || {
-            *answers.lock() = given.into();
-            let answer = replica.client().try_submit(&[batch("once")]).unwrap();
-            if answers.lock().is_empty() { Ok(answer) } else { Err(answer.text) }
-        });
-        assert_eq!(answer.status, expected, "{given:?}: {}", answer.text);
-        // By these words, a client knows that its batch may have arrived.
-        assert_eq!(answer.text.contains(NOT_FORWARDED), given.contains(&LOST), "{}", answer.text);
-    }
 }

@@ -4,5 +4,9 @@ mod circle;
 mod common;
 mod faults;
 mod files;
+mod gateways;
 mod recipes;
 mod serving;
+mod long {
+    mod vanishing;
+}
