@@ -2,11 +2,13 @@
 
 use std::convert::Infallible;
 use std::io::{ErrorKind, Write as _};
+use std::net::Shutdown;
 use std::os::unix::fs::FileTypeExt as _;
 use std::os::unix::net::{UnixListener, UnixStream};
 use std::path::Path;
-use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc::{Sender, channel};
+use std::sync::{Arc, Weak};
 use std::thread;
 use std::time::Duration;
 
@@ -18,8 +20,17 @@ use rustix::process::umask;
 use crate::token::Token;
 use crate::watchdog::Watchdog;
 
-/// Further clients are turned away.
+/// A further client replaces the one that has been silent for longest. That one may have vanished behind a forwarded
+/// socket, where nothing would ever close its connection.
 const CLIENTS: usize = 64;
+
+/// Numbers the connections and requests in the order of their arrival.
+static EVENTS: AtomicU64 = AtomicU64::new(0);
+
+struct Client {
+    stream: UnixStream,
+    last_event: AtomicU64,
+}
 
 /// A client's message, and where its answer goes.
 type Job = (Vec<u8>, Sender<AgentAnswer>);
@@ -46,7 +57,7 @@ pub(crate) fn listen(path: &Path) -> Result<UnixListener> {
 /// Answers requests until the device fails.
 pub(crate) fn serve(listener: UnixListener, token: &Token, watchdog: &Watchdog) -> Result<Infallible> {
     let (jobs, queue) = channel();
-    thread::Builder::new().spawn(move || accept(&listener, jobs)).context("starting a thread")?;
+    thread::Builder::new().spawn(move || accept(&listener, &jobs)).context("starting a thread")?;
     loop {
         let (message, reply) = queue.recv()??;
         // The client may have left.
@@ -72,16 +83,28 @@ fn answer(token: &Token, message: &[u8]) -> Result<AgentAnswer> {
     })
 }
 
-fn accept(listener: &UnixListener, jobs: Sender<Result<Job>>) {
-    // Each client's thread holds one reference.
-    let jobs = Arc::new(jobs);
-    let serve_next = || {
-        let (client, _) = listener.accept()?;
-        if Arc::strong_count(&jobs) <= CLIENTS {
-            let jobs = jobs.clone();
-            thread::Builder::new().spawn(move || converse(client, &jobs))?;
+fn accept(listener: &UnixListener, jobs: &Sender<Result<Job>>) {
+    // Each client is owned by its thread.
+    let mut clients: Vec<Weak<Client>> = Vec::new();
+    let mut serve_next = || {
+        let (stream, _) = listener.accept()?;
+        clients.retain(|client| client.strong_count() > 0);
+        if clients.len() >= CLIENTS {
+            let living = clients.iter().filter_map(Weak::upgrade);
+            if let Some(idlest) = living.min_by_key(|client| client.last_event.load(Ordering::Relaxed)) {
+                // It may have left meanwhile.
+                let _ = idlest.stream.shutdown(Shutdown::Both);
+                clients.retain(|client| client.as_ptr() != Arc::as_ptr(&idlest));
+                let _ = writeln!(
+                    std::io::stderr(),
+                    "warning: {CLIENTS} clients are connected; closing the longest idle"
+                );
+            }
         }
-        std::io::Result::Ok(())
+        let client = Arc::new(Client { stream, last_event: next_event().into() });
+        clients.push(Arc::downgrade(&client));
+        let jobs = jobs.clone();
+        thread::Builder::new().spawn(move || converse(&client, &jobs)).map(drop)
     };
     loop {
         if let Err(error) = serve_next() {
@@ -91,12 +114,18 @@ fn accept(listener: &UnixListener, jobs: Sender<Result<Job>>) {
     }
 }
 
-fn converse(mut client: UnixStream, jobs: &Sender<Result<Job>>) {
-    while let Ok(message) = read_frame(&mut client) {
+fn next_event() -> u64 {
+    EVENTS.fetch_add(1, Ordering::Relaxed)
+}
+
+fn converse(client: &Client, jobs: &Sender<Result<Job>>) {
+    let mut stream = &client.stream;
+    while let Ok(message) = read_frame(&mut stream) {
+        client.last_event.store(next_event(), Ordering::Relaxed);
         let (reply, answer) = channel();
         // If the main thread has ended, this drops `reply`.
         let _ = jobs.send(Ok((message, reply)));
-        if !answer.recv().is_ok_and(|answer| client.write_all(&answer.frame()).is_ok()) {
+        if !answer.recv().is_ok_and(|answer| stream.write_all(&answer.frame()).is_ok()) {
             return;
         }
     }

@@ -12,4 +12,5 @@ mod voting;
 mod wallet;
 mod long {
     mod timing;
+    mod vanishing;
 }

@@ -55,6 +55,27 @@ fn k4_only_the_named_keys_are_offered_and_a_device_error_ends_the_program() {
 }
 
 #[test]
+#[ignore = "needs SoftHSM"]
+fn silent_clients_keep_no_working_one_out() {
+    let home = Home::new();
+    let _agent = SoftHsm::with_keys(&home, &["vote"]).serve("vote");
+    let patience = Duration::from_secs(30);
+    let open = || agent::open(&home.scratch("vote.sock"), patience).unwrap();
+    let has_keys =
+        |stream| matches!(agent::exchange(stream, AgentRequest::List, patience), Ok(AgentAnswer::Keys(_)));
+    let (working, mut silent) = (open(), Vec::new());
+    for count in 0..200 {
+        let newcomer = open();
+        assert!(
+            agent::exchange(&newcomer, AgentRequest::List, patience).is_ok(),
+            "beside {count} silent clients"
+        );
+        assert!(has_keys(&working));
+        silent.push(newcomer);
+    }
+}
+
+#[test]
 #[ignore = "needs SoftHSM and systemd-analyze"]
 fn the_unit_does_not_restart_after_a_wrong_pin() {
     tests::tools::require("systemd-analyze");
