@@ -423,3 +423,37 @@ fn incomplete_settings_are_refused() {
         assert_says(&Start::new(&home).set(settings).refusal(), reason);
     }
 }
+
+mod long {
+    use std::time::Instant;
+
+    use tests::firewall::{Firewall, assert_soon, port_of};
+
+    use super::{AUDIENCE, Closed, Home, ISSUER, TestKey, json, response_with, serve, until};
+
+    #[test]
+    #[ignore = "needs openssl and root"]
+    fn a_provider_vanishes_and_returns() {
+        Firewall::around(|firewall| {
+            let home = Home::new();
+            let key = TestKey::p256(&home, "p256");
+            let set = json!({"keys": [key.jwk]}).to_string();
+            let url = serve(move |_| response_with("200 OK", &set));
+            let mut node = Closed::start_in(home, &[ISSUER, AUDIENCE, &format!("api.jwt.keys={url}/certs")]);
+            let token = key.sign(&json!({}));
+            firewall.unplug(port_of(&url));
+            let vanished = Instant::now();
+            assert_eq!(node.send("GET /status", &token).status, 503);
+            node.site.node.await_warning("cannot load api.jwt.keys");
+            assert_soon("the node cannot load the keys", vanished);
+            firewall.heal();
+            let healed = Instant::now();
+            until(
+                "the node has the keys",
+                || node.send("GET /status", &token),
+                |answer| answer.status == 200,
+            );
+            assert_soon("healed: the node has the keys", healed);
+        });
+    }
+}
