@@ -7,7 +7,8 @@ use super::error::{ConnectError, ConnectResult};
 pub(super) type KeywordValues = BTreeMap<&'static str, String>;
 type Keywords = &'static [(&'static str, Option<&'static str>)];
 
-/// `capabilities` refuses some values of these.
+/// `capabilities` refuses some values of these. The variables for the protocol's version and for `sslnegotiation` are not
+/// read: they ask for no check, and released feeds run with any value of them.
 const CHECKED: Keywords = &[
     ("application_name", Some("PGAPPNAME")),
     ("channel_binding", Some("PGCHANNELBINDING")),
@@ -21,8 +22,8 @@ const CHECKED: Keywords = &[
     ("keepalives_count", None),
     ("keepalives_idle", None),
     ("keepalives_interval", None),
-    ("max_protocol_version", Some("PGMAXPROTOCOLVERSION")),
-    ("min_protocol_version", Some("PGMINPROTOCOLVERSION")),
+    ("max_protocol_version", None),
+    ("min_protocol_version", None),
     ("options", Some("PGOPTIONS")),
     ("passfile", Some("PGPASSFILE")),
     ("password", Some("PGPASSWORD")),
@@ -41,7 +42,7 @@ const CHECKED: Keywords = &[
     ("sslkey", Some("PGSSLKEY")),
     ("sslkeylogfile", None),
     ("sslmode", Some("PGSSLMODE")),
-    ("sslnegotiation", Some("PGSSLNEGOTIATION")),
+    ("sslnegotiation", None),
     ("sslrootcert", Some("PGSSLROOTCERT")),
     ("sslsni", Some("PGSSLSNI")),
     ("target_session_attrs", Some("PGTARGETSESSIONATTRS")),

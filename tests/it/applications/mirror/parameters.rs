@@ -37,21 +37,24 @@ fn a_parameter_is_refused_only_for_a_value_that_the_feed_cannot_honour() {
     ] {
         assert_says(&run(&mut feed(parameters)).failed(1), words);
     }
-    let ran = run(feed("sslmode=disable").env("PGMINPROTOCOLVERSION", "latest"));
-    assert_says(&ran.failed(1), "min_protocol_version is \"latest\"");
+    run(feed("sslmode=disable").envs([("PGMINPROTOCOLVERSION", "latest"), ("PGSSLNEGOTIATION", "direct")]))
+        .ok();
 
     site.user().save(".pg_service.conf", "[old]\rsslnegotiation=quick\r");
     assert_says(&run(&mut feed("service=old")).failed(1), "sslnegotiation is \"quick\"");
 
     // A direct connection begins with TLS, and names its protocol there.
     let server = TcpListener::bind("127.0.0.1:0").unwrap();
-    let database = format!("postgresql://feed@{}/bank?sslmode=require", server.local_addr().unwrap());
+    let database = format!(
+        "postgresql://feed@{}/bank?sslmode=require&sslnegotiation=direct",
+        server.local_addr().unwrap()
+    );
     let hello = std::thread::spawn(move || {
         let mut hello = vec![0; 4096];
         let length = server.accept().unwrap().0.read(&mut hello).unwrap();
         hello[..length].to_vec()
     });
-    run(feed_command(&site.home, site.client.url(), &database).env("PGSSLNEGOTIATION", "direct")).failed(1);
+    run(&mut feed_command(&site.home, site.client.url(), &database)).failed(1);
     let hello = hello.join().unwrap();
     const TLS_HANDSHAKE: u8 = 22;
     assert_eq!(hello[0], TLS_HANDSHAKE);
