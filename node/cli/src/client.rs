@@ -7,20 +7,18 @@ use anyhow::{Context as _, Result, anyhow, ensure};
 use bytes::Bytes;
 use clap::Args;
 use dgt_client::api::{Data, NodeState, time_ahead_ms};
-use dgt_client::{Builder, Client, Credentials, Error, Pins as _, Request, StatusCode, url};
+use dgt_client::{Builder, Client, Credentials, Error, Request, StatusCode, url};
 use ledger_types::{Address, NetworkId, Protocol, setting};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use super::ask::{confirm, tell};
 use super::local_node::{HomeFlag, Port};
-use super::output::shell_word;
-use super::own_node::{FolderPins, Naming, OwnNode};
+use super::url_flag::url_flag;
 use super::{credentials, freshness, in_flight};
 use dgt::clock::wall_ms;
 use dgt::home::Home;
 
-const DEFAULT_URL: &str = Port::Rest.default_url();
 /// Lifts the limit of [`Client::now_ms`].
 const TRUST_VARIABLE: &str = "DGT_TRUST_CHAIN_TIME";
 /// The request timeout. The time that a request asks the node to wait is added to it, and the time that its bytes earn.
@@ -37,26 +35,6 @@ pub(super) fn postdated_ms() -> Option<u64> {
 /// Interprets JSON that a command keeps as it is, to print it with the fields that it does not know.
 pub(super) fn typed<T: DeserializeOwned>(document: &Value) -> Result<T> {
     T::deserialize(document).context("unexpected response")
-}
-
-/// Returns ` --url URL`, without any password, for appending to a command that is suggested to the user. Returns an
-/// empty string for the default URL.
-pub(super) fn url_flag(url: &str) -> String {
-    match url::base(url) {
-        url if url == DEFAULT_URL => String::new(),
-        url => format!(
-            " --url {}{}",
-            shell_word(&url::without_password(&url)),
-            home_flag(&url).unwrap_or_default()
-        ),
-    }
-}
-
-/// Repeats this command's `--home`, if the certificate at `url` is known from that folder.
-fn home_flag(url: &str) -> Option<String> {
-    let (own, url) = (OwnNode::noted().filter(|own| own.naming == Naming::Flag)?, url::parsed(url)?);
-    let is_pinned = !FolderPins(own.home.clone()).certificates(url.host()?, url.port_u16()?).is_empty();
-    is_pinned.then(|| format!(" --home {}", shell_word(&own.home.path().to_string_lossy())))
 }
 
 /// A GET request. `path` begins with a slash.

@@ -17,8 +17,8 @@ use signal_hook::consts::{SIGINT, SIGTERM};
 use signal_hook::iterator::Signals;
 
 use super::ask::tell;
-use super::client::url_flag;
 use super::output::{printable, shell_word};
+use super::url_flag::url_flag;
 use dgt::thread;
 
 /// How many batches the advice names.

@@ -58,6 +58,7 @@ mod snapshots;
 mod sources;
 mod statuses;
 mod submit;
+mod url_flag;
 mod users;
 mod verification;
 mod void_votes;

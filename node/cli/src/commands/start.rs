@@ -12,12 +12,12 @@ use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
 use signal_hook::iterator::Signals;
 
 use crate::ask::{confirm, tell};
-use crate::client::url_flag;
 use crate::local_node::reached;
 use crate::log;
 use crate::node_flags::NodeFlags;
 use crate::output::shell_word;
 use crate::process::{has_proc, own_program};
+use crate::url_flag::url_flag;
 use dgt::home::Home;
 use dgt::home::identity::Beginning;
 use dgt::home::keys::KeyFiles;
