@@ -197,6 +197,7 @@ fn rows_are_linearizable_and_payers_are_told_the_truth() {
         network.epoch(0) + 1
     );
     assert_eq!(verdict(&calls), "Ok", "the history of rows should be linearizable");
+    assert_eq!(surroundings.owed(), [], "these troubles never happened");
     assert!(count("written") >= span.as_secs() as usize / 4, "too few writes to judge");
 
     calls.iter_mut().rfind(|it| it["outcome"] == "read" && it["value"] != 0).unwrap()["value"] = json!(0);

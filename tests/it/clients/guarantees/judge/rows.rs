@@ -101,9 +101,12 @@ impl History {
         is_over: &AtomicBool,
     ) -> usize {
         let (mut seen, mut written) = (BTreeMap::new(), 0);
-        let mut last_read_us = BTreeMap::new();
+        let mut last_read_us = BTreeMap::<u64, u64>::new();
         while !is_over.load(Ordering::Relaxed) {
-            let key = self.keys() - random.below(1..3);
+            // A slow client would seldom read a key twice, so it stays with one until it has seen a change.
+            let rereading = entrance.filter(|it| it.is_owed(Trouble::Reread));
+            let kept = last_read_us.keys().next().copied().filter(|_| rereading.is_some());
+            let key = kept.unwrap_or_else(|| self.keys() - random.below(1..3));
             let newest = seen.entry(key).or_insert(0);
             if LIBRARIES.map(Party::Client).contains(&party) {
                 let op = if random.once_in(2) { "get" } else { "sql" };
@@ -114,7 +117,7 @@ impl History {
             let begun_us = self.now_us();
             let Some(read) = self.read(&mut driver, key, true) else { continue };
             if let Some(last_us) = last_read_us.insert(key, self.now_us())
-                && let Some(entrance) = entrance.filter(|it| it.is_owed(Trouble::Reread))
+                && let Some(entrance) = rereading
                 && self.was_written(key, last_us, begun_us)
             {
                 entrance.note(Trouble::Reread);

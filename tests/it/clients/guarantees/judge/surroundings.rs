@@ -13,7 +13,7 @@ use tests::namespaces::Firewall;
 use tests::nginx::{Configuration, Nginx};
 use tests::node::Home;
 use tests::random::Random;
-use tests::wait::until;
+use tests::wait::PATIENCE;
 
 use super::gateway::{Gateway, Mishap, Passed, REPLIES, Struck};
 use crate::clients::guarantees::drivers::{CLIENTS, Kind};
@@ -22,10 +22,11 @@ use crate::clients::guarantees::drivers::{CLIENTS, Kind};
 const BODY_LIMIT: &str = "3k";
 /// Any status that a node gives. With `any`, nginx would also keep its own 502 for a node that is down.
 const CACHED_STATUSES: &str = "200 301 302 308 400 404 409 410 429 500 503";
-/// Even an impatient client still listens after this time.
-const PROMPT: Duration = Duration::from_millis(800);
+/// Until then, not even an impatient client suspects that its connection has gone silent.
+const PROMPT: Duration = Duration::from_millis(400);
 /// Leaves the clients time to recover in between.
 const FORGET_EVERY: Duration = Duration::from_secs(4);
+const LOOK_EVERY: Duration = Duration::from_millis(300);
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) enum Party {
@@ -50,7 +51,6 @@ pub(super) struct Surroundings<'a> {
     pub(super) firewall: Firewall<'a>,
     nginx: Nginx,
     ports: Mutex<Vec<(u16, Party)>>,
-    /// The troubles that have yet to happen.
     owed: Mutex<Vec<(Party, Trouble)>>,
 }
 
@@ -79,21 +79,29 @@ impl<'a> Surroundings<'a> {
     }
 
     /// Waits until each trouble has happened to each party. A slow machine thus makes the run longer, and not poorer.
+    /// Giving up is no failure yet, because the histories may show why a client gets nowhere.
     pub(super) fn await_troubles(&self) {
-        let mut forgot = Instant::now();
-        let owed = || {
-            let struck = self.firewall.struck_ports();
-            for (_, party) in self.ports.lock().iter().filter(|(port, _)| struck.contains(port)) {
-                self.note(*party, Trouble::Forgotten);
+        let (began, mut forgot) = (Instant::now(), Instant::now());
+        while began.elapsed() < PATIENCE {
+            let owed = self.owed();
+            if owed.is_empty() {
+                return;
             }
-            let owed = self.owed.lock().clone();
             if forgot.elapsed() >= FORGET_EVERY && owed.iter().any(|(_, it)| *it == Trouble::Forgotten) {
                 self.firewall.forget();
                 forgot = Instant::now();
             }
-            owed
-        };
-        until("these troubles have happened", owed, Vec::is_empty);
+            std::thread::sleep(LOOK_EVERY);
+        }
+    }
+
+    /// The troubles that have yet to happen.
+    pub(super) fn owed(&self) -> Vec<(Party, Trouble)> {
+        let struck = self.firewall.struck_ports();
+        for (_, party) in self.ports.lock().iter().filter(|(port, _)| struck.contains(port)) {
+            self.note(*party, Trouble::Forgotten);
+        }
+        self.owed.lock().clone()
     }
 
     fn note(&self, party: Party, trouble: Trouble) {
