@@ -416,6 +416,10 @@ impl<'a> Wallet<'a> {
             {
                 format!("\n{unpaid}")
             }
+            // A gateway's error reads like a refusal.
+            _ if error.is::<dgt_client::Error>() && in_flight::advice().is_some() => {
+                "\nthe outcome is unknown".to_owned()
+            }
             _ => String::new(),
         };
         if fate == Fate::Never {
