@@ -14,6 +14,7 @@ use axum::http::{HeaderValue, Request, StatusCode};
 use axum::middleware::from_fn;
 use axum::serve::Listener;
 use axum::{Extension, Router};
+use futures_util::FutureExt as _;
 use hyper::body::Incoming;
 use hyper::server::conn::http1;
 use hyper::service::{Service as _, service_fn};
@@ -22,6 +23,7 @@ use hyper_util::service::TowerToHyperService;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
+use tokio::task::coop::unconstrained;
 use tokio::time::timeout;
 
 use super::caching;
@@ -82,7 +84,13 @@ pub async fn accept_connections(
     let accepting = async {
         loop {
             // Accepting comes first, because nobody should give way unless a connection waits.
-            let (stream, client) = Listener::accept(&mut listener).await;
+            let (stream, client) = match unconstrained(TcpListener::accept(&listener)).now_or_never() {
+                Some(Ok(queued)) => queued,
+                _ => {
+                    places.end_crowding();
+                    Listener::accept(&mut listener).await
+                }
+            };
             if let Err(error) = stream.set_nodelay(true) {
                 tracing::debug!(%error, "cannot set TCP_NODELAY: responses may be delayed");
             }

@@ -57,7 +57,7 @@ pub struct Places {
     /// The grace period of a connection that has finished its work.
     rest_grace: Duration,
     queues: Mutex<Queues>,
-    /// Whether a connection waits, and none can be asked to give way yet.
+    /// Whether connections wait, and none could be asked to give way to the last one.
     is_crowded: AtomicBool,
     tickets: AtomicU64,
     warned_at: Mutex<Option<Instant>>,
@@ -115,6 +115,12 @@ impl Places {
         Place { occupant, _permit: permit }
     }
 
+    /// Notes that no connection waits any more. Until then answers go on ending theirs, or a burst would have to wait
+    /// for their grace periods.
+    pub(crate) fn end_crowding(&self) {
+        self.is_crowded.store(false, Ordering::Relaxed);
+    }
+
     /// Waits until all connections have ended.
     pub(crate) async fn emptied(&self) {
         let _all = self.free.acquire_many(self.limit).await;
@@ -125,7 +131,6 @@ impl Places {
             self.warn_of_crowd();
             let patience = if self.make_room() { LEAVE_WITHIN } else { LOOK_EVERY };
             if let Ok(Ok(permit)) = timeout(patience, Arc::clone(&self.free).acquire_owned()).await {
-                self.is_crowded.store(false, Ordering::Relaxed);
                 return permit;
             }
         }

@@ -11,7 +11,7 @@ use tests::client::Client;
 use tests::node::{Home, Node, Start};
 use tests::released::PREVIOUS;
 use tests::tools;
-use tests::wait::until;
+use tests::wait::{PATIENCE, until};
 use tests::zmtp::{self, Peer};
 
 /// Longer than any grace period, and shorter than the timeouts that would free a place anyway.
@@ -35,8 +35,9 @@ pub(super) fn get(path: &str) -> Vec<u8> {
 
 /// Reads up to and including `end`.
 pub(super) fn read_until(stream: &mut TcpStream, end: &str) -> String {
-    let mut received = Vec::new();
+    let (mut received, begun) = (Vec::new(), Instant::now());
     while !received.ends_with(end.as_bytes()) {
+        assert!(begun.elapsed() < PATIENCE, "no {end:?} in {}", String::from_utf8_lossy(&received));
         let mut byte = [0];
         stream.read_exact(&mut byte).unwrap_or_else(|error| panic!("no {end:?} in time: {error}"));
         received.extend(byte);
@@ -101,7 +102,7 @@ fn idle_connections_give_way_one_by_one_and_those_at_work_stay() {
 
     site.node.client().commit(&tests::load::signed(&[tests::load::set("a", 1)]));
     assert!(read_until(&mut caller, "\r\n").contains("200"));
-    read_until(&mut subscriber, r#""block_num": "1""#);
+    read_until(&mut subscriber, r#""block_num":"1""#);
     assert_eq!(site.node.stop().matches("a port is full").count(), 1);
 }
 
@@ -199,8 +200,14 @@ fn check_component_port(places: usize, clients: usize) {
     processor.call::<RegisterResponse>(MessageType::Register, &offer);
     subscriber.call::<SubscribeResponse>(MessageType::Subscribe, &());
     let ask = |peer: &mut Peer| drop(peer.call::<PeersResponse>(MessageType::PeersGet, &()));
-    let mut idle = Vec::from_iter((0..clients).map(|_| Peer::connect(address)));
-    idle.iter_mut().for_each(ask);
+    let mut idle = Vec::new();
+    for count in 1..=clients {
+        let mut client = Peer::connect(address);
+        ask(&mut client);
+        idle.push(client);
+        // The node notes this after it has answered, and the order matters.
+        node.client().wait_for("/metrics", &format!("idle_connections{{port=\"component\"}} {count}\n"));
+    }
 
     let begun = Instant::now();
     let is_greeted = || {

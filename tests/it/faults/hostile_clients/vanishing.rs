@@ -135,7 +135,8 @@ mod long {
     #[test]
     #[ignore = "needs root, and waits for three minutes"]
     fn a_living_subscriber_may_stop_reading_for_minutes() {
-        const BLOCKS: u32 = 40;
+        /// They fill the subscribers' buffers but not the node's, or `write_timeout_ms` would end the stream of events.
+        const BLOCKS: u32 = 14;
         let node = Housed::start();
         let mut subscribers =
             [(node.component, subscription(), "answered"), (node.rest, get("/events"), "state-delta")].map(
