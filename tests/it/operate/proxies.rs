@@ -17,7 +17,7 @@ use tests::testnet::Testnet;
 use tests::tls::certificate;
 use tests::tools;
 use tests::user::{User, assert_says};
-use tests::wait::until;
+use tests::wait::{PATIENCE, until};
 use tokio_tungstenite::tungstenite::{self, ClientRequestBuilder};
 
 /// The default of `api.limits.body_bytes`.
@@ -122,9 +122,16 @@ impl Drop for Running {
     }
 }
 
+/// Pings and comments would keep a search going for ever.
+fn with_deadline<T>(items: impl Iterator<Item = T>) -> impl Iterator<Item = T> {
+    let began = Instant::now();
+    items.take_while(move |_| began.elapsed() < PATIENCE)
+}
+
 /// The height of the next block that a subscriber gets.
 fn next_height(socket: &mut tungstenite::WebSocket<UnixStream>) -> u64 {
-    let message = std::iter::repeat_with(|| socket.read().unwrap()).find(tungstenite::Message::is_text);
+    let message =
+        with_deadline(std::iter::repeat_with(|| socket.read().unwrap())).find(tungstenite::Message::is_text);
     let block: Value = serde_json::from_str(message.unwrap().to_text().unwrap()).unwrap();
     block["block_num"].as_str().unwrap().parse().unwrap()
 }
@@ -193,7 +200,7 @@ fn check_streams(site: &Site) {
     let height = next_height(&mut socket);
     let streams = ["/events", "/live"].map(|path| {
         let (curl, stream) = site.converse(&site.curl(&site.nginx.url, path, "--no-buffer"));
-        let mut lines = BufReader::new(stream).lines().map(Result::unwrap);
+        let mut lines = with_deadline(BufReader::new(stream).lines().map(Result::unwrap));
         assert!(lines.any(|line| line.starts_with("data:")), "{path}");
         (path, curl, lines)
     });
@@ -273,7 +280,7 @@ fn nginx_keeps_its_connections_and_only_to_nodes_that_it_trusts() {
 }
 
 mod long {
-    use super::{Site, check_long_poll, next_height};
+    use super::{PATIENCE, Site, check_long_poll, next_height};
 
     #[test]
     #[ignore = "needs nginx, curl and openssl"]
@@ -281,7 +288,7 @@ mod long {
         let site = Site::start(&[]);
         let (_tls, mut socket) = site.subscribe(&site.nginx.url).unwrap();
         let height = next_height(&mut socket);
-        socket.get_ref().set_read_timeout(Some(tests::wait::PATIENCE)).unwrap();
+        socket.get_ref().set_read_timeout(Some(PATIENCE)).unwrap();
         std::thread::scope(|scope| {
             // Reading also answers the node's pings.
             let subscriber = scope.spawn(|| next_height(&mut socket));
