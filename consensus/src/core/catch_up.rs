@@ -46,6 +46,8 @@ pub(super) struct Asked {
     repeats: usize,
     /// The height at which a run was last dropped. The pool may be the cause, so that block is requested whole.
     dropped_at: Option<u64>,
+    /// Who has sent the run that is executed.
+    sender: Option<ValidatorId>,
     ahead: ReadAhead,
 }
 
@@ -73,9 +75,9 @@ impl Core {
             ..Asked::default()
         });
         if !self.blocks.has_run()
-            && let Some(run) = asked.ahead.take(self.blocks.head().header.height + 1)
+            && let Some((sender, run)) = asked.ahead.take(self.blocks.head().header.height + 1)
         {
-            let _stale = self.take_run(run);
+            let _stale = self.take_run(sender, run);
             return true;
         }
         self.request_next(&sources);
@@ -99,7 +101,8 @@ impl Core {
         let Some(peer) = peer else { return };
         asked.repeats += usize::from(asked.from_height == from_height);
         asked.from_height = from_height;
-        let heights = asked.ahead.share_of(peer, from_height..room.end);
+        let end = if asked.dropped_at == Some(from_height) { from_height + 1 } else { room.end };
+        let heights = asked.ahead.share_of(peer, from_height..end);
         self.request_run(peer, heights);
     }
 
@@ -205,6 +208,12 @@ impl Core {
     }
 
     pub(super) fn on_run(&mut self, from: ValidatorId, run: BlockRange) -> Result<(), Ignored> {
+        // A late answer to an earlier request must not close the one that the peer is still to answer.
+        let first_height = run.headers.first().map(|first| first.height);
+        let open = self.asked.as_ref().and_then(|asked| asked.peers.get(&from));
+        if self.timing.compacts && open.is_some_and(|question| Some(question.from_height) != first_height) {
+            return Err(Ignored::Unasked);
+        }
         self.transfers.on_answer(from);
         let asked = self.asked.as_mut().ok_or(Ignored::Unasked)?;
         let question = asked.peers.remove(&from).ok_or(Ignored::Unasked)?;
@@ -212,16 +221,16 @@ impl Core {
         asked.ahead.adapt(from, question.count, run.bodies.len(), took_ms);
         let is_early = question.from_height > self.blocks.head().header.height + 1;
         if is_early {
-            return asked.ahead.keep(question.from_height, run);
+            return asked.ahead.keep(question.from_height, from, run);
         }
         if self.blocks.has_run() {
             return Err(Ignored::Unasked);
         }
-        self.take_run(run)
+        self.take_run(from, run)
     }
 
     /// Adds the blocks of a run that continues the head to those that are executed.
-    fn take_run(&mut self, run: BlockRange) -> Result<(), Ignored> {
+    fn take_run(&mut self, sender: ValidatorId, run: BlockRange) -> Result<(), Ignored> {
         let BlockRange { headers, bodies, certificate } = run;
         let head = self.blocks.head();
         // The first blocks may have been assembled while the run was on its way.
@@ -248,6 +257,9 @@ impl Core {
             }
             self.blocks.insert_final(header, body);
         }
+        if let Some(asked) = &mut self.asked {
+            asked.sender = Some(sender);
+        }
         // Request the next run as soon as this one is decided.
         self.ask_again_at_once();
         Ok(())
@@ -272,6 +284,11 @@ impl Core {
         }
         if let Some(asked) = &mut self.asked {
             asked.dropped_at = Some(self.blocks.height_after_run());
+            // Bodies are checked only in their turn, so a liar could keep the heights ahead from honest peers.
+            if let Some(sender) = asked.sender.filter(|_| self.timing.compacts) {
+                asked.ahead.drop_runs_of(sender);
+                self.transfers.count_as_slow(sender, self.now.monotonic_ms);
+            }
         }
         self.ask_again_at_once();
     }

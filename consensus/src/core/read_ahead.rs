@@ -21,8 +21,8 @@ const FIRST_STRIDE: u64 = 8;
 
 #[derive(Debug, Default)]
 pub(super) struct ReadAhead {
-    /// The runs that wait, by their first height.
-    arrived: BTreeMap<u64, BlockRange>,
+    /// The runs that wait, by their first height, each with its sender.
+    arrived: BTreeMap<u64, (ValidatorId, BlockRange)>,
     /// At most one entry per validator.
     strides: BTreeMap<ValidatorId, u64>,
 }
@@ -35,7 +35,7 @@ impl ReadAhead {
         mut start: u64,
         under_way: impl Iterator<Item = Range<u64>>,
     ) -> Range<u64> {
-        let arrived = self.arrived.iter().map(|(first, run)| *first..first + run.bodies.len() as u64);
+        let arrived = self.arrived.iter().map(|(first, (_, run))| *first..first + run.bodies.len() as u64);
         let mut taken: Vec<Range<u64>> = arrived.chain(under_way).collect();
         taken.sort_unstable_by_key(|heights| heights.start);
         for heights in taken {
@@ -67,20 +67,26 @@ impl ReadAhead {
         *stride = if has_kept_up { fitting.max(*stride) } else { fitting };
     }
 
-    /// Keeps the answer to a request for blocks from this height on. Any other run would only take the room.
-    pub(super) fn keep(&mut self, from_height: u64, run: BlockRange) -> Result<(), Ignored> {
-        if run.headers.first().is_none_or(|first| first.height != from_height) {
-            return Err(Ignored::Unasked);
-        }
+    /// Keeps a run that begins at this height until its turn.
+    pub(super) fn keep(
+        &mut self,
+        from_height: u64,
+        sender: ValidatorId,
+        run: BlockRange,
+    ) -> Result<(), Ignored> {
         if self.arrived.len() >= RUNS {
             return Err(Ignored::TooMany);
         }
-        self.arrived.entry(from_height).or_insert(run);
+        self.arrived.entry(from_height).or_insert((sender, run));
         Ok(())
     }
 
+    pub(super) fn drop_runs_of(&mut self, peer: ValidatorId) {
+        self.arrived.retain(|_, (sender, _)| *sender != peer);
+    }
+
     /// Removes the first run that begins at this height or below.
-    pub(super) fn take(&mut self, height: u64) -> Option<BlockRange> {
+    pub(super) fn take(&mut self, height: u64) -> Option<(ValidatorId, BlockRange)> {
         self.arrived.first_entry().filter(|first| *first.key() <= height).map(|first| first.remove())
     }
 }

@@ -66,6 +66,11 @@ impl Transfers {
         sources.iter().copied().filter(is_idle).collect()
     }
 
+    /// Prefers the other peers for a while, as if this one had answered slowly.
+    pub(super) fn count_as_slow(&mut self, peer: ValidatorId, now_ms: u64) {
+        self.slow.insert(peer, now_ms);
+    }
+
     fn is_slow(&self, peer: ValidatorId, now_ms: u64) -> bool {
         self.slow.get(&peer).is_some_and(|at_ms| now_ms < at_ms.saturating_add(SLOW_MS))
     }

@@ -140,10 +140,42 @@ fn a_peer_that_answers_slowly_gets_fewer_blocks() {
 }
 
 #[test]
-fn a_run_for_other_heights_than_those_requested_takes_no_room() {
-    let (mut lagging, first) = Lagging::by(1_000);
-    lagging.answer(&(first[1].0, 900..908));
-    assert_eq!(lagging.fetches()[0].1.start, 9);
+fn a_run_for_other_heights_is_dropped_and_the_request_stays_open() {
+    let (mut lagging, first) = Lagging::by(25);
+    lagging.answer(&(first[1].0, 20..25));
+    assert_eq!(lagging.fetches(), []);
+    first[..2].iter().for_each(|fetch| lagging.answer(fetch));
+    assert_eq!(execute_all(&mut lagging.node), Vec::from_iter(1..=16));
+}
+
+#[test]
+fn a_peer_with_invalid_bodies_loses_its_share() {
+    for liar in node().others() {
+        let (mut lagging, mut open) = Lagging::by(1_000);
+        let (mut lies, mut whole, mut committed) = (0, 0, 0);
+        while !open.is_empty() {
+            // The liar is the quickest.
+            let (peer, heights) = open.remove(open.iter().position(|(peer, _)| *peer == liar).unwrap_or(0));
+            let invalid = vec![Bytes::from_static(b"invalid")];
+            let run = if peer == liar {
+                with_bodies(lagging.run(&heights), invalid)
+            } else {
+                lagging.run(&heights)
+            };
+            lies += usize::from(peer == liar);
+            lagging.node.hear_from(peer, run);
+            committed += execute_all(&mut lagging.node).len();
+            open.extend(lagging.fetches());
+            for (to, message) in lagging.node.take_messages() {
+                if let (Recipients::One(to), Message::Fetch(wanted)) = (to, message) {
+                    whole += wanted.count;
+                    open.push((to, wanted.from_height..wanted.from_height + wanted.count as u64));
+                }
+            }
+        }
+        // It is still asked for the next block while both others are busy.
+        assert!(committed == 1_000 && whole <= lies && lies <= 10, "{committed}, {whole}, {lies}");
+    }
 }
 
 #[test]

@@ -49,11 +49,12 @@
 //!
 //! # Limits
 //!
-//! About one situation in 400 misses a figure, but none L4 or L6. They lie in these corners:
+//! About one situation in 300 misses a figure, but none L6 or L7. Most lie in these corners:
 //!
 //! - Beside a spare peer with about half of the needed rate, the rate can fall to 59 % of capacity.
 //! - A peer that invents acknowledgements gets a large window. It can then fill a slow uplink's queue, so that a write
 //!   takes 9 s.
+//! - While a validator catches up over links that are 60 % full, the backlog can grow by 2 s of the load.
 //! - If a fault ends while all origins are overloaded, the rate can stay at 60 % for a while.
 
 mod frame;

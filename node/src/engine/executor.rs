@@ -312,8 +312,15 @@ impl ExecutionThread {
         let is_its_body = |stored: &Block| {
             stored.header == *header && roots::of_entries(&stored.entries) == header.entries_root
         };
-        let Some(stored) = self.pool.fill_in(body).filter(is_its_body) else {
-            tracing::error!(%block, "the stored body does not belong to its block");
+        let filled_in = self.pool.fill_in(body);
+        let is_readable = filled_in.is_some();
+        let Some(stored) = filled_in.filter(is_its_body) else {
+            match is_readable {
+                true => tracing::error!(%block, "the stored body does not belong to its block"),
+                false => {
+                    tracing::warn!(%block, "a body is malformed, or names a batch that has left the pool")
+                }
+            }
             self.answer(Input::ProposalMissing { block, missing: Vec::new() });
             return Ok(());
         };
