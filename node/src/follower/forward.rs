@@ -6,6 +6,7 @@
 //! Each submission is posted by a thread `forward`. Up to 16 run for each number of hops.
 
 use std::collections::VecDeque;
+use std::hash::{BuildHasher as _, RandomState};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -20,7 +21,7 @@ use tokio::sync::{Semaphore, oneshot};
 
 use super::pending::ForwardedBatches;
 use super::status::FollowerStatus;
-use crate::runs::{ChainSource, RemoteNode};
+use crate::runs::{ChainSource, RemoteNode, SourceFailure};
 use crate::thread;
 
 /// Maximum number of submissions with the same number of hops that are forwarded concurrently. Further ones wait.
@@ -41,11 +42,16 @@ pub(super) struct ForwardTarget {
     /// This target's index among all sources.
     pub(super) index: usize,
     pub(super) name: String,
-    node: RemoteNode,
-    /// The same node, for confirming fresh reads.
-    pub(super) confirmer: RemoteNode,
+    pub(super) node: RemoteNode,
     /// Whether the last submission to this target went in a circle. Such targets are tried last.
     led_back: Arc<AtomicBool>,
+}
+
+/// A submission that was here.
+struct Seen {
+    mark: ForwardMark,
+    /// Whether it is certain that no source has taken it from this node.
+    is_refused: bool,
 }
 
 pub(super) struct Forwarder {
@@ -53,7 +59,7 @@ pub(super) struct Forwarder {
     /// By the number of hops. With shared slots, two busy replicas that list each other would wait for each other.
     slots: [Arc<Semaphore>; HOPS],
     bytes: Arc<Semaphore>,
-    seen: Mutex<VecDeque<ForwardMark>>,
+    seen: Mutex<VecDeque<Seen>>,
     pending: Arc<ForwardedBatches>,
     status: Arc<FollowerStatus>,
 }
@@ -70,7 +76,6 @@ impl Forwarder {
                 index,
                 name: source.to_string(),
                 node: RemoteNode::new(url, credentials),
-                confirmer: RemoteNode::keeping_position(url, credentials),
                 led_back: Arc::default(),
             }),
             ChainSource::Folder(_) => None,
@@ -83,13 +88,20 @@ impl Forwarder {
     /// Remembers a submission, or fails if it was here before.
     fn remember(&self, mark: ForwardMark) -> Result<(), IntakeError> {
         let mut seen = self.seen.lock();
-        if let Some(first) = seen.iter().find(|it| it.id == mark.id) {
-            // A circle adds hops. Without any, the sender or a gateway has repeated a request whose answer was lost.
-            return Err(failed(if first.hops == mark.hops { REPEATED } else { SEEN }));
+        if let Some(first) = seen.iter().find(|it| it.mark.id == mark.id) {
+            // A circle adds hops. Without any, it came by another way, or a gateway has repeated the request.
+            let is_open = first.mark.hops == mark.hops && !first.is_refused;
+            return Err(failed(if is_open { REPEATED } else { SEEN }));
         }
         seen.truncate(REMEMBERED - 1);
-        seen.push_front(mark);
+        seen.push_front(Seen { mark, is_refused: false });
         Ok(())
+    }
+
+    fn note_refusal(&self, mark: ForwardMark, error: &IntakeError) {
+        if let Some(first) = self.seen.lock().iter_mut().find(|it| it.mark.id == mark.id) {
+            first.is_refused = !matches!(error, IntakeError::NotReady(_));
+        }
     }
 
     async fn forward(&self, batches: Vec<Batch>, mark: Option<ForwardMark>) -> Result<(), IntakeError> {
@@ -111,7 +123,8 @@ impl Forwarder {
         let size = u32::try_from(batches.iter().map(Batch::encoded_len).sum::<usize>()).map_err(failed)?;
         let room = self.bytes.clone().try_acquire_many_owned(size).map_err(|_| IntakeError::QueueFull)?;
         self.remember(mark)?;
-        let since_height = self.pending.begin().ok_or(IntakeError::QueueFull)?;
+        let note = |error: &IntakeError| self.note_refusal(mark, error);
+        let since_height = self.pending.begin().ok_or(IntakeError::QueueFull).inspect_err(note)?;
         // A client's signature is valid in any network, so another network could execute these batches. Forward them
         // only to sources that are known to be on this chain.
         let mut targets: Vec<_> =
@@ -126,7 +139,7 @@ impl Forwarder {
             let _ = answer.send(post(&targets, &batches, ForwardMark { hops: mark.hops + 1, ..mark }));
         });
         posting.map_err(failed)?;
-        answered.await.map_err(failed)??;
+        answered.await.map_err(failed)?.inspect_err(note)?;
         ids.into_iter().try_for_each(|id| self.pending.add(id, since_height, size.into())).map_err(failed)
     }
 }
@@ -157,6 +170,23 @@ fn failed(error: impl std::fmt::Display) -> IntakeError {
     IntakeError::NotReady(format!("{NOT_FORWARDED}: {error}"))
 }
 
+/// Posts a list, or its halves if it is too large for a gateway. A client may have joined calls that each fit.
+fn submit_fitting(node: &RemoteNode, batches: &[Batch], mark: ForwardMark) -> Result<(), SourceFailure> {
+    match node.submit(batches, Some(mark)) {
+        Err(too_large) if too_large.is_too_large_for_gateway() && batches.len() > 1 => {
+            let (first, second) = batches.split_at(batches.len() / 2);
+            // Each half is a submission of its own, or the source would take the second for a repetition.
+            let half = |batches| {
+                let id = RandomState::new().hash_one(mark.id);
+                submit_fitting(node, batches, ForwardMark { id, ..mark })
+            };
+            // A part may have been taken, and the gateway's error leaves the outcome open.
+            half(first).and_then(|()| half(second)).map_err(|_| too_large)
+        }
+        answer => answer,
+    }
+}
+
 /// Tries the targets in order until one accepts the batches or refuses them as invalid.
 ///
 /// Only an error from [`failed`] leaves the outcome open for the client. So once a target may have the batches, no
@@ -165,7 +195,7 @@ fn post(targets: &[ForwardTarget], batches: &[Batch], mark: ForwardMark) -> Resu
     let mut doubt = None;
     let mut refusal = None;
     for ForwardTarget { name, node, led_back, .. } in targets {
-        let answer = node.submit(batches, Some(mark));
+        let answer = submit_fitting(node, batches, mark);
         let is_circle = answer.as_ref().is_err_and(|failure| failure.message.ends_with(SEEN));
         led_back.store(is_circle, Ordering::Relaxed);
         let Err(failure) = answer else { return Ok(()) };

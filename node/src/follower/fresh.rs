@@ -5,8 +5,6 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use api::{Confirmation, FreshSource};
-use dgt_client::api::Position;
-use dgt_client::{Client, Request};
 use ledger_types::NetworkId;
 use tokio::sync::oneshot;
 
@@ -16,8 +14,6 @@ use crate::thread;
 
 /// A source that is silent or cut off must leave the read time for another.
 const PATIENCE: Duration = Duration::from_secs(2);
-/// The time for the answer of a source that has used all its patience.
-const TRAVEL: Duration = Duration::from_millis(500);
 
 #[derive(Clone)]
 pub(super) struct SourceRounds {
@@ -31,13 +27,12 @@ pub(super) struct SourceRounds {
 impl SourceRounds {
     fn ask(&self) -> Result<u64, String> {
         let mut failure = "this node does not vote, and none of its sources is a node that works".to_owned();
-        let nonce = getrandom::u64().map_err(|error| error.to_string())?;
         let (first, count) = (self.first.load(Ordering::Relaxed), self.targets.len());
         for at in (first..count).chain(0..first).filter(|at| self.status.is_working(self.targets[*at].index))
         {
-            let ForwardTarget { name, confirmer, .. } = &self.targets[at];
-            let problem = match confirmer.ask(|client| fresh_position(client, nonce)) {
-                Ok(Some(position)) if position.network == Some(self.network) => {
+            let ForwardTarget { name, node, .. } = &self.targets[at];
+            let problem = match node.ask(|client| client.confirm_within(PATIENCE)) {
+                Ok(position) if position.network == Some(self.network) => {
                     self.first.store(at, Ordering::Relaxed);
                     return Ok(position.height);
                 }
@@ -48,14 +43,6 @@ impl SourceRounds {
         }
         Err(failure)
     }
-}
-
-/// The nonce makes the URL one that no cache has seen. A source of 0.4.0 does not forbid keeping this answer.
-fn fresh_position(client: &Client, nonce: u64) -> dgt_client::Result<Option<Position>> {
-    let request =
-        Request::get("/dag").query("fresh", PATIENCE.as_secs()).query("limit", 1).query("nonce", nonce);
-    client.fresh().call::<serde::de::IgnoredAny>(&request.timeout(Some(PATIENCE + TRAVEL)))?;
-    Ok(client.position())
 }
 
 impl FreshSource for SourceRounds {

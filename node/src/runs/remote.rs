@@ -63,15 +63,7 @@ impl RemoteNode {
 
     /// For requests whose answers, of up to `answer_bytes`, are read into memory.
     pub(crate) fn with_limit(url: &str, credentials: &Credentials, answer_bytes: u64) -> Self {
-        Self::of(builder(url, credentials).without_position().response_bytes(answer_bytes))
-    }
-
-    /// For requests whose answers matter for their position, which [`Client::position`] then returns.
-    pub(crate) fn keeping_position(url: &str, credentials: &Credentials) -> Self {
-        Self::of(builder(url, credentials).response_bytes(ANSWER_BYTES))
-    }
-
-    fn of(builder: Builder) -> Self {
+        let builder = builder(url, credentials).without_position().response_bytes(answer_bytes);
         Self(builder.build().map_err(|error| error.to_string()))
     }
 
@@ -158,6 +150,10 @@ impl SourceFailure {
     /// Whether the source found the batches invalid or too large, as any other would.
     pub fn is_final(&self) -> bool {
         self.is_own && matches!(self.status, Some(StatusCode::BAD_REQUEST | StatusCode::PAYLOAD_TOO_LARGE))
+    }
+
+    pub(crate) fn is_too_large_for_gateway(&self) -> bool {
+        !self.is_own && self.status == Some(StatusCode::PAYLOAD_TOO_LARGE)
     }
 
     /// Whether the source itself has no room for the batches now.

@@ -85,6 +85,49 @@ fn a_post_that_a_gateway_repeats_is_not_taken_for_a_circle() {
     assert_says(&answer.text, NOT_FORWARDED);
 }
 
+#[test]
+fn a_full_source_is_named_behind_two_ways_to_one_replica() {
+    let [home, shared_home, left_home, right_home, far_home] = std::array::from_fn(|_| Home::new());
+    let validator = home.start();
+    let url = validator.client().url().to_owned();
+    let full = serve(move |request| match request.posts_batches() {
+        true => nodes_error(ErrorKind::BatchQueueFull),
+        false => request.pass_to(&url),
+    });
+    let shared = follow(&shared_home, &home, full).serve();
+    let ways = [&left_home, &right_home].map(|own| follow(own, &home, shared.client().url()).serve());
+    let posts = Arc::new(Mutex::new(0));
+    let sources = ways.each_ref().map(|way| {
+        way.client().wait_ready();
+        let (url, posts) = (way.client().url().to_owned(), posts.clone());
+        serve(move |request| {
+            *posts.lock() += usize::from(request.posts_batches());
+            request.pass_to(&url)
+        })
+    });
+    let far = follow(&far_home, &home, sources.join(",")).serve();
+    let post = || (far.client().try_submit(&[batch("once")]).unwrap(), std::mem::take(&mut *posts.lock()));
+    let (answer, _) = until("the replica posts both ways", post, |(_, posts)| *posts == 2);
+    assert_eq!(answer.status, 429, "{}", answer.text);
+}
+
+#[test]
+fn a_list_that_is_too_large_for_a_gateway_is_forwarded_in_parts() {
+    let [home, replica_home] = std::array::from_fn(|_| Home::new());
+    let validator = home.start();
+    let url = validator.client().url().to_owned();
+    let gateway = serve(move |request| match request.body.len() > 4_000 {
+        true => response("413 Content Too Large"),
+        false => request.pass_to(&url),
+    });
+    let replica = follow(&replica_home, &home, gateway).serve();
+    replica.client().wait_ready();
+    let list = Vec::from_iter((0..20).map(|number| batch(&format!("part-{number}"))));
+    assert_eq!(replica.client().try_submit(&list).unwrap().status, 202);
+    let committed = || validator.client().metric("dgt_batches_committed_total");
+    until("all parts are committed", committed, |count| *count >= 20.0);
+}
+
 /// This cache keeps answers whatever their headers say, as any cache may with those of 0.4.0.
 #[test]
 fn a_cache_does_not_make_a_fresh_read_stale() {
