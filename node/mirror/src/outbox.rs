@@ -50,7 +50,7 @@ impl PublishQueue<'_> {
         let rows = self.0.query_typed(query, &[]).await?;
         for chunk in rows.chunks(SIGNED_AT_ONCE) {
             let chunk: Vec<&str> = chunk.iter().map(|row| Ok(row.try_get(0)?)).collect::<Result<_>>()?;
-            let database = begin(self.0).await?;
+            let database = begin_signing(self.0).await?;
             for row in database.query(include_str!("../sql/queries/reset_submissions.sql"), &[&chunk]).await?
             {
                 let submission = row.try_get(0)?;
@@ -65,7 +65,7 @@ impl PublishQueue<'_> {
 
     /// The next batch to post, with at most `limit` submissions.
     pub async fn next(self, key: &impl BatchSigner, limit: usize) -> Result<Option<OutboxBatch>> {
-        let database = begin(self.0).await?;
+        let database = begin_signing(self.0).await?;
         let mut submissions = Vec::new();
         let mut batches = Vec::new();
         let (mut bytes, mut transactions) = (0, 0);
@@ -103,6 +103,13 @@ impl PublishQueue<'_> {
         let query = "SELECT EXISTS (SELECT FROM ledger.outbox WHERE height IS NULL AND refusal IS NULL AND rows_so_far = 1)";
         Ok(self.0.query_typed_one(query, &[]).await?.try_get(0)?)
     }
+}
+
+/// Begins a transaction without the feed's limit on idle time. A key's agent may wait for a person at each signature.
+async fn begin_signing(client: &mut Client) -> Result<Transaction<'_>> {
+    let database = begin(client).await?;
+    database.batch_execute("SET LOCAL idle_in_transaction_session_timeout TO DEFAULT").await?;
+    Ok(database)
 }
 
 /// Builds and signs the batch that a submission (the rows of one database transaction) has when it is sent alone. If
