@@ -290,7 +290,7 @@ public final class TokenClient {
         private InputStream open(String path, String type, byte[] body) throws IOException {
             var request = (HttpURLConnection) URI.create(url + path).toURL().openConnection();
             request.setConnectTimeout(10_000);
-            // An idle stream has a comment every 20 s.
+            // An idle stream has a comment at least every 20 s.
             request.setReadTimeout(45_000);
             request.setInstanceFollowRedirects(false);
             request.setRequestProperty("Accept", "*/*");

@@ -102,7 +102,8 @@ impl Positions {
         }
         let patience = match query.get("fresh") {
             _ if query.asks_for("fresh") => FRESH_PATIENCE,
-            None | Some("false") => Duration::ZERO,
+            None => Duration::ZERO,
+            Some(text) if text.eq_ignore_ascii_case("false") => Duration::ZERO,
             Some(text) => {
                 Duration::from_secs(text.parse().map_err(|_| invalid("fresh is true, false or seconds"))?)
             }
