@@ -260,7 +260,9 @@ fn explained(error: Error, client: &Client) -> anyhow::Error {
     let Error::Http { url, status: StatusCode::NOT_FOUND, .. } = error else { return error.into() };
     let base = client.url();
     if url::parsed(base).is_some_and(|base| !["", "/"].contains(&base.path())) {
-        return anyhow!("{url}: not found; --url must end with the port, as in http://127.0.0.1:8108");
+        return anyhow!(
+            "{url}: not found; --url must end with the port, as in http://127.0.0.1:8108, or with a proxy's path"
+        );
     }
     // Only the admin port has this route.
     match client.send(&Request::get("/log")) {

@@ -1,9 +1,13 @@
 //! In a closed network, dec's commands act for a role or for a member's id, and never for the key that signs.
 
+use std::sync::atomic::AtomicUsize;
+use std::sync::atomic::Ordering::Relaxed;
+
 use ledger_types::acting::Actor;
-use ledger_types::nonce;
 use ledger_types::signature::Curve;
+use ledger_types::{nonce, setting};
 use tests::epochs::network_id;
+use tests::front::{response, serve};
 use tests::load::key;
 use tests::page::Page;
 use tests::testnet::Testnet;
@@ -90,4 +94,34 @@ fn a_role_and_a_replaced_admin_key_pay_and_are_paid() {
     network.commit(0, &sign_batch(&books, &[hold.with_nonce(nonce::acting_as(id, &role, "1"))]));
     user.ok("dgt dec approve B1 --key new.priv");
     assert_eq!(user.ok("dgt dec balance member:alpha:books"), "3\n");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_read_that_fails_never_turns_a_payment_to_the_account_of_a_later_admin_key() {
+    let network = Testnet::start_closed();
+    let user = network.user();
+    user.save("coin.toml", COIN);
+    user.follow(&[&Page::read("docs/build/money.md").block("users"), SET_UP.trim_start()].concat());
+    let (node, admin_keys) =
+        (network.client(0).url().to_owned(), setting::address(setting::ADMIN_KEYS).to_string());
+    let failing = |nth: usize| {
+        let (node, admin_keys, count) = (node.clone(), admin_keys.clone(), AtomicUsize::new(0));
+        serve(move |request| {
+            match request.target().contains(&admin_keys) && count.fetch_add(1, Relaxed) == nth {
+                true => response("502 Bad Gateway"),
+                false => request.pass_to(&node),
+            }
+        })
+    };
+    let paid = (0..4).filter(|nth| {
+        let send = format!("dgt dec send new.pub 1 --tid P{nth} --key alice.priv --url {}", failing(*nth));
+        user.run(&send).code == Some(0)
+    });
+    let paid = paid.count();
+    assert!((1..4).contains(&paid), "{paid}");
+    assert_eq!(user.ok("dgt dec balance member:alpha"), format!("{}\n", 100 + paid));
+    user.refused(&format!("dgt dec balance --key new.priv --url {}", failing(0)), "502");
+    let offline = user.ok("dgt dec account id alice.pub --url http://127.0.0.1:1");
+    assert_eq!(offline, user.ok("dgt dec account id alice.pub"));
 }

@@ -93,7 +93,7 @@ impl Accounts {
                 let answer = whose.connection.data(&format!("/dec/accounts/{}", whose.id()?), &[])?;
                 print_document(out, style.format, &answer)
             }
-            Self::Id(whose) => Ok(writeln!(out, "{}", whose.id()?)?),
+            Self::Id(whose) => Ok(writeln!(out, "{}", whose.id_offline()?)?),
             Self::List { connection, listing } => {
                 listing.print(out, &connection, "/dec/accounts", COLUMNS, row)
             }

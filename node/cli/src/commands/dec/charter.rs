@@ -91,7 +91,7 @@ fn signers(table: &SignersTable, account: Resolve<'_>) -> Result<Signers> {
 
 fn account(node: Lookup<'_>, name: &str, folder: &Path) -> Result<AccountId> {
     match direct_account(name, folder) {
-        Some(account) => Ok(node.of_member(account?, name, folder)),
+        Some(account) => node.of_member(account?, name, folder),
         None if name.starts_with(Group::PREFIX) => node.party(name),
         None => bail!("{name:?} is not an account, a public key or a .pub file"),
     }

@@ -16,7 +16,7 @@ use txfamilies::dec::{
 use crate::ask::{confirm, tell};
 use crate::client::Connection;
 use crate::contract_keys;
-use crate::member_ids::{as_id, as_id_if_known};
+use crate::member_ids::as_id;
 use crate::pages::{End, Window, read_values};
 use crate::readable::events_of;
 use crate::{acting, names, users};
@@ -95,7 +95,13 @@ impl Lookup<'_> {
             Some(name) => names::member(self.0, name).map(Some),
             None => find(self.0, text),
         };
-        if found.as_ref().is_ok_and(Option::is_none) {
+        // A request that failed does not show that the name means nothing else.
+        let has_failed = |error: &anyhow::Error| {
+            error
+                .downcast_ref::<dgt_client::Error>()
+                .is_some_and(|it| it.is_temporary() || it.may_have_arrived())
+        };
+        if found.as_ref().map_or_else(has_failed, Option::is_none) {
             return found;
         }
         let has_alias = self.record::<Alias>(&RecordName::Alias(AccountId::of_text(text)))?.is_some();
@@ -103,9 +109,9 @@ impl Lookup<'_> {
     }
 
     /// The account of a member, in place of that of its later admin key. An account's id is taken as it is.
-    pub(super) fn of_member(self, account: AccountId, name: &str, folder: &Path) -> AccountId {
-        let key = name.to_ascii_lowercase().parse().ok().or_else(|| read_public(&folder.join(name)).ok());
-        key.map_or(account, |key| AccountId::of_key(&as_id_if_known(self.0, key)))
+    pub(super) fn of_member(self, account: AccountId, name: &str, folder: &Path) -> Result<AccountId> {
+        let Some(key) = direct_key(name, folder) else { return Ok(account) };
+        Ok(AccountId::of_key(&as_id(self.0, key)?))
     }
 
     /// Resolves an account id (0x...), a public key, a `.pub` file, `contract:NAME`, a member, a role or an alias.
@@ -117,7 +123,7 @@ impl Lookup<'_> {
             return Ok(AccountId::of_key(&key));
         }
         if let Some(account) = direct_account(name, Path::new("")) {
-            return Ok(self.of_member(account?, name, Path::new("")));
+            return self.of_member(account?, name, Path::new(""));
         }
         let alias = self.record::<Alias>(&RecordName::Alias(AccountId::of_text(name)))?;
         let alias = alias
@@ -235,6 +241,11 @@ pub(super) fn direct_account(name: &str, folder: &Path) -> Option<Result<Account
     } else {
         lower.parse::<PublicKey>().ok().map(|key| account_of(&key))
     }
+}
+
+/// The key that `name` is, or that its file has.
+pub(super) fn direct_key(name: &str, folder: &Path) -> Option<PublicKey> {
+    name.to_ascii_lowercase().parse().ok().or_else(|| read_public(&folder.join(name)).ok())
 }
 
 /// The error does not quote the key, which may be a private one.

@@ -1,20 +1,21 @@
 //! Commands that show balances, histories and the supply.
 
 use std::io::Write;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, bail, ensure};
 use clap::{Args, Subcommand};
 use dgt_client::api::BalanceChange;
+use ledger_types::PublicKey;
 use ledger_types::signature::Curve;
 use serde::de::DeserializeOwned;
 use serde_json::json;
 use txfamilies::dec::{Account, AccountId, Decimal, NAMESPACE, RecordName, Supply};
 
-use super::lookup::Lookup;
+use super::lookup::{Lookup, direct_account, direct_key};
 use crate::acting::Signer;
 use crate::client::Connection;
-use crate::member_ids::as_id_if_known;
+use crate::member_ids::{as_id, as_id_if_known};
 use crate::output::{
     Cell, Column, DocumentFormat, DocumentStyle, Format, List, ListStyle, Row, print_document, printable,
 };
@@ -82,15 +83,31 @@ pub(crate) struct Whose {
 
 impl Whose {
     pub(super) fn id(&self) -> Result<AccountId> {
+        self.id_by(as_id)
+    }
+
+    /// Like [`Self::id`], but a key's account is given without a node, too.
+    pub(super) fn id_offline(&self) -> Result<AccountId> {
+        self.id_by(|node, key| Ok(as_id_if_known(node, key)))
+    }
+
+    /// `owner` says whose account a key uses.
+    fn id_by(&self, owner: fn(&Connection, PublicKey) -> Result<PublicKey>) -> Result<AccountId> {
         let file = match (&self.account, &self.key) {
-            (Some(name), _) => return Lookup(&self.connection).account(name),
+            (Some(name), _) => {
+                let here = Path::new("");
+                return match direct_account(name, here).transpose()?.and_then(|_| direct_key(name, here)) {
+                    Some(key) => Ok(AccountId::of_key(&owner(&self.connection, key)?)),
+                    None => Lookup(&self.connection).account(name),
+                };
+            }
             (None, Some(file)) => file.clone(),
             (None, None) => KeyFiles::new(&client_folder()?, "default").private,
         };
         let key = read_private(&file, Curve::Ed25519)?;
         let seen = match &self.acting {
             Some(role) => Signer::new(&self.connection, key, Some(role))?.seen,
-            None => as_id_if_known(&self.connection, key.public_key()),
+            None => owner(&self.connection, key.public_key())?,
         };
         Ok(AccountId::of_key(&seen))
     }
