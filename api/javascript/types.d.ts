@@ -10,9 +10,11 @@ export type Bytes = ReturnType<InstanceType<typeof TextEncoder>['encode']>;
 export interface ClientOptions {
   /**
    * The limit for a request, with its repeats; by default 60,000. Bytes that move add time, and so does waiting behind
-   * other requests that succeed.
+   * requests that get answers.
    */
   timeoutMs?: number;
+  /** Bounds the requests under way at each node; by default 448. Further ones wait for their turn. */
+  connections?: number;
   /** Lifts the limit of `Client.now`. */
   trustChainTime?: boolean;
   /**

@@ -13,6 +13,7 @@ use ureq::http::StatusCode;
 
 use crate::credentials::Credentials;
 use crate::error::{Error, Result};
+use crate::lanes::DEFAULT_CONNECTIONS;
 use crate::node::{Node, Rules};
 use crate::request::{Request, Response};
 use crate::session::Session;
@@ -80,7 +81,7 @@ impl Client {
             token: None,
             credentials: Credentials::default(),
             gathers: false,
-            connections: 128,
+            connections: DEFAULT_CONNECTIONS,
             repeats_stalled_reads: false,
             on_retry: None,
         };
@@ -313,8 +314,9 @@ impl Builder {
         self
     }
 
-    /// Limits the requests that are under way at each node. Half may be posts, a quarter reads, and a quarter waits for
-    /// statuses, but at least one each. Further ones wait for their turn. Subscriptions do not count. The default is 128.
+    /// Limits the requests that are under way at each node. Reads, posts and waits for statuses each have a few places
+    /// of their own, at least one, and share the rest. Further requests wait for their turn. Subscriptions do not count.
+    /// The default is 448.
     pub fn connections(mut self, limit: usize) -> Self {
         self.rules.connections = limit;
         self

@@ -11,12 +11,12 @@ use ureq::http::header::{AUTHORIZATION, RETRY_AFTER, WWW_AUTHENTICATE};
 use ureq::http::{self, Method, StatusCode};
 use ureq::{AsSendBody, Body};
 
-use crate::client::Hook;
+use crate::client::{Hook, PAUSE};
 use crate::credentials::Credentials;
 use crate::error::{Error, Result, TransportError};
 use crate::gathering::Gathering;
 use crate::known_contracts::KnownContracts;
-use crate::lanes::{Lanes, Turn};
+use crate::lanes::{Lane, Lanes, Turn};
 use crate::readiness::Readiness;
 use crate::request::{Request, Response, TimeLimit};
 use crate::timing::{Timing, finite};
@@ -62,7 +62,7 @@ pub(crate) struct Node {
     pub(crate) url: String,
     ways: Ways,
     rules: Rules,
-    lanes: Arc<Lanes>,
+    pub(crate) lanes: Arc<Lanes>,
     pub(crate) readiness: Arc<Readiness>,
     /// When the node's last answer asked to be left alone, and for how long.
     resting: Arc<Mutex<Option<(Instant, Duration)>>>,
@@ -188,7 +188,7 @@ impl Node {
             return self.open_in(None, request, added, silence);
         }
         let patience = Timing::of(request, &self.rules).patience.unwrap_or(self.rules.timeout);
-        let turn = self.lanes.of(request).enter(patience).ok_or_else(|| {
+        let turn = self.lanes.enter(Lane::of(request), patience).ok_or_else(|| {
             let cause =
                 io::Error::new(io::ErrorKind::TimedOut, "all connections are waiting for earlier answers");
             Error::NoAnswer {
@@ -247,16 +247,32 @@ impl Node {
 
     /// Sends a request again on a new connection, because a kept one was closed or has stayed silent.
     fn repeat(&self, first: Attempt<'_>, failure: Error) -> Result<http::Response<Body>> {
+        let second = Attempt { needs_new_connection: true, ..first };
         if matches!(&failure, Error::NoAnswer { cause, .. } if cause.is_silence()) {
             self.report_silence(&failure);
+            if matches!(first.request.time, TimeLimit::WhileAlive) {
+                return self.repeat_query(second);
+            }
         }
-        // A query may only have been slow, and then needs all of its time again.
-        let began =
-            if matches!(first.request.time, TimeLimit::WhileAlive) { Instant::now() } else { first.began };
-        let (response, _) = self.send(Attempt { began, needs_new_connection: true, ..first });
+        let (response, _) = self.send(second);
         let is_accepted = response.as_ref().is_ok_and(|response| response.status() == StatusCode::ACCEPTED);
         // A refusal of the second copy says nothing about the first.
         if first.request.is_submission() && !is_accepted { Err(failure) } else { response }
+    }
+
+    /// A query may only have been slow. It then needs all of its time again, and its first copy may still have the
+    /// node's last place for queries. A caller's retry would begin on a kept connection, and be given up once more.
+    fn repeat_query(&self, attempt: Attempt<'_>) -> Result<http::Response<Body>> {
+        let abandoned = Instant::now();
+        loop {
+            let response = self.send(Attempt { began: Instant::now(), ..attempt }).0?;
+            let is_busy =
+                matches!(response.status(), StatusCode::TOO_MANY_REQUESTS | StatusCode::SERVICE_UNAVAILABLE);
+            if !is_busy || abandoned.elapsed() >= attempt.timing.kept.unwrap_or_default() {
+                return Ok(response);
+            }
+            std::thread::sleep(PAUSE);
+        }
     }
 
     fn send(&self, attempt: Attempt<'_>) -> (Result<http::Response<Body>>, Progress) {

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::fmt::{self, Display};
+use std::ops::Range;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -30,8 +31,8 @@ const IDEMPOTENT_POSTS: [&str; 8] = [
     "/receipts",
     "/simulate",
 ];
-/// A node's codes are below this. Gateways whose errors have the same fields use the HTTP status as their code.
-const FIRST_FOREIGN_CODE: u16 = 400;
+/// The codes that a node may have. Gateways whose errors have the same fields use the HTTP status, or longer numbers.
+const NODE_CODES: Range<u16> = 10..400;
 
 /// A request for [`Client::call`](crate::Client::call) or [`Client::send`](crate::Client::send).
 #[derive(Clone)]
@@ -163,9 +164,18 @@ impl Request {
 
     /// How long it asks the node to hold the answer back.
     pub(crate) fn asked_wait(&self) -> Duration {
+        self.longest_of(&["wait", "verdict", "fresh"])
+    }
+
+    pub(crate) fn is_long_poll(&self) -> bool {
+        !self.longest_of(&["wait"]).is_zero()
+    }
+
+    /// These parameters are in seconds.
+    fn longest_of(&self, parameters: &[&str]) -> Duration {
         let in_path = self.path.split(['?', '&']).skip(1).filter_map(|pair| pair.split_once('='));
         let added = self.query.iter().map(|(name, value)| (name.as_str(), value.as_str()));
-        let waits = in_path.chain(added).filter(|(name, _)| ["wait", "verdict", "fresh"].contains(name));
+        let waits = in_path.chain(added).filter(|(name, _)| parameters.contains(name));
         Duration::from_secs(waits.filter_map(|(_, seconds)| seconds.parse().ok()).max().unwrap_or(0))
     }
 
@@ -216,7 +226,9 @@ impl Response {
     pub fn into_error(self) -> Error {
         let Self { url, status, body } = self;
         match serde_json::from_slice(&body) {
-            Ok(ErrorAnswer { error: ErrorDetail { code, message, title } }) if code < FIRST_FOREIGN_CODE => {
+            Ok(ErrorAnswer { error: ErrorDetail { code, message, title } })
+                if NODE_CODES.contains(&code) && code != status.as_u16() =>
+            {
                 Error::Refused(Refusal { status, code, title, message })
             }
             _ => Error::Http { url, status, text: String::from_utf8_lossy(&body).trim().to_owned() },

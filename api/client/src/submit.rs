@@ -21,6 +21,7 @@ use ureq::http::StatusCode;
 
 use crate::client::Client;
 use crate::error::{Error, Result};
+use crate::lanes::Lane;
 use crate::node::Opened;
 use crate::request::{Request, TimeLimit};
 
@@ -324,6 +325,8 @@ impl Posted {
             let ids = Vec::from_iter(some.iter().map(|at| &self.batches[*at].header_signature));
             // A node waits whole seconds.
             let seconds = end.saturating_duration_since(Instant::now()).as_millis().div_ceil(1_000);
+            // Other long polls may keep their places for minutes. A question without a wait needs none of these.
+            let seconds = if node.node().lanes.has_room(Lane::Polls) { seconds } else { 0 };
             for (at, status) in some.iter().zip(node.statuses(&ids, Duration::from_secs(seconds as u64))?) {
                 // A node that has not seen this post may report the rejection of an earlier one.
                 let is_stale = status.status == BatchState::Invalid && !status.is_final && !is_taker;

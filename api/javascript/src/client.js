@@ -30,6 +30,7 @@ import {
 } from './forms.js';
 import { Gathering } from './gathering.js';
 import { encodeJson } from './json.js';
+import { DEFAULT_CONNECTIONS } from './lane.js';
 import { privateQuery } from './private.js';
 import { Session, checkedPosition } from './session.js';
 import { toParameter } from './values.js';
@@ -71,10 +72,13 @@ export class Client {
    */
   constructor(nodes, options = {}) {
     if ('token' in Object(options)) throw new TypeError('a token belongs to one node: new Client({ url, token })');
-    checkedOptions(options, 'timeoutMs', 'trustChainTime', 'fetch', 'gather');
-    const { timeoutMs, trustChainTime = false, fetch = globalThis.fetch } = options;
+    checkedOptions(options, 'timeoutMs', 'trustChainTime', 'fetch', 'gather', 'connections');
+    const { timeoutMs, trustChainTime = false, fetch = globalThis.fetch, connections = DEFAULT_CONNECTIONS } = options;
+    if (!Number.isInteger(connections) || connections < 1) {
+      throw new RangeError('`connections` must be a whole number above 0');
+    }
     const session = new Session();
-    const endpoints = [nodes].flat().map(it => new Endpoint(it, fetch, session));
+    const endpoints = [nodes].flat().map(it => new Endpoint(it, fetch, session, connections));
     if (options.gather) for (const node of endpoints) node.gathering = new Gathering(node);
     if (!endpoints.length) throw new RangeError('a client needs the URL of at least one node');
     if (timeoutMs !== undefined && !(timeoutMs > 0 && timeoutMs <= DAY_MS)) {

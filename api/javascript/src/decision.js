@@ -52,7 +52,7 @@ export async function post(nodes, batch, wantsReceipts) {
   async function send(node, limit) {
     if (batch.private) await checkHolder(node, limit, batch.private.holders);
     // While other posts wait for their turn, this one must not keep it for long.
-    const isCrowded = node.lanes.posts.load >= 1;
+    const isCrowded = !node.lanes.hasRoom(node.lanes.posts);
     const verdict = Math.min(holdWithin(nodes, limit), isCrowded ? SHARED_VERDICT_SECONDS : Infinity);
     const query = { verdict, receipts };
     try {
@@ -105,11 +105,11 @@ export async function awaitCommit(nodes, id) {
 }
 
 /**
- * Half of the lane stays free of long polls, so that any number of callers can ask.
+ * Other long polls may keep their places for minutes. A question without a wait needs none of these.
  * @type {(nodes: Failover, node: Endpoint, limit: Limit, query: Dgt.Query) => Promise<any>}
  */
 const awaitStatus = (nodes, node, limit, query) =>
-  statusOf(node, limit, { ...query, wait: node.lanes.waits.load < 0.5 ? holdWithin(nodes, limit) : 0 });
+  statusOf(node, limit, { ...query, wait: node.lanes.hasRoom(node.lanes.waits) ? holdWithin(nodes, limit) : 0 });
 
 /** @type {(node: Endpoint, limit: Limit, query: Dgt.Query) => Promise<any>} */
 async function statusOf(node, limit, query) {

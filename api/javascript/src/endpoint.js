@@ -6,7 +6,7 @@ import { RestError, readJson } from './core/rest.js';
 import { BadAnswer, DENIALS, NodeError, Passing } from './errors.js';
 import { Unsent, failureOf, whyLost } from './failures.js';
 import { checked, checkedOptions } from './forms.js';
-import { Lane } from './lane.js';
+import { Lanes } from './lane.js';
 import { unlessAborted } from './limit.js';
 import { FOREIGN, POSITION_HEADER } from './session.js';
 import { Transport, warnOfSilence } from './transport.js';
@@ -42,11 +42,6 @@ export class Endpoint {
   #token;
   #transport;
   #session;
-  /**
-   * Each kind of request has its own, so that waiting for verdicts holds up neither reads nor posts. Together they take
-   * at most a quarter of the 512 connections that a node has by default.
-   */
-  lanes = { reads: new Lane(32), posts: new Lane(64), waits: new Lane(32) };
   /** @type {import('./gathering.js').Gathering | undefined} */
   gathering;
 
@@ -54,8 +49,9 @@ export class Endpoint {
    * @param {Dgt.NodeAddress} address
    * @param {NonNullable<Dgt.ClientOptions['fetch']>} send
    * @param {import('./session.js').Session} session
+   * @param {number} connections
    */
-  constructor(address, send, session) {
+  constructor(address, send, session, connections) {
     const { url, token } = checkedOptions(typeof address === 'string' ? { url: address } : address, 'url', 'token');
     const { protocol, hostname, href } = parseUrl(url);
     this.url = href.replace(/\/+$/, '');
@@ -63,6 +59,7 @@ export class Endpoint {
       throw new TypeError(`${this.url}: https is required to send a token to another machine`);
     }
     if (token !== undefined && typeof token !== 'function') bearer(token);
+    this.lanes = new Lanes(connections);
     this.#token = token;
     this.#session = session;
     session.nodes.add(this.url);
@@ -75,8 +72,8 @@ export class Endpoint {
    */
   ask(limit, path, query = {}, body = undefined) {
     const { reads, posts, waits } = this.lanes;
-    const lane = hasBatches(path, body) ? posts : query.wait == null ? reads : waits;
-    return lane.inTurn(limit, () => this.#askInSession(limit, path, query, body));
+    const lane = hasBatches(path, body) ? posts : `${query.wait ?? 0}` === '0' ? reads : waits;
+    return this.lanes.inTurn(lane, limit, () => this.#askInSession(limit, path, query, body));
   }
 
   /** @type {(limit: Limit, path: string, query: Dgt.Query, body?: Body) => Promise<any>} */
@@ -84,24 +81,29 @@ export class Endpoint {
     // Nodes before 0.5.0 do not forbid caching, and most caches ignore a client's `Cache-Control`.
     const nonce = !body && (query.fresh || path === '/batch_statuses') ? toHex(randomBytes(8)) : null;
     const answer = await this.#send(limit, path, { seen: this.#session.position, nonce, ...query }, body);
-    const { ok, status, headers } = answer.response;
+    const { ok, headers } = answer.response;
     const position = headers.get(POSITION_HEADER);
-    if (query.fresh && !position && (ok || status === 404)) {
-      const reason =
-        `Fresh reads and conditional writes need dgt.protocol 5: ${this.url} has version 0.3.0 or older, or a proxy ` +
-        `drops the header ${POSITION_HEADER}. Once all nodes are upgraded, the members vote: ` +
-        '`dgt proposal create dgt.protocol=5`';
-      throw new NodeError(409, FRESH_UNSUPPORTED, reason);
-    }
+    const ignoresFresh = query.fresh && !position;
+    if (ignoresFresh && ok) throw this.#freshUnsupported();
     try {
       const json = await this.#read(answer);
       this.#session.learn(this.url, position);
       return json;
     } catch (error) {
       if (!(error instanceof NodeError)) throw error;
+      // A proxy's 404 has no position either, and says nothing about the node.
+      if (ignoresFresh && error.status === 404 && error.code !== null) throw this.#freshUnsupported();
       this.#session.learn(this.url, position, error.code);
       throw error.code === FOREIGN && this.#session.position ? new Passing(error.message, 0, error) : error;
     }
+  }
+
+  #freshUnsupported() {
+    const reason =
+      `Fresh reads and conditional writes need dgt.protocol 5: ${this.url} has version 0.3.0 or older, or a proxy ` +
+      `drops the header ${POSITION_HEADER}. Once all nodes are upgraded, the members vote: ` +
+      '`dgt proposal create dgt.protocol=5`';
+    return new NodeError(409, FRESH_UNSUPPORTED, reason);
   }
 
   /**
@@ -109,7 +111,7 @@ export class Endpoint {
    * @type {(limit: Limit, path: string) => Promise<any>}
    */
   askApart(limit, path) {
-    return this.lanes.reads.inTurn(limit, async () => this.#read(await this.#send(limit, path, {})));
+    return this.lanes.inTurn(this.lanes.reads, limit, async () => this.#read(await this.#send(limit, path, {})));
   }
 
   /**

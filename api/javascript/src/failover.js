@@ -26,6 +26,13 @@ const SILENCE_MS = 10_000;
 /** How long a node has to say that it is ready, and how long the client does not ask again if none was. */
 const [READY_MS, NONE_READY_MS] = [1000, 10_000];
 
+/**
+ * Whether an error says nothing about what was asked. Each node has its own proxy, tokens and roles.
+ * @type {(error: unknown) => boolean}
+ */
+const isAboutTheNode = error =>
+  error instanceof BadAnswer || (error instanceof NodeError && (error.code === null || DENIALS.includes(error.status)));
+
 /** Stays with a node until it fails, or says that it is not ready. */
 export class Failover {
   #current = 0;
@@ -91,7 +98,11 @@ export class Failover {
       await answer.catch(error => error instanceof NodeError || Promise.reject(error));
       const other = mayMove && (await this.moveIfUnready(node, limit));
       if (!other || !isRead) return answer;
-      return ask(other, false).catch(error => (error instanceof Passing ? answer : Promise.reject(error)));
+      return ask(other, false).catch(error => {
+        if (signal?.aborted || !(error instanceof Passing || isAboutTheNode(error))) throw error;
+        this.#returnTo(node);
+        return answer;
+      });
     };
 
     for (;;) {
@@ -116,9 +127,7 @@ export class Failover {
           continue;
         }
         const isPassing = error instanceof Passing || hasCode(error, ...behind);
-        const isNoNode = error instanceof BadAnswer || (error instanceof NodeError && error.code === null);
-        const isDenied = error instanceof NodeError && DENIALS.includes(error.status);
-        if (isPassing || isNoNode || isDenied) this.leave(node);
+        if (isPassing || isAboutTheNode(error)) this.leave(node);
         if (!isPassing) throw error;
         const asked = error instanceof Passing ? error.pauseMs : 0;
         turn.readyAt = performance.now() + Math.max(asked, (turn.pauseMs * (1 + Math.random())) / 2);
@@ -142,6 +151,15 @@ export class Failover {
     search.until = Math.min(search.until, performance.now() + (search.node ? READY_MS : NONE_READY_MS));
     if (search.node) this.#current = this.nodes.indexOf(search.node);
     return search.node;
+  }
+
+  /**
+   * Pauses the search, as if it had found nothing.
+   * @param {Endpoint} unready
+   */
+  #returnTo(unready) {
+    this.#search = { found: Promise.resolve(undefined), until: performance.now() + NONE_READY_MS };
+    this.#current = this.nodes.indexOf(unready);
   }
 
   /** @type {(unready: Endpoint) => Promise<Endpoint | undefined>} */

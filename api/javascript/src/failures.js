@@ -49,12 +49,15 @@ export const neverConnected = cause =>
 export const whyLost = (error, { signal }) =>
   signal.aborted ? 'timed out' : (messageOf(error?.cause ?? '') || messageOf(error)).slice(0, 200);
 
+/** @type {(status: number) => boolean} */
+export const invitesRepeat = status => status === 408 || status === 429 || status >= 500;
+
 /**
  * A refusal lasts, unless its status invites a repeat.
  * @type {(refusal: NodeError, response: Response) => NodeError | Passing}
  */
 export function failureOf(refusal, { status, headers }) {
-  if (status !== 408 && status !== 429 && status < 500) return refusal;
+  if (!invitesRepeat(status)) return refusal;
   // It is a number of seconds, or a date.
   const text = headers.get('Retry-After') ?? '';
   const pauseMs = (/^\d+$/.test(text) ? 1000 * Number(text) : Date.parse(text) - Date.now()) || 0;

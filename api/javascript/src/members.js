@@ -42,8 +42,10 @@ export async function idOf(client, publicKey) {
   const [last, now] = [remembered.get(client), performance.now()];
   const known = last && now - last.since < REMEMBERED_MS ? last : { since: now, ids: new Map() };
   remembered.set(client, known);
-  if (!known.ids.has(publicKey)) known.ids.set(publicKey, await readId(client, publicKey));
-  return known.ids.get(publicKey);
+  const id = known.ids.get(publicKey) ?? (await readId(client, publicKey));
+  // A refusal may pass, so only the node's answer is remembered.
+  if (id) known.ids.set(publicKey, id);
+  return id ?? publicKey;
 }
 
 /**
@@ -72,7 +74,7 @@ async function roleOf(client, member, role) {
 
 /** @type {(client: Client, member: string) => Promise<string>} */
 async function memberId(client, member) {
-  if (PUBLIC_KEY[0].test(member)) return readId(client, member);
+  if (PUBLIC_KEY[0].test(member)) return (await readId(client, member)) ?? member;
   const { data } = await client.get('/status');
   const keys = reading(() => listOf(data.node.members ?? [], it => checked(it.key, PUBLIC_KEY)));
   // Unlike the status, these leave out a name that resembles another's.
@@ -82,7 +84,7 @@ async function memberId(client, member) {
   throw new RangeError(`expected a member's id, or one of the names [${named.map(([, it]) => it.name).join(', ')}]`);
 }
 
-/** @type {(client: Client, publicKey: string) => Promise<string>} */
+/** @type {(client: Client, publicKey: string) => Promise<string | undefined>} */
 async function readId(client, publicKey) {
   try {
     const { kind = '', member } = (await client.names([publicKey])).get(publicKey) ?? {};
@@ -90,7 +92,7 @@ async function readId(client, publicKey) {
   } catch (error) {
     // An old node, or a proxy that passes only some routes.
     const isBarred = error instanceof NodeError && error.code === null && error.status === 403;
-    if (error instanceof Unsupported || isBarred) return publicKey;
+    if (error instanceof Unsupported || isBarred) return undefined;
     throw error;
   }
 }

@@ -1,12 +1,12 @@
 // Gets a request to one node and the head of its answer back, although a connection may be dead.
 //
 // A firewall may forget a connection without telling either end. So a request that stays unanswered is hedged: a copy
-// goes out on a new connection, and the first answer counts. A slow node is not cut off by that. A post of batches is
-// given up instead, because the node would execute a copy of a rejected batch again.
+// goes out on a new connection, and the first answer counts. A copy that fails is dropped, so a slow node is not cut
+// off. A post of batches is given up instead, because the node would execute a copy of a rejected batch again.
 
 import { BYTES_PER_MS, TimeLimit } from './core/rest.js';
 import { Passing } from './errors.js';
-import { Reset, Silent, Unsent, neverConnected, whyLost } from './failures.js';
+import { Reset, Silent, Unsent, invitesRepeat, neverConnected, whyLost } from './failures.js';
 import { pause, unlessAborted } from './limit.js';
 
 /** @typedef {import('./limit.js').Limit} Limit */
@@ -32,8 +32,11 @@ const PROBE_MS = 2000;
 const MISSED_PROBES = 2;
 /** How long a renewal waits for any answer, and then for `fetch` to close the connections. */
 const [RENEWAL_MS, CLOSING_MS] = [500, 10];
-const MOST_RENEWED = 128;
+/** A renewal clears a connection for each request under way, and at most so many more. */
+const MOST_SPARE = 32;
 const HEALTH = { target: '/healthz' };
+/** Node.js keeps no connection after this. A browser leaves the header out. */
+const LAST_REQUEST = { ...HEALTH, headers: { Connection: 'close' } };
 
 /** @type {(url: string) => void} */
 export const warnOfSilence = url => console.warn(`dgt: ${url} has gone silent; trying a new connection`);
@@ -97,7 +100,7 @@ export class Transport {
   /** A caller's own `fetch` may need the body as bytes, and may have made several attempts when it fails. */
   #isOwnFetch;
   #underWay = 0;
-  /** How many `fetch` may have kept. It can open another one while it is still taking one back. */
+  /** How many `fetch` may have opened since the last renewal. It can open one while it takes another back. */
   #connections = 0;
   #renewal = { began: -Infinity, ended: Promise.resolve() };
   /** @type {Promise<boolean> | undefined} */
@@ -128,11 +131,16 @@ export class Transport {
     /** @type {Answer | undefined} */
     let answer;
     const hedge = async () => {
-      await pause(silenceMs, waiting.signal);
-      if (request.hasBatches) throw new Silent(`no answer for ${Math.round(silenceMs / 1000)} s`);
-      await this.#renew(began);
-      waiting.signal.throwIfAborted();
-      return this.#send((second = new Transfer(limit)), request);
+      for (;;) {
+        await pause(silenceMs, waiting.signal);
+        if (request.hasBatches) throw new Silent(`no answer for ${Math.round(silenceMs / 1000)} s`);
+        await this.#renew(began);
+        waiting.signal.throwIfAborted();
+        const copy = await this.#send((second = new Transfer(limit)), request).catch(() => undefined);
+        if (copy && !invitesRepeat(copy.response.status)) return copy;
+        // The original may be what keeps the node busy. But it may also be dead, so another copy follows.
+        second.end();
+      }
     };
     this.#connections = Math.max(this.#connections, 2 * ++this.#underWay);
     try {
@@ -196,15 +204,14 @@ export class Transport {
    */
   #renew(since) {
     if (this.#renewal.began < since) {
-      const count = Math.min(this.#connections, MOST_RENEWED);
+      const count = Math.min(this.#connections, this.#underWay + MOST_SPARE);
       const limits = Array.from({ length: count }, () => new TimeLimit(RENEWAL_MS));
       const end = () => {
         for (const limit of limits) limit.end();
         return pause(CLOSING_MS);
       };
-      const ended = Promise.any(limits.map(limit => this.#send(new Transfer(limit), HEALTH))).then(end, end);
-      // These requests, and the repeats, may have added some.
-      this.#connections = count + 2 * this.#underWay;
+      const ended = Promise.any(limits.map(limit => this.#send(new Transfer(limit), LAST_REQUEST))).then(end, end);
+      this.#connections = 0;
       this.#renewal = { began: performance.now(), ended };
     }
     return this.#renewal.ended;

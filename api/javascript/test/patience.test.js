@@ -20,14 +20,14 @@ test('waiting for a turn costs no time while others succeed', async context => {
     underWay.delete(response.req.url);
     response.end('7');
   });
-  const client = new Client(url, { timeoutMs: 3000 });
+  const client = new Client(url, { timeoutMs: 3000, connections: 34 });
   const answers = await Promise.all(times(320, (_, start) => client.get('/blocks', { start })));
   assert.deepEqual(answers, Array(320).fill(7));
   assert(Math.max(...counts) <= 32, `${counts}`);
 });
 
 test('a silent node ends the calls that wait for a turn', async context => {
-  const client = new Client((await serve(context, () => {})).url, { timeoutMs: 1000 });
+  const client = new Client((await serve(context, () => {})).url, { timeoutMs: 1000, connections: 34 });
   const began = performance.now();
   await Promise.all(times(256, () => assert.rejects(client.get('/blocks'), Unavailable)));
   assert(performance.now() - began < 6000);

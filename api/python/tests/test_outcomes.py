@@ -205,7 +205,7 @@ def test_a_repeated_cancel_is_certain_only_with_the_route(proxy, payer):
 
 def test_a_doubtful_answer_leaves_the_outcome_unknown(proxy, payer):
     faults = {
-        "HTTP 403": answering({"error": {"code": 1, "title": "No", "message": "No."}}, 403),
+        "HTTP 403": answering({"error": {"code": 129, "title": "No", "message": "No."}}, 403),
         "malformed": answering({"data": {}}),
         "lacks the block": changing(block_num="0"),
         "another transfer id": changing(id="another"),

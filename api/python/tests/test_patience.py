@@ -25,7 +25,7 @@ def test_waiting_for_a_turn_costs_no_time_while_others_succeed(proxy):
     under_way, counts = set(), []
     proxy.socket.listen(256)
     proxy.faults["/slow"] = repeat(slow)
-    client = dgt.Client(proxy.url, timeout=3)
+    client = dgt.Client(proxy.url, timeout=3, connections=34)
     client.network_id()
     with ThreadPoolExecutor(320) as threads:
         assert list(threads.map(client.get, [f"/slow/{at}" for at in range(320)])) == [7] * 320
@@ -35,7 +35,7 @@ def test_waiting_for_a_turn_costs_no_time_while_others_succeed(proxy):
 def test_a_silent_node_ends_the_calls_that_wait_for_a_turn(proxy):
     proxy.socket.listen(256)
     proxy.faults["/silent"] = repeat(lambda it: it.rfile.read())
-    client, began = dgt.Client(proxy.url, timeout=1), time.monotonic()
+    client, began = dgt.Client(proxy.url, timeout=1, connections=34), time.monotonic()
     with ThreadPoolExecutor(256) as threads:
         calls = [threads.submit(client.get, "/silent") for _ in range(256)]
     assert {type(call.exception()) for call in calls} == {dgt.Unavailable}

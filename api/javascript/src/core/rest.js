@@ -10,8 +10,9 @@ export class RestError extends Error {
   constructor({ title, message, code }, status = 0) {
     super(message);
     this.name = title;
-    // Some gateways' errors have the same fields, with the status as code.
-    const isOwn = Number.isInteger(code) && code !== status && [title, message].every(it => typeof it === 'string');
+    // Some gateways' errors have the same fields, with the status or a longer number as code.
+    const fits = Number.isInteger(code) && Number(code) >= 10 && Number(code) < 400 && code !== status;
+    const isOwn = fits && [title, message].every(it => typeof it === 'string');
     this.code = isOwn ? code : undefined;
     this.status = status;
     // A proxy answers 5xx for a node that it cannot reach.

@@ -37,6 +37,7 @@ from ._streams import Subscription
 from ._submission import Submission, await_commit
 from ._subscription import EventBlock, Selector, selection_of, subscribe
 from ._transactions import ADDRESS, ID, PREFIX, PUBLIC_KEY, Batch, Transaction, checked, listed
+from ._turns import DEFAULT_CONNECTIONS
 from ._values import Value, to_parameter, to_query
 
 T = TypeVar("T")
@@ -80,12 +81,12 @@ class Client:
     """Talks to one node, or to several of one network. Threads may share it.
 
     A request is repeated, on the next node if there is one, for up to `timeout` seconds, by default 60. Bytes that move
-    add time, and so does waiting behind other requests that succeed. No read goes below the client's `position`. `tls`
+    add time, and so does waiting behind requests that get answers. No read goes below the client's `position`. `tls`
     replaces the system's trusted certificates. `token` is for nodes with a login: one for all, a dict from URLs to
     tokens, or a function, which gets the node's URL before each request. `trust_chain_time` lifts the limit of
     `now_ms`. With `use_proxy`, requests follow the proxy variables, such as `HTTPS_PROXY` and `NO_PROXY`. With
     `gather`, the batches that threads commit at the same time share a request; each waits up to 250 ms for that, and up
-    to 2 s for the verdicts of the others.
+    to 2 s for the verdicts of the others. `connections` bounds the requests under way at each node.
     """
 
     def __init__(
@@ -98,12 +99,17 @@ class Client:
         trust_chain_time: bool = False,
         use_proxy: bool = False,
         gather: bool = False,
+        connections: int = DEFAULT_CONNECTIONS,
     ) -> None:
         urls, self._session = [urls] if isinstance(urls, str) else list(urls), Session()
         if isinstance(token, Mapping) and any(url not in urls for url in token):
             raise ValueError("a token is for a URL that is not among the client's")
+        if type(connections) is not int or connections < 1:
+            raise ValueError("`connections` must be a whole number above 0")
         nodes = [
-            Node(url, self._session, tls, token.get(url) if isinstance(token, Mapping) else token, use_proxy)
+            Node(
+                url, self._session, tls, token.get(url) if isinstance(token, Mapping) else token, use_proxy, connections
+            )
             for url in urls
         ]
         if not nodes:

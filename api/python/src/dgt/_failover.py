@@ -83,14 +83,25 @@ class Failover:
             try:
                 answer = attempt(node, limit)
             except NodeError:
-                if (other := self.move_if_unready(node, limit)) and is_read:
-                    with suppress(Passing):
-                        return attempt(other, limit_at(other))
-                raise
-            if (other := self.move_if_unready(node, limit)) and is_read:
                 with suppress(Passing):
-                    return attempt(other, limit_at(other))
+                    return ask_ready_one(node, limit)
+                raise
+            with suppress(Passing):
+                return ask_ready_one(node, limit)
             return answer
+
+        def ask_ready_one(first: Node, limit: Limit) -> T:
+            """Raises `Passing` if the first answer stands."""
+            other = self.move_if_unready(first, limit)
+            if other is None or not is_read:
+                raise Passing("nothing to repeat")
+            try:
+                return attempt(other, limit_at(other))
+            except (Passing, BadAnswer, NodeError) as error:
+                if isinstance(error, NodeError) and not _is_about_the_node(error):
+                    raise
+            self._return_to(first)
+            raise Passing("the ready node does not serve this read")
 
         while True:
             node = min(ready, key=ready.__getitem__)
@@ -106,8 +117,7 @@ class Failover:
                 self.leave(node)
                 raise
             except NodeError as error:
-                # Each node has its own tokens and roles.
-                if error.code is None or error.status in (401, 403):
+                if _is_about_the_node(error):
                     self.leave(node)
                 if error.code not in behind:
                     raise
@@ -142,6 +152,12 @@ class Failover:
                 self._current = self.nodes.index(self._found_ready)
             return self._found_ready
 
+    def _return_to(self, unready: Node) -> None:
+        """Pauses the search, as if it had found nothing."""
+        with self._searching.get():
+            self._found_ready, self._found_until = None, time.monotonic() + _NONE_READY_SECONDS
+            self._current = self.nodes.index(unready)
+
     def _is_ready(self, node: Node) -> bool:
         limit = Limit(_READY_SECONDS)
         limit.silence = _READY_SECONDS / 2
@@ -168,3 +184,8 @@ class Failover:
                     raise BadAnswer(f"{node.name} and {other} belong to different networks")
             networks[node.name] = network
         return networks[node.name]
+
+
+def _is_about_the_node(error: NodeError) -> bool:
+    """Whether it says nothing about what was asked. Each node has its own proxy, tokens and roles."""
+    return error.code is None or error.status in (401, 403)

@@ -8,6 +8,8 @@ from http.client import HTTPResponse
 from ._errors import NodeError
 
 _LARGEST_ERROR = 64 << 10
+# The codes that a node may have. Gateways whose errors have the same fields use the HTTP status, or longer numbers.
+_NODE_CODES = range(10, 400)
 # A replica's source may have taken the batches without answering.
 _NOT_FORWARDED = "this replica cannot forward batches"
 
@@ -56,13 +58,15 @@ def may_have_arrived(failure: Exception) -> bool:
 
 
 def refusal_of(answer: HTTPResponse) -> NodeError:
-    """It has a code only if it is the node's own error. Some gateways use the same fields, with the status as code."""
+    """It has a code only if it is the node's own error."""
     try:
         error = json.loads(answer.read(_LARGEST_ERROR))["error"]
     except (LookupError, RecursionError, TypeError, ValueError):
         error = None
     match error:
-        case {"code": code, "title": str(), "message": str(message)} if type(code) is int and code != answer.status:
+        case {"code": int(code), "title": str(), "message": str(message)} if (
+            code in _NODE_CODES and code != answer.status
+        ):
             return NodeError(answer.status, code, message)
         case {"message": str(message)}:
             return NodeError(answer.status, None, message[:200])
@@ -70,9 +74,13 @@ def refusal_of(answer: HTTPResponse) -> NodeError:
             return NodeError(answer.status, None, answer.reason[:200])
 
 
+def invites_repeat(status: int) -> bool:
+    return status in (408, 429) or status >= 500
+
+
 def failure_of(refusal: NodeError, answer: HTTPResponse) -> Passing | NodeError:
     """A refusal lasts, unless its status invites a repeat."""
-    if refusal.status in (408, 429) or refusal.status >= 500:
+    if invites_repeat(refusal.status):
         return Passing(str(refusal), _seconds(answer.getheader("Retry-After", "").strip()), refusal)
     return refusal
 

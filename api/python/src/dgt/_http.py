@@ -1,8 +1,8 @@
 """HTTP with one node. Each request has a deadline and a size limit, and no redirects.
 
 A firewall may forget a connection without telling either end. So a request that stays unanswered is hedged: a copy goes
-out on a new connection, and the first answer counts. A slow node is not cut off by that. A post of batches is given up
-instead, because the node would execute a copy of a rejected batch again.
+out on a new connection, and the first answer counts. A copy that fails is dropped, so a slow node is not cut off. A
+post of batches is given up instead, because the node would execute a copy of a rejected batch again.
 """
 
 import http.client
@@ -23,13 +23,13 @@ from urllib.parse import quote, urlencode, urlsplit
 
 from ._deadline import LEAST_RATE, Limit
 from ._errors import BadAnswer, NodeError
-from ._failures import Passing, Reset, Silent, Stale, Unsent, failure_of, refusal_of
+from ._failures import Passing, Reset, Silent, Stale, Unsent, failure_of, invites_repeat, refusal_of
 from ._forks import PerProcess
 from ._pool import Pool
 from ._proxy import basic, proxy_for
 from ._session import FOREIGN, POSITION_HEADER, Session
 from ._turns import Lanes
-from ._wire import CONNECT_SECONDS, Wire, connect, first_to_answer
+from ._wire import CONNECT_SECONDS, Wire, await_input, connect
 
 _READY_HEADER = "dgt-ready"
 # The silence after a larger body says little, and a copy would fill a slow link. So it gets a new connection at once.
@@ -43,6 +43,7 @@ _PROBE_SECONDS = 2.0
 _MISSED_PROBES = 2
 _FRESH_UNSUPPORTED = 154
 _RESETS = (ConnectionError, ssl.SSLEOFError, ssl.SSLZeroReturnError)
+_BREAKS = (OSError, ValueError, http.client.HTTPException)
 _TOKEN = re.compile(r"[A-Za-z0-9._~+/=-]+")
 _TOKEN_IN_URL = re.compile(r"(dgt_[0-9a-f]{64}|eyJ[\w-]+\.[\w-]+\.[\w-]+)[:@]")
 
@@ -70,6 +71,10 @@ class Request:
         return self.body is not None and self.path.endswith("/batches")
 
     @property
+    def is_long_poll(self) -> bool:
+        return self.query.get("wait", "0") != "0"
+
+    @property
     def is_large(self) -> bool:
         return len(self.body or b"") > _LARGE_BODY
 
@@ -88,7 +93,9 @@ class Request:
 class Node:
     """The address of a node. `name` is its URL without user and password."""
 
-    def __init__(self, url: str, session: Session, tls: ssl.SSLContext | None, token: Token, use_proxy: bool) -> None:
+    def __init__(
+        self, url: str, session: Session, tls: ssl.SSLContext | None, token: Token, use_proxy: bool, connections: int
+    ) -> None:
         if not isinstance(url, str) or not isinstance(tls, ssl.SSLContext | None):
             raise TypeError("a URL must be a str, and `tls` a context such as ssl.create_default_context(cafile=...)")
         # The errors of `urlsplit` quote the URL, so they must not even become the context of ours.
@@ -120,7 +127,7 @@ class Node:
             # A proxy needs the whole URL.
             self._path = f"http://{self._authority}{self._path}"
             self._headers |= self._proxy.headers
-        self.pool, self.lanes, self._session = Pool(), PerProcess(Lanes), session
+        self.pool, self.lanes, self._session = Pool(), PerProcess(lambda: Lanes(connections)), session
         session.nodes.add(self.name)
         self._token = token
         if not callable(token):
@@ -184,6 +191,9 @@ class Node:
         def send(connected: socket.socket | None) -> Wire:
             nonlocal has_left
             wire = Wire(connected or self._connect(limit, sockets), limit)
+            if request.is_stream:
+                # Its reader limits the silence.
+                wire.stall_seconds = math.inf
             has_left = True
             self._write(wire, "GET" if request.body is None else "POST", self._target(request), headers, request.body)
             return wire
@@ -191,11 +201,9 @@ class Node:
         with ExitStack() as sockets:
             try:
                 first = send(kept and sockets.enter_context(kept))
-                wire = self._await_answer(limit, request, first, request.silence(limit, kept is not None), send)
-                if request.is_stream:
-                    # Its reader limits the silence.
-                    wire.stall_seconds = math.inf
-                with _answer_on(wire) as answer:
+                silence = request.silence(limit, kept is not None)
+                wire, answer = self._await_answer(limit, request, first, silence, send)
+                with answer:
                     is_answered = True
                     self._check(limit, request, answer)
                     yield answer
@@ -206,7 +214,7 @@ class Node:
             except ssl.SSLCertVerificationError as error:
                 # Waiting does not make a certificate trusted.
                 raise Unsent(f"its certificate is not trusted: {error.verify_message}; see `tls`", math.inf) from error
-            except (OSError, ValueError, http.client.HTTPException) as error:
+            except _BREAKS as error:
                 # The idle connections have probably met the same fate, and each would cost another attempt.
                 self.pool.close()
                 if type(error) is http.client.BadStatusLine:
@@ -219,25 +227,37 @@ class Node:
 
     def _await_answer(
         self, limit: Limit, request: Request, first: Wire, silence: float, send: Callable[[None], Wire]
-    ) -> Wire:
-        """The connection on which the answer has begun. Any other one is closed."""
-        wires, misses = [first], 0
+    ) -> tuple[Wire, http.client.HTTPResponse]:
+        """The answer, and its connection. Any other one is closed."""
+        copy: Wire | None = None
+        misses = 0
         hedge_at = time.monotonic() + silence
         probe_at = time.monotonic() + _PROBE_SECONDS if limit.is_probed else math.inf
         while misses < _MISSED_PROBES:
-            if wire := first_to_answer(wires, limit, min(hedge_at, probe_at)):
-                if wire is not first:
+            if copy:
+                await_input([first, copy], limit, probe_at)
+            if first.has_answer(0.0 if copy else min(hedge_at, probe_at)):
+                if copy:
+                    copy.socket.close()
+                return first, _answer_on(first)
+            try:
+                if copy and (answer := _answer_to_copy(copy)):
                     _log.warning("a connection to %s has gone silent; a new one has answered", self.name)
-                for loser in set(wires) - {wire}:
-                    loser.socket.close()
-                return wire
-            if time.monotonic() >= hedge_at:
-                self.pool.close()
-                if request.has_batches:
-                    _log.warning("%s has not answered a post for %.0f s; trying a new connection", self.name, silence)
-                    raise Silent(f"no answer for {silence:.0f} s")
-                wires.append(send(None))
-                hedge_at = math.inf
+                    first.socket.close()
+                    return copy, answer
+                if not copy and time.monotonic() >= hedge_at:
+                    self.pool.close()
+                    if request.has_batches:
+                        _log.warning(
+                            "%s has not answered a post for %.0f s; trying a new connection", self.name, silence
+                        )
+                        raise Silent(f"no answer for {silence:.0f} s")
+                    copy = send(None)
+            except _BREAKS:
+                if copy:
+                    copy.socket.close()
+                # The first connection may still be dead.
+                copy, hedge_at = None, time.monotonic() + silence
             if time.monotonic() >= probe_at:
                 misses = 0 if self._is_alive(min(limit.left(), _PROBE_SECONDS)) else misses + 1
                 probe_at = time.monotonic() + _PROBE_SECONDS
@@ -257,7 +277,9 @@ class Node:
         self._session.learn(self.name, position, code)
         if code == FOREIGN and self._session.position:
             raise Passing(str(refusal), refusal=refusal)
-        if is_fresh and position is None and (refusal is None or answer.status == 404):
+        # A proxy's 404 has no position either, and says nothing about the node.
+        is_absent = answer.status == 404 and code is not None
+        if is_fresh and position is None and (refusal is None or is_absent):
             raise NodeError(
                 409,
                 _FRESH_UNSUPPORTED,
@@ -286,8 +308,8 @@ class Node:
         """Gets JSON when it is this request's turn. With a `body`, which is a content type and bytes, it posts."""
         request = Request(path, query, {"Content-Type": body[0]} if body else {}, body[1] if body else None, in_session)
         lanes, content = self.lanes.get(), bytearray()
-        lane = lanes.posts if request.has_batches else lanes.waits if "wait" in query else lanes.reads
-        with lane.turn(limit), self.open(limit, request) as answer:
+        lane = lanes.posts if request.has_batches else lanes.waits if request.is_long_poll else lanes.reads
+        with lanes.turn(lane, limit), self.open(limit, request) as answer:
             while piece := answer.read(1 << 16):
                 content += piece
             if answer.length:
@@ -298,11 +320,21 @@ class Node:
                 raise BadAnswer(f"the answer of {self.name} is not JSON; is this a node's REST port?") from None
 
 
-@contextmanager
-def _answer_on(wire: Wire) -> Iterator[http.client.HTTPResponse]:
-    with http.client.HTTPResponse(cast(socket.socket, wire)) as answer:
-        answer.begin()
-        yield answer
+def _answer_on(wire: Wire) -> http.client.HTTPResponse:
+    """Reads the head."""
+    answer = http.client.HTTPResponse(cast(socket.socket, wire))
+    answer.begin()
+    return answer
+
+
+def _answer_to_copy(copy: Wire) -> http.client.HTTPResponse | None:
+    """None if it has not begun. Raises if the copy has failed, perhaps because its original keeps the node busy."""
+    if not copy.has_answer(0.0):
+        return None
+    answer = _answer_on(copy)
+    if invites_repeat(answer.status):
+        raise http.client.HTTPException(f"the copy got {answer.status}")
+    return answer
 
 
 def _is_own_machine(host: str) -> bool:

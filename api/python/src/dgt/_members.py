@@ -34,7 +34,10 @@ def id_of(client: Client, public_key: str) -> str:
     if time.monotonic() - since > _REMEMBERED_SECONDS:
         since, ids = client._ids = time.monotonic(), {}
     if public_key not in ids:
-        ids[public_key] = _read_id(client, public_key)
+        # A refusal may pass, so only the node's answer is remembered.
+        if (found := _read_id(client, public_key)) is None:
+            return public_key
+        ids[public_key] = found
     return ids[public_key]
 
 
@@ -58,7 +61,7 @@ def _role_of(client: Client, member: str, role: str) -> tuple[str, str]:
 
 def _member_id(client: Client, member: str) -> str:
     if re.fullmatch(PUBLIC_KEY[0], member):
-        return _read_id(client, member)
+        return _read_id(client, member) or member
     status = client.get("/status")
     with reading_answer():
         keys = [checked(it["key"], PUBLIC_KEY) for it in status["data"]["node"].get("members", ())]
@@ -69,14 +72,14 @@ def _member_id(client: Client, member: str) -> str:
     return names[member]
 
 
-def _read_id(client: Client, public_key: str) -> str:
+def _read_id(client: Client, public_key: str) -> str | None:
     try:
         name = client.names([public_key]).get(public_key)
     except (NodeError, Unsupported) as error:
         # An old node, or a proxy that passes only some routes.
         if isinstance(error, NodeError) and not (error.code is None and error.status in (403, 404)):
             raise
-        return public_key
+        return None
     if name is None or name.member is None or name.kind not in ("member", "retired"):
         return public_key
     with reading_answer():

@@ -73,7 +73,8 @@ class Submission:
         for name in self._containers:
             check_holder(node, limit, name, self._after())
         # While other posts wait for their turn, this one must not keep it for long.
-        is_crowded = node.lanes.get().posts.load() >= 1
+        lanes = node.lanes.get()
+        is_crowded = not lanes.has_room(lanes.posts)
         hold = min(_hold(self._nodes, limit), SHARED_VERDICT_SECONDS if is_crowded else math.inf)
         query = {"verdict": str(hold), **self._extras}
         try:
@@ -127,8 +128,9 @@ def _hold(nodes: Failover, limit: Limit) -> int:
 
 
 def _await_status(nodes: Failover, node: Node, limit: Limit, batch_id: str, extras: Mapping[str, str]) -> Any:
-    # Half of the lane stays free of long polls, so that any number of callers can ask.
-    hold = _hold(nodes, limit) if node.lanes.get().waits.load() < 0.5 else 0
+    # Other long polls may keep their places for minutes. A question without a wait needs none of these.
+    lanes = node.lanes.get()
+    hold = _hold(nodes, limit) if lanes.has_room(lanes.waits) else 0
     return _status_in(node.ask(limit, "/batch_statuses", {"id": batch_id, **extras, "wait": str(hold)}))
 
 

@@ -1,6 +1,7 @@
 """Bounds the requests that a client has under way at one node, and so its connections.
 
-Each kind of request has a lane of its own, so that waiting for verdicts holds up neither reads nor posts.
+Reads, posts and long polls each have a lane with a few places of its own, so that slow ones cannot starve the others.
+They share the rest.
 """
 
 import threading
@@ -10,60 +11,73 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 
 from ._deadline import Deadline
-from ._failures import Unsent
+from ._failures import Unsent, refusal_in
+
+# It leaves some of the 512 connections that a node has by default for streams and other clients.
+DEFAULT_CONNECTIONS = 448
+# One in so many places is reserved for each lane. By default, that is 16, and 400 are shared.
+_RESERVED_ONE_IN = 28
 
 
 class Lane:
-    """A fair semaphore. Time in its queue does not count against a call while the requests ahead succeed."""
+    """The requests of one kind. Time in its queue does not count against a call while those ahead are answered."""
 
-    def __init__(self, width: int) -> None:
-        self._width = width
-        self._lock = threading.Lock()
-        self._holders: set[threading.Event] = set()
-        self._queue: OrderedDict[threading.Event, None] = OrderedDict()
-        self._succeeded_at = 0.0
-
-    def load(self) -> float:
-        """Below 1, a request would leave at once."""
-        return (len(self._holders) + len(self._queue)) / self._width
-
-    @contextmanager
-    def turn(self, deadline: Deadline) -> Iterator[None]:
-        turn = threading.Event()
-        try:
-            with self._lock:
-                self._queue[turn] = None
-                self._admit()
-            if not self.wait_for(turn, deadline):
-                raise Unsent(f"timed out behind {self._width} requests without an answer")
-            yield
-            self._succeeded_at = time.monotonic()
-        finally:
-            with self._lock:
-                self._queue.pop(turn, None)
-                self._holders.discard(turn)
-                self._admit()
-
-    def _admit(self) -> None:
-        while self._queue and len(self._holders) < self._width:
-            turn, _ = self._queue.popitem(last=False)
-            self._holders.add(turn)
-            turn.set()
+    def __init__(self) -> None:
+        self.holders: set[threading.Event] = set()
+        self.queue: OrderedDict[threading.Event, None] = OrderedDict()
+        self.answered_at = 0.0
 
     def wait_for(self, event: threading.Event, deadline: Deadline) -> bool:
-        """Whether it was set in time. Only the time since the lane's last success counts."""
+        """Whether it was set in time. Only the time since the lane's last answer counts."""
         counted_from = time.monotonic()
         while True:
             is_set = event.wait(deadline.next_wait())
-            if (succeeded_at := self._succeeded_at) > counted_from:
-                deadline.postpone(succeeded_at - counted_from)
-                counted_from = succeeded_at
+            if (answered_at := self.answered_at) > counted_from:
+                deadline.postpone(answered_at - counted_from)
+                counted_from = answered_at
             if is_set or deadline.is_over():
                 return is_set
 
 
 class Lanes:
-    """Together they take at most a quarter of the 512 connections that a node has by default."""
+    """A fair semaphore with a queue for each lane."""
 
-    def __init__(self) -> None:
-        self.reads, self.posts, self.waits = Lane(32), Lane(64), Lane(32)
+    def __init__(self, connections: int) -> None:
+        self.reads, self.posts, self.waits = self._all = Lane(), Lane(), Lane()
+        self._reserved = max(connections // _RESERVED_ONE_IN, 1)
+        self._shared = connections - self._reserved * len(self._all)
+        self._lock = threading.Lock()
+
+    def has_room(self, lane: Lane) -> bool:
+        """Whether a request would leave at once."""
+        borrowed = sum(max(len(it.holders) - self._reserved, 0) for it in self._all)
+        return len(lane.holders) < self._reserved or borrowed < self._shared
+
+    @contextmanager
+    def turn(self, lane: Lane, deadline: Deadline) -> Iterator[None]:
+        turn = threading.Event()
+        try:
+            with self._lock:
+                lane.queue[turn] = None
+                self._admit()
+            if not lane.wait_for(turn, deadline):
+                raise Unsent("timed out behind other requests without an answer")
+            yield
+            lane.answered_at = time.monotonic()
+        except Exception as failure:
+            if refusal_in(failure):
+                lane.answered_at = time.monotonic()
+            raise
+        finally:
+            with self._lock:
+                lane.queue.pop(turn, None)
+                lane.holders.discard(turn)
+                self._admit()
+
+    def _admit(self) -> None:
+        """Gives each free place to the lane that has the fewest, among those that can use it."""
+        while wanting := [lane for lane in self._all if lane.queue and self.has_room(lane)]:
+            lane = min(wanting, key=lambda it: len(it.holders))
+            turn, _ = lane.queue.popitem(last=False)
+            lane.holders.add(turn)
+            turn.set()

@@ -141,16 +141,12 @@ class Wire(io.RawIOBase):
         return None
 
 
-def first_to_answer(wires: Sequence[Wire], deadline: Deadline, until: float) -> Wire | None:
-    """The connection whose answer begins before a moment. It may return None earlier."""
-    if len(wires) > 1:
-        with selectors.DefaultSelector() as selector:
-            for wire in wires:
-                selector.register(wire.socket, selectors.EVENT_READ)
-            selector.select(deadline.next_wait(until))
-        # What has arrived may be only a message of TLS, so reading it must not block.
-        until = 0.0
-    return next((wire for wire in wires if wire.has_answer(until)), None)
+def await_input(wires: Sequence[Wire], deadline: Deadline, until: float) -> None:
+    """Waits until something arrives on any connection, at most until a moment. It may be only a message of TLS."""
+    with selectors.DefaultSelector() as selector:
+        for wire in wires:
+            selector.register(wire.socket, selectors.EVENT_READ)
+        selector.select(deadline.next_wait(until))
 
 
 def _after_fork() -> None:

@@ -18,9 +18,10 @@ await once(own.listen(0, '127.0.0.1'), 'listening');
 await send(`http://127.0.0.1:${own.address().port}`);
 own.close();
 
-const { urls, token, timeout_ms, key_file } = JSON.parse(process.argv[2]);
+const { urls, token, timeout_ms, connections, key_file } = JSON.parse(process.argv[2]);
 const nodes = urls.map((url, at) => (token && at === 0 ? { url, token } : url));
-const connect = (gather = false) => new dgt.Client(nodes, { timeoutMs: timeout_ms ?? undefined, gather });
+const options = { timeoutMs: timeout_ms ?? undefined, ...(connections && { connections }) };
+const connect = (gather = false) => new dgt.Client(nodes, { ...options, gather });
 const client = connect();
 const key = await dgt.Key.fromHex(...[key_file, key_file.replace(/priv$/, 'pub')].map(it => readFileSync(it, 'utf8')));
 
@@ -64,6 +65,10 @@ async function perform(order, caller = client) {
       return table.delete([id], { ifVersions: [version], erase: true });
     case 'sql':
       return (await reader.query('SELECT v FROM plain WHERE id = ?', [id])).rows[0]?.[0] ?? 0;
+    case 'state':
+      return reader.state('ab'.repeat(35));
+    case 'id_of':
+      return dgt.idOf(caller, key.publicKey).then(() => null);
     case 'post': {
       const draft = { family: 'intkey', version: '1.0', payload: new Uint8Array(bytes), inputs: [], outputs: [] };
       return caller.submit(await dgt.signBatch(key, [await dgt.signTransaction(key, draft)]));
@@ -80,7 +85,11 @@ async function perform(order, caller = client) {
     case 'many':
       return many(order);
     case 'begin_waits':
-      for (let begun = 0; begun < order.count; begun++) client.wait(randomBytes(64).toString('hex')).catch(() => {});
+      for (let begun = 0; begun < order.count; begun++) {
+        const id = randomBytes(64).toString('hex');
+        client.get('/batch_statuses', { id, wait: 30 }).catch(() => {});
+        client.wait(id).catch(() => {});
+      }
       return sleep(1000);
     case 'idle':
       return idle(order);

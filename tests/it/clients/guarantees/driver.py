@@ -22,8 +22,9 @@ key = dgt.Key.load(options["key_file"])
 
 def connect(gather: bool = False) -> dgt.Client:
     timeout = timeout_ms / 1000 if timeout_ms else None
+    bound = {"connections": options["connections"]} if options["connections"] else {}
     return dgt.Client(
-        urls, token=token and {urls[0]: token}, timeout=timeout, gather=gather
+        urls, token=token and {urls[0]: token}, timeout=timeout, gather=gather, **bound
     )
 
 
@@ -55,6 +56,11 @@ def many(order: dict) -> int:
 def wait_in_vain() -> None:
     with suppress(dgt.Error):
         client.wait(secrets.token_hex(64))
+
+
+def poll_in_vain() -> None:
+    with suppress(dgt.Error):
+        client.get("/batch_statuses", {"id": secrets.token_hex(64), "wait": 30})
 
 
 def idle(order: dict) -> None:
@@ -91,6 +97,11 @@ def perform(order, client=client):
                 reader.query("SELECT v FROM plain WHERE id = ?", [order["key"]]).rows
                 or [[0]]
             )[0][0]
+        case "state":
+            return reader.state("ab" * 35)
+        case "id_of":
+            dgt.id_of(client, key.public)
+            return None
         case "post":
             large = dgt.Transaction.sign(
                 key, "intkey", "1.0", bytes(order["bytes"]), inputs=[], outputs=[]
@@ -114,7 +125,8 @@ def perform(order, client=client):
             return many(order)
         case "begin_waits":
             for _ in range(order["count"]):
-                threading.Thread(target=wait_in_vain, daemon=True).start()
+                for wait in (poll_in_vain, wait_in_vain):
+                    threading.Thread(target=wait, daemon=True).start()
             return time.sleep(1)
         case "idle":
             return idle(order)

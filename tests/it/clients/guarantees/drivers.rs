@@ -3,15 +3,17 @@
 //!
 //! | `op` | `ok` of the answer |
 //! |---|---|
-//! | `get`, `sql` | `v` of the row `key`; `fresh` makes any read fresh |
+//! | `get`, `sql` | `v` of the row `key`; `fresh` makes any read fresh. With `no_retry`, Rust tries each node once, as it does by default |
 //! | `get_version` | `v` and the version |
+//! | `state` | Nothing. It reads an address that has no value |
+//! | `id_of` | Nothing. It asks for the id behind the user's key |
 //! | `put`, `delete` | Nothing. With `version`, it is conditional; null demands that the row is absent |
 //! | `post` | Nothing. It posts a transaction of so many `bytes` |
 //! | `event` | Nothing. It reads the first item of a subscription |
 //! | `follow` | The first warning of a subscription `after` a position |
 //! | `commit` | Nothing. It commits a batch with one transaction of `intkey`, which sets a new random name to 1 |
 //! | `many` | How many of `count` calls have succeeded. All begin at once, as threads or promises, and `each` is their order. If one fails, its failure is the answer. With `gather`, they use a new client that shares requests |
-//! | `begin_waits` | Nothing, after 1 s. Before that, `count` threads or promises begin to wait for the verdict on a random batch id. They are left running, and their failures are ignored |
+//! | `begin_waits` | Nothing, after 1 s. Before that, `count` threads or promises begin to wait for the verdict on a random batch id, in each way that the library has. They are left running, and their failures are ignored |
 //! | `idle` | Nothing. Another thread or task follows a `stream`: `events` of all kinds, or `blocks`. After `ms` it is stopped from outside, and the order returns when it has ended. If it has failed before, that is the answer |
 //! | `see` | Nothing. It gives the client a `position`. If that is refused, the `error` is `invalid` |
 //!
@@ -46,6 +48,7 @@ pub(super) struct Options {
     /// For the first node.
     pub(super) token: Option<String>,
     pub(super) timeout_ms: Option<u64>,
+    pub(super) connections: Option<u64>,
 }
 
 impl Options {
@@ -65,10 +68,10 @@ pub(super) fn start(kind: Kind, user: &User, options: &Options) -> Driver {
         Kind::Python => Command::new(tools::installed("python-client/bin/python")),
         Kind::JavaScript => Command::new("node"),
     };
-    let Options { urls, token, timeout_ms } = options;
+    let Options { urls, token, timeout_ms, connections } = options;
     command.arg(folder.join(if kind == Kind::Python { "driver.py" } else { "driver.mjs" }));
     command.arg(
-        json!({"urls": urls, "token": token, "timeout_ms": timeout_ms, "key_file": user.file("m0.priv")})
+        json!({"urls": urls, "token": token, "timeout_ms": timeout_ms, "connections": connections, "key_file": user.file("m0.priv")})
             .to_string(),
     );
     command.env("PYTHONPATH", workspace::root().join("api/python/src")).env("PYTHONDONTWRITEBYTECODE", "1");

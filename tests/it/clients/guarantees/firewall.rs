@@ -5,13 +5,18 @@
 //! | `firewall` | Passes everything, until it is told to forget the connections that exist. Those then stay silent |
 //! | `far firewall` | The same, and each answer takes 100 ms longer, so that calls overlap |
 //! | `firewall before slow SQL` | The same, and a query takes 4 s |
+//! | `firewall before scarce SQL` | The same, and other queries get 503 meanwhile, even if its client has left |
 
 use std::io::{self, Read as _, Write as _};
 use std::net::{Shutdown, TcpStream};
-use std::sync::atomic::{AtomicUsize, Ordering::SeqCst};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::SeqCst};
 use std::time::Duration;
 
 use tests::front::Request;
+
+use super::gateway::refusal;
+
+const QUERY_TIME: Duration = Duration::from_secs(4);
 
 #[derive(Default)]
 pub(super) struct Firewall {
@@ -19,6 +24,7 @@ pub(super) struct Firewall {
     generation: AtomicUsize,
     open: AtomicUsize,
     most_open: AtomicUsize,
+    runs_query: AtomicBool,
 }
 
 impl Firewall {
@@ -37,10 +43,17 @@ impl Firewall {
         let is_known = || self.generation.load(SeqCst) == generation;
         let delay = |piece: &[u8]| match role {
             "far firewall" if piece.starts_with(b"HTTP/") => Duration::from_millis(100),
-            "firewall before slow SQL" if piece.starts_with(b"POST /query") => Duration::from_secs(4),
+            "firewall before slow SQL" if piece.starts_with(b"POST /query") => QUERY_TIME,
             _ => Duration::ZERO,
         };
         let pass = |piece: &[u8], mut to: &TcpStream| {
+            if role == "firewall before scarce SQL" && piece.starts_with(b"POST /query") {
+                if self.runs_query.swap(true, SeqCst) {
+                    return refuse_query(client);
+                }
+                std::thread::sleep(QUERY_TIME);
+                self.runs_query.store(false, SeqCst);
+            }
             std::thread::sleep(delay(piece));
             if is_known() { to.write_all(piece) } else { Ok(()) }
         };
@@ -61,4 +74,11 @@ impl Firewall {
             passed.and(node.shutdown(Shutdown::Both))
         })
     }
+}
+
+/// The error ends the connection, on which the query's body may still come.
+fn refuse_query(mut client: &TcpStream) -> io::Result<()> {
+    client.write_all(&refusal("15"))?;
+    io::copy(&mut client, &mut io::sink())?;
+    Err(io::ErrorKind::ResourceBusy.into())
 }

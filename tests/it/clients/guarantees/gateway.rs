@@ -7,6 +7,9 @@
 //! | `down with STATUS` | Gives that answer to everything |
 //! | `bars posts with STATUS` | Gives that answer to batches, and does not pass them on |
 //! | `refuses posts with CODE` | Answers batches as a node does, with the error of that code |
+//! | `bars ROUTE with STATUS`, `refuses ROUTE with CODE` | The same for a route, such as `/state` |
+//! | `delays ROUTE` | Passes its requests on after 2 s |
+//! | `awaits a crowd with COUNT` | Holds batches and reads of state back. Once it has so many, it refuses them with the code 30 |
 //! | `cannot forward` | Answers batches as a replica does whose source has not answered |
 //! | `limits sizes`, `resets large requests` | Passes up to 8 KiB, after a pause. More gets 413 or 414, or no answer |
 //! | `caches` | Keeps the answers to `GET` for ever, whatever any header says |
@@ -14,10 +17,11 @@
 //! | `drips` | Sends them at 10 bytes a second |
 //! | `unready` | The stale node, which says that it is not ready |
 //! | `ends idle streams` | The restored node, which is idle. A stream has no comments, and ends after 1.5 s of silence |
-//! | `never decides unknown batches` | Does not answer questions about batches that it has not passed on |
+//! | `never decides unknown batches` | Does not answer long polls for batches that it has not passed on. Posts get no verdict |
 //! | `find fails` | Answers `/find` with 500 |
 //!
 //! A `STATUS` has a body of plain text. With `as JSON` after it, the body has all the fields of a node's error.
+//! Its code is the status, or the number that follows.
 
 use std::collections::BTreeMap;
 use std::io::{self, Read as _, Write as _};
@@ -27,14 +31,17 @@ use std::time::Duration;
 
 use dgt_client::api::{ErrorKind, NOT_FORWARDED, READY_HEADER};
 use ledger_types::BatchId;
-use parking_lot::Mutex;
+use parking_lot::{Condvar, Mutex};
 use serde_json::{Value, json};
-use tests::front::{Request, response_with};
+use tests::front::{Request, response, response_with};
 
 const LARGEST_REQUEST: usize = 8 << 10;
 /// Calls that are made meanwhile share the next request.
 const POST_TIME: Duration = Duration::from_millis(100);
 const IDLE_STREAM: Duration = Duration::from_millis(1_500);
+const DELAY: Duration = Duration::from_secs(2);
+/// After a longer silence, clients would repeat their requests, and so add to the crowd.
+const CROWD_TIME: Duration = Duration::from_secs(9);
 const TICK: Duration = Duration::from_millis(100);
 
 #[derive(Default)]
@@ -43,6 +50,8 @@ pub(super) struct Gateway {
     cache: Mutex<BTreeMap<String, Vec<u8>>>,
     /// The bodies of the posts of batches, which have their ids as text.
     posted: Mutex<String>,
+    crowd: Mutex<usize>,
+    crowd_is_whole: Condvar,
 }
 
 impl Gateway {
@@ -58,18 +67,28 @@ impl Gateway {
         let (role, detail) = role.split_once(" with ").unwrap_or((role, ""));
         let (target, is_batch) = (request.target(), request.head.starts_with("POST /batches"));
         let reads_rows = target.contains("/rows") || target.starts_with("/query");
+        let is_long_poll = target.contains("wait=") && !target.contains("wait=0");
         let is_large = request.body.len() > LARGEST_REQUEST;
         let is_long = request.head.len() > LARGEST_REQUEST;
+        let role = match role.split_once(' ') {
+            Some((verb, route)) if route.starts_with('/') => target.starts_with(route).then_some(verb)?,
+            _ => role,
+        };
         let answer = match role {
             "answers posts" | "dies after a post" if is_batch => {
                 request.pass_to(url("current"));
                 own_error(detail)
             }
-            "down" => own_error(detail),
+            "down" | "bars" => own_error(detail),
             "bars posts" if is_batch => own_error(detail),
-            "refuses posts" if is_batch => {
-                let kind = ErrorKind::ALL.iter().find(|kind| kind.code().to_string() == detail);
-                nodes_error(*kind.unwrap(), "")
+            "refuses posts" if is_batch => refusal(detail),
+            "refuses" => refusal(detail),
+            "delays" => {
+                sleep(DELAY);
+                return None;
+            }
+            "awaits a crowd" if is_batch || target.starts_with("/state") => {
+                if self.joins_crowd_of(detail.parse().unwrap()) { refusal("30") } else { own_error("403") }
             }
             "cannot forward" if is_batch => nodes_error(ErrorKind::ValidatorNotReady, NOT_FORWARDED),
             "limits sizes" if is_large => own_error("413"),
@@ -94,17 +113,27 @@ impl Gateway {
             "ends idle streams" => return Some(pass_until_idle(request, url("restored"), client)),
             "never decides unknown batches" if is_batch => {
                 *self.posted.lock() += &String::from_utf8_lossy(&request.body);
-                return None;
+                request.pass_to(url("current"));
+                response("202 Accepted")
             }
-            "never decides unknown batches"
-                if target.starts_with("/batch_statuses") && !self.knows(request) =>
-            {
+            "never decides unknown batches" if is_long_poll && !self.knows(request) => {
                 return Some(client.peek(&mut [0]).map(drop));
             }
             "find fails" if target.starts_with("/find") => own_error("500"),
             _ => return None,
         };
         Some(client.write_all(&answer))
+    }
+
+    /// Whether so many requests have come together in time.
+    fn joins_crowd_of(&self, count: usize) -> bool {
+        let mut crowd = self.crowd.lock();
+        *crowd += 1;
+        if *crowd == count {
+            self.crowd_is_whole.notify_all();
+        }
+        self.crowd_is_whole.wait_while_for(&mut crowd, |crowd| *crowd < count, CROWD_TIME);
+        *crowd >= count
     }
 
     fn knows(&self, question: &Request) -> bool {
@@ -115,12 +144,16 @@ impl Gateway {
 }
 
 fn own_error(status: &str) -> Vec<u8> {
-    let Some(status) = status.strip_suffix(" as JSON") else {
+    let Some((status, code)) = status.split_once(" as JSON") else {
         return response_with(&format!("{status} Gateway Error"), "upstream reset");
     };
-    let error =
-        json!({"code": status.parse::<u16>().unwrap(), "title": "Error", "message": "upstream reset"});
-    json_response(status, &error)
+    let code: u32 = code.trim().parse().or(status.parse()).unwrap();
+    json_response(status, &json!({"code": code, "title": "Error", "message": "upstream reset"}))
+}
+
+/// A node's error with this code.
+pub(super) fn refusal(code: &str) -> Vec<u8> {
+    nodes_error(*ErrorKind::ALL.iter().find(|kind| kind.code().to_string() == code).unwrap(), "")
 }
 
 fn nodes_error(kind: ErrorKind, reason: &str) -> Vec<u8> {

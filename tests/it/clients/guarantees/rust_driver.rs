@@ -43,15 +43,17 @@ pub(super) fn start(user: &User, options: &Options) -> Driver {
 
 impl Performer {
     fn client(&self, finish: impl FnOnce(Builder) -> Builder) -> Client {
-        let Options { urls, token, timeout_ms } = &self.options;
+        let Options { urls, token, timeout_ms, connections } = &self.options;
         let builder = urls[1..].iter().fold(Client::builder(&urls[0]).no_proxy(), |it, url| it.fallback(url));
         let builder = token.iter().fold(builder, |it, token| it.token_for(&urls[0], token));
         let builder = timeout_ms.iter().fold(builder, |it, limit| it.timeout(Duration::from_millis(*limit)));
+        let builder = connections.iter().fold(builder, |it, limit| it.connections(*limit as usize));
         finish(builder).build().unwrap().retrying_for(self.options.patience())
     }
 
     fn perform(&self, client: &Client, order: &Value) -> Result<Value, Error> {
         let reader = if order["fresh"] == true { client.fresh() } else { client.clone() };
+        let reader = if order["no_retry"] == true { reader.retrying_for(Duration::ZERO) } else { reader };
         let (table, id) = (order["table"].as_str().unwrap_or("plain"), order["key"].as_i64().unwrap_or(0));
         let number = |name: &str| order[name].as_u64().unwrap();
         let row = || reader.row(table, &id.to_string());
@@ -65,6 +67,8 @@ impl Performer {
                 .rows
                 .first()
                 .map_or(json!(0), |it| it[0].clone()),
+            "state" => reader.state(&"ab".repeat(35).parse().unwrap()).map(|_| Value::Null)?,
+            "id_of" => client.id_of(&self.key.public_key()).map(|_| Value::Null)?,
             "post" => {
                 let large = load::raw("intkey", "1.0", vec![0; number("bytes") as usize]);
                 commit(load::fresh(&self.key, [large]))?

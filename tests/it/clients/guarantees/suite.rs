@@ -4,7 +4,8 @@
 //! A scenario has its `nodes`, each in a [role](play), and `steps`. A step first changes the roles to `then`, and gives
 //! an `order`. The answer must have the fields in `answer`, and come within `most_ms` but not before `least_ms`. At the
 //! end, the node N must have received the texts in `gets[N]`, and none of those in `never_gets[N]`. No node
-//! may have had more than `most_posts` posts of batches, or more than `most_connections` at once.
+//! may have had more than `most_posts` posts of batches, `most_probes` requests for `/healthz`, or `most_connections`
+//! at once. `timeout_ms` and `connections` are options of the client.
 //!
 //! A step may allow a second answer with `or`, and expect another one of the `commands`. Instead of an order, it may run
 //! a script in the user's `shell`, `deliver` the batches that nodes have held back, or make firewalls `forget` their
@@ -57,6 +58,7 @@ pub(super) fn run(
         urls: nodes.iter().map(serve).collect(),
         token,
         timeout_ms: scenario["timeout_ms"].as_u64(),
+        connections: scenario["connections"].as_u64(),
     };
     let mut driver = drivers::start(kind, user, &options);
     let mut version = Value::Null;
@@ -106,9 +108,11 @@ pub(super) fn run(
     for (at, node) in nodes.iter().enumerate() {
         let received = node.lock().received.to_lowercase();
         let connections = node.lock().firewall.most_connections();
-        for (field, count) in
-            [("most_posts", received.matches("post /batches").count()), ("most_connections", connections)]
-        {
+        for (field, count) in [
+            ("most_posts", received.matches("post /batches").count()),
+            ("most_probes", received.matches("get /healthz").count()),
+            ("most_connections", connections),
+        ] {
             if scenario[field].as_u64().is_some_and(|most| count as u64 > most) {
                 return Err(format!("node {at} has had {count}, which is more than {field}"));
             }
