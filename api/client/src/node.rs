@@ -164,7 +164,7 @@ impl Node {
         match &self.rules.on_retry {
             Some(hook) => hook(error),
             None => {
-                tracing::warn!(target: "dgt::http", %error, "a connection has gone silent; making a new one")
+                tracing::warn!(target: "dgt::http", %error, "a connection has gone silent; making a new one");
             }
         }
     }

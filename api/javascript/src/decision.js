@@ -88,8 +88,10 @@ export async function post(nodes, batch, wantsReceipts) {
     return await nodes.run(attempt, { isRead: false, sent: bytes.length });
   } catch (error) {
     if (error instanceof Rejected) throw error;
-    if (isOpen) throw new Undecided(batch, error);
-    throw error instanceof Unavailable ? (lastRefusal ?? error) : error;
+    const refusal = error instanceof Unavailable ? lastRefusal : error;
+    if (!isOpen && refusal instanceof NodeError && refusal.code !== null) throw refusal;
+    // Also if nothing has left: programs expect a node's refusal or this, and may safely post again.
+    throw new Undecided(batch, error);
   }
 }
 

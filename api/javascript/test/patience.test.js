@@ -64,14 +64,14 @@ test('an upload that moves outlasts the timeout', async context => {
   assert(performance.now() - began > 3900);
 });
 
-test('a batch that never left is not undecided', async context => {
+test('a batch that never left throws what released programs catch', async context => {
   const { url, close } = await serve(context, response => response.end('{}'));
   const client = new Client(url, { timeoutMs: 1000 });
   await client.networkId();
   await close();
   // A read uses up the connection that was kept.
   await assert.rejects(client.get('/blocks'), Unavailable);
-  await assert.rejects(client.submit(BATCH), { name: 'Unavailable', message: /ECONNREFUSED/ });
+  await assert.rejects(client.submit(BATCH), { name: 'Undecided', message: /ECONNREFUSED/ });
 });
 
 test('a signal ends a subscription while it connects', async context => {

@@ -26,7 +26,7 @@ def test_a_token_or_a_function_logs_in(tmp_path, key, name):
         assert intkey_value(client, name) == 1
         # The function fails before the post.
         answers = iter([writer])
-        with pytest.raises(dgt.Unavailable, match="`token` failed"):
+        with pytest.raises(dgt.OutcomeUnknown, match="`token` failed"):
             dgt.Client(node.url, timeout=0.5, token=lambda _: next(answers)).submit(batch)
         with closing(client.events()) as events:
             assert next(events).height == 1

@@ -77,8 +77,8 @@ def test_a_dead_first_address_costs_little(node, monkeypatch):
         assert time.monotonic() - began < 4
 
 
-def test_a_batch_that_never_left_is_not_of_unknown_outcome(closed_url, key, name):
-    with pytest.raises(dgt.Unavailable, match="refused"):
+def test_a_batch_that_never_left_raises_what_released_programs_catch(closed_url, key, name):
+    with pytest.raises(dgt.OutcomeUnknown, match="refused"):
         dgt.Client(closed_url, timeout=0.3).submit(intkey_batch(key, "set", name, 1))
 
 

@@ -4,6 +4,7 @@
 //! blocks of its own. A peer's stride follows its speed, so that a slow one does not hold up the runs behind its own.
 
 use std::collections::BTreeMap;
+use std::collections::btree_map::OccupiedEntry;
 use std::ops::Range;
 
 use ledger_types::ValidatorId;
@@ -87,6 +88,6 @@ impl ReadAhead {
 
     /// Removes the first run that begins at this height or below.
     pub(super) fn take(&mut self, height: u64) -> Option<(ValidatorId, BlockRange)> {
-        self.arrived.first_entry().filter(|first| *first.key() <= height).map(|first| first.remove())
+        self.arrived.first_entry().filter(|first| *first.key() <= height).map(OccupiedEntry::remove)
     }
 }

@@ -318,7 +318,7 @@ impl ExecutionThread {
             match is_readable {
                 true => tracing::error!(%block, "the stored body does not belong to its block"),
                 false => {
-                    tracing::warn!(%block, "a body is malformed, or names a batch that has left the pool")
+                    tracing::warn!(%block, "a body is malformed, or names a batch that has left the pool");
                 }
             }
             self.answer(Input::ProposalMissing { block, missing: Vec::new() });

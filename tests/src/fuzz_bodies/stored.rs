@@ -47,7 +47,11 @@ pub fn compact_body(input: &[u8]) -> bool {
     let Some(block) = pool.fill_in(Bytes::copy_from_slice(input)) else { return false };
     let compact =
         Inventory::read(inventory).leave_out_of(block.encode().into()).expect("a block has a compact form");
-    assert_eq!(pool.fill_in(compact).map(|again| again.encode()), Some(block.encode()));
+    // A changed batch with a known id becomes the pool's. In a node, the entries' root then differs.
+    let outline = |block: &Block| {
+        Vec::from_iter(block.entries.iter().map(|entry| (entry.batch_id(), entry.record().cloned())))
+    };
+    assert_eq!(pool.fill_in(compact).as_ref().map(outline), Some(outline(&block)));
     true
 }
 

@@ -79,7 +79,7 @@ fn race(addresses: &[SocketAddr], limit: Duration) -> io::Result<TcpStream> {
     let began = Instant::now();
     let (finish, results) = mpsc::channel();
     let mut failure = io::Error::from(ErrorKind::TimedOut);
-    for address in addresses.iter().copied() {
+    for &address in addresses {
         let (finish, left) = (finish.clone(), limit.saturating_sub(began.elapsed()));
         if left.is_zero() {
             break;

@@ -190,8 +190,7 @@ class Client:
     def submit(self, batch: Batch) -> None:
         """Posts a batch, and returns when it is committed. It is safe to submit the same batch again.
 
-        Raises `Rejected` if a block rejected it, and `OutcomeUnknown` if a node may have it. After any other `Error`,
-        no node has taken it in this call.
+        Raises `Rejected` or `NodeError` if the batch was refused, and `OutcomeUnknown` after any other failure.
         """
         self._submit(batch, {})
 

@@ -52,11 +52,12 @@ class Submission:
         except Rejected:
             raise
         except Error as error:
-            if self._is_open:
-                raise OutcomeUnknown(str(error), self._batch.id, self._batch) from error
-            if isinstance(error, Unavailable) and self._last_refusal:
+            if not self._is_open and isinstance(error, NodeError) and error.code is not None:
+                raise
+            if not self._is_open and isinstance(error, Unavailable) and self._last_refusal:
                 raise self._last_refusal from error
-            raise
+            # Also if nothing has left: programs expect a node's refusal or this, and may safely post again.
+            raise OutcomeUnknown(str(error), self._batch.id, self._batch) from error
 
     def _attempt(self, node: Node, limit: Limit) -> Any:
         status = None if node in self._takers else self._post(node, limit)

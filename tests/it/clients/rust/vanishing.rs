@@ -66,7 +66,7 @@ mod long {
         let waits: [(&str, &(dyn Fn() + Sync)); WAITERS] = [
             ("a stream", &|| assert!(stream.subscribe().after(0).next().unwrap().is_ok())),
             ("a long poll", &|| {
-                assert!(poll.statuses(&[&committed.header_signature], Duration::from_secs(300)).is_ok())
+                assert!(poll.statuses(&[&committed.header_signature], Duration::from_secs(300)).is_ok());
             }),
             ("a request without a limit", &|| {
                 let error = admin.send(&Request::post("/backups", &json!({})).timeout(None)).unwrap_err();
@@ -79,7 +79,7 @@ mod long {
                 );
             }),
             ("a download", &|| {
-                assert_says(&user.ok(&format!("dgt block list --url {reading} 2>&1")), "trying again")
+                assert_says(&user.ok(&format!("dgt block list --url {reading} 2>&1")), "trying again");
             }),
         ];
         std::thread::scope(|scope| {
