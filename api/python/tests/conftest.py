@@ -106,7 +106,9 @@ def key():
 
 @pytest.fixture
 def name():
-    return f"n{secrets.token_hex(8)}"
+    """It is also fit for a contract, whose prefix must not begin with 00."""
+    names = iter(lambda: f"n{secrets.token_hex(8)}", None)
+    return next(it for it in names if hashlib.sha512(it.encode()).digest()[0])
 
 
 @pytest.fixture

@@ -138,7 +138,7 @@ export async function cancelReturnsOnlyIfTheIdCannotPay(site) {
 export async function aDoubtfulAnswerLeavesTheOutcomeUnknown(site) {
   const { through } = await newPayer(site);
   const faults = {
-    'HTTP 403': atRoute(() => refusal(403, 1)),
+    'HTTP 403': atRoute(() => refusal(403, 129)),
     malformed: atRoute(() => Response.json({ data: {} })),
     'lacks the block': changing({ block_num: '0' }),
     'another transfer id': changing({ id: 'another' }),

@@ -5,12 +5,14 @@
 //! an `order`. The answer must have the fields in `answer`, and come within `most_ms` but not before `least_ms`. At the
 //! end, the node N must have received the texts in `gets[N]`, and none of those in `never_gets[N]`. No node
 //! may have had more than `most_posts` posts of batches, `most_probes` requests for `/healthz`, or `most_connections`
-//! at once. `timeout_ms` and `connections` are options of the client.
+//! at once. `timeout_ms` and `connections` are options of the client. One that keeps the cores busy, or needs idle ones
+//! for SQL, runs `alone`.
 //!
 //! A step may allow a second answer with `or`, and expect another one of the `commands`. Instead of an order, it may run
 //! a script in the user's `shell`, `deliver` the batches that nodes have held back, or make firewalls `forget` their
 //! connections.
 
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::time::Instant;
 
@@ -23,6 +25,9 @@ use tests::{front, workspace};
 use super::drivers::{self, Kind, Options};
 use super::scripted::{Scripted, play};
 use super::stage::Stage;
+
+/// Scenarios mostly wait. But if all drivers started at once, they would use up each other's time limits.
+const SIDE_BY_SIDE: usize = 8;
 
 /// The URLs of the stage's nodes, and its newest position.
 fn urls(stage: &Stage) -> Value {
@@ -151,17 +156,23 @@ fn plays_all_scenarios(kind: Kind, file: &str) {
     assert!(!scenarios.is_empty(), "DGT_SCENARIO selects nothing in {file}");
     let stage = Stage::new();
     let (user, urls) = (&stage.user(), &urls(&stage));
-    let failures = std::thread::scope(|scope| {
-        let play = |(at, scenario): (usize, &Value)| {
-            let mut names = urls.clone();
-            names["own_key"] = json!(100 + at);
-            run(kind, user, &names, scenario).map_err(|it| format!("{}: {it}", scenario["name"]))
-        };
-        let runs = Vec::from_iter(scenarios.iter().enumerate().map(|it| scope.spawn(move || play(it))));
-        Vec::from_iter(
-            runs.into_iter().filter_map(|it| it.join().unwrap_or_else(|_| Err("a panic".into())).err()),
-        )
+    let play = |at: usize| {
+        let mut names = urls.clone();
+        names["own_key"] = json!(100 + at);
+        let played = catch_unwind(AssertUnwindSafe(|| run(kind, user, &names, &scenarios[at])));
+        let failure = played.unwrap_or_else(|_| Err("a panic".into())).err();
+        failure.map(|it| format!("{}: {it}", scenarios[at]["name"]))
+    };
+    let (alone, beside): (Vec<_>, Vec<_>) =
+        (0..scenarios.len()).partition(|at| scenarios[*at]["alone"] == true);
+    let waiting = Mutex::new(beside.into_iter());
+    let next = || waiting.lock().next();
+    let mut failures = std::thread::scope(|scope| {
+        let player = |_| scope.spawn(|| Vec::from_iter(std::iter::from_fn(next).filter_map(play)));
+        let players = Vec::from_iter((0..SIDE_BY_SIDE).map(player));
+        Vec::from_iter(players.into_iter().flat_map(|it| it.join().unwrap()))
     });
+    failures.extend(alone.into_iter().filter_map(play));
     assert!(failures.is_empty(), "{}", failures.join("\n"));
 }
 
