@@ -49,7 +49,7 @@ pub struct Situation {
     /// In bytes per second, for the nodes at which the load is posted.
     pub capacity: u64,
     pub end_ms: u64,
-    /// The validator that is cut off while the others go on. It must vote again within [`RETURN_MS`].
+    /// The validator that is cut off while the others go on. It must vote again within a minute.
     #[serde(default)]
     pub absent: Option<usize>,
 }
