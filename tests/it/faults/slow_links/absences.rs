@@ -11,9 +11,10 @@ mod long {
     fn returns(mbit: f64, away_seconds: usize) {
         let back_at = CUT_AT + away_seconds;
         let needed_at = back_at + RETURN_SECONDS;
+        // Near peers make many blocks, so that the node misses more than it keeps proposals for.
         let steady = Steady {
             shape: Shape { clusters: 1, nodes: 4 },
-            links: Links { mbit, ..Links::SLOW },
+            links: Links { mbit, delay_ms: 1.0, ..Links::SLOW },
             load: 0.6,
             batch_bytes: (1_500.0 * mbit) as usize,
             seconds: needed_at + 8,
