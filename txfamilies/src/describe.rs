@@ -28,15 +28,14 @@ const JSON_BYTES: usize = 1_000;
 
 /// Describes what a committed transaction did, or returns `None` if the family is unknown.
 pub fn outcome(family: &str, version: &str, payload: &[u8], receipt: &Receipt) -> Option<String> {
-    match dec_command(family, version, payload) {
-        Some(command) => {
-            Some(command.summary(dec::Tally::of(receipt)) + dec::Reuse::of_version(version)?.remark())
-        }
+    match dec::Ticket::decode(family, version, payload) {
+        Some(ticket) => Some(ticket.summary(dec::Tally::of(receipt))),
         None => transaction(family, version, payload),
     }
 }
 
-/// Decodes the payload if it belongs to the only family whose committed transactions may do less than they ask for.
+/// Decodes the payload if it belongs to dec, whose committed transactions may do less than they ask for.
+/// [`dec::Ticket::decode`] also knows trades.
 pub fn dec_command(family: &str, version: &str, payload: &[u8]) -> Option<dec::Payload> {
     (family == "dec" && dec::Reuse::of_version(version).is_some())
         .then(|| dec::Payload::decode(payload).ok())?
@@ -51,9 +50,13 @@ pub fn transaction(family: &str, version: &str, payload: &[u8]) -> Option<String
         (container::FAMILY, container::Condition::VERSION) => {
             container::Condition::decode(payload).ok()?.to_string()
         }
-        ("dec", _) if let Some(reuse) = dec::Reuse::of_version(version) => {
-            dec::Payload::decode(payload).ok()?.to_string() + reuse.remark()
+        ("dec" | transfer::TRADE_FAMILY, _)
+            if let Some(ticket) = dec::Ticket::decode(family, version, payload) =>
+        {
+            return Some(ticket.summary(None));
         }
+        ("dec", _) if dec::Reuse::of_version(version).is_some() => return None,
+        (transfer::CLAIM_FAMILY, "1.0") => dec::ClaimPayload::decode(payload).ok()?.to_string(),
         ("intkey", "1.0") => of_intkey(&intkey::Payload::decode(payload, Protocol::NEWEST).ok()?),
         ("xo", "1.0") => of_xo(&xo::Payload::decode(payload).ok()?),
         (topology::FAMILY, "1.0") => of_declaration(&Declaration::decode(payload).ok()?),
@@ -94,6 +97,7 @@ pub fn state(address: &Address, value: &[u8]) -> Option<String> {
         container::NAMESPACE => (container::FAMILY, vec![container::describe_state(address, value)?]),
         dec::NAMESPACE => ("dec", vec![dec::DecRecord::decode(value).ok()?.to_string()]),
         transfer::NAMESPACE => ("dec", vec![dec::TransferRecord::decode(value).ok()?.to_string()]),
+        transfer::SIDE_NAMESPACE => ("dec", vec![dec::SideRecord::decode(value).ok()?.to_string()]),
         intkey::NAMESPACE => {
             let number = |item| if let Item::Unsigned(number) = item { Some(number) } else { None };
             let names = read_state(value).ok()?.into_iter();

@@ -10,9 +10,7 @@ use ledger_types::admin_keys::AdminKeys;
 use ledger_types::family::{ApplyError, Context, ContextError, DecodedValues, FamilyRegistry};
 use ledger_types::receipt::Event;
 use ledger_types::user::{Members, User};
-use ledger_types::{
-    Address, Hash, NetworkId, Protocol, PublicKey, Transaction, UnknownProtocol, limits, setting, transfer,
-};
+use ledger_types::{Address, NetworkId, Protocol, PublicKey, Transaction, UnknownProtocol, limits, setting};
 
 /// The state, plus the declared addresses, events and receipt data of the latest transaction.
 #[derive(Clone, Debug, Default)]
@@ -169,13 +167,22 @@ impl Context for MemoryContext {
         )))
     }
 
-    fn get_transfer(&mut self, key: &Hash) -> Result<Option<Bytes>, ContextError> {
-        Ok(self.state.get(&transfer::address(key)).cloned())
+    fn get_exempt(&mut self, address: &Address) -> Result<Option<Bytes>, ContextError> {
+        Ok(self.state.get(address).cloned())
     }
 
-    fn set_transfer(&mut self, key: &Hash, value: Bytes) -> Result<(), ContextError> {
-        self.state.insert(transfer::address(key), value);
+    fn set_exempt(&mut self, address: Address, value: Option<Bytes>) -> Result<(), ContextError> {
+        match value {
+            Some(value) => self.state.insert(address, value),
+            None => self.state.remove(&address),
+        };
         Ok(())
+    }
+
+    fn add_exempt_attributes(&mut self, attributes: Vec<(String, String)>) {
+        if let Some(event) = self.events.last_mut() {
+            event.attributes.extend(attributes);
+        }
     }
 
     /// Steps limit batches, and this context knows only transactions.

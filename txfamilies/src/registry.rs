@@ -5,7 +5,7 @@ use ledger_types::family::{FamilyDescription, FamilyRegistry, TransactionFamily}
 use crate::bgt::Bgt;
 use crate::code::CodeFamily;
 use crate::container::{ConditionFamily, ContainerFamily};
-use crate::dec::{Dec, OnceFamily};
+use crate::dec::{Dec, DecExtension};
 use crate::identity::IdentityFamily;
 use crate::intkey::Intkey;
 use crate::member::MemberFamily;
@@ -22,7 +22,7 @@ pub fn registry() -> Registry {
     Registry
 }
 
-static FAMILIES: [&dyn TransactionFamily; 12] = [
+static FAMILIES: [&dyn TransactionFamily; 14] = [
     &SettingsFamily,
     &Bgt,
     &Intkey,
@@ -35,10 +35,12 @@ static FAMILIES: [&dyn TransactionFamily; 12] = [
     &CodeFamily,
     &MemberFamily,
     &UserFamily,
+    &DecExtension::Trades,
+    &DecExtension::Claims,
 ];
 
 /// They are not described, so that lists keep one entry for each name.
-static LATER_VERSIONS: [&dyn TransactionFamily; 3] = [&ConditionFamily, &RemovalFamily, &OnceFamily];
+static LATER_VERSIONS: [&dyn TransactionFamily; 3] = [&ConditionFamily, &RemovalFamily, &DecExtension::Once];
 
 impl FamilyRegistry for Registry {
     fn find(&self, name: &str, version: &str) -> Option<&dyn TransactionFamily> {
@@ -80,6 +82,6 @@ mod tests {
         }
         assert!(registry().find("", "1.0").is_none());
         assert!(registry().find("Intkey", "1.0").is_none());
-        assert_eq!(registry().describe_all().len(), 12);
+        assert_eq!(registry().describe_all().len(), 14);
     }
 }

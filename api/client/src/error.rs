@@ -55,7 +55,7 @@ pub enum Error {
     #[error("{url}: {problem}")]
     Unexpected { url: String, problem: String },
     /// The node runs a version from before this feature.
-    #[error("{url} does not serve {feature}; that needs dgt 0.3.0 or later on the node")]
+    #[error("{url} does not serve {feature}; that needs a later version of dgt on the node")]
     Unsupported { url: String, feature: &'static str },
     /// The network has decided that the batch is invalid. Nothing of it took effect. Its
     /// [status](crate::Client::statuses) says whether that is final.

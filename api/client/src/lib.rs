@@ -14,6 +14,7 @@ mod items;
 mod known_contracts;
 mod lanes;
 mod members;
+mod money;
 mod node;
 mod private;
 pub mod proof;

@@ -106,7 +106,19 @@ impl Signer {
     /// Signs transactions as one batch. Those without a nonce get a random one.
     pub fn sign(&self, transactions: impl IntoIterator<Item = UnsignedTransaction>) -> Result<Batch> {
         let signed = transactions.into_iter().map(|transaction| self.sign_transaction(transaction));
-        self.key.round_of(signed.collect::<Result<_>>()?, FIRST_ROUND).map_err(Error::Signing)
+        self.batch_of(signed.collect::<Result<_>>()?)
+    }
+
+    pub(crate) fn batch_of(&self, transactions: Vec<Transaction>) -> Result<Batch> {
+        self.key.round_of(transactions, FIRST_ROUND).map_err(Error::Signing)
+    }
+
+    /// The same key, for no role.
+    pub(crate) fn without_role(&self) -> Self {
+        match self.actor {
+            Some(_) => Self { id: self.key.public_key(), actor: None, ..self.clone() },
+            None => self.clone(),
+        }
     }
 
     pub(crate) fn sign_transaction(&self, mut transaction: UnsignedTransaction) -> Result<Transaction> {
@@ -154,21 +166,21 @@ impl Signer {
         let hold = self.payload(hold, transfer_id, now_ms)?;
         self.sign([
             hold.transaction(self.account()),
-            self.call_after(&hold, (contract, version, payload.into()))?,
+            self.call_until(hold.expires_ms(), (contract, version, payload.into()))?,
         ])
     }
 
     /// The call that follows a hold in its batch, and expires with it.
-    pub(crate) fn call_after(
+    pub(crate) fn call_until(
         &self,
-        hold: &Payload,
+        expires_ms: u64,
         (contract, version, payload): (&str, &str, Vec<u8>),
     ) -> Result<UnsignedTransaction> {
         Ok(UnsignedTransaction {
             // No simulation sees the hold, so none can tell the addresses.
             inputs: vec![String::new()],
             outputs: vec![String::new()],
-            nonce: nonce::expiring(self.client.network_id()?, hold.expires_ms(), self.new_nonce()?),
+            nonce: nonce::expiring(self.client.network_id()?, expires_ms, self.new_nonce()?),
             ..UnsignedTransaction::new(contract, version, &[], payload)
         })
     }
@@ -197,6 +209,9 @@ impl Signer {
 /// A hold whose payee and arbiter is a contract.
 pub(crate) fn hold_for(contract: &str, amount: Decimal, name: Label, now_ms: u64, lasts: Duration) -> Order {
     let payee = AccountId::of_key(&contract::signer(contract));
-    let until_ms = now_ms.saturating_add(lasts.as_millis().try_into().unwrap_or(u64::MAX));
-    Order::Hold { name, payee, amount, until_ms, arbiter: Some(payee) }
+    Order::Hold { name, payee, amount, until_ms: end_ms(now_ms, lasts), arbiter: Some(payee) }
+}
+
+pub(crate) fn end_ms(now_ms: u64, lasts: Duration) -> u64 {
+    now_ms.saturating_add(lasts.as_millis().try_into().unwrap_or(u64::MAX))
 }

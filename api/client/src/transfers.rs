@@ -5,10 +5,9 @@ use dgt_api_types::{self as shape, ErrorKind, Vertex};
 use ledger_types::receipt::{Receipt, StateChange};
 use ledger_types::{Address, TransactionId};
 use txfamilies::dec::{
-    AccountId, Cancellation, Command, Execution, Label, Payer, Payload, PendingTransfer, Reuse, Transfer,
-    TransferSource, Violation,
+    AccountId, Cancellation, ContractCall, Execution, Instruction, Label, Payer, PendingTransfer, Reuse,
+    Ticket, Transfer, TransferSource, Violation,
 };
-use txfamilies::describe;
 use ureq::http::StatusCode;
 
 use crate::client::Client;
@@ -58,18 +57,31 @@ fn typed(answer: shape::Transfer, account: AccountId, tid: &Label) -> Option<Tra
         free_ms: if answer.once { u64::MAX } else { free_ms },
         pending: answer.pending.as_ref().map(typed_pending).transpose().ok()?,
         execution: answer.execution.as_ref().map(typed_execution).transpose().ok()?,
+        offer: answer.offer.as_ref().map(typed_execution).transpose().ok()?,
         cancellation: answer
             .cancellation
             .map(|it| Cancellation { transaction: it.transaction_id.0, time_ms: it.time_ms.0 }),
     })
 }
 
-fn typed_pending(pending: &shape::PendingOrder) -> Result<PendingTransfer, Violation> {
+pub(crate) fn typed_pending(pending: &shape::PendingOrder) -> Result<PendingTransfer, Violation> {
+    let instruction =
+        pending.order.as_ref().map(|order| Instruction::from_bytes(&order.encoded.0)).transpose()?;
+    let call = pending.call.as_ref().map(|call| ContractCall {
+        contract: call.contract.clone(),
+        version: call.version.clone(),
+        payload: call.payload.0.to_vec(),
+    });
+    let order = instruction.as_ref().and_then(Instruction::order);
     Ok(PendingTransfer {
-        command: pending.order.as_ref().map(|order| Command::from_bytes(&order.encoded.0)).transpose()?,
+        payer: Payer::Account(pending.account.parse()?),
+        tid: pending.id.parse()?,
+        // The owner reads the call, but signs only the hold.
+        call: call.filter(|call| order.is_some_and(|order| call.is_for(order))),
+        instruction,
         reuse: if pending.once { Reuse::Never } else { Reuse::AfterAWeek },
         transaction: pending.transaction_id,
-        approved_by: pending.approved_by.iter().map(|signer| signer.parse()).collect::<Result<_, _>>()?,
+        approved_by: accounts(&pending.approved_by)?,
         needed: pending.needed,
         lapses_ms: pending.lapses_ms.0,
     })
@@ -79,8 +91,13 @@ fn typed_execution(execution: &shape::Execution) -> Result<Execution, Violation>
     Ok(Execution {
         transaction: execution.transaction_id.0,
         time_ms: execution.time_ms.0,
-        command: Command::from_bytes(&execution.order.encoded.0)?,
+        instruction: Instruction::from_bytes(&execution.order.encoded.0)?,
+        approved_by: accounts(&execution.approved_by)?,
     })
+}
+
+fn accounts(texts: &[String]) -> Result<Vec<AccountId>, Violation> {
+    texts.iter().map(|text| text.parse()).collect()
 }
 
 /// A node's ledger as of one block, through routes that released nodes have.
@@ -138,12 +155,12 @@ impl TransferSource for RemoteLedger {
         Ok(None)
     }
 
-    fn payload(&self, id: TransactionId) -> Result<Option<Payload>> {
+    fn ticket(&self, id: TransactionId) -> Result<Option<Ticket>> {
         let shape::Transaction { header, payload, .. } = match self.client.transaction(&id) {
             Err(error) if error.is(ErrorKind::HistoryNotKept) => return Ok(None),
             found => found?,
         };
-        Ok(describe::dec_command(&header.family_name, &header.family_version, &payload.0))
+        Ok(Ticket::decode(&header.family_name, &header.family_version, &payload.0))
     }
 
     fn unreadable(&self, violation: Violation) -> Error {

@@ -259,6 +259,9 @@ The message of code 15 is only the reason. An unknown route returns 404 with the
             (154, 409),
             (155, 400),
             (156, 400),
+            (157, 400),
+            (158, 404),
+            (159, 400),
         ];
         let rows: Vec<_> = ErrorKind::ALL.iter().map(|kind| kind.row()).collect();
         assert!(rows.iter().map(|row| (row.0, row.1)).eq(expected));

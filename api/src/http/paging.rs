@@ -12,6 +12,9 @@ use super::envelope;
 use super::error::ApiResult;
 use super::query::PageRequest;
 
+/// How long one request searches a list that has no index.
+pub(crate) const SEARCH_TIME: Duration = Duration::from_millis(100);
+
 /// A filter for the items of a list.
 pub(crate) struct ListFilter<'a, T> {
     pub(crate) accepts: &'a dyn Fn(&T) -> bool,

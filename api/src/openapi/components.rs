@@ -5,9 +5,10 @@ use std::collections::BTreeMap;
 use dgt_api_types::{
     Accepted, Account, AccountSummary, Aliases, Answer, BalanceChange, Base64, Batch, BatchStatus, Block,
     CastVote, Certificate, Coin, Container, Data, ErrorAnswer, Family, Gate, Health, History, HolderReport,
-    Inclusion, KeyName, LegacyGate, List, LiveBlocks, Match, NamedRows, Network, Outcome, Pinned, Receipt,
-    Rejection, ResultSet, RevisionList, Row, RowChangeList, RowProof, Simulation, SimulationRequest,
-    Snapshot, Speed, SqlRequest, StateProof, StateValue, Status, Transaction, Transfer, Vertex, View,
+    Inclusion, KeyName, LegacyGate, List, LiveBlocks, Match, NamedRows, Network, Offer, Outcome,
+    PendingOrder, Pinned, Receipt, Rejection, ResultSet, RevisionList, Row, RowChangeList, RowProof,
+    Simulation, SimulationRequest, Snapshot, Speed, SqlRequest, StateProof, StateValue, Status, Token,
+    TokenHolder, Transaction, Transfer, Vertex, View,
 };
 use schemars::generate::SchemaSettings;
 use schemars::transform::RecursiveTransform;
@@ -60,6 +61,11 @@ pub(super) fn all() -> Map<String, Value> {
         ("TopologyAnswer", of!(Answer<Network>)),
         ("TransactionAnswer", of!(Answer<Transaction>)),
         ("TransactionList", of!(List<Transaction>)),
+        ("OfferList", of!(List<Offer>)),
+        ("PendingOrderList", of!(List<PendingOrder>)),
+        ("TokenAnswer", of!(Pinned<Token>)),
+        ("TokenHolderList", of!(List<TokenHolder>)),
+        ("TokenList", of!(List<Token>)),
         ("TransferAnswer", of!(Pinned<Transfer>)),
         ("VertexAnswer", of!(Pinned<Vertex>)),
         ("VertexList", of!(List<Vertex>)),

@@ -11,6 +11,7 @@ pub(crate) enum Parameter {
     /// A height with this description.
     PathHeight(&'static str),
     PathName,
+    PathToken,
     /// A text parameter with this name and description.
     Text(&'static str, &'static str),
     RowKey,
@@ -68,6 +69,7 @@ impl Parameter {
                 let schema = text("^[A-Za-z][A-Za-z0-9_.-]{0,62}$");
                 ("path", "name", true, schema, "The container's name (case-insensitive).")
             }
+            PathToken => ("path", "token", true, text("^[A-Z0-9]{3,12}$"), "The token's id."),
             Text(name, description) => ("query", *name, false, json!({"type": "string"}), *description),
             TransferId => {
                 let schema = json!({"type": "string", "minLength": 1, "maxLength": 64});

@@ -1,7 +1,6 @@
 //! `/transactions`: lists and returns transactions.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use axum::extract::State;
 use ledger_types::{Transaction, TransactionId};
@@ -9,13 +8,10 @@ use ledger_types::{Transaction, TransactionId};
 use crate::http::call::Call;
 use crate::http::envelope;
 use crate::http::error::{ApiResult, ErrorKind};
-use crate::http::paging::ListFilter;
+use crate::http::paging::{ListFilter, SEARCH_TIME};
 use crate::reading::listing::{page_of_chain, page_of_ids};
 use crate::reading::shapes;
 use crate::reading::shared::ApiContext;
-
-/// The time limit for one request that filters by signer or family. Neither field is indexed, so filtering is a scan.
-const SEARCH_TIME: Duration = Duration::from_millis(100);
 
 /// `GET /transactions`.
 pub(crate) async fn list(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {

@@ -79,6 +79,9 @@ pub struct Account {
     pub address: Address,
     #[schemars(with = "Amount")]
     pub balance: String,
+    /// A claim of its member to give it other owners. Nodes before version 0.5.0 leave it out.
+    #[serde(default)]
+    pub claim: Option<Claim>,
     pub frozen: bool,
     pub holds: Vec<Hold>,
     #[schemars(with = "Amount")]
@@ -94,7 +97,24 @@ pub struct Account {
     pub truncated: bool,
 }
 
-/// An order that awaits approval. The route for its transfer id says what it does.
+/// A member's claim to an account, which has not taken effect yet.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(inline)]
+pub struct Claim {
+    /// The time from which the member can complete it alone. Null if it always needs other votes.
+    pub alone_from_ms: Option<U64>,
+    pub lapses_ms: U64,
+    pub made_ms: U64,
+    /// How many votes complete it at once.
+    pub needed: usize,
+    /// The new owners.
+    pub owners: Signers,
+    /// The accounts of the members who have voted for it.
+    #[schemars(with = "Vec<AccountId>")]
+    pub votes: Vec<String>,
+}
+
+/// An order that awaits approval. `/dec/pending` says what it does.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(inline)]
 pub struct PendingSummary {
@@ -137,7 +157,7 @@ words! {
     } else Other
 }
 
-/// An entry in the history of an account.
+/// An entry in the history of an account. Its amounts are of `token`, or else of coins.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct BalanceChange {
     #[schemars(with = "Amount")]
@@ -145,12 +165,18 @@ pub struct BalanceChange {
     pub block_num: U64,
     #[schemars(with = "Amount")]
     pub change: String,
+    /// The item of a unique token.
+    #[serde(default)]
+    pub item: Option<String>,
+    /// The transfer id of the account that gave.
     pub tid: Option<String>,
     pub time_ms: U64,
+    #[serde(default)]
+    pub token: Option<String>,
     #[schemars(with = "Hex<128>")]
     pub transaction_id: TransactionId,
     pub verb: String,
-    /// The other party: an account, or the name of a pool.
+    /// The other party: an account, the name of a pool, or `supply` for tokens that are minted or burnt.
     pub with: String,
 }
 

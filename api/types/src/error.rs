@@ -266,4 +266,10 @@ error_table! {
         "The 'seen' or 'fresh' query parameter is invalid: "
     TransferIdInvalid 156 400 "Invalid Transfer Id"
         "The 'id' query parameter must be a transfer id: 1 to 64 bytes of UTF-8, percent-encoded."
+    TokenIdInvalid 157 400 "Invalid Token Id"
+        "A token id must be 3 to 12 characters from A-Z and 0-9, and must not be DEC."
+    TokenNotFound 158 404 "Token Not Found"
+        "No account has defined this token."
+    TokenHistoryUnsupported 159 400 "No History of Tokens"
+        "The history of a token begins with dgt.protocol 6, for which the members have not voted yet."
 }

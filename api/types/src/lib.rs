@@ -27,6 +27,7 @@ mod status;
 mod streams;
 mod time;
 #[doc(hidden)]
+mod tokens;
 pub mod transfer;
 mod transfer_ids;
 
@@ -41,8 +42,8 @@ pub use chain::{
     StateValue, Transaction, TransactionHeader, Vertex,
 };
 pub use coin::{
-    Account, AccountSummary, Alias, Aliases, BalanceChange, Coin, Hold, Holding, PendingSummary, Pools,
-    Signers, TokenKind,
+    Account, AccountSummary, Alias, Aliases, BalanceChange, Claim, Coin, Hold, Holding, PendingSummary,
+    Pools, Signers, TokenKind,
 };
 pub use containers::{
     Column, Container, ContainerKind, PrivateColumns, ResultSet, Row, RowChange, RowChangeList, RowProof,
@@ -76,7 +77,8 @@ pub use status::{
 };
 pub use streams::{BlockCommit, DeltaChange, StateDelta, SubscriptionMessage, SubscriptionRequest};
 pub use time::{chain_time_ms, time_ahead_ms};
-pub use transfer_ids::{Cancellation, Execution, Order, PendingOrder, Transfer, TransferStatus};
+pub use tokens::{Offer, Token, TokenHolder};
+pub use transfer_ids::{Cancellation, Execution, HeldCall, Order, PendingOrder, Transfer, TransferStatus};
 
 // The rest is there for the other crates of dgt.
 #[doc(hidden)]

@@ -4,7 +4,7 @@ use ledger_types::{Address, TransactionId};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::coin::{AccountId, Amount};
+use crate::coin::{AccountId, Amount, TokenKind};
 use crate::scalars::{Base64, Hex, U64, words};
 
 /// A transfer id of an account, as of one block.
@@ -24,6 +24,8 @@ pub struct Transfer {
     /// The time from which the id can be used again. Null if no use is known, or with `once`.
     pub free_ms: Option<U64>,
     pub id: String,
+    /// The opening of an offer. That moves nothing: `execution` follows when the buyer accepts.
+    pub offer: Option<Execution>,
     /// Whether the id is used for ever.
     pub once: bool,
     pub pending: Option<PendingOrder>,
@@ -38,6 +40,10 @@ words! {
         /// An order can use the id. It may have paid more than 7 days ago.
         Free = "free",
         Pending = "pending",
+        /// The id has opened an offer, which its buyer can accept.
+        Offered = "offered",
+        /// The id's offer has ended unaccepted.
+        Expired = "expired",
         Cancelled = "cancelled",
         Done = "done",
         /// The id is in use, but the node cannot tell for what.
@@ -45,7 +51,7 @@ words! {
     } else Other
 }
 
-/// A cancellation by the only owner whom the account needs.
+/// A cancellation by the only owner whom the account needs, or of an offer.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(inline)]
 pub struct Cancellation {
@@ -58,6 +64,9 @@ pub struct Cancellation {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(inline)]
 pub struct Execution {
+    /// The owners who approved it. It is empty for an account that belongs to its own key, and before protocol 6.
+    #[schemars(with = "Vec<AccountId>")]
+    pub approved_by: Vec<String>,
     pub order: Order,
     pub time_ms: U64,
     /// The transaction that had the last approval.
@@ -67,10 +76,15 @@ pub struct Execution {
 
 /// An order that awaits approval.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[schemars(inline)]
 pub struct PendingOrder {
+    #[schemars(with = "AccountId")]
+    pub account: String,
     #[schemars(with = "Vec<AccountId>")]
     pub approved_by: Vec<String>,
+    /// The call that a hold is for. Null also if the first approval does not show it.
+    pub call: Option<HeldCall>,
+    /// The transfer id.
+    pub id: String,
     pub lapses_ms: U64,
     pub needed: usize,
     /// Whether it will use its id for ever.
@@ -82,24 +96,64 @@ pub struct PendingOrder {
     pub transaction_id: TransactionId,
 }
 
-/// What an account does.
+/// The only call that can take a hold, whose name is its hash.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(inline)]
+pub struct HeldCall {
+    pub contract: String,
+    pub payload: Base64,
+    pub version: String,
+}
+
+/// What an account does. Its fields are enough to give the same order again, and those that its verb lacks are null.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Order {
-    /// Of `token`, or else of coins.
+    /// The account that `govern` changes.
+    #[schemars(with = "Option<AccountId>")]
+    pub account: Option<String>,
+    /// Of `token`, or else of coins. A `release` or `refund` has its hold's amount only while it is pending.
     #[schemars(with = "Option<Amount>")]
     pub amount: Option<String>,
     /// The arbiter of a new hold.
     #[schemars(with = "Option<AccountId>")]
     pub arbiter: Option<String>,
+    /// Of a new token.
+    #[schemars(with = "Option<Amount>")]
+    pub cap: Option<String>,
+    /// Of a new token.
+    pub decimals: Option<u8>,
     /// The whole order, encoded as in the id's record.
     pub encoded: Base64,
+    pub frozen: Option<bool>,
+    /// Of a new token.
+    pub kind: Option<TokenKind>,
+    #[schemars(with = "Option<Amount>")]
+    pub limit: Option<String>,
+    /// The transaction that made the hold that is released or refunded.
+    #[schemars(with = "Option<Hex<128>>")]
+    pub made_by: Option<TransactionId>,
     /// The name of a hold, or of a token's item.
     pub name: Option<String>,
+    /// The seller's transfer id of the offer that is accepted.
+    pub offer: Option<String>,
+    pub on: Option<bool>,
+    /// Of the hold that is released or refunded.
+    #[schemars(with = "Option<AccountId>")]
+    pub payee: Option<String>,
+    /// Of the hold that is released or refunded.
+    #[schemars(with = "Option<AccountId>")]
+    pub payer: Option<String>,
+    /// The coins for the tokens of a trade. In a `token_transfer`, nobody has to pay it.
+    #[schemars(with = "Option<Amount>")]
+    pub price: Option<String>,
+    pub spend_period: Option<u64>,
     /// The whole order in words, for people.
     pub text: String,
-    /// The account that gets something.
+    /// The account that gets something. In a trade, it is the other party.
     #[schemars(with = "Option<AccountId>")]
     pub to: Option<String>,
     pub token: Option<String>,
+    /// The end of a new hold, or of an offer.
+    pub until_ms: Option<U64>,
     pub verb: String,
 }

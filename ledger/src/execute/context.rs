@@ -13,9 +13,7 @@ use ledger_types::family::{ApplyError, Context, ContextError, DecodedValues, Tra
 use ledger_types::ids::ParseIdError;
 use ledger_types::receipt::{Event, Receipt, StateChange};
 use ledger_types::user::User;
-use ledger_types::{
-    Address, AddressPrefix, Hash, NetworkId, Protocol, PublicKey, Transaction, limits, transfer,
-};
+use ledger_types::{Address, AddressPrefix, NetworkId, Protocol, PublicKey, Transaction, limits, transfer};
 
 use super::contracts::{Deployed, Target};
 use super::effects::StateChanges;
@@ -72,9 +70,11 @@ pub(super) struct TransactionContext<'a> {
     before: &'a Before<'a>,
     scope: &'a BlockScope<'a>,
     changes: StateChanges,
-    /// The records of transfer ids. They are apart from `changes`, which count towards the batch's limits.
-    transfers: StateChanges,
+    /// The exempt records. They are apart from `changes`, which count towards the batch's limits.
+    exempt: StateChanges,
     events: Vec<Event>,
+    /// How many of `events` are not exempt.
+    counted_events: usize,
     data: Vec<Bytes>,
     receipt_bytes: usize,
     fault: Option<StoreError>,
@@ -107,8 +107,9 @@ impl<'a> TransactionContext<'a> {
             before,
             scope,
             changes: StateChanges::new(),
-            transfers: StateChanges::new(),
+            exempt: StateChanges::new(),
             events: Vec::new(),
+            counted_events: 0,
             data: Vec::new(),
             receipt_bytes: 0,
             fault: None,
@@ -174,7 +175,7 @@ impl<'a> TransactionContext<'a> {
     /// The transaction's changes and its receipt. The receipt lists the set operations first and then the deletes. Both
     /// lists are in address order.
     pub(super) fn finish(mut self, transaction: &Transaction) -> (StateChanges, Receipt) {
-        self.changes.extend(self.transfers);
+        self.changes.extend(self.exempt);
         let state_changes = StateChange::list(&self.changes);
         let events = self.events;
         let data = self.data;
@@ -208,14 +209,14 @@ impl<'a> TransactionContext<'a> {
 
     /// The value that the transaction sees.
     fn current(&mut self, address: &Address) -> Result<Option<Bytes>, ContextError> {
-        let layers = [&self.changes, &self.transfers, &self.batch.changes];
+        let layers = [&self.changes, &self.exempt, &self.batch.changes];
         let changed = layers.into_iter().find_map(|changes| changes.get(address)).cloned();
         changed.map_or_else(|| self.read(self.before.state(address)), Ok)
     }
 
-    fn may_use_transfers(&self) -> bool {
+    fn may_use_exempt(&self) -> bool {
         match self.family {
-            Family::Native(family) => family.keeps_transfers(),
+            Family::Native(family) => family.has_exempt_records(),
             // A module has no import for them. They are reached only by the built-in family that it calls.
             Family::Contract(..) => true,
             Family::External(_) => false,
@@ -231,7 +232,7 @@ impl<'a> TransactionContext<'a> {
     }
 
     fn may_write(&mut self, address: &Address) -> bool {
-        if self.scope.rules.protocol >= Protocol::V6 && transfer::is_in_namespace(address) {
+        if self.scope.rules.protocol >= Protocol::V6 && transfer::is_exempt(address) {
             return false;
         }
         if let Some(trace) = &mut self.batch.trace {
@@ -240,6 +241,15 @@ impl<'a> TransactionContext<'a> {
         }
         self.declared[self.input_count..].iter().any(|prefix| prefix.covers(address))
     }
+}
+
+/// The size of an event in its receipt.
+fn event_bytes(event: &Event) -> usize {
+    event.event_type.len() + attribute_bytes(&event.attributes) + event.data.len() + 12
+}
+
+fn attribute_bytes(attributes: &[(String, String)]) -> usize {
+    attributes.iter().map(|(key, value)| key.len() + value.len() + 8).sum()
 }
 
 impl Context for TransactionContext<'_> {
@@ -282,13 +292,14 @@ impl Context for TransactionContext<'_> {
         attributes: Vec<(String, String)>,
         data: Bytes,
     ) -> Result<(), ContextError> {
-        if self.events.len() >= limits::EVENTS_PER_TRANSACTION {
+        if self.counted_events >= limits::EVENTS_PER_TRANSACTION {
             let what = "the number of events";
             return Err(ContextError::Limit { what, limit: limits::EVENTS_PER_TRANSACTION });
         }
-        let attribute_bytes: usize = attributes.iter().map(|(key, value)| key.len() + value.len() + 8).sum();
-        self.grow_receipt(event_type.len() + attribute_bytes + data.len() + 12)?;
-        self.events.push(Event { event_type: event_type.to_owned(), attributes, data });
+        let event = Event { event_type: event_type.to_owned(), attributes, data };
+        self.grow_receipt(event_bytes(&event))?;
+        self.counted_events += 1;
+        self.events.push(event);
         Ok(())
     }
 
@@ -316,24 +327,40 @@ impl Context for TransactionContext<'_> {
         self.read(self.scope.rules.admin_keys(self.before.past))
     }
 
-    fn get_transfer(&mut self, key: &Hash) -> Result<Option<Bytes>, ContextError> {
-        let address = transfer::address(key);
-        if !self.may_use_transfers() {
-            return Err(ContextError::GetUnauthorized(address));
+    fn get_exempt(&mut self, address: &Address) -> Result<Option<Bytes>, ContextError> {
+        if !self.may_use_exempt() || !transfer::is_exempt(address) {
+            return Err(ContextError::GetUnauthorized(*address));
         }
-        let value = self.current(&address)?;
+        let value = self.current(address)?;
         self.batch.meter.count_exempt_read(value.as_ref().map_or(0, Bytes::len));
         Ok(value)
     }
 
-    fn set_transfer(&mut self, key: &Hash, value: Bytes) -> Result<(), ContextError> {
-        let address = transfer::address(key);
-        if !self.may_use_transfers() {
+    fn set_exempt(&mut self, address: Address, value: Option<Bytes>) -> Result<(), ContextError> {
+        if !self.may_use_exempt() || !transfer::is_exempt(&address) {
             return Err(ContextError::SetUnauthorized(address));
         }
-        self.batch.meter.count_exempt_write(value.len());
-        self.transfers.insert(address, Some(value));
+        self.batch.meter.count_exempt_writes(1, value.as_ref().map_or(0, Bytes::len));
+        self.exempt.insert(address, value);
         Ok(())
+    }
+
+    fn add_exempt_event(&mut self, event: Event) -> Result<(), ContextError> {
+        if !self.may_use_exempt() {
+            return self.add_event(&event.event_type, event.attributes, event.data);
+        }
+        self.batch.meter.count_exempt_writes(0, event_bytes(&event));
+        self.events.push(event);
+        Ok(())
+    }
+
+    fn add_exempt_attributes(&mut self, attributes: Vec<(String, String)>) {
+        if self.may_use_exempt()
+            && let Some(event) = self.events.last_mut()
+        {
+            self.batch.meter.count_exempt_writes(0, attribute_bytes(&attributes));
+            event.attributes.extend(attributes);
+        }
     }
 
     fn count_steps(&mut self, steps: usize) -> Result<(), ContextError> {

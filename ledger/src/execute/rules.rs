@@ -10,7 +10,7 @@ use ledger_types::contract::ContractSetting;
 use ledger_types::external::{self, ExternalFamily};
 use ledger_types::setting::PermittedFamily;
 use ledger_types::user::{Standing, User};
-use ledger_types::{Address, Batch, Protocol, PublicKey, identity, limits, setting};
+use ledger_types::{Address, Batch, Protocol, PublicKey, identity, limits, setting, transfer};
 use parking_lot::Mutex;
 
 use super::contracts::Deployed;
@@ -146,6 +146,7 @@ impl Rules {
             _ => false,
         };
         let is_meant = |listed: &str| listed == version || only_restricts && listed == "1.0";
+        let family = transfer::permitted_as(self.protocol, family);
         permitted.iter().filter(|rule| rule.family == family && is_meant(&rule.version)).any(|rule| {
             rule.namespaces.is_empty()
                 || outputs.iter().all(|output| rule.namespaces.iter().any(|space| output.starts_with(space)))

@@ -14,8 +14,9 @@
 //! A contract's fuel is added to its batch's work, whatever the outcome. Of an external transaction only the recorded
 //! writes count, because a replay cannot know what a processor read, or wrote in a rejected batch.
 //!
-//! The records of transfer ids are *exempt* from a batch's limits, so that a batch that fitted before protocol 6 still
-//! does. They count towards the block's. Each is small, and comes with a write of its account, which is not exempt.
+//! The records and events that protocol 6 adds to dec are *exempt* from a batch's limits, so that a batch that fitted
+//! before still does. They count towards the block's. They are small, and a few come with each write of an account, which
+//! is not exempt.
 
 use std::ops::AddAssign;
 
@@ -159,9 +160,9 @@ impl WorkMeter {
         self.exempt += Work { read_bytes, ..Work::default() };
     }
 
-    pub(super) fn count_exempt_write(&mut self, written_bytes: usize) {
+    pub(super) fn count_exempt_writes(&mut self, changes: usize, written_bytes: usize) {
         let steps = STEPS_PER_WRITTEN_BYTE.saturating_mul(written_bytes);
-        self.exempt += Work { changes: 1, written_bytes, steps, ..Work::default() };
+        self.exempt += Work { changes, written_bytes, steps, ..Work::default() };
     }
 
     /// Counts what one transaction has written. A transaction counts as at least one change. `receipt_bytes` is the

@@ -6,7 +6,7 @@ use ledger_types::acting::Actor;
 use ledger_types::admin_keys::AdminKeys;
 use ledger_types::identity::{self, BATCH_SIGNER};
 use ledger_types::user::{self, Lapse, Members, Standing, User};
-use ledger_types::{Batch, Protocol, PublicKey, Transaction, TransactionId, nonce, setting};
+use ledger_types::{Batch, Protocol, PublicKey, Transaction, TransactionId, nonce, setting, transfer};
 use parking_lot::Mutex;
 
 use super::key_filter::Rule;
@@ -180,10 +180,11 @@ impl SignerCheck<'_> {
 
     fn of_transaction_signers(&mut self, batch: &Batch) -> Result<Option<Denial>, StoreError> {
         let is_restricted = self.is_restricted;
-        let has_actors = self.permissions.people(self.state)?.protocol >= Protocol::V5;
+        let protocol = self.permissions.people(self.state)?.protocol;
+        let has_actors = protocol >= Protocol::V5;
         // Look up the role once for consecutive transactions of one family. Most batches have only one family.
         for run in batch.transactions.chunk_by(|a, b| a.header.family_name == b.header.family_name) {
-            let role = identity::family_role(&run[0].header.family_name);
+            let role = identity::family_role(transfer::permitted_as(protocol, &run[0].header.family_name));
             let Some(restriction) = self.restriction(&role)? else { continue };
             let mut permitted = None;
             for it in run.iter().filter(|it| is_restricted(it)) {

@@ -13,10 +13,10 @@ use crate::admin_keys::AdminKeys;
 use crate::contract::ContractEngine;
 use crate::ids::NetworkId;
 use crate::protocol::Protocol;
+use crate::receipt::Event;
 use crate::signature::PublicKey;
 use crate::transaction::Transaction;
 use crate::user::User;
-use crate::{Hash, transfer};
 
 /// Deterministic code that turns a payload into state changes.
 pub trait TransactionFamily: Send + Sync {
@@ -41,9 +41,9 @@ pub trait TransactionFamily: Send + Sync {
         false
     }
 
-    /// Whether the family may use [`Context::set_transfer`]. A node ignores this for a family that is not built in.
+    /// Whether the family may use [`Context::set_exempt`]. A node ignores this for a family that is not built in.
     #[doc(hidden)]
-    fn keeps_transfers(&self) -> bool {
+    fn has_exempt_records(&self) -> bool {
         false
     }
 
@@ -120,16 +120,32 @@ pub trait Context {
         Ok(Arc::default())
     }
 
-    /// Reads the [record of a transfer id](transfer), which no transaction declares.
+    /// Reads an [exempt record](crate::transfer), which no transaction declares.
     #[doc(hidden)]
-    fn get_transfer(&mut self, key: &Hash) -> Result<Option<Bytes>, ContextError> {
-        Err(ContextError::GetUnauthorized(transfer::address(key)))
+    fn get_exempt(&mut self, address: &Address) -> Result<Option<Bytes>, ContextError> {
+        Err(ContextError::GetUnauthorized(*address))
     }
 
-    /// Writes the [record of a transfer id](transfer), which no transaction declares.
+    /// Writes an [exempt record](crate::transfer), or deletes it.
     #[doc(hidden)]
-    fn set_transfer(&mut self, key: &Hash, _value: Bytes) -> Result<(), ContextError> {
-        Err(ContextError::SetUnauthorized(transfer::address(key)))
+    fn set_exempt(&mut self, address: Address, _value: Option<Bytes>) -> Result<(), ContextError> {
+        Err(ContextError::SetUnauthorized(address))
+    }
+
+    /// Adds an event that is exempt like those records, and that no calling contract gets.
+    #[doc(hidden)]
+    fn add_exempt_event(&mut self, event: Event) -> Result<(), ContextError> {
+        self.add_event(&event.event_type, event.attributes, event.data)
+    }
+
+    /// Adds attributes to the latest event, which are exempt in the same way.
+    #[doc(hidden)]
+    fn add_exempt_attributes(&mut self, _attributes: Vec<(String, String)>) {}
+
+    /// If a contract has called the family, the [hash](crate::contract::call_hash) of the call that it is executing.
+    #[doc(hidden)]
+    fn call_hash(&mut self) -> Result<Option<crate::Hash>, ContextError> {
+        Ok(None)
     }
 
     /// Counts [steps](crate::limits::STEPS) of computation that the bytes of payload and state do not cover. Fails

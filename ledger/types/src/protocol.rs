@@ -59,6 +59,11 @@ pub enum Protocol {
     /// Adds to V5:
     /// - a record for each transfer id of an account. A used id is named before any other rule of the family `dec`.
     /// - orders that use their transfer id for ever: version 1.1 of the family `dec`.
+    /// - cancellations by a frozen account.
+    /// - offers of tokens and their acceptance: the family `dgt_trade`, also for contracts that may call `dec`.
+    /// - a member's claim to an account of its own or of its roles: the family `dgt_claim`.
+    /// - holds that only one call of a contract can release.
+    /// - the event `dec/holding`, and the account and transfer id in the event `dec/approval`.
     V6,
 }
 

@@ -14,7 +14,7 @@ use dgt_client::Client;
 use dgt_client::api::BatchState;
 use ledger_types::BatchId;
 use ledger_types::hash::sha256;
-use txfamilies::dec::{Label, Payer, Payload};
+use txfamilies::dec::{Label, Payer, Ticket};
 
 use super::client::Connection;
 use super::statuses::statuses;
@@ -41,10 +41,10 @@ pub(super) struct OpenOrders {
 
 impl OpenOrders {
     /// `None` without a writable home folder.
-    pub(super) fn of(payer: Payer, tid: &Label, payload: &Payload) -> Option<Self> {
-        let id = format!("{} {payer} {}", payload.network?, tid.as_str());
+    pub(super) fn of(payer: Payer, tid: &Label, ticket: &Ticket) -> Option<Self> {
+        let id = format!("{} {payer} {}", ticket.network?, tid.as_str());
         let prefix = format!("order-{}-", sha256(&[id.as_bytes()]));
-        Some(Self { folder: unfinished_folder().ok()?, prefix, expires_ms: payload.expires_ms() })
+        Some(Self { folder: unfinished_folder().ok()?, prefix, expires_ms: ticket.expires_ms() })
     }
 
     /// Notes this run's batch. That must outlive a power cut, as the batch does.

@@ -59,14 +59,14 @@ pub(super) fn annotate(documents: &mut [Value], source: &dyn ReceiptSource) -> R
 /// Leaves the transactions whose receipts are needed, with their ids, in `undecided`.
 fn annotate_by_payload<'a>(
     document: &'a mut Value,
-    undecided: &mut Vec<(&'a mut Value, String, dec::Payload)>,
+    undecided: &mut Vec<(&'a mut Value, String, dec::Ticket)>,
 ) {
     if let Some(time) = time_of(document) {
         document[TIME] = time.into();
     }
     if let Some(transaction) = document.get("payload").and_then(|_| typed::<Transaction>(document).ok()) {
         let Transaction { header, header_signature: id, payload } = &transaction;
-        match describe::dec_command(&header.family_name, &header.family_version, &payload.0) {
+        match dec::Ticket::decode(&header.family_name, &header.family_version, &payload.0) {
             Some(command) if command.may_be_approval() => undecided.push((document, id.to_string(), command)),
             Some(command) => add_outcome(document, &command, None),
             None => {
@@ -84,20 +84,23 @@ fn annotate_by_payload<'a>(
     }
 }
 
-pub(super) fn add_outcome(transaction: &mut Value, command: &dec::Payload, tally: Option<dec::Tally>) {
-    // What a proof claims has the header's fields at its top.
-    let version = transaction.get("header").unwrap_or(transaction)["family_version"].as_str();
-    let reuse = version.and_then(dec::Reuse::of_version).unwrap_or_default();
-    transaction[SUMMARY] = (command.summary(tally) + reuse.remark()).into();
+pub(super) fn add_outcome(transaction: &mut Value, command: &dec::Ticket, tally: Option<dec::Tally>) {
+    transaction[SUMMARY] = command.summary(tally).into();
     transaction[OUTCOME] = command.outcome(tally).into();
 }
 
 /// What a transfer id has executed. Only a payment of coins has `amount` and `to`.
 pub(super) fn execution_document(execution: &dec::Execution) -> Value {
-    let dec::Execution { transaction, time_ms, command } = execution;
-    let mut document = json!({"command": command.to_string(), "time": utc(*time_ms), "transaction": TransactionId(*transaction)});
-    if let dec::Command::Order(dec::Order::Pay { to, amount, .. }) | dec::Command::Payout { to, amount, .. } =
-        command
+    let dec::Execution { transaction, time_ms, instruction, approved_by } = execution;
+    let mut document = json!({
+        "approved_by": Value::from_iter(approved_by.iter().map(ToString::to_string)),
+        "command": instruction.to_string(),
+        "time": utc(*time_ms),
+        "transaction": TransactionId(*transaction),
+    });
+    if let Some(
+        dec::Command::Order(dec::Order::Pay { to, amount, .. }) | dec::Command::Payout { to, amount, .. },
+    ) = instruction.command()
     {
         document["amount"] = amount.to_string().into();
         document["to"] = to.to_string().into();

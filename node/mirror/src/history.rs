@@ -61,7 +61,7 @@ impl HistoryRows {
         let (family, version) = (&header.family_name, &header.family_version);
         let summary = describe::outcome(family, version, payload, receipt);
         let outcome =
-            describe::dec_command(family, version, payload).map(|it| it.outcome(dec::Tally::of(receipt)));
+            dec::Ticket::decode(family, version, payload).map(|it| it.outcome(dec::Tally::of(receipt)));
         self.transactions.push(&[
             Bigint(at.height),
             Integer(at.position),

@@ -129,7 +129,7 @@ impl TransactionFamily for Bookkeeper {
         FamilyDescription { names: &["bookkeeper"], namespaces: &[transfer::NAMESPACE], ..Notary.describe() }
     }
 
-    fn keeps_transfers(&self) -> bool {
+    fn has_exempt_records(&self) -> bool {
         true
     }
 
@@ -137,7 +137,7 @@ impl TransactionFamily for Bookkeeper {
         match &transaction.payload[..] {
             b"set" => context.set(transfer::address(&RECORD_KEY), "paid".into())?,
             b"delete" => context.delete(transfer::address(&RECORD_KEY))?,
-            _ => context.set_transfer(&RECORD_KEY, "paid".into())?,
+            _ => context.set_exempt(transfer::address(&RECORD_KEY), Some("paid".into()))?,
         }
         Ok(())
     }
@@ -148,7 +148,7 @@ fn an_added_family_cannot_write_the_record_of_a_transfer_id() {
     let folder = tempdir().unwrap();
     let node = builder(folder.path()).family(Bookkeeper).start().unwrap();
     let address = transfer::address(&RECORD_KEY);
-    for way in ["set", "delete", "set_transfer"] {
+    for way in ["set", "delete", "set_exempt"] {
         let transaction = UnsignedTransaction::new("bookkeeper", "1.0", &[address], way.into());
         let message = Client::new(&node.url()).rejection(&signed_by("alice", &[transaction]));
         assert_says(&message, &format!("unauthorized address: ['{address}']"));

@@ -125,7 +125,21 @@ const UNTIL_PROTOCOL_2: [&str; 2] = ["open proposals may be at most ", "writes m
 
 /// Rejection messages that no released protocol can produce. An entry is a part of a string literal, or the path of a
 /// source file or folder, such as `txfamilies/src/weather`, whose code runs only under the later versions.
-const AFTER_PROTOCOL_5: &[&str] = &[" can be sent with once"];
+const AFTER_PROTOCOL_5: &[&str] = &[
+    " can be sent with once",
+    "only by the call that its owners",
+    "that its verb does not take",
+    "Seller and buyer must",
+    "An offer must end",
+    "The offer ",
+    "The seller",
+    "not opened with other owners",
+    "already has these owners",
+    "has made no such claim",
+    "claim or withdraw",
+    "the name of a role",
+    "offer or accept",
+];
 
 /// Rejection messages that protocol version 5 has replaced.
 const UNTIL_PROTOCOL_4: [&str; 1] = ["is removed"];

@@ -1,15 +1,16 @@
-//! Fuzzes the payloads of the `dec` family, and the records of its transfer ids.
+//! Fuzzes the payloads of the `dec` family, of its trades and claims, and the records that protocol 6 adds.
 
 use std::sync::LazyLock;
 
 use data_encoding::HEXLOWER;
 use ledger_types::setting::{AUTHORIZED_KEYS, DEC_FAUCET, PROTOCOL};
 use ledger_types::signature::Curve;
-use ledger_types::transfer;
+use ledger_types::transfer::{self, CLAIM_FAMILY, TRADE_FAMILY};
 use serde_json::Value;
 use txfamilies::dec::{
-    AccountId, Appointment, Command, Label, Order, Payload, Quantity, Reuse, Settlement, Signers, TokenId,
-    TokenKind, TransferRecord, Violation,
+    AccountId, Appointment, ClaimPayload, ClaimVerb, Command, Instruction, Label, Order, Payload, Quantity,
+    Reuse, Settlement, SideRecord, Signers, Ticket, TokenId, TokenKind, Trade, TradeTerms, TransferRecord,
+    Violation,
 };
 use txfamilies::{MemoryContext, registry, settings};
 
@@ -65,7 +66,7 @@ fn apply_under_6(payload: &[u8], reuse: Reuse) {
     let transaction = transaction_of_version("dec", reuse.version(), payload);
     let applied = state.apply(&registry(), &transaction);
     assert_ne!(applied, Err(Violation::Unbalanced.into()));
-    let records = records_in(&state);
+    let records = records_in(&state, transfer::NAMESPACE);
     assert!(records.iter().all(|record| dec_transfer_record(record)));
     if reuse == Reuse::Never && applied.is_ok() {
         let tid = TransferRecord::decode(&records[0]).expect("the record was read before").tid;
@@ -73,17 +74,51 @@ fn apply_under_6(payload: &[u8], reuse: Reuse) {
     }
 }
 
-fn records_in(state: &MemoryContext) -> Vec<Vec<u8>> {
-    let records = state.state().iter().filter(|(address, _)| transfer::is_in_namespace(address));
+fn records_in(state: &MemoryContext, namespace: &str) -> Vec<Vec<u8>> {
+    let records = state.state().iter().filter(|(address, _)| address.to_string().starts_with(namespace));
     records.map(|(_, value)| value.to_vec()).collect()
 }
 
-/// A client decodes a command from a node's answer, compares it with its own, and prints it.
+pub fn dec_trade(input: &[u8]) -> bool {
+    let mut state = STATE_UNDER_6.clone();
+    let applied = state.apply(&registry(), &transaction(TRADE_FAMILY, input));
+    assert_ne!(applied, Err(Violation::Unbalanced.into()));
+    assert!(records_in(&state, transfer::SIDE_NAMESPACE).iter().all(|record| dec_side_record(record)));
+    let Some(ticket) = Ticket::decode(TRADE_FAMILY, "1.0", input) else {
+        assert!(applied.is_err());
+        return false;
+    };
+    assert!(!ticket.to_string().contains(char::is_control));
+    assert_eq!(
+        Ticket::decode(TRADE_FAMILY, "1.0", &ticket.transaction(SIGNER.account).payload),
+        Some(ticket)
+    );
+    true
+}
+
+pub fn dec_claim(input: &[u8]) -> bool {
+    let applied = STATE_UNDER_6.clone().apply(&registry(), &transaction(CLAIM_FAMILY, input));
+    let Ok(claim) = ClaimPayload::decode(input) else {
+        assert!(applied.is_err());
+        return false;
+    };
+    assert!(!claim.to_string().contains(char::is_control));
+    assert_eq!(ClaimPayload::decode(&claim.transaction().payload), Ok(claim));
+    true
+}
+
+/// A client decodes an instruction from a node's answer, compares it with its own, and prints it.
 pub fn dec_command(input: &[u8]) -> bool {
-    let Ok(command) = Command::from_bytes(input) else { return false };
-    assert!(!command.to_string().contains(char::is_control));
-    assert!(command.repeats(&command));
-    assert_eq!(Command::from_bytes(&command.to_bytes()), Ok(command));
+    let Ok(instruction) = Instruction::from_bytes(input) else { return false };
+    assert!(!instruction.to_string().contains(char::is_control));
+    assert!(instruction.repeats(&instruction));
+    assert_eq!(Instruction::from_bytes(&instruction.to_bytes()), Ok(instruction));
+    true
+}
+
+pub fn dec_side_record(input: &[u8]) -> bool {
+    let Ok(record) = SideRecord::decode(input) else { return false };
+    assert!(!record.to_string().contains(char::is_control));
     true
 }
 
@@ -95,7 +130,40 @@ pub fn dec_transfer_record(input: &[u8]) -> bool {
 
 pub(super) fn command_seeds() -> Vec<Vec<u8>> {
     let decode = |seed: &Vec<u8>| Payload::decode(seed).expect("a seed should be valid");
-    seeds().iter().map(decode).map(|payload| payload.command.to_bytes()).collect()
+    let commands =
+        Vec::from_iter(seeds().iter().map(decode).map(|payload| Instruction::from(payload.command)));
+    commands.into_iter().chain(trades().map(Instruction::from)).map(|it| it.to_bytes()).collect()
+}
+
+fn trades() -> [Trade; 2] {
+    let other = AccountId::of_text("other");
+    let token = "GOLD".parse().expect("the id should be valid");
+    let terms = TradeTerms { token, quantity: Quantity::Amount(1.into()), price: 2.into() };
+    let offer = "sale".parse().expect("the id should be valid");
+    [
+        Trade::Offer { buyer: other, terms: terms.clone(), until_ms: 1_500 },
+        Trade::Accept { seller: other, offer, terms },
+    ]
+}
+
+pub(super) fn trade_seeds() -> Vec<Vec<u8>> {
+    let ticket = |trade| Ticket { tid: "sale".parse().ok(), ..Ticket::new(trade, 0) };
+    trades().map(|trade| ticket(trade).transaction(SIGNER.account).payload.to_vec()).into()
+}
+
+pub(super) fn claim_seeds() -> Vec<Vec<u8>> {
+    let verbs =
+        [ClaimVerb::Claim(Some(Signers::only(SIGNER.account))), ClaimVerb::Claim(None), ClaimVerb::Withdraw];
+    let claim =
+        |verb| ClaimPayload { member: SIGNER.key.public_key(), role: Some("treasury".to_owned()), verb };
+    verbs.map(|verb| claim(verb).transaction().payload.to_vec()).into()
+}
+
+/// The records of an open offer.
+pub(super) fn side_record_seeds() -> Vec<Vec<u8>> {
+    let mut state = STATE_UNDER_6.clone();
+    state.apply(&registry(), &transaction(TRADE_FAMILY, &trade_seeds()[0])).expect("a seed should be valid");
+    records_in(&state, transfer::SIDE_NAMESPACE)
 }
 
 /// The records of an execution, a cancellation and an order that awaits approval.
@@ -104,7 +172,7 @@ pub(super) fn record_seeds() -> Vec<Vec<u8>> {
     for payload in commands_with_ids() {
         state.apply(&registry(), &transaction("dec", &payload)).expect("a seed should be valid");
     }
-    records_in(&state)
+    records_in(&state, transfer::NAMESPACE)
 }
 
 fn commands_with_ids() -> [Vec<u8>; 5] {

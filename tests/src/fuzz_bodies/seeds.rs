@@ -278,6 +278,18 @@ pub(super) fn dec_command() -> Vec<Vec<u8>> {
     super::dec::command_seeds()
 }
 
+pub(super) fn dec_trade() -> Vec<Vec<u8>> {
+    super::dec::trade_seeds()
+}
+
+pub(super) fn dec_claim() -> Vec<Vec<u8>> {
+    super::dec::claim_seeds()
+}
+
+pub(super) fn dec_side_record() -> Vec<Vec<u8>> {
+    super::dec::side_record_seeds()
+}
+
 pub(super) fn dec_transfer_record() -> Vec<Vec<u8>> {
     super::dec::record_seeds()
 }

@@ -53,6 +53,10 @@ impl Board {
         Self { needed: signers.needed, terms, appointments: 0 }
     }
 
+    pub(super) fn tally(&self, approved_by: &[AccountId]) -> Tally {
+        Tally { approvals: approved_by.len(), needed: self.needed }
+    }
+
     pub(super) fn appoint(&mut self, signers: &Signers) {
         self.appointments += 1;
         let term = |member| self.terms.get(member).copied().unwrap_or(self.appointments);
@@ -136,33 +140,33 @@ pub struct Approvals {
 
 impl Approvals {
     /// Records an approval. If the command now has enough approvals, the caller must execute it, and mark its transfer
-    /// id as used.
+    /// id as used. Returns all who have approved it.
     pub(super) fn approve(
         &mut self,
         board: &Board,
         by: &Approver,
         tid: Option<&Label>,
         digest: [u8; 32],
-    ) -> Result<Tally, Violation> {
+    ) -> Result<Vec<AccountId>, Violation> {
         let term = self.admit(board, by)?;
         let Some(tid) = tid else {
             require!(board.needed == 1, NoTid);
-            return Ok(Tally { approvals: 1, needed: 1 });
+            return Ok(vec![by.signer]);
         };
         self.check_unused(tid, by)?;
         require!(self.cancelled_ms.get(&by.signer).is_none_or(|ms| *ms < by.signed_ms), Cancelled);
         let pending = self.pending.entry(tid.clone()).or_insert_with(|| PendingCommand::new(digest, by));
         require!(pending.digest == digest, DifferentCommand { tid: tid.clone() });
         let is_new = pending.approved_by.insert(by.signer, term).is_none();
-        let tally = Tally { approvals: pending.approved_by.len(), needed: board.needed };
-        if tally.is_complete() {
+        let approved_by = Vec::from_iter(pending.approved_by.keys().copied());
+        if board.tally(&approved_by).is_complete() {
             self.pending.remove(tid);
         } else {
             require!(is_new, ApprovedTwice);
             let begun = self.pending.values().filter(|pending| pending.begun_by == by.signer);
             require!(begun.count() <= PENDING_PER_SIGNER, TooManyPending);
         }
-        Ok(tally)
+        Ok(approved_by)
     }
 
     /// Withdraws the signer's approval for the command with this transfer id. Also voids the signer's earlier approvals

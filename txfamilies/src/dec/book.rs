@@ -4,13 +4,15 @@
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 
+use bytes::Bytes;
 use ledger_types::family::{ApplyError, Context};
 use ledger_types::receipt::Event;
-use ledger_types::{Address, NetworkId, Protocol, PublicKey};
+use ledger_types::{Address, Hash, NetworkId, Protocol, PublicKey};
 
 use super::address::RecordName;
 use super::names::{AccountId, Label};
 use super::records::{Account, Coin, DecRecord, RecordKind};
+use super::side_records::SideRecord;
 use super::supply::Supply;
 use super::transfer_record::TransferRecord;
 use super::violation::{Violation, require};
@@ -25,11 +27,20 @@ pub(super) struct Book<'a> {
 #[derive(Clone, Default)]
 struct BookDraft {
     slots: BTreeMap<Address, BookSlot>,
-    events: Vec<Event>,
-    /// The new record of the command's transfer id.
-    transfer: Option<TransferRecord>,
+    events: Vec<Emitted>,
+    /// The changes to records of transfer ids and to side records.
+    exempt: BTreeMap<Address, Option<Bytes>>,
     /// The net change in supply: the totals of the new records minus the totals of the records that they replace.
     difference: Supply,
+}
+
+/// What protocol 6 adds to receipts is [exempt](ledger_types::transfer).
+#[derive(Clone)]
+enum Emitted {
+    Event(Event),
+    ExemptEvent(Event),
+    /// More attributes of the event before.
+    ExemptAttributes(Vec<(String, String)>),
 }
 
 #[derive(Clone)]
@@ -54,6 +65,10 @@ impl<'a> Book<'a> {
     /// The key with which a signer signs now, which differs if it is a member that has replaced its admin key.
     pub(super) fn present_key(&mut self, signer: &PublicKey) -> Applied<PublicKey> {
         Ok(self.context.admin_keys()?.present(signer))
+    }
+
+    pub(super) fn call_hash(&mut self) -> Applied<Option<Hash>> {
+        Ok(self.context.call_hash()?)
     }
 
     pub(super) fn setting(&mut self, key: &str) -> Applied<Option<String>> {
@@ -88,7 +103,7 @@ impl<'a> Book<'a> {
 
     /// Returns the stored record of a transfer id, or a new record if none exists.
     pub(super) fn transfer(&mut self, account: AccountId, tid: &Label) -> Applied<TransferRecord> {
-        let Some(value) = self.context.get_transfer(&TransferRecord::key(account, tid))? else {
+        let Some(value) = self.get_exempt(&TransferRecord::address(account, tid))? else {
             return Ok(TransferRecord::unused(account, tid.clone()));
         };
         let record = TransferRecord::decode(&value)?;
@@ -96,8 +111,23 @@ impl<'a> Book<'a> {
         Ok(record)
     }
 
-    pub(super) fn put_transfer(&mut self, record: TransferRecord) {
-        self.draft.transfer = Some(record);
+    pub(super) fn put_transfer(&mut self, record: &TransferRecord) {
+        self.draft.exempt.insert(TransferRecord::address(record.account, &record.tid), Some(record.encode()));
+    }
+
+    pub(super) fn side_record(&mut self, address: &Address) -> Applied<Option<SideRecord>> {
+        Ok(self.get_exempt(address)?.map(|value| SideRecord::decode(&value)).transpose()?)
+    }
+
+    pub(super) fn put_side_record(&mut self, record: &SideRecord) {
+        let value = record.encode();
+        self.draft
+            .exempt
+            .extend(record.addresses().into_iter().map(|address| (address, Some(value.clone()))));
+    }
+
+    pub(super) fn delete_side_record(&mut self, record: &SideRecord) {
+        self.draft.exempt.extend(record.addresses().into_iter().map(|address| (address, None)));
     }
 
     pub(super) fn delete(&mut self, name: &RecordName) -> Applied {
@@ -105,7 +135,16 @@ impl<'a> Book<'a> {
     }
 
     pub(super) fn emit(&mut self, event: Event) {
-        self.draft.events.push(event);
+        self.draft.events.push(Emitted::Event(event));
+    }
+
+    pub(super) fn emit_exempt(&mut self, event: Event) {
+        self.draft.events.push(Emitted::ExemptEvent(event));
+    }
+
+    /// Adds attributes to the latest event.
+    pub(super) fn emit_exempt_attributes(&mut self, attributes: Vec<(String, String)>) {
+        self.draft.events.push(Emitted::ExemptAttributes(attributes));
     }
 
     /// Checks that an action would succeed, and discards its changes.
@@ -118,7 +157,7 @@ impl<'a> Book<'a> {
 
     /// Writes the changes to state.
     pub(super) fn commit(self) -> Applied {
-        let BookDraft { slots, events, transfer, difference } = self.draft;
+        let BookDraft { slots, events, exempt, difference } = self.draft;
         require!(difference.coins_add_up() && difference.unbalanced_token().is_none(), Unbalanced);
         for (address, slot) in slots.into_iter().filter(|(_, slot)| slot.is_changed) {
             match slot.record {
@@ -126,13 +165,24 @@ impl<'a> Book<'a> {
                 None => self.context.delete(address)?,
             }
         }
-        if let Some(record) = transfer {
-            self.context.set_transfer(&TransferRecord::key(record.account, &record.tid), record.encode())?;
+        for (address, value) in exempt {
+            self.context.set_exempt(address, value)?;
         }
-        for event in events {
-            self.context.add_event(&event.event_type, event.attributes, event.data)?;
+        for emitted in events {
+            match emitted {
+                Emitted::Event(it) => self.context.add_event(&it.event_type, it.attributes, it.data)?,
+                Emitted::ExemptEvent(event) => self.context.add_exempt_event(event)?,
+                Emitted::ExemptAttributes(attributes) => self.context.add_exempt_attributes(attributes),
+            }
         }
         Ok(())
+    }
+
+    fn get_exempt(&mut self, address: &Address) -> Applied<Option<Bytes>> {
+        match self.draft.exempt.get(address) {
+            Some(changed) => Ok(changed.clone()),
+            None => Ok(self.context.get_exempt(address)?),
+        }
     }
 
     fn replace(&mut self, name: &RecordName, record: Option<DecRecord>) -> Applied {

@@ -140,7 +140,7 @@ impl Command {
     }
 
     /// Whether this command asks for the same as an earlier one with its transfer id.
-    pub fn repeats(&self, earlier: &Self) -> bool {
+    pub(super) fn repeats(&self, earlier: &Self) -> bool {
         let [mut new, mut old] = [self, earlier].map(Self::as_requested);
         // A settlement need not say which hold of that name it means.
         if let Self::Order(Order::Settle { made_by: new, .. }) = &mut new
@@ -150,15 +150,6 @@ impl Command {
             *new = *old;
         }
         new == old || new.abridged() == old
-    }
-
-    /// The Borsh encoding, as in the record of a transfer id.
-    pub fn to_bytes(&self) -> Vec<u8> {
-        borsh::to_vec(self).expect("invariant: writing to a vector does not fail")
-    }
-
-    pub fn from_bytes(bytes: &[u8]) -> Result<Self, Violation> {
-        borsh::from_slice(bytes).map_err(|_| Violation::Unreadable)
     }
 
     pub fn verb(&self) -> &'static str {
@@ -342,4 +333,16 @@ impl TokenKind {
 pub enum Quantity {
     Amount(Decimal),
     Item(Label),
+}
+
+impl Quantity {
+    /// `None` for an item.
+    pub fn amount(&self) -> Option<Decimal> {
+        if let Self::Amount(amount) = self { Some(*amount) } else { None }
+    }
+
+    /// `None` for an amount.
+    pub fn item(&self) -> Option<&Label> {
+        if let Self::Item(item) = self { Some(item) } else { None }
+    }
 }

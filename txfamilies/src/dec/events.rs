@@ -4,11 +4,18 @@ use ledger_types::TransactionId;
 use ledger_types::receipt::{Event, Receipt};
 
 use super::approvals::Tally;
-use super::names::AccountId;
+use super::claim::PendingClaim;
+use super::names::{AccountId, Label, TokenId};
+use super::side_records::OpenOffer;
+use super::transfer::Payer;
 
 /// Emitted when an approval is recorded but more are needed. The attributes are `approvals` and `needed`.
+/// From protocol 6 on, an order or a payout also has `account`, `tid` and `verb`.
 pub const APPROVAL_EVENT: &str = "dec/approval";
 const BALANCE_EVENT: &str = "dec/balance";
+const HOLDING_EVENT: &str = "dec/holding";
+const OFFER_EVENT: &str = "dec/offer";
+const CLAIM_EVENT: &str = "dec/claim";
 
 /// A change to an account's balance. A command emits at most one such event per account, but a contract can give many
 /// commands in one transaction. An account's history needs no index, because the events form a linked list: the
@@ -35,10 +42,14 @@ impl BalanceChange {
     }
 
     pub fn of(event: &Event) -> Option<Self> {
-        if event.event_type != BALANCE_EVENT {
+        Self::read(event, BALANCE_EVENT)
+    }
+
+    fn read(event: &Event, event_type: &str) -> Option<Self> {
+        if event.event_type != event_type {
             return None;
         }
-        let get = |name| event.attributes.iter().find(|(key, _)| key == name).map(|(_, value)| value.clone());
+        let get = |name| attribute(event, name);
         Some(Self {
             account: get("account")?.parse().ok()?,
             change: get("change")?,
@@ -51,6 +62,10 @@ impl BalanceChange {
     }
 
     pub(super) fn event(self) -> Event {
+        event(BALANCE_EVENT, self.attributes())
+    }
+
+    fn attributes(self) -> impl Iterator<Item = (&'static str, String)> {
         let always = [
             ("account", self.account.to_string()),
             ("change", self.change),
@@ -60,7 +75,64 @@ impl BalanceChange {
         ];
         let tid = self.tid.map(|tid| ("tid", tid));
         let previous = self.previous.map(|id| ("previous", id.to_string()));
-        event(BALANCE_EVENT, always.into_iter().chain(tid).chain(previous))
+        always.into_iter().chain(tid).chain(previous)
+    }
+}
+
+/// A change to an account's holding of a token, from protocol 6 on. These events form a linked list like those of a
+/// balance, which begins at the holding's [`LastMove`](super::LastMove).
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct HoldingChange {
+    pub token: TokenId,
+    /// For a unique token, the item that moved.
+    pub item: Option<String>,
+    /// Its amounts are of the token. Its transfer id is that of the account that gave or minted them.
+    pub change: BalanceChange,
+}
+
+impl HoldingChange {
+    /// The other party when tokens are minted or burnt.
+    pub const SUPPLY: &str = "supply";
+
+    pub fn of(event: &Event) -> Option<Self> {
+        let change = BalanceChange::read(event, HOLDING_EVENT)?;
+        Some(Self { token: attribute(event, "token")?.parse().ok()?, item: attribute(event, "item"), change })
+    }
+
+    pub(super) fn event(self) -> Event {
+        let token =
+            [("token", self.token.to_string())].into_iter().chain(self.item.map(|item| ("item", item)));
+        event(HOLDING_EVENT, self.change.attributes().chain(token))
+    }
+}
+
+impl OpenOffer {
+    /// `status` is that which the offer's transfer id has now.
+    pub(super) fn event(&self, status: &str) -> Event {
+        let quantity = &self.terms.quantity;
+        let always = [
+            ("status", status.to_owned()),
+            ("seller", self.seller.to_string()),
+            ("buyer", self.buyer.to_string()),
+            ("tid", self.id.as_str().to_owned()),
+            ("token", self.terms.token.to_string()),
+            ("price", self.terms.price.to_string()),
+            ("until_ms", self.until_ms.to_string()),
+        ];
+        let amount = quantity.amount().map(|amount| ("amount", amount.to_string()));
+        let item = quantity.item().map(|item| ("item", item.as_str().to_owned()));
+        event(OFFER_EVENT, always.into_iter().chain(amount).chain(item))
+    }
+}
+
+impl PendingClaim {
+    pub(super) fn event(&self, status: &str) -> Event {
+        let attributes = [
+            ("status", status.to_owned()),
+            ("account", self.account.to_string()),
+            ("votes", self.votes.len().to_string()),
+        ];
+        event(CLAIM_EVENT, attributes)
     }
 }
 
@@ -82,6 +154,20 @@ impl Tally {
             [("approvals", self.approvals.to_string()), ("needed", self.needed.to_string())],
         )
     }
+
+    /// The attributes that say what awaits approval.
+    pub(super) fn subject(payer: Payer, tid: &Label, verb: &str) -> Vec<(String, String)> {
+        let account = match payer {
+            Payer::Pools => "pools".to_owned(),
+            Payer::Account(account) => account.to_string(),
+        };
+        let attributes = [("account", account), ("tid", tid.as_str().to_owned()), ("verb", verb.to_owned())];
+        attributes.into_iter().map(|(key, value)| (key.to_owned(), value)).collect()
+    }
+}
+
+fn attribute(event: &Event, name: &str) -> Option<String> {
+    event.attributes.iter().find(|(key, _)| key == name).map(|(_, value)| value.clone())
 }
 
 fn event(event_type: &str, attributes: impl IntoIterator<Item = (&'static str, String)>) -> Event {

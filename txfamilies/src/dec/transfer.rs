@@ -8,13 +8,15 @@ use ledger_types::receipt::Receipt;
 use ledger_types::{Address, TransactionId};
 
 use super::address::RecordName;
-use super::approvals::{Approvals, Board, Tally, WEEK_MS};
+use super::approvals::{Approvals, Board, PendingCommand, Tally, WEEK_MS};
 use super::command::{Command, Order};
+use super::contract_call::{ContractCall, is_hold_name};
 use super::events::BalanceChange;
+use super::instruction::{Instruction, Trade};
 use super::names::{AccountId, Label};
-use super::payload::Payload;
 use super::records::{Coin, DecRecord};
-use super::transfer_record::{Cancellation, Execution, NEVER_MS, Proposal, Reuse, TransferRecord};
+use super::ticket::Ticket;
+use super::transfer_record::{Cancellation, Execution, NEVER_MS, Reuse, TransferRecord};
 use super::violation::Violation;
 
 /// Each payer has its own transfer ids, approvals and signers.
@@ -25,12 +27,12 @@ pub enum Payer {
 }
 
 impl Payer {
-    /// The payer among whose ids the command's transfer id counts. Other commands ignore theirs.
-    pub fn of(command: &Command, account: AccountId) -> Option<Self> {
-        match command {
-            Command::Payout { .. } | Command::CancelPayout => Some(Self::Pools),
-            Command::Order(_) | Command::Cancel => Some(Self::Account(account)),
-            _ => None,
+    /// The payer among whose ids the instruction's transfer id counts. Other instructions ignore theirs.
+    pub fn of(instruction: &Instruction, account: AccountId) -> Option<Self> {
+        match instruction.command() {
+            Some(Command::Payout { .. } | Command::CancelPayout) => Some(Self::Pools),
+            Some(Command::Order(_) | Command::Cancel) | None => Some(Self::Account(account)),
+            Some(_) => None,
         }
     }
 
@@ -75,6 +77,8 @@ pub struct Transfer {
     pub execution: Option<Execution>,
     /// The cancellation that voided the id, unless a command was executed since.
     pub cancellation: Option<Cancellation>,
+    /// The opening of an offer. That moves nothing: `execution` follows when the buyer accepts.
+    pub offer: Option<Execution>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -82,6 +86,10 @@ pub enum TransferStatus {
     /// An order can use the id. It may have paid more than 7 days ago.
     Free,
     Pending,
+    /// The id has opened an offer, which its buyer can accept.
+    Offered,
+    /// The id's offer has ended unaccepted.
+    Expired,
     Cancelled,
     Done,
     /// The id is in use, but the node cannot tell for what.
@@ -91,8 +99,12 @@ pub enum TransferStatus {
 /// A command that awaits approval.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PendingTransfer {
+    pub payer: Payer,
+    pub tid: Label,
     /// `None` if it has no record, and was begun by a contract or in a block that the node no longer has.
-    pub command: Option<Command>,
+    pub instruction: Option<Instruction>,
+    /// The call that a hold is for. `None` also if the first approval does not show it.
+    pub call: Option<ContractCall>,
     pub reuse: Reuse,
     /// The transaction that had the first approval.
     pub transaction: TransactionId,
@@ -104,6 +116,35 @@ pub struct PendingTransfer {
 impl PendingTransfer {
     pub fn tally(&self) -> Tally {
         Tally { approvals: self.approved_by.len(), needed: self.needed }
+    }
+
+    /// Finds out what the approvals in a payer's record are for.
+    #[doc(hidden)]
+    pub fn find<S: TransferSource>(
+        source: &S,
+        (payer, signers): (Payer, &Board),
+        (tid, pending): (&Label, &PendingCommand),
+    ) -> Result<Self, S::Error> {
+        let transaction = TransactionId(pending.transaction);
+        let proposal = record_of(source, payer, tid)?.and_then(|record| record.proposal);
+        let reuse = proposal.as_ref().map_or(Reuse::AfterAWeek, |proposal| proposal.terms.reuse);
+        let recorded = proposal.map(|proposal| proposal.instruction);
+        let is_complete = recorded.as_ref().is_some_and(
+            |instruction| !matches!(instruction.order(), Some(Order::Hold { name, .. }) if is_hold_name(name)),
+        );
+        let first = if is_complete { None } else { source.ticket(transaction)? };
+        let (signed, call) = first.map_or((None, None), |ticket| (Some(ticket.instruction), ticket.call));
+        Ok(Self {
+            payer,
+            tid: tid.clone(),
+            instruction: recorded.or(signed),
+            call,
+            reuse,
+            transaction,
+            approved_by: pending.approved_by.keys().copied().collect(),
+            needed: signers.needed,
+            lapses_ms: pending.lapses_ms,
+        })
     }
 }
 
@@ -126,7 +167,7 @@ pub trait TransferSource {
     ) -> Result<Option<Receipt>, Self::Error>;
 
     /// `None` for a transaction of another family, such as a contract's call.
-    fn payload(&self, transaction: TransactionId) -> Result<Option<Payload>, Self::Error>;
+    fn ticket(&self, transaction: TransactionId) -> Result<Option<Ticket>, Self::Error>;
 
     fn unreadable(&self, violation: Violation) -> Self::Error;
 }
@@ -138,7 +179,13 @@ impl Transfer {
             None if self.free_ms <= self.time_ms => TransferStatus::Free,
             None if self.cancellation.is_some() => TransferStatus::Cancelled,
             None if self.execution.is_some() => TransferStatus::Done,
-            None => TransferStatus::Used,
+            None => match self.offer.as_ref().map(|opening| &opening.instruction) {
+                Some(Instruction::Trade(Trade::Offer { until_ms, .. })) if self.time_ms < *until_ms => {
+                    TransferStatus::Offered
+                }
+                Some(_) => TransferStatus::Expired,
+                None => TransferStatus::Used,
+            },
         }
     }
 
@@ -158,16 +205,13 @@ impl Transfer {
             pending: None,
             execution: None,
             cancellation: None,
+            offer: None,
         };
-        let mut proposal = None;
-        if let Payer::Account(account) = payer
-            && let Some(record) =
-                read(source, &TransferRecord::address(account, tid), TransferRecord::decode)?
-        {
+        if let Some(record) = record_of(source, payer, tid)? {
             transfer.free_ms = record.free_ms;
             transfer.execution = record.execution;
             transfer.cancellation = record.cancellation;
-            proposal = record.proposal;
+            transfer.offer = record.offer;
         }
         let Some((mut approvals, signers)) = approvals_of(source, &payer.record(tid))? else {
             return Ok(transfer);
@@ -177,20 +221,8 @@ impl Transfer {
             transfer.add_unrecorded_use(source)?;
         }
         approvals.prune(&signers, transfer.time_ms);
-        if let Some(pending) = approvals.pending.remove(tid) {
-            let transaction = TransactionId(pending.transaction);
-            let (command, reuse) = match proposal {
-                Some(Proposal { command, terms }) => (Some(command), terms.reuse),
-                None => (source.payload(transaction)?.map(|payload| payload.command), Reuse::AfterAWeek),
-            };
-            transfer.pending = Some(PendingTransfer {
-                command,
-                reuse,
-                transaction,
-                approved_by: pending.approved_by.into_keys().collect(),
-                needed: signers.needed,
-                lapses_ms: pending.lapses_ms,
-            });
+        if let Some(pending) = approvals.pending.get(tid) {
+            transfer.pending = Some(PendingTransfer::find(source, (payer, &signers), (tid, pending))?);
         }
         Ok(transfer)
     }
@@ -209,19 +241,22 @@ impl Transfer {
         let address = self.payer.record(&self.tid).address();
         let Some(receipt) = source.first_write(time_ms, &address, lists_id)? else { return Ok(()) };
         let transaction = receipt.transaction.0;
-        let command = source.payload(receipt.transaction)?.map(|payload| payload.command);
-        match command.or_else(|| self.payment_in(&receipt)) {
-            Some(Command::Cancel | Command::CancelPayout) => {
-                self.cancellation = Some(Cancellation { transaction, time_ms });
+        let instruction = source.ticket(receipt.transaction)?.map(|ticket| ticket.instruction);
+        match instruction.or_else(|| self.payment_in(&receipt)) {
+            Some(cancel) if cancel.is_cancel() => {
+                self.cancellation = Some(Cancellation { transaction, time_ms })
             }
-            Some(command) => self.execution = Some(Execution { transaction, time_ms, command }),
+            Some(instruction) => {
+                self.execution =
+                    Some(Execution { transaction, time_ms, instruction, approved_by: Vec::new() });
+            }
             None => {}
         }
         Ok(())
     }
 
     /// No payload has the command that a contract gave, but the events show a plain payment in full.
-    fn payment_in(&self, receipt: &Receipt) -> Option<Command> {
+    fn payment_in(&self, receipt: &Receipt) -> Option<Instruction> {
         let Payer::Account(account) = self.payer else { return None };
         let changes = BalanceChange::find(receipt, account);
         let mut with_id =
@@ -231,6 +266,15 @@ impl Transfer {
             Some(Order::Pay { to: change.with.parse().ok()?, amount, purchase: None }.into())
         })
     }
+}
+
+fn record_of<S: TransferSource>(
+    source: &S,
+    payer: Payer,
+    tid: &Label,
+) -> Result<Option<TransferRecord>, S::Error> {
+    let Payer::Account(account) = payer else { return Ok(None) };
+    read(source, &TransferRecord::address(account, tid), TransferRecord::decode)
 }
 
 /// The approvals in a payer's record, and those who may give them.

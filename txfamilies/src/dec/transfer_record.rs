@@ -12,16 +12,18 @@
 //! - **D1** An account's id executes at most once within 7 days, and never again after it did with [`Reuse::Never`].
 //! - **D2** No client says "not paid" of a paid id that is still in use (`dgt_client::Wallet`).
 //! - **D3** A finished payment with `record_only` makes no later payment cost more.
+//! - **D4** Both sides of a trade move, or neither (`rules::trades`).
 //! - **D5** Coins and tokens are conserved (`book`), and protocols 1 to 5 give the same blocks as ever.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use bytes::Bytes;
 use ledger_types::hash::sha256;
-use ledger_types::{Address, Hash, transfer};
+use ledger_types::{Address, transfer};
 
 use super::approvals::{Approver, WEEK_MS};
-use super::command::Command;
+use super::instruction::{Instruction, Trade};
 use super::names::{AccountId, Label};
+use super::side_records::OpenOffer;
 use super::violation::Violation;
 
 /// The first byte of a record. A later protocol can tell its own layout from this one by it.
@@ -93,18 +95,22 @@ pub struct TransferRecord {
     pub execution: Option<Execution>,
     /// It counts only while the account has approvals for the id, since those lapse without a transaction.
     pub(super) proposal: Option<Proposal>,
+    /// The opening of an offer. That moves nothing: `execution` follows when the buyer accepts.
+    pub offer: Option<Execution>,
 }
 
-/// A command that took effect.
+/// An instruction that took effect.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Execution {
     /// The id of the transaction that had the last approval.
     pub transaction: [u8; 64],
     pub time_ms: u64,
-    pub command: Command,
+    pub instruction: Instruction,
+    /// The owners who approved it. It is empty for an account that belongs to its own key, and before protocol 6.
+    pub approved_by: Vec<AccountId>,
 }
 
-/// A `cancel` by the only signer that a payer needs.
+/// A `cancel` by the only signer that a payer needs, or of an offer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Cancellation {
     pub transaction: [u8; 64],
@@ -115,12 +121,13 @@ pub struct Cancellation {
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub(super) struct Proposal {
     pub(super) terms: IdTerms,
-    pub(super) command: Command,
+    pub(super) instruction: Instruction,
 }
 
 impl TransferRecord {
     pub fn address(account: AccountId, tid: &Label) -> Address {
-        transfer::address(&Self::key(account, tid))
+        // All accounts have the same length, so no two pairs give the same text.
+        transfer::address(&sha256(&[account.to_string().as_bytes(), tid.as_str().as_bytes()]))
     }
 
     pub fn decode(value: &[u8]) -> Result<Self, Violation> {
@@ -133,13 +140,18 @@ impl TransferRecord {
         self.free_ms == NEVER_MS
     }
 
-    pub(super) fn unused(account: AccountId, tid: Label) -> Self {
-        Self { account, tid, free_ms: 0, cancellation: None, execution: None, proposal: None }
+    /// The offer that this id has opened, unless it was accepted or cancelled. It may have expired.
+    pub(super) fn unanswered_offer(&self) -> Option<OpenOffer> {
+        let opening =
+            self.offer.as_ref().filter(|_| self.execution.is_none() && self.cancellation.is_none())?;
+        let Instruction::Trade(Trade::Offer { buyer, terms, until_ms }) = opening.instruction.clone() else {
+            return None;
+        };
+        Some(OpenOffer { seller: self.account, id: self.tid.clone(), buyer, terms, until_ms })
     }
 
-    /// All accounts have the same length, so no two pairs give the same text.
-    pub(super) fn key(account: AccountId, tid: &Label) -> Hash {
-        sha256(&[account.to_string().as_bytes(), tid.as_str().as_bytes()])
+    pub(super) fn unused(account: AccountId, tid: Label) -> Self {
+        Self { account, tid, free_ms: 0, cancellation: None, execution: None, proposal: None, offer: None }
     }
 
     pub(super) fn encode(&self) -> Bytes {
@@ -151,18 +163,33 @@ impl TransferRecord {
         self.free_ms <= by.earliest_ms() && !has_paid
     }
 
-    pub(super) fn execute(&mut self, Proposal { terms, command }: Proposal, by: &Approver) {
+    pub(super) fn execute(&mut self, proposal: Proposal, by: &Approver, mut approved_by: Vec<AccountId>) {
+        let Proposal { terms, instruction } = proposal;
         self.free_ms = match terms.reuse {
             Reuse::AfterAWeek => by.now_ms.saturating_add(WEEK_MS),
             Reuse::Never => NEVER_MS,
         };
-        self.execution = Some(Execution { transaction: by.transaction, time_ms: by.now_ms, command });
+        if approved_by == [self.account] {
+            approved_by.clear();
+        }
+        let place = if instruction.is_offer() { &mut self.offer } else { &mut self.execution };
+        *place =
+            Some(Execution { transaction: by.transaction, time_ms: by.now_ms, instruction, approved_by });
         self.cancellation = None;
         self.proposal = None;
     }
 
+    /// The buyer's last approval executes the seller's offer.
+    pub(super) fn accept_offer(&mut self, by: &Approver) {
+        let accepted = |opening| Execution { transaction: by.transaction, time_ms: by.now_ms, ..opening };
+        self.execution = self.offer.clone().map(accepted);
+    }
+
+    /// An offer's id stays used for ever.
     pub(super) fn void(&mut self, by: &Approver) {
-        self.free_ms = by.now_ms.saturating_add(WEEK_MS);
+        if self.offer.is_none() {
+            self.free_ms = by.now_ms.saturating_add(WEEK_MS);
+        }
         self.cancellation = Some(Cancellation { transaction: by.transaction, time_ms: by.now_ms });
     }
 }

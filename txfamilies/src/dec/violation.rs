@@ -125,7 +125,7 @@ rules! {
             "The limit must be more than 0 and at most {bound}"
         PeriodBound { bound: u64 } "An account's spend period is at least the minimum set for the account."
             "The spend period must be at least {bound} s"
-        Frozen { account: AccountId } "A frozen account can receive funds, but cannot issue commands or sell."
+        Frozen { account: AccountId } "A frozen account can receive funds, but not give orders or sell. From protocol 6 on, it can cancel."
             "The account {account} is frozen"
         SwitchedOff "An account that is switched off cannot send coins or tokens."
             "The account is switched off"
@@ -225,6 +225,38 @@ rules! {
     "Version 1.1" {
         OnceWithoutOrder "Version 1.1 (`once`) takes no payout, no cancellation and no order without a transfer id."
             "Only an account's order with a transfer id can be sent with once"
+    }
+    "Holds for one call" {
+        HoldForCall "From protocol 6 on, a hold that is named after a call is released only by its arbiter, in that call."
+            "The hold can be released only by the call that its owners have approved"
+    }
+    "Trades and claims" {
+        UnknownField "A payload of `dgt_trade` or `dgt_claim` has only the fields of its verb."
+            "The payload has a field that its verb does not take"
+        TradeParties "An account does not trade with itself."
+            "Seller and buyer must be different accounts"
+        OfferTime "An offer lasts at most 366 days."
+            "An offer must end in the future, within 366 days"
+        NoOffer { id: Label } "An offer is open once the seller's owners have approved it."
+            "The seller has opened no offer {id} for this account"
+        OfferAccepted { id: Label } "An offer is accepted only once."
+            "The offer {id} has already been accepted"
+        OfferCancelled { id: Label } "Until an offer is accepted, any one owner of the seller can cancel it."
+            "The offer {id} was cancelled"
+        OfferExpired { id: Label } "An offer is accepted before its end."
+            "The offer {id} has expired"
+        DifferentTerms { offered: String } "The buyer repeats the offer's token, quantity and price."
+            "The offer is {offered}"
+        SellerSwitchedOff "The seller is neither frozen nor switched off when its offer is accepted."
+            "The seller's account is switched off"
+        SellerLacks { lot: String } "An offer reserves nothing, so the seller must have the tokens when it is accepted."
+            "The seller does not have {lot}"
+        NotClaimable "A member claims only an account that was opened with other owners than its key."
+            "The account was not opened with other owners"
+        SameOwners "A claim changes the account's owners."
+            "The account already has these owners"
+        NoClaim "Other members vote only for the claim that the account's own member has made, within 30 days."
+            "The account's member has made no such claim"
     }
 }
 

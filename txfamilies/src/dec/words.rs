@@ -4,11 +4,15 @@
 use std::fmt::{self, Display, Formatter};
 
 use super::approvals::Signers;
+use super::claim::{ClaimPayload, ClaimVerb};
 use super::command::{AccountOptions, Command, Order, Quantity, Settlement};
 use super::decimal::Decimal;
+use super::instruction::{Instruction, Trade, TradeTerms};
 use super::payload::Payload;
 use super::payload::encode::status;
 use super::records::DecRecord;
+use super::side_records::SideRecord;
+use super::ticket::Ticket;
 use super::transfer_record::TransferRecord;
 
 /// Writes `, name value` if there is a value.
@@ -21,6 +25,57 @@ impl Display for Payload {
         self.command.fmt(f)?;
         detail(f, "by", self.by)?;
         detail(f, "transfer id", self.tid.as_ref())
+    }
+}
+
+impl Display for Ticket {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        self.instruction.fmt(f)?;
+        detail(f, "by", self.by)?;
+        detail(f, "transfer id", self.tid.as_ref())
+    }
+}
+
+impl Display for Instruction {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Command(command) => command.fmt(f),
+            Self::Trade(Trade::Offer { buyer, terms, until_ms }) => {
+                write!(f, "offer {terms} to {buyer} until Unix time {}", Decimal::of(*until_ms, 3))
+            }
+            Self::Trade(Trade::Accept { seller, offer, terms }) => {
+                write!(f, "buy {terms} from {seller}, accepting offer {offer}")
+            }
+        }
+    }
+}
+
+impl Display for TradeTerms {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        write!(f, "{} of {} for {} coins", self.quantity, self.token, self.price)
+    }
+}
+
+impl Display for ClaimPayload {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        let account = self.account();
+        match &self.verb {
+            ClaimVerb::Claim(Some(owners)) => write!(f, "vote to give {account} to the owners {owners}"),
+            ClaimVerb::Claim(None) => write!(f, "vote to give {account} back to its own key"),
+            ClaimVerb::Withdraw => write!(f, "withdraw from the claim to {account}"),
+        }
+    }
+}
+
+impl Display for SideRecord {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Offer(it) => write!(f, "offer {} of {} to {}: {}", it.id, it.seller, it.buyer, it.terms),
+            Self::LastMove(last) => {
+                write!(f, "the latest change to {}'s holding of {}", last.account, last.token)
+            }
+            Self::Claim(claim) => write!(f, "claim to {} with {} votes", claim.account, claim.votes.len()),
+        }
     }
 }
 
@@ -149,11 +204,12 @@ impl Display for TransferRecord {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         let seconds = |time_ms: u64| Decimal::of(time_ms, 3);
         write!(f, "transfer id {} of {}", self.tid, self.account)?;
-        match &self.execution {
-            Some(done) => {
-                write!(f, " was executed at Unix time {}: {}", seconds(done.time_ms), done.command)?;
+        match (&self.execution, &self.offer) {
+            (Some(done), _) => {
+                write!(f, " was executed at Unix time {}: {}", seconds(done.time_ms), done.instruction)?;
             }
-            None => f.write_str(" has no execution")?,
+            (None, Some(opening)) => write!(f, " was not accepted: {}", opening.instruction)?,
+            (None, None) => f.write_str(" has no execution")?,
         }
         if self.is_used_for_ever() {
             f.write_str(", once")?;

@@ -6,33 +6,33 @@
 //! the same rules, and `dgt dec` uses this one.
 
 mod attempts;
+mod calls;
+mod giving;
 mod outcome;
 mod transfer_id;
 
-use std::fmt::Display;
 use std::time::Duration;
 
 use dgt_api_types::{BalanceChange, BatchStatus, ErrorKind};
-use ledger_types::TransactionId;
-use ledger_types::proto::client::{Batch, Transaction};
+use ledger_types::proto::client::Transaction;
 use txfamilies::UnsignedTransaction;
 use txfamilies::dec::{
-    AccountId, Command, Decimal, Label, Order, Payer, Payload, Reuse, Tally, Transfer, Violation,
+    AccountId, Command, Decimal, Instruction, Label, Order, Payer, PendingTransfer, Reuse, Ticket, Trade,
+    TradeTerms, Transfer, Violation, is_hold_name,
 };
 
-use self::attempts::Attempt;
+use self::giving::{unknown, used_for_unknown};
 pub use self::outcome::{Approval, Payment, PaymentError, Standing};
 pub use self::transfer_id::check_transfer_id;
 use crate::client::Client;
-use crate::error::{Error, Result};
+use crate::error::Result;
 use crate::items::Items;
-use crate::signer::{Signer, VALID_SECONDS, hold_for};
+use crate::signer::{Signer, VALID_SECONDS, end_ms};
 use crate::submit::rejection_in;
+use crate::transfers::typed_pending;
 
 /// Long enough for a network to replace a leader that has failed.
 const PATIENCE: Duration = Duration::from_secs(60);
-/// How an older protocol rejects an order with [`Reuse::Never`].
-const UNKNOWN_VERSION: &str = "family dec 1.1";
 
 /// An account, and a key that may order its payments. Clones are cheap, and many threads may pay at once.
 #[derive(Clone)]
@@ -43,12 +43,21 @@ pub struct Wallet {
     reuse: Reuse,
     patience: Duration,
     is_fresh: bool,
+    /// What follows each order in its batch.
+    companions: Vec<UnsignedTransaction>,
 }
 
 impl Wallet {
     /// A wallet for the signer's own account, or that of its role.
     pub fn new(signer: Signer) -> Self {
-        Self { signer, account: None, reuse: Reuse::AfterAWeek, patience: PATIENCE, is_fresh: false }
+        Self {
+            signer,
+            account: None,
+            reuse: Reuse::AfterAWeek,
+            patience: PATIENCE,
+            is_fresh: false,
+            companions: Vec::new(),
+        }
     }
 
     /// A wallet for another account, of which the signer is an owner.
@@ -73,6 +82,13 @@ impl Wallet {
     #[must_use]
     pub fn fresh(&self) -> Self {
         Self { is_fresh: true, ..self.clone() }
+    }
+
+    /// A wallet whose order shares its batch with these transactions, such as a row that books it. All take effect or
+    /// none, so an order that needs more approvals is rejected. The repeat of an order that has paid executes none again.
+    #[must_use]
+    pub fn together_with(&self, transactions: impl IntoIterator<Item = UnsignedTransaction>) -> Self {
+        Self { companions: transactions.into_iter().collect(), ..self.clone() }
     }
 
     pub fn account(&self) -> AccountId {
@@ -100,6 +116,15 @@ impl Wallet {
         self.reader().transfer(self.account(), &self.checked(transfer_id)?)
     }
 
+    /// The account's orders that await approval, also those that this signer has approved.
+    pub fn pending(&self) -> impl Iterator<Item = Result<PendingTransfer>> + use<> {
+        let client = self.reader();
+        client.pending_orders(Some(&self.account()), None).map(move |order| {
+            typed_pending(&order?)
+                .map_err(|violation| client.unexpected("/dec/pending", &violation.to_string()))
+        })
+    }
+
     /// Pays, and succeeds only if the coins have moved. If more approvals are needed, it is rejected.
     ///
     /// A repeat returns the first payment. So take `transfer_id` from your own records, such as an invoice's number, and
@@ -118,52 +143,83 @@ impl Wallet {
         self.approve_order(Order::Pay { to, amount, purchase: None }, transfer_id)
     }
 
-    /// Like [`Wallet::pay`], for any order.
+    /// Like [`Wallet::pay`], for any order, such as one that mints tokens or releases a hold.
     pub fn execute(&self, order: Order, transfer_id: &str) -> Result<Payment, PaymentError> {
-        let tid = self.checked(transfer_id)?;
-        let payload = self.payload(order.into(), Some(tid.clone()), self.client().now_ms()?)?;
-        self.give_now(payload, &tid, None)
+        self.give_now(self.order(order, transfer_id)?, Vec::new())
     }
 
     /// Like [`Wallet::approve`], for any order.
     pub fn approve_order(&self, order: Order, transfer_id: &str) -> Result<Approval, PaymentError> {
-        let tid = self.checked(transfer_id)?;
-        let payload = self.payload(order.into(), Some(tid.clone()), self.client().now_ms()?)?;
-        self.give(&payload, &tid, None)
+        self.give(self.order(order, transfer_id)?, Vec::new())
     }
 
-    /// Pays a contract: holds the coins for it, and makes a call, which is its name, a version and a payload. Both take
-    /// effect or neither.
+    /// Approves the very order that [`Wallet::pending`] has listed. If its owners have replaced it since, that is
+    /// [`PaymentError::StillPending`].
+    pub fn approve_pending(&self, pending: &PendingTransfer) -> Result<Approval, PaymentError> {
+        let refused = |reason: &str| Err(self.signer.client.unsigned(&reason).into());
+        let Some(instruction) = pending.instruction.clone() else {
+            return refused("this node cannot show the pending order, so give the same one yourself");
+        };
+        if pending.payer != self.account().into() {
+            return refused("the pending order is another account's");
+        }
+        let ticket = self.ticket(instruction, Some(pending.tid.clone()), self.client().now_ms()?)?;
+        let ticket = Ticket { reuse: ticket.reuse.max(pending.reuse), ..ticket };
+        match (&pending.call, ticket.instruction.order()) {
+            (Some(call), _) => {
+                let others =
+                    pending.approved_by.iter().filter(|owner| **owner != self.signer.account()).count();
+                self.give_for_call(ticket, call, others + 1 >= pending.needed)
+            }
+            (None, Some(Order::Hold { name, .. })) if is_hold_name(name) => {
+                refused("the hold is for a call that this node cannot show")
+            }
+            (None, _) => self.give(ticket, Vec::new()),
+        }
+    }
+
+    /// Approves an offer of tokens to one buyer, which the last approval opens for the time `lasts`. It reserves nothing,
+    /// and any one owner can [cancel](Wallet::cancel) it until it is accepted. Co-signers
+    /// [approve what is pending](Wallet::approve_pending), since it has its end. The network needs protocol 6.
     ///
-    /// The hold's name is the transfer id, and repeats are as for [`Wallet::pay`], whatever their call's payload. If the
-    /// contract leaves the coins in the hold, the payer can refund them once the time `lasts` is over.
-    pub fn hold(
+    /// The transfer id names the offer, and is used for ever. A repeat says how the offer stands.
+    pub fn offer(
         &self,
-        amount: Decimal,
-        transfer_id: &str,
+        buyer: AccountId,
+        terms: TradeTerms,
         lasts: Duration,
-        (contract, version, call): (&str, &str, impl Into<Vec<u8>>),
-    ) -> Result<Payment, PaymentError> {
-        let tid = self.checked(transfer_id)?;
-        let now_ms = self.client().now_ms()?;
-        let hold = hold_for(contract, amount, tid.clone(), now_ms, lasts);
-        let payload = self.payload(hold.into(), Some(tid.clone()), now_ms)?;
-        let call = self.signer.call_after(&payload, (contract, version, call.into()))?;
-        self.give_now(payload, &tid, Some(call))
+        transfer_id: &str,
+    ) -> Result<Approval, PaymentError> {
+        let until_ms = end_ms(self.client().now_ms()?, lasts);
+        self.give(self.order(Trade::Offer { buyer, terms, until_ms }, transfer_id)?, Vec::new())
+    }
+
+    /// Approves the acceptance of the offer that the seller has opened under its id `offer`. The last approval moves the
+    /// tokens and the coins, or is rejected. `transfer_id` is the buyer's own, and is used for ever.
+    pub fn accept(
+        &self,
+        seller: AccountId,
+        offer: &str,
+        terms: TradeTerms,
+        transfer_id: &str,
+    ) -> Result<Approval, PaymentError> {
+        let offer = offer.parse().map_err(|violation: Violation| self.signer.client.unsigned(&violation))?;
+        self.give(self.order(Trade::Accept { seller, offer, terms }, transfer_id)?, Vec::new())
     }
 
     /// Makes certain that a transfer id has not paid, and that no earlier call of this signer will. It succeeds only
     /// then, and is safe to repeat.
     ///
     /// If the account needs one approval, the id is void for 7 days. Otherwise this withdraws the signer's approval,
-    /// and voids all that it has signed with an earlier time and that are not counted yet, whatever their id.
+    /// and voids all that it has signed with an earlier time and that are not counted yet, whatever their id. An open
+    /// offer is closed for good.
     pub fn cancel(&self, transfer_id: &str) -> Result<Transfer, PaymentError> {
         let tid = self.checked(transfer_id)?;
-        let payload = self.payload(Command::Cancel, Some(tid.clone()), self.client().now_ms()?)?;
-        let status = self.decide(&self.signer.sign([self.transaction(&payload)])?)?;
+        let ticket = self.ticket(Command::Cancel.into(), Some(tid.clone()), self.client().now_ms()?)?;
+        let status = self.decide(&self.signer.sign([ticket.transaction(self.account())])?)?;
         let transfer = self.transfer_after(self.account().into(), &tid, &status).map_err(unknown)?;
         let rejection = rejection_in(&status);
-        match (self.standing(&transfer, &payload, rejection), rejection) {
+        match (Self::standing(&transfer, &ticket, rejection), rejection) {
             (Standing::Cancelled(_), _) | (Standing::Unused, None) => Ok(transfer),
             (Standing::Executed(_), _) => Err(PaymentError::AlreadyPaid(transfer.into())),
             (Standing::Pending(_), _) => {
@@ -171,6 +227,10 @@ impl Wallet {
                 Err(PaymentError::StillPending { reason, transfer: transfer.into() })
             }
             (Standing::Unknown, _) => Err(used_for_unknown(&tid)),
+            (Standing::Offered(_), _) => {
+                let reason = rejection.unwrap_or("other owners have opened the offer since").to_owned();
+                Err(PaymentError::Rejected { reason, is_final: false })
+            }
             // Nothing was cancelled, so nothing about the payment is final.
             (Standing::Unused, Some(reason)) => {
                 Err(PaymentError::Rejected { reason: reason.to_owned(), is_final: false })
@@ -182,20 +242,22 @@ impl Wallet {
 /// The steps of a payment. `dgt dec` takes them one by one, because it notes and names a batch before it posts it.
 #[doc(hidden)]
 impl Wallet {
-    pub fn payload(&self, command: Command, tid: Option<Label>, now_ms: u64) -> Result<Payload> {
+    pub fn ticket(&self, instruction: Instruction, tid: Option<Label>, now_ms: u64) -> Result<Ticket> {
         // Whoever reads an order would otherwise take the real signer's account. Other commands must not have `by`.
-        let is_named = self.signer.is_for_another() && matches!(command, Command::Order(_));
-        Ok(Payload {
+        let is_named = self.signer.is_for_another() && instruction.is_order();
+        let ticket = Ticket::new(instruction, now_ms);
+        Ok(Ticket {
             by: self.account.or(is_named.then(|| self.account())),
             tid,
+            reuse: if ticket.instruction.is_cancel() { ticket.reuse } else { ticket.reuse.max(self.reuse) },
             valid: VALID_SECONDS,
             network: Some(self.signer.client.network_id()?),
-            ..Payload::new(command, now_ms)
+            ..ticket
         })
     }
 
-    pub fn sign(&self, payload: &Payload, nonce: String) -> Result<Transaction> {
-        self.signer.sign_transaction(self.transaction(payload).with_nonce(nonce))
+    pub fn sign(&self, ticket: &Ticket, nonce: String) -> Result<Transaction> {
+        self.signer.sign_transaction(ticket.transaction(self.account()).with_nonce(nonce))
     }
 
     /// The transfer as of the block that decided a batch, or a later one. An older one may lack the payment.
@@ -212,19 +274,11 @@ impl Wallet {
         Ok(transfer)
     }
 
-    pub fn standing<'t>(
-        &self,
-        transfer: &'t Transfer,
-        payload: &Payload,
-        rejection: Option<&str>,
-    ) -> Standing<'t> {
+    pub fn standing<'t>(transfer: &'t Transfer, ticket: &Ticket, rejection: Option<&str>) -> Standing<'t> {
         let names_id = rejection == Some(&Violation::TidUsed { tid: transfer.tid.clone() }.to_string());
-        let reuse = match payload.command {
-            // Whoever cancels wants to know that the id has never paid.
-            Command::Cancel | Command::CancelPayout => Reuse::Never,
-            _ => self.reuse,
-        };
-        Standing::of(transfer, reuse, names_id || payload.timestamp_ms < transfer.free_ms)
+        // Whoever cancels wants to know that the id has never paid.
+        let reuse = if ticket.instruction.is_cancel() { Reuse::Never } else { ticket.reuse };
+        Standing::of(transfer, reuse, names_id || ticket.timestamp_ms < transfer.free_ms)
     }
 }
 
@@ -241,125 +295,7 @@ impl Wallet {
         check_transfer_id(transfer_id).map_err(|problem| self.signer.client.unsigned(&problem))
     }
 
-    fn transaction(&self, payload: &Payload) -> UnsignedTransaction {
-        let reuse = if payload.command == Command::Cancel { Reuse::AfterAWeek } else { self.reuse };
-        payload.recorded_transaction(self.account(), reuse)
+    fn order(&self, order: impl Into<Instruction>, transfer_id: &str) -> Result<Ticket> {
+        self.ticket(order.into(), Some(self.checked(transfer_id)?), self.client().now_ms()?)
     }
-
-    fn give_now(
-        &self,
-        payload: Payload,
-        tid: &Label,
-        call: Option<UnsignedTransaction>,
-    ) -> Result<Payment, PaymentError> {
-        match self.give(&Payload { now: true, ..payload }, tid, call)? {
-            Approval::Paid(payment) => Ok(payment),
-            Approval::Pending(_) => Err(unknown("the receipt shows an approval, which was not asked for")),
-        }
-    }
-
-    fn give(
-        &self,
-        payload: &Payload,
-        tid: &Label,
-        call: Option<UnsignedTransaction>,
-    ) -> Result<Approval, PaymentError> {
-        // The ledger would accept it, use the id, and move nothing.
-        if matches!(payload.command, Command::Order(Order::Pay { to, .. }) if to == self.account()) {
-            return Err(self.signer.client.unsigned(&"the payee is the payer").into());
-        }
-        let batch = self.signer.sign([self.transaction(payload)].into_iter().chain(call))?;
-        let attempt = Attempt {
-            network: payload.network,
-            account: self.account(),
-            tid: tid.clone(),
-            batch: batch.header_signature.clone(),
-            expires_ms: payload.expires_ms(),
-        };
-        let earlier = attempt.begin(payload.timestamp_ms);
-        let decided = self.decide(&batch);
-        if !matches!(decided, Err(PaymentError::Unknown { .. })) {
-            attempt.end();
-        }
-        let status = decided?;
-        match rejection_in(&status) {
-            Some(reason) => self.after_rejection(payload, tid, (reason, &status), &earlier),
-            None => self.after_commit(&batch, status),
-        }
-    }
-
-    fn decide(&self, batch: &Batch) -> Result<BatchStatus, PaymentError> {
-        self.signer.client.decide(batch, &[], self.patience, true).map_err(|error| match error {
-            Error::Undecided { .. } => unknown(error),
-            _ => PaymentError::NotSent(error),
-        })
-    }
-
-    fn after_commit(&self, batch: &Batch, status: BatchStatus) -> Result<Approval, PaymentError> {
-        let mut receipts =
-            self.signer.client.receipts_of(batch, status, self.patience).map_err(unknown)?.into_iter();
-        let of_order = receipts.next().ok_or_else(|| unknown("the order has no receipt"))?;
-        let payment = Payment { transaction: of_order.id, is_repeat: false, receipt: receipts.next() };
-        Ok(Tally::of(&of_order.into()).map_or(Approval::Paid(payment), Approval::Pending))
-    }
-
-    fn after_rejection(
-        &self,
-        payload: &Payload,
-        tid: &Label,
-        (reason, status): (&str, &BatchStatus),
-        earlier: &[Attempt],
-    ) -> Result<Approval, PaymentError> {
-        let doubt =
-            |cause: &dyn Display| unknown(format_args!("this call was rejected ({reason}), but {cause}"));
-        let transfer = self.transfer_after(self.account().into(), tid, status);
-        let transfer =
-            transfer.map_err(|error| doubt(&format_args!("an earlier one may have paid: {error}")))?;
-        let is_same = |command: &Command| payload.command.repeats(command);
-        match self.standing(&transfer, payload, Some(reason)) {
-            Standing::Executed(first) if is_same(&first.command) => {
-                let transaction = TransactionId(first.transaction);
-                Ok(Approval::Paid(Payment { transaction, is_repeat: true, receipt: None }))
-            }
-            Standing::Executed(_) | Standing::Cancelled(_) => {
-                Err(PaymentError::TransferIdUsed(transfer.into()))
-            }
-            Standing::Pending(pending) => {
-                let is_approved = pending.approved_by.contains(&self.signer.account())
-                    && pending.command.as_ref().is_some_and(is_same)
-                    && pending.reuse >= self.reuse;
-                if is_approved && !payload.now {
-                    return Ok(Approval::Pending(pending.tally()));
-                }
-                Err(PaymentError::StillPending { reason: reason.to_owned(), transfer: transfer.into() })
-            }
-            Standing::Unknown => Err(used_for_unknown(tid)),
-            Standing::Unused if self.may_commit(earlier, transfer.time_ms) => {
-                Err(doubt(&"an earlier one may still pay; cancel the transfer id to be certain"))
-            }
-            Standing::Unused => {
-                let hint = if reason.contains(UNKNOWN_VERSION) { "; once needs dgt.protocol 6" } else { "" };
-                Err(PaymentError::Rejected { reason: format!("{reason}{hint}"), is_final: status.is_final })
-            }
-        }
-    }
-
-    /// Whether one of these attempts can commit after the block of this time.
-    fn may_commit(&self, attempts: &[Attempt], time_ms: u64) -> bool {
-        let is_over = |attempt: &Attempt| {
-            let status = || self.signer.client.statuses(&[&attempt.batch], Duration::ZERO);
-            attempt.expires_ms <= time_ms || status().is_ok_and(|found| found.iter().all(|it| it.is_final))
-        };
-        !attempts.iter().all(is_over)
-    }
-}
-
-fn unknown(reason: impl Display) -> PaymentError {
-    PaymentError::Unknown { reason: reason.to_string() }
-}
-
-fn used_for_unknown(tid: &Label) -> PaymentError {
-    unknown(format_args!(
-        "the transfer id {tid} is used, but this node cannot tell for what; ask one with a longer history"
-    ))
 }

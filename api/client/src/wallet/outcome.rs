@@ -2,7 +2,7 @@
 
 use dgt_api_types::Receipt;
 use ledger_types::TransactionId;
-use txfamilies::dec::{Cancellation, Execution, PendingTransfer, Reuse, Tally, Transfer};
+use txfamilies::dec::{Cancellation, Execution, PendingTransfer, Reuse, Tally, Transfer, TransferStatus};
 
 use crate::error::{Error, escaped};
 
@@ -14,7 +14,7 @@ pub struct Payment {
     pub transaction: TransactionId,
     /// Whether an earlier call with this transfer id had already paid.
     pub is_repeat: bool,
-    /// After a [hold](crate::Wallet::hold) that is no repeat, what the contract's call did.
+    /// Unless it is a repeat, what the next transaction of its batch did, such as the call of a [hold](crate::Wallet::hold).
     pub receipt: Option<Receipt>,
 }
 
@@ -22,7 +22,10 @@ pub struct Payment {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[must_use = "an approval may have paid nothing yet"]
 pub enum Approval {
+    /// The order has taken effect. For an offer, the buyer has accepted it.
     Paid(Payment),
+    /// The offer is open, and has moved nothing yet.
+    Offered(Payment),
     /// More approvals are needed.
     Pending(Tally),
 }
@@ -45,6 +48,10 @@ pub enum PaymentError {
     /// days, the cancellation has taken effect all the same.
     #[error("the transfer id {} has already paid", .0.tid)]
     AlreadyPaid(Box<Transfer>),
+    /// Another owner approved at the same time, so the hold was made without its call, which was then rejected. Anybody
+    /// can make that call again, and the account can refund the hold after its end.
+    #[error("the coins are held, but their call was rejected: {}", escaped(reason))]
+    HeldWithoutCall { reason: String },
     /// The transfer id may have paid, or may still pay. Repeat the call, or cancel the id.
     #[error("the outcome is unknown: {}", escaped(reason))]
     Unknown { reason: String },
@@ -55,9 +62,16 @@ pub enum PaymentError {
 
 fn last_use(transfer: &Transfer) -> String {
     match (&transfer.cancellation, &transfer.execution) {
-        (None, Some(execution)) => format!("was used for something else: {}", execution.command),
-        (Some(_), Some(execution)) => format!("was cancelled, and earlier used to {}", execution.command),
-        (_, None) => "was cancelled".to_owned(),
+        (None, Some(execution)) => format!("was used for something else: {}", execution.instruction),
+        (Some(_), Some(execution)) => format!("was cancelled, and earlier used to {}", execution.instruction),
+        (Some(_), None) => "was cancelled".to_owned(),
+        (None, None) => match &transfer.offer {
+            Some(_) if transfer.status() == TransferStatus::Expired => {
+                "was an offer, which has expired".to_owned()
+            }
+            Some(opening) => format!("was used for something else: {}", opening.instruction),
+            None => "is used".to_owned(),
+        },
     }
 }
 
@@ -72,6 +86,8 @@ pub enum Standing<'t> {
     Executed(&'t Execution),
     Cancelled(&'t Cancellation),
     Pending(&'t PendingTransfer),
+    /// The id has opened this offer, which was neither accepted nor cancelled. It may have expired.
+    Offered(&'t Execution),
     /// The id is in use, perhaps for this very command.
     Unknown,
     /// The command failed for a reason of its own.
@@ -87,7 +103,7 @@ impl<'t> Standing<'t> {
             _ if !is_used => transfer.pending.as_ref().map_or(Self::Unused, Self::Pending),
             (_, Some(cancellation)) => Self::Cancelled(cancellation),
             (Some(execution), None) => Self::Executed(execution),
-            (None, None) => Self::Unknown,
+            (None, None) => transfer.offer.as_ref().map_or(Self::Unknown, Self::Offered),
         }
     }
 }

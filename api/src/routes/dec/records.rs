@@ -2,9 +2,10 @@
 
 use dgt_api_types::{self as shape, AccountSummary, Pools, Signers, U64};
 use ledger::reader::{ReadError, StateQuery};
+use ledger_types::{Address, setting};
 use txfamilies::dec::{
-    Account, AccountId, Board, Coin, CoinPool, DecRecord, Hold, Holding, Label, RecordGroup, RecordKind,
-    RecordName, TokenKind,
+    Account, AccountId, Board, Coin, CoinPool, DecRecord, Hold, Holding, Label, PendingClaim, RecordGroup,
+    RecordKind, RecordName, SideRecord, Token, TokenKind, Violation, Voters,
 };
 
 use crate::http::error::{ApiResult, ErrorKind};
@@ -54,6 +55,7 @@ pub(super) fn account_shape(state: StateAtHeight<'_>, name: &str) -> ApiResult<s
         account: id,
         address,
         balance,
+        claim: claim(state, account.id)?,
         frozen,
         holds: own_holds.map(|it| hold(it, &account)).collect(),
         limit,
@@ -100,11 +102,42 @@ fn hold(hold: &Hold, payer: &Account) -> shape::Hold {
 }
 
 fn holding(holding: &Holding) -> shape::Holding {
-    let kind = match holding.kind {
+    shape::Holding {
+        amount: holding.amount().to_string(),
+        kind: kind_shape(holding.kind),
+        token: holding.token.to_string(),
+    }
+}
+
+pub(super) fn kind_shape(kind: TokenKind) -> shape::TokenKind {
+    match kind {
         TokenKind::Fungible { .. } => shape::TokenKind::Fungible,
         TokenKind::Unique => shape::TokenKind::Unique,
+    }
+}
+
+fn claim(state: StateAtHeight<'_>, account: AccountId) -> Result<Option<shape::Claim>, ReadError> {
+    let Some(SideRecord::Claim(claim)) = side_record(state, &PendingClaim::address(account))? else {
+        return Ok(None);
     };
-    shape::Holding { amount: holding.amount().to_string(), kind, token: holding.token.to_string() }
+    let voters = Voters::read(|key| {
+        let value = state.reader.state(&setting::address(key), state.height)?;
+        Ok::<_, ReadError>(value.and_then(|value| setting::value_of(key, &value)))
+    })?;
+    let Some(claim) = claim.in_force(&voters, state.block_time_ms()?) else { return Ok(None) };
+    let owners = claim.owners.clone().unwrap_or_else(|| txfamilies::dec::Signers::only(account));
+    Ok(Some(shape::Claim {
+        alone_from_ms: claim.alone_from_ms(&voters).map(U64),
+        lapses_ms: U64(claim.lapses_ms()),
+        made_ms: U64(claim.made_ms),
+        needed: PendingClaim::votes_needed(&voters),
+        owners: Signers { members: texts(&owners.members), needed: owners.needed },
+        votes: texts(&claim.votes),
+    }))
+}
+
+pub(super) fn texts<'a>(accounts: impl IntoIterator<Item = &'a AccountId>) -> Vec<String> {
+    accounts.into_iter().map(AccountId::to_string).collect()
 }
 
 fn signers(signers: &Board) -> Signers {
@@ -115,7 +148,7 @@ pub(super) fn text(label: &Label) -> String {
     label.as_str().to_owned()
 }
 
-fn coin(state: StateAtHeight<'_>) -> ApiResult<Coin> {
+pub(super) fn coin(state: StateAtHeight<'_>) -> ApiResult<Coin> {
     Ok(record(state, &RecordName::Coin)?.ok_or(ErrorKind::CoinNotFound)?)
 }
 
@@ -123,11 +156,27 @@ pub(super) fn account(state: StateAtHeight<'_>, name: &str) -> ApiResult<Account
     Ok(record(state, &RecordName::Account(parse_account(name)?))?.ok_or(ErrorKind::AccountNotFound)?)
 }
 
+pub(super) fn token(state: StateAtHeight<'_>, name: &str) -> ApiResult<Token> {
+    let id = name.parse().map_err(|_| ErrorKind::TokenIdInvalid)?;
+    Ok(record(state, &RecordName::Token(id))?.ok_or(ErrorKind::TokenNotFound)?)
+}
+
+pub(super) fn side_record(
+    state: StateAtHeight<'_>,
+    address: &Address,
+) -> Result<Option<SideRecord>, ReadError> {
+    let value = state.reader.proven_state(address, state.height)?;
+    value.map(|value| SideRecord::decode(&value).map_err(damaged)).transpose()
+}
+
 pub(super) fn parse_account(name: &str) -> Result<AccountId, ErrorKind> {
     name.parse().map_err(|_| ErrorKind::AccountInvalid)
 }
 
-fn record<T: RecordKind>(state: StateAtHeight<'_>, name: &RecordName) -> Result<Option<T>, ReadError> {
+pub(super) fn record<T: RecordKind>(
+    state: StateAtHeight<'_>,
+    name: &RecordName,
+) -> Result<Option<T>, ReadError> {
     state.reader.proven_state(&name.address(), state.height)?.map(|value| decode(&value)).transpose()
 }
 
@@ -144,5 +193,9 @@ fn records_of<T: RecordKind>(
 }
 
 pub(super) fn decode<T: RecordKind>(value: &[u8]) -> Result<T, ReadError> {
-    DecRecord::decode_as(value).map_err(|error| ReadError::damaged("state", "of the dec family", error))
+    DecRecord::decode_as(value).map_err(damaged)
+}
+
+pub(super) fn damaged(violation: Violation) -> ReadError {
+    ReadError::damaged("state", "of the dec family", violation)
 }

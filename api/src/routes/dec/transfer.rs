@@ -6,17 +6,16 @@ use std::sync::Arc;
 use axum::extract::State;
 use axum::http::Uri;
 use bytes::Bytes;
-use dgt_api_types::{self as shape, Base64, U64};
+use dgt_api_types::{self as shape, U64};
 use ledger::reader::ReadError;
 use ledger_types::receipt::{Receipt, StateChange};
 use ledger_types::{Address, TransactionId};
 use txfamilies::dec::{
-    AccountId, Command, Label, Order, Payload, Quantity, Reuse, Settlement, Transfer, TransferRecord,
-    TransferSource, TransferStatus, Violation,
+    AccountId, Execution, Label, Ticket, Transfer, TransferRecord, TransferSource, TransferStatus, Violation,
 };
-use txfamilies::describe;
 
-use super::records::{parse_account, text};
+use super::orders::{order_shape, pending_shape};
+use super::records::{damaged, parse_account, text, texts};
 use crate::http::call::Call;
 use crate::http::envelope;
 use crate::http::error::{ApiResult, ErrorKind};
@@ -32,7 +31,7 @@ pub(crate) async fn fetch(State(shared): State<Arc<ApiContext>>, uri: Uri, call:
         .heavy(move |shared| {
             let (pin, state) = shared.state_at(call.query.head()?)?;
             let transfer = Transfer::find(&state, account.into(), &tid)?;
-            Ok(envelope::pinned(transfer_shape(account, &transfer), &call.percent_encoded(), pin.id))
+            Ok(envelope::pinned(transfer_shape(state, account, &transfer)?, &call.percent_encoded(), pin.id))
         })
         .await
 }
@@ -80,18 +79,17 @@ impl TransferSource for StateAtHeight<'_> {
         Ok(found)
     }
 
-    fn payload(&self, id: TransactionId) -> Result<Option<Payload>, ReadError> {
+    fn ticket(&self, id: TransactionId) -> Result<Option<Ticket>, ReadError> {
         let found = match self.reader.transaction(&id) {
             Err(ReadError::Pruned { .. }) => None,
             found => found?,
         };
-        Ok(found.and_then(|it| {
-            describe::dec_command(&it.header.family_name, &it.header.family_version, &it.payload)
-        }))
+        Ok(found
+            .and_then(|it| Ticket::decode(&it.header.family_name, &it.header.family_version, &it.payload)))
     }
 
     fn unreadable(&self, violation: Violation) -> ReadError {
-        ReadError::damaged("state", "of the dec family", violation)
+        damaged(violation)
     }
 }
 
@@ -109,9 +107,13 @@ fn height_at(state: StateAtHeight<'_>, time_ms: u64) -> Result<Option<u64>, Read
     Ok(None)
 }
 
-fn transfer_shape(account: AccountId, transfer: &Transfer) -> shape::Transfer {
+fn transfer_shape(
+    state: StateAtHeight<'_>,
+    account: AccountId,
+    transfer: &Transfer,
+) -> Result<shape::Transfer, ReadError> {
     let once = transfer.is_used_for_ever();
-    shape::Transfer {
+    Ok(shape::Transfer {
         account: account.to_string(),
         address: TransferRecord::address(account, &transfer.tid),
         block_num: U64(transfer.height),
@@ -119,77 +121,30 @@ fn transfer_shape(account: AccountId, transfer: &Transfer) -> shape::Transfer {
             time_ms: U64(cancellation.time_ms),
             transaction_id: TransactionId(cancellation.transaction),
         }),
-        execution: transfer.execution.as_ref().map(|execution| shape::Execution {
-            order: order_shape(&execution.command),
-            time_ms: U64(execution.time_ms),
-            transaction_id: TransactionId(execution.transaction),
-        }),
+        execution: transfer.execution.as_ref().map(execution_shape),
         free_ms: (transfer.free_ms > 0 && !once).then_some(U64(transfer.free_ms)),
         id: text(&transfer.tid),
+        offer: transfer.offer.as_ref().map(execution_shape),
         once,
-        pending: transfer.pending.as_ref().map(|pending| shape::PendingOrder {
-            approved_by: pending.approved_by.iter().map(AccountId::to_string).collect(),
-            lapses_ms: U64(pending.lapses_ms),
-            needed: pending.needed,
-            once: pending.reuse == Reuse::Never,
-            order: pending.command.as_ref().map(order_shape),
-            transaction_id: pending.transaction,
-        }),
+        pending: transfer.pending.as_ref().map(|pending| pending_shape(state, pending)).transpose()?,
         status: match transfer.status() {
             TransferStatus::Free => shape::TransferStatus::Free,
             TransferStatus::Pending => shape::TransferStatus::Pending,
+            TransferStatus::Offered => shape::TransferStatus::Offered,
+            TransferStatus::Expired => shape::TransferStatus::Expired,
             TransferStatus::Cancelled => shape::TransferStatus::Cancelled,
             TransferStatus::Done => shape::TransferStatus::Done,
             TransferStatus::Used => shape::TransferStatus::Used,
         },
         time_ms: U64(transfer.time_ms),
-    }
+    })
 }
 
-fn order_shape(command: &Command) -> shape::Order {
-    let mut shape = shape::Order {
-        amount: None,
-        arbiter: None,
-        encoded: Base64(command.to_bytes().into()),
-        name: None,
-        text: command.to_string(),
-        to: None,
-        token: None,
-        verb: command.verb().to_owned(),
-    };
-    let Command::Order(order) = command else { return shape };
-    shape.to = receiver(order).map(AccountId::to_string);
-    match order {
-        Order::Pay { amount, .. } | Order::Burn { amount } => shape.amount = Some(amount.to_string()),
-        Order::Hold { name, amount, arbiter, .. } => {
-            shape.arbiter = arbiter.as_ref().map(AccountId::to_string);
-            shape.name = Some(text(name));
-            shape.amount = Some(amount.to_string());
-        }
-        Order::Settle { name, .. } => shape.name = Some(text(name)),
-        Order::TokenDefine { token, .. } => shape.token = Some(token.to_string()),
-        Order::TokenMint { token, quantity, .. }
-        | Order::TokenTransfer { token, quantity, .. }
-        | Order::TokenBurn { token, quantity } => {
-            shape.token = Some(token.to_string());
-            match quantity {
-                Quantity::Amount(amount) => shape.amount = Some(amount.to_string()),
-                Quantity::Item(item) => shape.name = Some(text(item)),
-            }
-        }
-        Order::Options(_) | Order::Target { .. } | Order::Govern { .. } => {}
-    }
-    shape
-}
-
-fn receiver(order: &Order) -> Option<&AccountId> {
-    match order {
-        Order::Pay { to, .. }
-        | Order::Hold { payee: to, .. }
-        | Order::Settle { how: Settlement::Release, payee: to, .. }
-        | Order::Settle { how: Settlement::Refund, payer: to, .. }
-        | Order::TokenMint { to, .. }
-        | Order::TokenTransfer { to, .. } => Some(to),
-        _ => None,
+fn execution_shape(execution: &Execution) -> shape::Execution {
+    shape::Execution {
+        approved_by: texts(&execution.approved_by),
+        order: order_shape(&execution.instruction),
+        time_ms: U64(execution.time_ms),
+        transaction_id: TransactionId(execution.transaction),
     }
 }

@@ -29,6 +29,11 @@ pub fn signer(name: &str) -> PublicKey {
     PublicKey::Ed25519(sha256(&[key(name).as_bytes()]).0)
 }
 
+/// Identifies what a call asks of its contract, whoever signs it.
+pub fn call_hash(version: &str, payload: &[u8]) -> crate::Hash {
+    sha256(&[&sha256(&[version.as_bytes()]).0, payload])
+}
+
 /// The namespace that Sawtooth's convention gives to a family of this name.
 pub fn default_prefix(name: &str) -> AddressPrefix {
     let mut address = Address([0; Address::LEN]);

@@ -6,7 +6,7 @@ use dgt_client::proof::{Anchor, Proven, ProvenRow};
 use ledger_types::Transaction;
 use ledger_types::receipt::{Receipt, StateChange};
 use serde_json::{Value, json};
-use txfamilies::dec::{Payload, TransferRecord};
+use txfamilies::dec::{Ticket, TransferRecord};
 use txfamilies::describe;
 
 use super::answer::{proof, with_block_0};
@@ -42,9 +42,7 @@ pub(crate) fn proven_document(anchor: &mut Anchor, document: &Value) -> Result<V
     }
     let Fact::Transaction(transaction) = fact else { return Ok(claim) };
     let header = &transaction.header;
-    if let Some(command) =
-        describe::dec_command(&header.family_name, &header.family_version, &transaction.payload)
-    {
+    if let Some(command) = Ticket::decode(&header.family_name, &header.family_version, &transaction.payload) {
         if command.may_be_approval() && events.is_none() {
             // Whoever hands out the proof of an approval could simply remove its receipt.
             claim[SUMMARY] = format!("dec: {UNPROVEN}: {command}").into();
@@ -63,7 +61,9 @@ pub(crate) fn proven_document(anchor: &mut Anchor, document: &Value) -> Result<V
 pub(crate) fn warn_unless_executed(claim: &Value) {
     match (claim[OUTCOME].as_str(), claim[EXECUTED].as_bool()) {
         (Some(NO_EXECUTION), _) => {
-            eprintln!("warning: this proves no payment: the transfer id was only approved or cancelled");
+            eprintln!(
+                "warning: this proves no payment: the transfer id was only approved, offered or cancelled"
+            );
         }
         (Some(outcome), Some(false)) => eprintln!(
             "warning: this proves only {outcome}. The last approval executes the command: prove that transaction"
@@ -122,9 +122,12 @@ fn value(StateProof { address, value, .. }: &StateProof) -> Value {
 
 fn add_transfer(claim: &mut Value, record: &TransferRecord) {
     let execution = record.execution.as_ref();
-    let payload = execution
-        .map(|it| Payload { by: Some(record.account), ..Payload::new(it.command.clone(), it.time_ms) });
-    claim[OUTCOME] = payload.map_or_else(|| NO_EXECUTION.to_owned(), |it| it.outcome(None)).into();
+    let outcome = execution.map(|it| match &it.instruction {
+        // The record of an offer has an execution only once it is accepted.
+        offer if offer.is_offer() => "paid".to_owned(),
+        other => Ticket { by: Some(record.account), ..Ticket::new(other.clone(), it.time_ms) }.outcome(None),
+    });
+    claim[OUTCOME] = outcome.unwrap_or_else(|| NO_EXECUTION.to_owned()).into();
     claim[EXECUTED] = execution.is_some().into();
     claim["execution"] = execution.map(execution_document).into();
     claim["once"] = record.is_used_for_ever().into();

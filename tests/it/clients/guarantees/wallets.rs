@@ -61,6 +61,7 @@ fn perform(mut wallet: Wallet, order: &Value) -> Result<Value, PaymentError> {
         Approval::Paid(paid) => {
             json!({"ok": "paid", "is_repeat": paid.is_repeat, "transaction": paid.transaction})
         }
+        Approval::Offered(it) => json!({"ok": "offered", "is_repeat": it.is_repeat}),
         Approval::Pending(tally) => json!({"ok": "pending", "tally": in_words(tally)}),
     })
 }

@@ -63,7 +63,7 @@ fn a_simulation_does_not_ask_to_declare_the_record() {
         let draft = Draft { family, version, payload, signer: public("alice"), actor: None };
         let simulation = simulator.run(&draft).unwrap();
         assert_eq!(simulation.verdict.err().map(|invalid| invalid.message), None);
-        assert!(!simulation.reads.union(&simulation.writes).any(transfer::is_in_namespace));
+        assert!(!simulation.reads.union(&simulation.writes).any(transfer::is_exempt));
 
         let inputs = simulation.inputs.iter().map(ToString::to_string).collect();
         let outputs = simulation.outputs.iter().map(ToString::to_string).collect();

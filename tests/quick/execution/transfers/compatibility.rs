@@ -53,7 +53,7 @@ fn run_under_both_protocols(allowance: u64, events: usize) -> ContractRun {
         let verdict = bank.decide(&batch).map(|()| {
             assert_eq!(bank.record(CONTRACT, "rent").is_some(), setting == PROTOCOL);
             let mut receipt = bank.chain.reader().receipt(&id).unwrap().unwrap();
-            receipt.state_changes.retain(|change| !transfer::is_in_namespace(&change.address));
+            receipt.state_changes.retain(|change| !transfer::is_exempt(&change.address));
             receipt
         });
         ContractRun { fuel: bank.families.take_notes().runs[&id].fuel, verdict }

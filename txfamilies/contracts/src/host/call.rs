@@ -9,9 +9,9 @@ use bytes::Bytes;
 use ledger_types::contract::{self, CALL_EVENT, Callee, ContainerCall, ContractError, Invocation};
 use ledger_types::family::{ApplyError, Context, ContextError, DecodedValues, TransactionFamily};
 use ledger_types::proto::client::TransactionHeader;
-use ledger_types::receipt::StateChange;
+use ledger_types::receipt::{Event, StateChange};
 use ledger_types::user::User;
-use ledger_types::{Address, Hash, NetworkId, Protocol, PublicKey, Transaction, limits};
+use ledger_types::{Address, Hash, NetworkId, Protocol, PublicKey, Transaction, limits, transfer};
 use serde_json::{Value, json};
 use txfamilies::container::{Payload, Verb};
 
@@ -38,13 +38,14 @@ impl<'a> Host<'a> {
     /// Returns the events of the call as JSON.
     pub(super) fn call(&mut self, family_name: &str, payload: &[u8]) -> Result<String, ContractError> {
         let Invocation { name, contract, transaction, .. } = self.invocation;
-        let callee = Callee::named(family_name).filter(|callee| contract.calls.contains(callee));
+        let permitted_as = transfer::permitted_as(self.context.protocol(), family_name);
+        let callee = Callee::named(permitted_as).filter(|callee| contract.calls.contains(callee));
         let callee = callee.ok_or_else(|| ContractError::MayNotCall(family_name.to_owned()))?;
         if payload.len() > limits::PAYLOAD_BYTES {
             let what = "the payload of a call, in bytes,";
             return Err(ContextError::Limit { what, limit: limits::PAYLOAD_BYTES }.into());
         }
-        let family = self.family(callee)?;
+        let family = self.family(family_name)?;
         self.context.count_steps(family.steps_per_byte().saturating_mul(payload.len()))?;
         let payload = Bytes::copy_from_slice(payload);
         // A payload that cannot be decoded is the family's to reject.
@@ -67,9 +68,9 @@ impl<'a> Host<'a> {
         Ok(format!("[{}]", effects.events.join(",")))
     }
 
-    fn family(&self, callee: Callee) -> Result<&'a dyn TransactionFamily, ContractError> {
-        let family = self.invocation.families.find(callee.name(), VERSION);
-        family.ok_or_else(|| ContractError::Fault(format!("{} is not registered", callee.name())))
+    fn family(&self, name: &str) -> Result<&'a dyn TransactionFamily, ContractError> {
+        let family = self.invocation.families.find(name, VERSION);
+        family.ok_or_else(|| ContractError::Fault(format!("{name} is not registered")))
     }
 
     /// Runs a family's code at the contract's expense.
@@ -162,13 +163,27 @@ impl Context for Called<'_, '_> {
         self.host.context.user(key)
     }
 
-    /// Like `set_transfer`, it costs no fuel, so that a deployed contract needs no more than before protocol 6.
-    fn get_transfer(&mut self, key: &Hash) -> Result<Option<Bytes>, ContextError> {
-        self.host.context.get_transfer(key)
+    /// What is exempt costs no fuel, and the contract does not get it. So a deployed one runs as before protocol 6.
+    fn get_exempt(&mut self, address: &Address) -> Result<Option<Bytes>, ContextError> {
+        self.host.context.get_exempt(address)
     }
 
-    fn set_transfer(&mut self, key: &Hash, value: Bytes) -> Result<(), ContextError> {
-        self.host.context.set_transfer(key, value)
+    fn set_exempt(&mut self, address: Address, value: Option<Bytes>) -> Result<(), ContextError> {
+        self.host.context.set_exempt(address, value)
+    }
+
+    fn add_exempt_event(&mut self, event: Event) -> Result<(), ContextError> {
+        self.host.context.add_exempt_event(event)
+    }
+
+    fn add_exempt_attributes(&mut self, attributes: Vec<(String, String)>) {
+        self.host.context.add_exempt_attributes(attributes);
+    }
+
+    fn call_hash(&mut self) -> Result<Option<Hash>, ContextError> {
+        let Invocation { version, payload, .. } = self.host.invocation;
+        self.charge(prices::HASH.of(payload.len() as u64))?;
+        Ok(Some(contract::call_hash(version, payload)))
     }
 
     fn count_steps(&mut self, steps: usize) -> Result<(), ContextError> {

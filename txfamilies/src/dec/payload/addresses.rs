@@ -3,12 +3,13 @@
 
 use std::collections::BTreeSet;
 
-use super::Payload;
+use super::{Additions, Payload};
 use crate::client::UnsignedTransaction;
 use crate::dec::address::RecordName::{
     self, Account, Alias, Coin, CoinVotes, Hold, Holding, PayoutApprovals, Target, Token, TokenItem,
 };
 use crate::dec::command::{Command, Order, Quantity};
+use crate::dec::contract_call::ContractCall;
 use crate::dec::names::{AccountId, TokenId};
 use crate::dec::transfer_record::Reuse;
 
@@ -21,22 +22,26 @@ impl Payload {
     /// Like [`Self::transaction`], but says `record_only` with a transfer id. From protocol 6 on, such an id does not
     /// count towards the 1,000 that an account can list.
     pub fn recorded_transaction(&self, signer: AccountId, reuse: Reuse) -> UnsignedTransaction {
-        self.declare(signer, reuse, self.encode_with_flag(signer, self.tid.is_some()))
+        self.transaction_with(signer, reuse, None)
+    }
+
+    pub(in crate::dec) fn transaction_with(
+        &self,
+        signer: AccountId,
+        reuse: Reuse,
+        call: Option<ContractCall>,
+    ) -> UnsignedTransaction {
+        let additions = Additions { is_record_only: self.tid.is_some(), call };
+        self.declare(signer, reuse, self.encode_with(signer, &additions))
     }
 
     fn declare(&self, signer: AccountId, reuse: Reuse, encoded: Vec<u8>) -> UnsignedTransaction {
-        let outputs = self.outputs(self.by.unwrap_or(signer));
-        let mut inputs = [&outputs[..], &[Coin]].concat();
-        if let Command::Order(Order::TokenTransfer { token, .. }) = &self.command {
-            inputs.push(Token(token.clone()));
-        }
-        let [inputs, outputs] = [inputs, outputs]
-            .map(|names| BTreeSet::from_iter(names).iter().map(|name| name.address().to_string()).collect());
-        UnsignedTransaction {
-            inputs,
-            outputs,
-            ..UnsignedTransaction::new("dec", reuse.version(), &[], encoded)
-        }
+        let token = match &self.command {
+            Command::Order(Order::TokenTransfer { token, .. }) => Some(token),
+            _ => None,
+        };
+        let transaction = UnsignedTransaction::new("dec", reuse.version(), &[], encoded);
+        declaring(transaction, self.outputs(self.by.unwrap_or(signer)), token)
     }
 
     fn outputs(&self, by: AccountId) -> Vec<RecordName> {
@@ -53,6 +58,18 @@ impl Payload {
             Command::Order(order) => [vec![Account(by)], of_order(order, by)].concat(),
         }
     }
+}
+
+/// The inputs are the outputs, the coin and any token that is only read.
+pub(in crate::dec) fn declaring(
+    transaction: UnsignedTransaction,
+    outputs: Vec<RecordName>,
+    token: Option<&TokenId>,
+) -> UnsignedTransaction {
+    let inputs = outputs.iter().cloned().chain([Coin]).chain(token.cloned().map(Token)).collect();
+    let [inputs, outputs] = [inputs, outputs]
+        .map(|names| BTreeSet::from_iter(names).iter().map(|name| name.address().to_string()).collect());
+    UnsignedTransaction { inputs, outputs, ..transaction }
 }
 
 fn of_order(order: &Order, by: AccountId) -> Vec<RecordName> {
@@ -81,7 +98,7 @@ fn of_order(order: &Order, by: AccountId) -> Vec<RecordName> {
     }
 }
 
-fn of_holder(holder: AccountId, token: &TokenId, quantity: &Quantity) -> Vec<RecordName> {
+pub(in crate::dec) fn of_holder(holder: AccountId, token: &TokenId, quantity: &Quantity) -> Vec<RecordName> {
     let mut names = vec![Account(holder), Holding(holder, token.clone())];
     if let Quantity::Item(item) = quantity {
         names.push(TokenItem(token.clone(), item.clone()));

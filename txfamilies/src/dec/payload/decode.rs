@@ -4,7 +4,7 @@
 use ledger_types::TransactionId;
 
 use super::fields::{Decoded, PayloadField, PayloadMap, RecordReference};
-use super::{Payload, VERBS, arguments_key, charter};
+use super::{Additions, Payload, VERBS, arguments_key, charter};
 use crate::dec::address::RecordGroup::{Accounts, Aliases, Emissions, Holds, Targets, Tokens};
 use crate::dec::address::{COIN_NAME, DID};
 use crate::dec::approvals::{MAX_VALID_MS, Signers};
@@ -12,6 +12,7 @@ use crate::dec::command::{
     AccountOptions, Appointment, CoinPool, Command, Invoice, Listing, Order, Purchase, Quantity, Settlement,
     TokenKind,
 };
+use crate::dec::contract_call::ContractCall;
 use crate::dec::decimal::Decimal;
 use crate::dec::names::{AccountId, COIN_CODE};
 use crate::dec::violation::{Violation, require};
@@ -21,23 +22,23 @@ const ROLES: &str = "roles are policies of the identity family";
 
 impl Payload {
     pub fn decode(bytes: &[u8]) -> Result<Self, Violation> {
-        Self::decode_with_flag(bytes).map(|(payload, _)| payload)
+        Self::decode_with_additions(bytes).map(|(payload, _)| payload)
     }
 
-    /// Also returns whether the payload says `record_only`.
-    pub(crate) fn decode_with_flag(bytes: &[u8]) -> Result<(Self, bool), Violation> {
+    pub(in crate::dec) fn decode_with_additions(bytes: &[u8]) -> Result<(Self, Additions), Violation> {
         let mut outer = PayloadMap::read(bytes)?.required("val")?.map()?;
         let verb = verb(outer.required("Verb")?.as_str()?)?;
         let name = outer.required("Name")?.reference()?;
         let to = outer.optional("To", |to| to.list(PayloadField::reference))?.unwrap_or_default();
         let mut value = value(outer.required("Value")?)?;
         let timestamp_ms = value.required("timestamp")?.time_ms()?;
-        let valid =
-            value.optional("valid", |it| it.at_most(MAX_VALID_MS / 1_000, "an integer from 0 to 86400"))?;
+        let valid = value.optional("valid", valid)?;
         let network = value.optional("network", PayloadField::hex_id)?;
         let emitter = value.optional("emitter", PayloadField::text)?;
-        // Older protocols ignore the field, so no value of it may be an error.
-        let is_record_only = value.optional("record_only", PayloadField::flag) == Ok(Some(true));
+        let additions = Additions {
+            is_record_only: value.optional("record_only", PayloadField::flag) == Ok(Some(true)),
+            call: value.optional("call", ContractCall::read).unwrap_or_default(),
+        };
         let mut fields = arguments(verb, value)?;
         let tid = fields.optional("tid", PayloadField::parse)?;
         require!(tid.is_some() || !["burn", "cancel"].contains(&verb), NoTid);
@@ -56,8 +57,12 @@ impl Payload {
             network,
             emitter,
         };
-        Ok((payload, is_record_only))
+        Ok((payload, additions))
     }
+}
+
+pub(in crate::dec) fn valid(field: PayloadField<'_>) -> Decoded<u64> {
+    field.at_most(MAX_VALID_MS / 1_000, "an integer from 0 to 86400")
 }
 
 fn verb(text: &str) -> Decoded<&'static str> {
@@ -180,14 +185,16 @@ impl CommandReader<'_> {
                 kind: self.token_kind()?,
                 cap: self.fields.optional("cap", PayloadField::decimal)?,
             },
-            "token_mint" => Order::TokenMint { token, to: self.receiver()?, quantity: self.quantity()? },
+            "token_mint" => {
+                Order::TokenMint { token, to: self.receiver()?, quantity: quantity(&mut self.fields)? }
+            }
             "token_transfer" => Order::TokenTransfer {
                 token,
                 to: self.receiver()?,
-                quantity: self.quantity()?,
+                quantity: quantity(&mut self.fields)?,
                 price: self.fields.optional("price", PayloadField::decimal)?,
             },
-            "token_burn" => Order::TokenBurn { token, quantity: self.quantity()? },
+            "token_burn" => Order::TokenBurn { token, quantity: quantity(&mut self.fields)? },
             _ => return Err(Violation::UnknownVerb),
         })
     }
@@ -274,14 +281,6 @@ impl CommandReader<'_> {
         }
     }
 
-    fn quantity(&mut self) -> Decoded<Quantity> {
-        match (self.fields.take("val"), self.fields.take("item")) {
-            (Some(amount), None) => amount.decimal().map(Quantity::Amount),
-            (None, Some(item)) => item.parse().map(Quantity::Item),
-            _ => Err(Violation::WrongKind),
-        }
-    }
-
     fn amount(&mut self) -> Decoded<Decimal> {
         self.fields.required("val")?.decimal()
     }
@@ -300,7 +299,15 @@ fn target_id(text: &str) -> Decoded<AccountId> {
     text.parse().map_err(|invalid| text.parse().map_or(invalid, |name| Violation::TargetName { name }))
 }
 
-fn signers(field: PayloadField<'_>) -> Decoded<Signers> {
+pub(in crate::dec) fn quantity(fields: &mut PayloadMap<'_>) -> Decoded<Quantity> {
+    match (fields.take("val"), fields.take("item")) {
+        (Some(amount), None) => amount.decimal().map(Quantity::Amount),
+        (None, Some(item)) => item.parse().map(Quantity::Item),
+        _ => Err(Violation::WrongKind),
+    }
+}
+
+pub(in crate::dec) fn signers(field: PayloadField<'_>) -> Decoded<Signers> {
     let mut fields = field.map()?;
     Ok(Signers {
         needed: fields.required("sign_num")?.integer()?,

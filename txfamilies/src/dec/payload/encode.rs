@@ -5,22 +5,23 @@ use std::collections::BTreeMap;
 
 use ledger_types::TransactionId;
 
-use super::{Payload, arguments_key};
+use super::{Additions, Payload, arguments_key};
 use crate::cbor::{Item, Map};
 use crate::cbor_writer::{encode, map, merged};
 use crate::dec::address::{DID, RecordName};
 use crate::dec::approvals::Signers;
 use crate::dec::command::{AccountOptions, Charter, Command, Invoice, Listing, Order, Quantity};
+use crate::dec::contract_call::ContractCall;
 use crate::dec::decimal::Decimal;
 use crate::dec::names::{AccountId, Label};
 
 impl Payload {
     /// Encodes the payload. `signer` is the account of the key that will sign it.
     pub fn encode(&self, signer: AccountId) -> Vec<u8> {
-        self.encode_with_flag(signer, false)
+        self.encode_with(signer, &Additions::default())
     }
 
-    pub(super) fn encode_with_flag(&self, signer: AccountId, is_record_only: bool) -> Vec<u8> {
+    pub(super) fn encode_with(&self, signer: AccountId, additions: &Additions) -> Vec<u8> {
         let verb = self.command.verb();
         let common = map! { "by" => self.by, "now" => self.now.then_some(true), "tid" => self.tid.as_ref() };
         let arguments = merged(arguments(&self.command), common);
@@ -30,9 +31,10 @@ impl Payload {
             map! { arguments_key(verb) => arguments }
         };
         let validity = map! {
+            "call" => additions.call.as_ref().map(ContractCall::fields),
             "emitter" => self.emitter.clone(),
             "network" => self.network.map(|id| id.to_string()),
-            "record_only" => is_record_only.then_some(true),
+            "record_only" => additions.is_record_only.then_some(true),
             "timestamp" => Numbers::Exact.seconds(self.timestamp_ms),
             "valid" => self.valid,
         };
@@ -128,7 +130,7 @@ fn order_fields(order: &Order) -> Item<'static> {
     }
 }
 
-fn quantity_fields(quantity: &Quantity) -> Item<'static> {
+pub(crate) fn quantity_fields(quantity: &Quantity) -> Item<'static> {
     match quantity {
         Quantity::Amount(amount) => val(*amount),
         Quantity::Item(item) => map! { "item" => item },

@@ -1,15 +1,16 @@
 //! Payloads in the legacy client's format. A payload is a CBOR map with a byte string under the key `val`. Those bytes
 //! encode a second map, `{Verb, Name, Value, To}`. `Name` and each element of `To` have the form `[name, group, DID]`.
 
-mod addresses;
+pub(super) mod addresses;
 mod charter;
-mod decode;
+pub(super) mod decode;
 pub(super) mod encode;
-mod fields;
+pub(super) mod fields;
 
 use ledger_types::NetworkId;
 
 use super::command::Command;
+use super::contract_call::ContractCall;
 use super::names::{AccountId, Label};
 
 #[rustfmt::skip]
@@ -34,6 +35,13 @@ pub struct Payload {
     pub network: Option<NetworkId>,
     /// The signer's public key. The legacy client repeats it in the payload.
     pub emitter: Option<String>,
+}
+
+/// The fields of `Value` that protocols 1 to 5 ignore, so no value of them may be an error.
+#[derive(Default)]
+pub(super) struct Additions {
+    pub(super) is_record_only: bool,
+    pub(super) call: Option<ContractCall>,
 }
 
 impl Payload {

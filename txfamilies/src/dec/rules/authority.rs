@@ -1,41 +1,43 @@
 //! Decides who may authorize a command: the owners of an account, the issuers (for payouts from the pools), or the
 //! network's voters. Counts their approvals, and executes the command as soon as there are enough.
 
-use ledger_types::setting::{APPROVAL_THRESHOLD, AUTHORIZED_KEYS};
+use ledger_types::Protocol;
 
 use super::{Act, holds};
 use crate::dec::address::RecordName;
-use crate::dec::approvals::{Approvals, Board, PendingCommand, Signers, Tally, digest};
+use crate::dec::approvals::{Approvals, Board, PendingCommand, Tally};
 use crate::dec::book::{Applied, Book};
-use crate::dec::command::Order;
-use crate::dec::names::{AccountId, Label};
+use crate::dec::command::{Command, Order};
+use crate::dec::instruction::Instruction;
+use crate::dec::names::Label;
 use crate::dec::records::{Account, CoinVotes, Owners, PayoutApprovals};
+use crate::dec::transfer::Payer;
 use crate::dec::transfer_record::TransferRecord;
 use crate::dec::violation::{Violation, require};
-use crate::settings::authorized_keys;
+use crate::dec::voters::Voters;
 
 impl Act<'_> {
     pub(super) fn as_owner(
         &self,
         book: &mut Book<'_>,
-        order: &Order,
         record: Option<TransferRecord>,
         action: impl FnOnce(&mut Book<'_>) -> Applied,
     ) -> Applied {
-        if let Order::Options(_) = order {
+        if let Some(Order::Options(_)) = self.ticket.instruction.order() {
             // The account must already exist. Creating it would read the coin's record, but the legacy client's `opts`
             // transaction does not declare that record as an input.
             require!(book.has(&RecordName::Account(self.account))?, NoAccount { account: self.account });
         }
         let (mut account, owners) = self.acting_account(book)?;
-        let order = as_approved(book, order)?;
+        let instruction = as_approved(book, &self.ticket.instruction)?;
         let tally = match record {
             Some(mut record) => {
-                let tally = self.approve_recorded(&mut account.approvals, &owners, order, &mut record)?;
-                book.put_transfer(record);
+                let tally =
+                    self.approve_recorded(&mut account.approvals, &owners, instruction, &mut record)?;
+                book.put_transfer(&record);
                 tally
             }
-            None => self.approve_listed(&mut account.approvals, &owners, digest(&order))?,
+            None => self.approve_listed(&mut account.approvals, &owners, instruction.digest())?,
         };
         book.put(account)?;
         self.conclude(book, tally, action)
@@ -43,13 +45,15 @@ impl Act<'_> {
 
     pub(super) fn cancel_as_owner(&self, book: &mut Book<'_>, record: Option<TransferRecord>) -> Applied {
         let (mut account, owners) = self.acting_account(book)?;
-        match record {
-            Some(mut record) => {
-                self.cancel_recorded(&mut account.approvals, &owners, &mut record)?;
-                book.put_transfer(record);
-            }
-            None => self.cancel_listed(&mut account.approvals, &owners)?,
+        let Some(mut record) = record else {
+            self.cancel_listed(&mut account.approvals, &owners)?;
+            return book.put(account);
+        };
+        match record.unanswered_offer() {
+            Some(offer) => self.cancel_offer(book, &owners, offer, &mut record)?,
+            None => self.cancel_recorded(&mut account.approvals, &owners, &mut record)?,
         }
+        book.put_transfer(&record);
         book.put(account)
     }
 
@@ -59,9 +63,9 @@ impl Act<'_> {
         action: impl FnOnce(&mut Book<'_>) -> Applied,
     ) -> Applied {
         let issuers = book.coin()?.issuers;
-        let tid = self.payload.tid.as_ref();
+        let tid = self.ticket.tid.as_ref();
         let mut approvals = tid.map(|tid| payout_approvals(book, tid)).transpose()?.unwrap_or_default();
-        let tally = self.approve_listed(&mut approvals, &issuers, digest(&self.payload.command))?;
+        let tally = self.approve_listed(&mut approvals, &issuers, self.ticket.instruction.digest())?;
         if let Some(tid) = tid {
             book.put(PayoutApprovals { tid: tid.clone(), approvals })?;
         }
@@ -82,11 +86,11 @@ impl Act<'_> {
         book: &mut Book<'_>,
         action: impl FnOnce(&mut Book<'_>) -> Applied,
     ) -> Applied {
-        let voters = voters(book)?;
+        let voters = Voters::read(|key| book.setting(key))?;
         require!(voters.members.contains(&self.by.signer), NotAVoter);
         let CoinVotes(mut votes) = book.get(&RecordName::CoinVotes)?.unwrap_or_default();
         votes.retain(|voter, vote| voters.members.contains(voter) && self.by.now_ms < vote.lapses_ms);
-        let digest = digest(&self.payload.command);
+        let digest = self.ticket.instruction.digest();
         votes.insert(self.by.signer, PendingCommand::new(digest, &self.by));
         let approvals = votes.values().filter(|vote| vote.digest == digest).count();
         let tally = Tally { approvals, needed: voters.needed };
@@ -108,8 +112,14 @@ impl Act<'_> {
         if tally.is_complete() {
             return action(book);
         }
-        require!(!self.payload.now, NotNow { approvals: tally.approvals, needed: tally.needed });
+        require!(!self.ticket.now, NotNow { approvals: tally.approvals, needed: tally.needed });
         book.emit(tally.event());
+        if book.protocol() >= Protocol::V6
+            && let Some((payer, tid)) =
+                Payer::of(&self.ticket.instruction, self.account).zip(self.ticket.tid.as_ref())
+        {
+            book.emit_exempt_attributes(Tally::subject(payer, tid, self.ticket.instruction.verb()));
+        }
         book.dry_run(action)
     }
 
@@ -119,33 +129,31 @@ impl Act<'_> {
             account.owners != Owners::Key || account.id == self.by.signer,
             NotTheOwner { account: account.id }
         );
-        require!(!account.is_frozen, Frozen { account: account.id });
+        // Its orders and offers would otherwise revive when it is unfrozen.
+        let may_be_frozen =
+            self.ticket.instruction.command() == Some(&Command::Cancel) && book.protocol() >= Protocol::V6;
+        require!(!account.is_frozen || may_be_frozen, Frozen { account: account.id });
         let owners = account.signers(|| book.coin())?;
         Ok((Account { is_opened: true, ..account }, owners))
     }
 
     pub(super) fn tid(&self) -> Result<&Label, Violation> {
-        self.payload.tid.as_ref().ok_or(Violation::NoTid)
+        self.ticket.tid.as_ref().ok_or(Violation::NoTid)
     }
 }
 
 /// The order that owners approve. When a hold is released or refunded, it includes the id of the transaction that
 /// created the hold, so approvals do not carry over to a later hold with the same name.
-fn as_approved(book: &mut Book<'_>, order: &Order) -> Applied<Order> {
-    let mut order = order.clone();
-    if let Order::Settle { name, payer, made_by, .. } = &mut order {
+fn as_approved(book: &mut Book<'_>, instruction: &Instruction) -> Applied<Instruction> {
+    let mut instruction = instruction.clone();
+    if let Instruction::Command(Command::Order(Order::Settle { name, payer, made_by, .. })) = &mut instruction
+    {
         *made_by = Some(holds::find(book, *payer, name)?.made_by);
     }
-    Ok(order)
+    Ok(instruction)
 }
 
 fn payout_approvals(book: &mut Book<'_>, tid: &Label) -> Applied<Approvals> {
     let record = book.get::<PayoutApprovals>(&RecordName::PayoutApprovals(tid.clone()))?;
     Ok(record.map(|record| record.approvals).unwrap_or_default())
-}
-
-fn voters(book: &mut Book<'_>) -> Applied<Signers> {
-    let keys = book.setting(AUTHORIZED_KEYS)?.unwrap_or_default();
-    let needed = book.setting(APPROVAL_THRESHOLD)?.map_or(1, |text| text.parse().unwrap_or(usize::MAX));
-    Ok(Signers { needed, members: authorized_keys(&keys).map(AccountId::of_text).collect() })
 }

@@ -1,6 +1,7 @@
 //! Holds: coins in escrow for goods that are delivered outside the ledger. The payer can release the coins to the
 //! payee, the payee can refund them to the payer, and the arbiter can do either. Once the hold expires, the payer can
 //! also take them back. From protocol 5 on, the payee may be the arbiter, so that a contract can take a hold.
+//! From protocol 6 on, a hold can be [for one call](crate::dec::ContractCall) of that contract.
 
 use ledger_types::Protocol;
 
@@ -9,12 +10,14 @@ use crate::dec::address::RecordName;
 use crate::dec::approvals::DAY_MS;
 use crate::dec::book::{Applied, Book};
 use crate::dec::command::Settlement;
+use crate::dec::contract_call::{hold_name, is_hold_name};
 use crate::dec::decimal::Decimal;
 use crate::dec::names::{AccountId, Label};
 use crate::dec::records::Hold;
 use crate::dec::violation::{Violation, require};
 
-const LONGEST_MS: u64 = 366 * DAY_MS;
+/// The longest time for a hold or an offer.
+pub(super) const LONGEST_MS: u64 = 366 * DAY_MS;
 
 impl Act<'_> {
     pub(super) fn hold(
@@ -46,10 +49,14 @@ impl Act<'_> {
     pub(super) fn settle(&self, book: &mut Book<'_>, how: Settlement, hold: Hold) -> Applied {
         let is_arbiter = hold.arbiter == Some(self.account);
         let is_payer = hold.payer == self.account;
-        book.delete(&RecordName::Hold(hold.payer, hold.name))?;
+        book.delete(&RecordName::Hold(hold.payer, hold.name.clone()))?;
         match how {
             Settlement::Release => {
                 require!(is_arbiter || is_payer, MayNotRelease);
+                if book.protocol() >= Protocol::V6 && is_hold_name(&hold.name) {
+                    let running = book.call_hash()?.map(|hash| hold_name(&hash));
+                    require!(is_arbiter && running == Some(hold.name), HoldForCall);
+                }
                 self.credit(book, hold.payee, hold.units, &hold.payer)
             }
             Settlement::Refund => {

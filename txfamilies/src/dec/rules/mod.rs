@@ -3,22 +3,28 @@
 
 mod accounts;
 mod authority;
+mod claims;
 mod coin;
 mod holds;
 mod payments;
 mod sales;
 mod tokens;
+mod trades;
 mod transfer_ids;
 
 use ledger_types::family::{Context, FamilyDescription, TransactionFamily};
+use ledger_types::transfer::{CLAIM_FAMILY, TRADE_FAMILY};
 use ledger_types::{Protocol, PublicKey, Transaction};
 
 use super::address::NAMESPACE;
 use super::approvals::Approver;
 use super::book::{Applied, Book};
+use super::claim::ClaimPayload;
 use super::command::{Command, Order};
+use super::instruction::Instruction;
 use super::names::AccountId;
-use super::payload::{Payload, VERBS};
+use super::payload::VERBS;
+use super::ticket::Ticket;
 use super::transfer_record::{IdTerms, Reuse, TransferRecord};
 use super::violation::{Violation, require};
 
@@ -46,21 +52,35 @@ impl TransactionFamily for Dec {
         true
     }
 
-    fn keeps_transfers(&self) -> bool {
+    fn has_exempt_records(&self) -> bool {
         true
     }
 
     fn apply(&self, transaction: &Transaction, context: &mut dyn Context) -> Applied {
-        apply(transaction, context, Reuse::AfterAWeek)
+        apply(Ticket::of_dec(&transaction.payload, Reuse::AfterAWeek), transaction, context)
     }
 }
 
-/// Version 1.1 of the family: an order that uses its transfer id for ever.
-pub(crate) struct OnceFamily;
+/// The families that protocol 6 adds to dec.
+pub(crate) enum DecExtension {
+    /// Version 1.1: an order that uses its transfer id for ever.
+    Once,
+    Trades,
+    Claims,
+}
 
-impl TransactionFamily for OnceFamily {
+impl TransactionFamily for DecExtension {
     fn describe(&self) -> FamilyDescription {
-        FamilyDescription { version: Reuse::Never.version(), ..Dec.describe() }
+        let dec = Dec.describe();
+        match self {
+            Self::Once => FamilyDescription { version: Reuse::Never.version(), ..dec },
+            Self::Trades => {
+                FamilyDescription { names: &[TRADE_FAMILY], commands: &["offer", "accept"], ..dec }
+            }
+            Self::Claims => {
+                FamilyDescription { names: &[CLAIM_FAMILY], commands: &["claim", "withdraw"], ..dec }
+            }
+        }
     }
 
     fn since(&self) -> Protocol {
@@ -72,43 +92,55 @@ impl TransactionFamily for OnceFamily {
     }
 
     fn takes_roles(&self) -> bool {
-        true
+        !matches!(self, Self::Claims)
     }
 
-    fn keeps_transfers(&self) -> bool {
+    fn has_exempt_records(&self) -> bool {
         true
     }
 
     fn apply(&self, transaction: &Transaction, context: &mut dyn Context) -> Applied {
-        apply(transaction, context, Reuse::Never)
+        let payload = &transaction.payload;
+        match self {
+            Self::Once => apply(Ticket::of_dec(payload, Reuse::Never), transaction, context),
+            Self::Trades => apply(Ticket::of_trade(payload).map(|it| (it, true)), transaction, context),
+            Self::Claims => claims::apply(&ClaimPayload::decode(payload)?, transaction, context),
+        }
     }
 }
 
-fn apply(transaction: &Transaction, context: &mut dyn Context, reuse: Reuse) -> Applied {
-    let (payload, is_record_only) =
-        Payload::decode_with_flag(&transaction.payload).map_err(|violation| match violation {
-            Violation::TargetName { .. } if context.protocol() < Protocol::V3 => Violation::InvalidAccount,
-            other => other,
-        })?;
+/// `decoded` also has whether the transfer id stays out of the account's list.
+fn apply(
+    decoded: Result<(Ticket, bool), Violation>,
+    transaction: &Transaction,
+    context: &mut dyn Context,
+) -> Applied {
+    let (ticket, is_record_only) = decoded.map_err(|violation| match violation {
+        Violation::TargetName { .. } if context.protocol() < Protocol::V3 => Violation::InvalidAccount,
+        other => other,
+    })?;
     let key = &transaction.signer;
     let by = Approver {
         signer: AccountId::of_key(key),
         transaction: transaction.id.0,
-        signed_ms: payload.timestamp_ms,
+        signed_ms: ticket.timestamp_ms,
         now_ms: context.block_time_ms(),
     };
-    let terms = IdTerms { reuse, is_record_only };
-    let act = Act { payload: &payload, key, by, account: payload.by.unwrap_or(by.signer), terms };
+    let terms = IdTerms { reuse: ticket.reuse, is_record_only };
+    let act = Act { ticket: &ticket, key, by, account: ticket.by.unwrap_or(by.signer), terms };
     let mut book = Book::new(context);
     let record = act.free_record(&mut book)?;
     act.check_validity(&mut book)?;
-    act.run(&mut book, record)?;
+    match &ticket.instruction {
+        Instruction::Command(command) => act.run(&mut book, command, record),
+        Instruction::Trade(trade) => act.as_owner(&mut book, record, |book| act.trade(book, trade)),
+    }?;
     book.commit()
 }
 
 /// A command and its sender.
 struct Act<'a> {
-    payload: &'a Payload,
+    ticket: &'a Ticket,
     key: &'a PublicKey,
     by: Approver,
     /// The account on whose behalf the signer claims to act. The `authority` module checks this claim.
@@ -119,27 +151,27 @@ struct Act<'a> {
 impl Act<'_> {
     /// Checks that the command is valid for this signer, in this network, at this time.
     fn check_validity(&self, book: &mut Book<'_>) -> Applied {
-        let Self { payload, key, by, .. } = self;
-        if let Some(emitter) = payload.emitter.as_ref().filter(|emitter| **emitter != key.to_string()) {
+        let Self { ticket, key, by, .. } = self;
+        if let Some(emitter) = ticket.emitter.as_ref().filter(|emitter| **emitter != key.to_string()) {
             // DGT's clients name the key with which they sign.
             require!(*emitter == book.present_key(key)?.to_string(), ForeignEmitter);
         }
-        if let Some(named) = payload.network {
+        if let Some(named) = ticket.network {
             require!(named == book.network_id(), ForeignNetwork { named });
         }
-        require!(by.now_ms <= payload.expires_ms(), Expired { valid: payload.valid });
-        require!(payload.timestamp_ms <= by.now_ms.saturating_add(CLOCK_SKEW_MS), Postdated);
+        require!(by.now_ms <= ticket.expires_ms(), Expired { valid: ticket.valid });
+        require!(ticket.timestamp_ms <= by.now_ms.saturating_add(CLOCK_SKEW_MS), Postdated);
         Ok(())
     }
 
-    fn run(&self, book: &mut Book<'_>, record: Option<TransferRecord>) -> Applied {
-        match &self.payload.command {
+    fn run(&self, book: &mut Book<'_>, command: &Command, record: Option<TransferRecord>) -> Applied {
+        match command {
             Command::Emission(charter) => self.as_voter(book, |book| self.issue(book, charter)),
             Command::Appoint(appointment) => self.as_voter(book, |book| coin::appoint(book, appointment)),
             Command::Payout { pool, to, amount } => {
                 self.as_issuer(book, |book| self.pay_out(book, *pool, *to, *amount))
             }
-            Command::Order(order) => self.as_owner(book, order, record, |book| self.execute(book, order)),
+            Command::Order(order) => self.as_owner(book, record, |book| self.execute(book, order)),
             Command::CancelPayout => self.cancel_as_issuer(book),
             Command::Cancel => self.cancel_as_owner(book, record),
             Command::Faucet { to, amount } => self.faucet(book, *to, *amount),

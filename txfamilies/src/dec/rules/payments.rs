@@ -60,8 +60,8 @@ impl Act<'_> {
             change,
             balance: account.amount(account.balance).to_string(),
             with: with.to_string(),
-            verb: self.payload.command.verb().to_owned(),
-            tid: self.payload.tid.as_ref().map(|tid| tid.as_str().to_owned()),
+            verb: self.ticket.instruction.verb().to_owned(),
+            tid: self.ticket.tid.as_ref().map(|tid| tid.as_str().to_owned()),
             previous: account.last_transaction.replace(self.by.transaction).map(TransactionId),
         };
         book.emit(change.event());

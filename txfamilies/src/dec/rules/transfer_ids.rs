@@ -4,9 +4,10 @@ use ledger_types::Protocol;
 
 use super::Act;
 use crate::dec::address::RecordName;
-use crate::dec::approvals::{Approvals, Board, Tally, digest};
+use crate::dec::approvals::{Approvals, Board, Tally};
 use crate::dec::book::{Applied, Book};
-use crate::dec::command::{Command, Order};
+use crate::dec::command::Command;
+use crate::dec::instruction::Instruction;
 use crate::dec::records::Account;
 use crate::dec::transfer_record::{IdTerms, Proposal, Reuse, TransferRecord};
 use crate::dec::violation::require;
@@ -15,15 +16,20 @@ impl Act<'_> {
     /// The record of the command's transfer id, if it gets one. This check comes before all others, so that the repeat
     /// of a payment is never taken for one that failed.
     pub(super) fn free_record(&self, book: &mut Book<'_>) -> Applied<Option<TransferRecord>> {
-        let tid = match (&self.payload.command, &self.payload.tid, self.terms.reuse) {
-            _ if book.protocol() < Protocol::V6 => return Ok(None),
-            (Command::Order(_), Some(tid), _) | (Command::Cancel, Some(tid), Reuse::AfterAWeek) => tid,
-            (.., reuse) => {
-                require!(reuse == Reuse::AfterAWeek, OnceWithoutOrder);
-                return Ok(None);
-            }
+        if book.protocol() < Protocol::V6 {
+            return Ok(None);
+        }
+        let is_cancel = self.ticket.instruction.command() == Some(&Command::Cancel);
+        let has_record =
+            self.ticket.instruction.is_order() || (is_cancel && self.terms.reuse == Reuse::AfterAWeek);
+        let Some(tid) = self.ticket.tid.as_ref().filter(|_| has_record) else {
+            require!(self.terms.reuse == Reuse::AfterAWeek, OnceWithoutOrder);
+            return Ok(None);
         };
         let record = book.transfer(self.account, tid)?;
+        if is_cancel && record.unanswered_offer().is_some() {
+            return Ok(Some(record));
+        }
         require!(record.is_free(&self.by, self.terms.reuse), TidUsed { tid: tid.clone() });
         if let Some(account) = book.get::<Account>(&RecordName::Account(self.account))? {
             account.approvals.check_unused(tid, &self.by)?;
@@ -38,8 +44,8 @@ impl Act<'_> {
         signers: &Board,
         digest: [u8; 32],
     ) -> Applied<Tally> {
-        let tid = self.payload.tid.as_ref();
-        let tally = approvals.approve(signers, &self.by, tid, digest)?;
+        let tid = self.ticket.tid.as_ref();
+        let tally = signers.tally(&approvals.approve(signers, &self.by, tid, digest)?);
         if let Some(tid) = tid.filter(|_| tally.is_complete()) {
             approvals.list_as_used(tid, self.by.now_ms)?;
         }
@@ -50,7 +56,7 @@ impl Act<'_> {
         &self,
         approvals: &mut Approvals,
         owners: &Board,
-        order: Order,
+        instruction: Instruction,
         record: &mut TransferRecord,
     ) -> Applied<Tally> {
         approvals.prune(owners, self.by.now_ms);
@@ -60,8 +66,9 @@ impl Act<'_> {
             // It was begun before protocol 6, perhaps by a released client.
             (true, None) => self.terms.and(IdTerms::default()),
         };
-        let tally = approvals.approve(owners, &self.by, Some(&record.tid), digest(&order))?;
-        let proposal = Proposal { terms, command: Command::Order(order).abridged() };
+        let approved_by = approvals.approve(owners, &self.by, Some(&record.tid), instruction.digest())?;
+        let tally = owners.tally(&approved_by);
+        let proposal = Proposal { terms, instruction: instruction.abridged() };
         if !tally.is_complete() {
             record.proposal = Some(proposal);
             return Ok(tally);
@@ -71,7 +78,7 @@ impl Act<'_> {
         if is_wanted || !self.terms.is_record_only {
             approvals.list_as_used(&record.tid, self.by.now_ms)?;
         }
-        record.execute(proposal, &self.by);
+        record.execute(proposal, &self.by, approved_by);
         Ok(tally)
     }
 

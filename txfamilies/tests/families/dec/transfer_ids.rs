@@ -202,8 +202,10 @@ fn a_later_approval_and_its_withdrawal_keep_the_execution() {
     let mut world = World::funded_under(6);
     approval(&mut world, 0).commits();
     approval(&mut world, 1).commits();
-    let paid =
-        Execution { transaction: world.last_id().0, time_ms: world.now_ms, command: pay(BOB, 10).into() };
+    let paid = world.transfer(id(CONSORTIUM), RENT).unwrap().execution.unwrap();
+    let Execution { transaction, time_ms, instruction, approved_by } = paid.clone();
+    assert_eq!((transaction, time_ms, instruction), (world.last_id().0, world.now_ms, pay(BOB, 10).into()));
+    assert_eq!(approved_by.len(), 2);
     world.now_ms += 9 * DAY_MS;
     approval(&mut world, 0).commits();
     approval(&mut world, 1).with(Once).breaks(&used());

@@ -55,7 +55,7 @@ impl ShowApprovals {
             let request = begun(Lookup(&self.connection), payer, tid, pending)?;
             commands.push(json!({
                 "approved_by": Value::from_iter(pending.approved_by.keys().map(AccountId::to_string)),
-                "command": request.map_or_else(|why| why.to_string(), |it| it.command.to_string()),
+                "command": request.map_or_else(|why| why.to_string(), |it| it.instruction.to_string()),
                 "lapses": utc(pending.lapses_ms),
                 "needed": signers.needed,
                 "payer": if payer == Payer::Pools { "pools".to_owned() } else { payer.to_string() },

@@ -6,7 +6,9 @@ use std::io::Write;
 use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use clap::Args;
 use ledger_types::TransactionId;
-use txfamilies::dec::{AccountId, Coin, Command, Hold, Label, Order, Payer, PendingCommand, RecordName};
+use txfamilies::dec::{
+    AccountId, Coin, Command, Hold, Instruction, Label, Order, Payer, PendingCommand, RecordName,
+};
 
 use super::lookup::Lookup;
 use super::payers::{EXAMINED, KnownId, Stage};
@@ -60,7 +62,7 @@ impl Approve {
             )
         })?;
         let by = if let Payer::Account(id) = transfer.payer { Some(id) } else { None };
-        let held = pin(node, &coin, &mut request.command)?;
+        let held = pin(node, &coin, &mut request.instruction)?;
         let (count, needed) = (pending.approved_by.len(), transfer.signers.needed);
         let approvers = Vec::from_iter(pending.approved_by.keys().map(AccountId::to_string)).join(", ");
         tell(request.asks(held.as_deref()));
@@ -80,7 +82,7 @@ impl Approve {
             repeat_with.extend(["--transaction".to_owned(), first.to_string()]);
         }
         Wallet { by, tid: Some(self.tid.clone()), reuse: request.reuse, repeat_with, ..wallet }
-            .send(out, request.command)
+            .send(out, request.instruction)
     }
 }
 
@@ -135,7 +137,8 @@ fn choose<'a>(
 
 /// Checks the payee as if the command had been typed. A settlement is bound to the hold as it is now, whose amount is
 /// returned: the first signer may have left open which hold of that name is meant.
-fn pin(node: Lookup<'_>, coin: &Coin, command: &mut Command) -> Result<Option<String>> {
+fn pin(node: Lookup<'_>, coin: &Coin, instruction: &mut Instruction) -> Result<Option<String>> {
+    let Instruction::Command(command) = instruction else { return Ok(None) };
     match command {
         Command::Order(Order::Settle { name, payer, made_by, .. }) => {
             let hold = node.record::<Hold>(&RecordName::Hold(*payer, name.clone()))?;

@@ -7,7 +7,7 @@ use ledger_types::proto::client as proto;
 use ledger_types::receipt::Event;
 use serde::de::IgnoredAny;
 use txfamilies::BatchSigner as _;
-use txfamilies::dec::{BalanceChange, Command, Order};
+use txfamilies::dec::{BalanceChange, Order};
 
 use super::lookup::Lookup;
 use super::outcome::SignedCommand;
@@ -46,12 +46,12 @@ impl Delivery {
 
     /// The call's nonce comes from the hold, so that the same hold always gives the same batch.
     pub(super) fn sign(&self, key: &Signer, hold: &proto::Transaction) -> Result<proto::Transaction> {
-        let payload = SignedCommand::of(hold)?.payload;
+        let ticket = SignedCommand::of(hold)?.ticket;
         // A role takes much of a nonce's room.
         let unique =
             if key.actor().is_some() { &hold.header_signature[..48] } else { &hold.header_signature };
-        let nonce = match payload.network.filter(|_| self.contract.deadline) {
-            Some(network) => nonce::expiring(network, payload.expires_ms(), unique),
+        let nonce = match ticket.network.filter(|_| self.contract.deadline) {
+            Some(network) => nonce::expiring(network, ticket.expires_ms(), unique),
             None => unique.to_owned(),
         };
         let version = self.contract.versions.last().map_or("", String::as_str);
@@ -64,7 +64,7 @@ impl Delivery {
     pub(super) fn outcome(&self, hold: &SignedCommand, events: &[Event]) -> String {
         let (name, payer) = (&self.name, hold.account.to_string());
         let settlement = |change: BalanceChange| {
-            let Command::Order(Order::Hold { payee, .. }) = hold.payload.command else { return None };
+            let Some(&Order::Hold { payee, .. }) = hold.ticket.instruction.order() else { return None };
             let BalanceChange { account, change, with, verb, .. } = change;
             match verb.as_str() {
                 "release" if account == payee && with == payer => {

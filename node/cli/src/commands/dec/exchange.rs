@@ -112,7 +112,7 @@ impl Exchange {
                 let to = wallet.node.party(&to)?;
                 let quantity = lot.quantity()?;
                 let order = Order::TokenTransfer { token: lot.token, to, quantity, price: Some(price) };
-                let transfer = wallet.sign(&wallet.payload(order)?, dgt_client::new_nonce()?)?;
+                let transfer = wallet.sign(&wallet.ticket(order)?, dgt_client::new_nonce()?)?;
                 eprintln!("{}", terms(wallet.node, &checked(wallet.node, &transfer)?)?);
                 eprintln!("nothing was paid yet: the buyer must accept the offer, and you must settle it");
                 print(out, &[transfer])

@@ -148,9 +148,9 @@ impl Governance {
                         "the ledger gets only the name's hash, so lists cannot show it; --listed would publish it",
                     );
                 }
-                let payload =
-                    wallet.payload(Command::Alias { alias: AccountId::of_text(name.as_str()), account })?;
-                wallet.submit(out, vec![wallet.sign(&payload, nonce)?], None)
+                let ticket =
+                    wallet.ticket(Command::Alias { alias: AccountId::of_text(name.as_str()), account })?;
+                wallet.submit(out, vec![wallet.sign(&ticket, nonce)?], None)
             }
         }
     }

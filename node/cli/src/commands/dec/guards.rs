@@ -5,7 +5,7 @@ use std::io::{IsTerminal as _, stdin};
 use anyhow::{Result, bail, ensure};
 use ledger_types::acting::role_key;
 use txfamilies::dec::{
-    Account, AccountId, Coin, Command, DecRecord, Label, Payer, RecordGroup, RecordName, Reuse,
+    Account, AccountId, Coin, Command, DecRecord, Instruction, Label, Payer, RecordGroup, RecordName, Reuse,
 };
 
 use super::lookup::Lookup;
@@ -24,11 +24,11 @@ pub(super) fn check_own(
     node: Lookup<'_>,
     key: &Signer,
     tid: &Label,
-    command: &Command,
+    command: &Instruction,
     reuse: Reuse,
 ) -> Result<()> {
     let (coin, own) = (node.coin()?, AccountId::of_key(&key.seen));
-    let is_cancel = *command == Command::Cancel;
+    let is_cancel = command.command() == Some(&Command::Cancel);
     if !is_cancel && KnownId::find(node, &coin, own.into(), tid)?.is_some() {
         return Ok(());
     }
@@ -41,11 +41,11 @@ pub(super) fn check_own(
     for transfer in found.iter().take(EXAMINED) {
         let (payer, flag) = (transfer.payer, payer_flag(transfer.payer).join(" "));
         let theirs = transfer.request(node)?;
-        let is_same = theirs.as_ref().is_ok_and(|it| command.repeats(&it.command));
+        let is_same = theirs.as_ref().is_ok_and(|it| command.repeats(&it.instruction));
         let request = theirs.map_or_else(|why| why.to_string(), |it| it.asks(None));
-        match (&transfer.stage, command) {
+        match (&transfer.stage, command.command()) {
             // A refusal would let a stranger keep the key from voiding a payment.
-            (Stage::Pending(_) | Stage::Used, Command::Cancel) => {
+            (Stage::Pending(_) | Stage::Used, Some(Command::Cancel)) => {
                 let stage = if matches!(transfer.stage, Stage::Used) { "already used" } else { "pending" };
                 tell(format_args!(
                     "warning: {tid} is {stage} for {payer}, which this does not cancel: {flag} is missing"
@@ -110,7 +110,7 @@ fn check_had_coins(node: Lookup<'_>, own: AccountId) -> Result<()> {
 
 /// Warns if the key could approve the same payment for another account, whatever its transfer id. Only a person's
 /// payment waits for a search of the accounts: for scripts, the consortium's account is enough.
-pub(super) fn check_twin(node: Lookup<'_>, own: AccountId, command: &Command) -> Result<()> {
+pub(super) fn check_twin(node: Lookup<'_>, own: AccountId, command: &Instruction) -> Result<()> {
     let Some(coin) = node.record::<Coin>(&RecordName::Coin)? else { return Ok(()) };
     let (mut waiting, now_ms) = (Vec::new(), node.0.now_ms()?);
     let mut examine = |records: &[DecRecord]| {
@@ -127,7 +127,7 @@ pub(super) fn check_twin(node: Lookup<'_>, own: AccountId, command: &Command) ->
     }
     for (payer, tid, first) in waiting.into_iter().take(EXAMINED) {
         let theirs = begun(node, payer, &tid, &first)?;
-        if theirs.is_ok_and(|it| command.repeats(&it.command)) {
+        if theirs.is_ok_and(|it| command.repeats(&it.instruction)) {
             tell(format_args!(
                 "warning: this pays from the key's own account, but the same payment is pending for {payer}, and \
                  stays so. To approve that one instead:\n  {}",

@@ -2,12 +2,12 @@
 
 use std::fmt;
 
-use anyhow::Result;
-use ledger_types::contract::Callee;
+use anyhow::{Context as _, Result};
 use ledger_types::proto::client as proto;
 use ledger_types::{PublicKey, Transaction, TransactionId};
 use txfamilies::dec::{
-    AccountId, BalanceChange, Command, Label, Order, Payer, Payload, Reuse, Settlement, Tally,
+    AccountId, BalanceChange, Command, Instruction, Label, Order, Payer, Reuse, Settlement, Tally, Ticket,
+    Trade,
 };
 
 use super::lookup::{Lookup, unless_pruned};
@@ -34,15 +34,14 @@ impl fmt::Display for Hidden {
 pub(super) struct SignedCommand {
     id: TransactionId,
     pub(super) signer: PublicKey,
-    pub(super) payload: Payload,
+    pub(super) ticket: Ticket,
     /// The acting account.
     pub(super) account: AccountId,
-    reuse: Reuse,
 }
 
 /// A command, with all that its description needs.
 pub(super) struct Request {
-    pub(super) command: Command,
+    pub(super) instruction: Instruction,
     pub(super) payer: Payer,
     pub(super) tid: Option<Label>,
     pub(super) reuse: Reuse,
@@ -60,39 +59,34 @@ pub(super) enum Outcome {
 impl SignedCommand {
     pub(super) fn of(transaction: &proto::Transaction) -> Result<Self> {
         let transaction = Transaction::from_proto(transaction.clone())?;
-        Self::new(
+        let header = &transaction.header;
+        let ticket = Ticket::decode(&header.family_name, &header.family_version, &transaction.payload);
+        Ok(Self::new(
             transaction.id,
-            &transaction.header.family_version,
-            &transaction.payload,
-            &transaction.signer,
-        )
+            ticket.context("the transaction is no valid command of dec")?,
+            transaction.signer,
+        ))
     }
 
     pub(super) fn fetch(node: Lookup<'_>, id: TransactionId) -> Result<Result<Self, Hidden>> {
         let Some(found) = node.0.ask(|node| unless_pruned(node.transaction(&id)))? else {
             return Ok(Err(Hidden::Pruned));
         };
-        if found.header.family_name != Callee::Dec.name() {
+        let header = &found.header;
+        let Some(ticket) = Ticket::decode(&header.family_name, &header.family_version, &found.payload.0)
+        else {
             return Ok(Err(Hidden::OfContract));
-        }
-        let signer = found.header.signer_public_key.parse()?;
-        Self::new(id, &found.header.family_version, &found.payload.0, &signer).map(Ok)
+        };
+        Ok(Ok(Self::new(id, ticket, header.signer_public_key.parse()?)))
     }
 
-    fn new(id: TransactionId, version: &str, payload: &[u8], signer: &PublicKey) -> Result<Self> {
-        let payload = Payload::decode(payload)?;
-        Ok(Self {
-            id,
-            signer: *signer,
-            account: payload.by.unwrap_or_else(|| AccountId::of_key(signer)),
-            payload,
-            reuse: Reuse::of_version(version).unwrap_or_default(),
-        })
+    fn new(id: TransactionId, ticket: Ticket, signer: PublicKey) -> Self {
+        Self { id, signer, account: ticket.by.unwrap_or_else(|| AccountId::of_key(&signer)), ticket }
     }
 
     pub(super) fn request(&self) -> Request {
-        let Payload { command, tid, .. } = self.payload.clone();
-        Request { command, payer: self.account.into(), tid, reuse: self.reuse }
+        let Ticket { instruction, tid, reuse, .. } = self.ticket.clone();
+        Request { instruction, payer: self.account.into(), tid, reuse }
     }
 
     /// Reads the receipt. A node that lags behind first waits for the batch `after`.
@@ -110,20 +104,22 @@ impl SignedCommand {
 impl Request {
     /// What the command asks for.
     pub(super) fn asks(&self, held: Option<&str>) -> String {
-        let command = &self.command;
-        self.with_tid(match (movement(command, self.payer, held), command) {
-            (Some(([verb, _], what)), _) => format!("{verb} {what}"),
-            (None, Command::Order(_) | Command::Cancel) => format!("{command}, by {}", self.payer),
-            (None, _) => command.to_string(),
+        let instruction = &self.instruction;
+        self.with_tid(match movement(instruction, self.payer, held) {
+            Some(([verb, _], what)) => format!("{verb} {what}"),
+            None if instruction.is_order() || instruction.command() == Some(&Command::Cancel) => {
+                format!("{instruction}, by {}", self.payer)
+            }
+            None => instruction.to_string(),
         })
     }
 
     /// What its execution has moved, if it is a payment.
     pub(super) fn moved(&self, held: Option<&str>) -> Option<String> {
-        if matches!(self.command, Command::Order(Order::Pay { to, .. }) if self.payer == to.into()) {
+        if matches!(self.instruction.order(), Some(Order::Pay { to, .. }) if self.payer == (*to).into()) {
             return Some(format!("nothing was paid: {} is both payer and payee", self.payer));
         }
-        let ([_, verb], what) = movement(&self.command, self.payer, held)?;
+        let ([_, verb], what) = movement(&self.instruction, self.payer, held)?;
         Some(self.with_tid(format!("{verb} {what}")))
     }
 
@@ -133,22 +129,35 @@ impl Request {
 }
 
 /// Whether a command moves coins or tokens.
-pub(super) fn is_payment(command: &Command, account: AccountId) -> bool {
-    movement(command, account.into(), None).is_some()
+pub(super) fn is_payment(instruction: &Instruction, account: AccountId) -> bool {
+    movement(instruction, account.into(), None).is_some()
 }
 
 /// A verb in the present and the past tense, and what follows it. Co-signers approve these words, so they must have
 /// everything that the command does.
-fn movement(command: &Command, by: Payer, held: Option<&str>) -> Option<([&'static str; 2], String)> {
+fn movement(instruction: &Instruction, by: Payer, held: Option<&str>) -> Option<([&'static str; 2], String)> {
     const PAY: [&str; 2] = ["pay", "paid"];
     const BURN: [&str; 2] = ["burn", "burnt"];
-    let order = match command {
-        Command::Payout { pool, to, amount } => {
+    let order = match instruction {
+        Instruction::Command(Command::Payout { pool, to, amount }) => {
             return Some((PAY, format!("{amount} from the {pool} pool to {to}")));
         }
-        Command::Faucet { to, amount } => return Some((PAY, format!("{amount} from the faucet to {to}"))),
-        Command::Order(order) => order,
-        _ => return None,
+        Instruction::Command(Command::Faucet { to, amount }) => {
+            return Some((PAY, format!("{amount} from the faucet to {to}")));
+        }
+        Instruction::Trade(Trade::Offer { buyer, terms, until_ms }) => {
+            return Some((
+                ["offer", "offered"],
+                format!("{terms} from {by} to {buyer} until {}", utc(*until_ms)),
+            ));
+        }
+        Instruction::Trade(Trade::Accept { seller, offer, terms }) => {
+            return Some((
+                ["buy", "bought"],
+                format!("{terms} from {seller} for {by}, by its offer {offer}"),
+            ));
+        }
+        other => other.order()?,
     };
     Some(match order {
         Order::Pay { to, amount, purchase } => {

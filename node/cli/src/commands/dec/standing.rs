@@ -1,7 +1,9 @@
 //! Words what has become of a transfer id.
 
 use dgt_client::Standing;
-use txfamilies::dec::{Command, Execution, Label, Payer, Reuse, Tally, Transfer, TransferStatus};
+use txfamilies::dec::{
+    Command, Execution, Instruction, Label, Payer, Reuse, Tally, Transfer, TransferStatus,
+};
 
 use super::lookup::Lookup;
 use super::outcome::Request;
@@ -29,6 +31,8 @@ pub(super) fn status(transfer: &Transfer) -> &'static str {
     match transfer.status() {
         TransferStatus::Free => "free",
         TransferStatus::Pending => "pending",
+        TransferStatus::Offered => "offered",
+        TransferStatus::Expired => "expired",
         TransferStatus::Cancelled => "cancelled",
         TransferStatus::Done => "done",
         TransferStatus::Used => "used",
@@ -38,7 +42,7 @@ pub(super) fn status(transfer: &Transfer) -> &'static str {
 pub(super) fn executed(transfer: &Transfer, execution: &Execution) -> Request {
     let reuse = if transfer.is_used_for_ever() { Reuse::Never } else { Reuse::AfterAWeek };
     Request {
-        command: execution.command.clone(),
+        instruction: execution.instruction.clone(),
         payer: transfer.payer,
         tid: Some(transfer.tid.clone()),
         reuse,
@@ -49,7 +53,7 @@ pub(super) fn executed(transfer: &Transfer, execution: &Execution) -> Request {
 pub(super) fn pending(transfer: &Transfer) -> Option<Request> {
     let pending = transfer.pending.clone()?;
     Some(Request {
-        command: pending.command?,
+        instruction: pending.instruction?,
         payer: transfer.payer,
         tid: Some(transfer.tid.clone()),
         reuse: pending.reuse,
@@ -67,13 +71,14 @@ pub(super) fn explain(
     node: Lookup<'_>,
     transfer: &Transfer,
     standing: Standing<'_>,
-    sent: Option<&Command>,
+    sent: Option<&Instruction>,
 ) -> Option<String> {
     let Transfer { payer, tid, .. } = transfer;
     Some(match standing {
         Standing::Unused => return None,
         Standing::Executed(execution)
-            if sent == Some(&Command::Cancel) && transfer.status() != TransferStatus::Done =>
+            if sent.and_then(Instruction::command) == Some(&Command::Cancel)
+                && transfer.status() != TransferStatus::Done =>
         {
             format!(
                 "warning: the transfer id {tid} is {} now, but {}",
@@ -92,6 +97,13 @@ pub(super) fn explain(
             }
         }
         Standing::Pending(first) => explain_pending(node, transfer, first.tally(), sent),
+        Standing::Offered(opening) => {
+            format!(
+                "{tid} is {}, and has moved nothing: {}",
+                status(transfer),
+                executed(transfer, opening).asks(None)
+            )
+        }
         Standing::Unknown => format!(
             "the outcome is unknown: {payer} used the transfer id {tid} earlier, but this node cannot tell for what. \
              Ask one with a longer history, and do not pay under another id"
@@ -99,20 +111,25 @@ pub(super) fn explain(
     })
 }
 
-fn explain_pending(node: Lookup<'_>, transfer: &Transfer, tally: Tally, sent: Option<&Command>) -> String {
+fn explain_pending(
+    node: Lookup<'_>,
+    transfer: &Transfer,
+    tally: Tally,
+    sent: Option<&Instruction>,
+) -> String {
     let Transfer { payer, tid, .. } = transfer;
     let request = pending(transfer);
     let what = request.as_ref().map(|request| format!(": {}", request.asks(None))).unwrap_or_default();
     let state = format!("{tid} is still pending, {} of {}{what}", tally.approvals, tally.needed);
     let line = |verb: &str| command_line(node, verb, *payer, tid);
     match sent {
-        Some(Command::Cancel | Command::CancelPayout) => {
+        Some(cancel) if cancel.is_cancel() => {
             format!(
                 "{state}\nit can be paid until each signer who has approved it has run:\n  {}",
                 line("cancel")
             )
         }
-        Some(other) if request.is_some_and(|request| !other.repeats(&request.command)) => format!(
+        Some(other) if request.is_some_and(|request| !other.repeats(&request.instruction)) => format!(
             "{state}\nthis command differs from that one, and was not counted. If that one is right, approve it by:\n  {}",
             line("approve")
         ),
@@ -128,16 +145,16 @@ fn earlier_execution(transfer: &Transfer, execution: &Execution) -> String {
     format!("it was used at {} to {}", utc(execution.time_ms), executed(transfer, execution).asks(None))
 }
 
-fn explain_execution(transfer: &Transfer, execution: &Execution, sent: Option<&Command>) -> String {
+fn explain_execution(transfer: &Transfer, execution: &Execution, sent: Option<&Instruction>) -> String {
     let time = utc(execution.time_ms);
     let request = executed(transfer, execution);
     let (done, what) =
         request.moved(None).map_or_else(|| ("done", request.asks(None)), |what| ("paid", what));
     match sent {
-        Some(Command::Cancel | Command::CancelPayout) => {
+        Some(cancel) if cancel.is_cancel() => {
             format!("too late to cancel: already {done} at {time}: {what}")
         }
-        Some(other) if !other.repeats(&execution.command) => format!(
+        Some(other) if !other.repeats(&execution.instruction) => format!(
             "this command was NOT executed. {} belongs to a different one, of {time}: {what}\n\
              check whether that was for the same invoice, before you pay under another id",
             transfer.tid

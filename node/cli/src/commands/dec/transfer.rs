@@ -79,7 +79,7 @@ fn document(transfer: &Transfer) -> Value {
     let pending = transfer.pending.as_ref().map(|pending| {
         json!({
             "approved_by": Value::from_iter(pending.approved_by.iter().map(AccountId::to_string)),
-            "command": pending.command.as_ref().map(ToString::to_string),
+            "command": pending.instruction.as_ref().map(ToString::to_string),
             "lapses": utc(pending.lapses_ms),
             "needed": pending.needed,
             "once": pending.reuse == Reuse::Never,

@@ -12,7 +12,8 @@ use ledger_types::Protocol;
 use ledger_types::proto::client as proto;
 use txfamilies::BatchSigner as _;
 use txfamilies::dec::{
-    Account, AccountId, Command, Label, Payer, Payload, RecordName, Reuse, Tally, Transfer, Violation,
+    Account, AccountId, Instruction, Label, Payer, Payload, RecordName, Reuse, Tally, Ticket, Transfer,
+    Violation,
 };
 
 use super::delivery::Delivery;
@@ -149,57 +150,62 @@ impl<'a> Wallet<'a> {
         Ok(self.node.optional_account(name)?.unwrap_or_else(|| self.account()))
     }
 
-    pub(super) fn send(&self, out: &mut dyn Write, command: impl Into<Command>) -> Result<()> {
-        let mut payload = self.payload(command)?;
+    pub(super) fn send(&self, out: &mut dyn Write, command: impl Into<Instruction>) -> Result<()> {
+        let mut ticket = self.ticket(command)?;
         ensure!(
-            self.reuse == Reuse::AfterAWeek || matches!(payload.command, Command::Order(_)),
+            self.reuse == Reuse::AfterAWeek || ticket.instruction.is_order(),
             "--once is only for an account's orders; the transfer id of a payout works once in 7 days"
         );
-        if let (Some(tid), None, Command::Order(_) | Command::Cancel) = (&self.tid, self.by, &payload.command)
+        if let (Some(tid), None, Some(Payer::Account(_))) =
+            (&self.tid, self.by, Payer::of(&ticket.instruction, self.account()))
         {
-            check_own(self.node, &self.key, tid, &payload.command, self.reuse)?;
+            check_own(self.node, &self.key, tid, &ticket.instruction, self.reuse)?;
         }
         if self.tid.is_some() {
             in_flight::repeat_with(&self.repeat_with);
         }
         let mut nonce = dgt_client::new_nonce()?;
-        let is_payment = is_payment(&payload.command, self.account());
-        if is_payment && self.by.is_none() && matches!(payload.command, Command::Order(_)) {
-            check_twin(self.node, self.account(), &payload.command)?;
+        let is_payment = is_payment(&ticket.instruction, self.account());
+        if is_payment && self.by.is_none() && ticket.instruction.is_order() {
+            check_twin(self.node, self.account(), &ticket.instruction)?;
         }
-        let mut attempt = is_payment.then(|| self.make_repeatable(&mut payload, &mut nonce)).transpose()?;
-        let transfer = Payer::of(&payload.command, self.account()).zip(payload.tid.as_ref());
+        let mut attempt = is_payment.then(|| self.make_repeatable(&mut ticket, &mut nonce)).transpose()?;
+        let transfer = Payer::of(&ticket.instruction, self.account()).zip(ticket.tid.as_ref());
         if let Some((attempt, (payer, tid))) = attempt.as_mut().zip(transfer) {
-            attempt.orders = OpenOrders::of(payer, tid, &payload);
+            attempt.orders = OpenOrders::of(payer, tid, &ticket);
         }
-        self.submit(out, vec![self.sign(&payload, nonce)?], attempt)
+        self.submit(out, vec![self.sign(&ticket, nonce)?], attempt)
     }
 
     /// Gives a payment a transfer id. One that cannot have any gets a time and a nonce with which a repeat signs the
     /// same transaction again.
-    fn make_repeatable(&self, payload: &mut Payload, nonce: &mut String) -> Result<Attempt> {
+    fn make_repeatable(&self, ticket: &mut Ticket, nonce: &mut String) -> Result<Attempt> {
         let (signer, account) = (self.key.seen, self.account());
-        let mut intent =
-            format!("dec {:?} {signer} {account} {:?}", payload.network, payload.command.as_requested());
+        // The notes of released commands have a command as it prints itself.
+        let requested = match ticket.instruction.as_requested() {
+            Instruction::Command(command) => format!("{command:?}"),
+            other => format!("{other:?}"),
+        };
+        let mut intent = format!("dec {:?} {signer} {account} {requested}", ticket.network);
         intent.extend(self.delivery.as_ref().map(Delivery::json));
         if let Some(tid) = &self.tid {
             return Attempt::with_token(&intent, tid.as_str());
         }
-        let payer = Payer::of(&payload.command, account);
+        let payer = Payer::of(&ticket.instruction, account);
         let mut attempt = match payer.map(|payer| can_spare_id(self.node, payer)).transpose()? {
             Some(true) => Attempt::begin(&intent, format!("auto-{}", &nonce[..16]))?,
-            _ => Attempt::begin(&intent, format!("{}-{nonce}", payload.timestamp_ms))?,
+            _ => Attempt::begin(&intent, format!("{}-{nonce}", ticket.timestamp_ms))?,
         };
         if let Token::Made(token) = &attempt.token
             && let Some(time_ms) = token.split_once('-').and_then(|(time, _)| time.parse().ok())
         {
-            (payload.timestamp_ms, *nonce) = (time_ms, token.clone());
+            (ticket.timestamp_ms, *nonce) = (time_ms, token.clone());
             attempt.must_be_equal = true;
             if attempt.is_noted() {
                 in_flight::repeat_with(&[]);
             }
         } else {
-            payload.tid = Some(attempt.token.text().parse()?);
+            ticket.tid = Some(attempt.token.text().parse()?);
             in_flight::repeat_with(&["--tid".to_owned(), attempt.token.text().to_owned()]);
         }
         Ok(attempt)
@@ -215,14 +221,14 @@ impl<'a> Wallet<'a> {
         Ok(if self.reuse == Reuse::Never { wallet.once() } else { wallet })
     }
 
-    pub(super) fn payload(&self, command: impl Into<Command>) -> Result<Payload> {
-        let payload =
-            self.of_library()?.payload(command.into(), self.tid.clone(), self.node.0.signing_ms()?)?;
-        Ok(Payload { now: self.now, valid: self.valid, ..payload })
+    pub(super) fn ticket(&self, command: impl Into<Instruction>) -> Result<Ticket> {
+        let ticket =
+            self.of_library()?.ticket(command.into(), self.tid.clone(), self.node.0.signing_ms()?)?;
+        Ok(Ticket { now: self.now, valid: self.valid, ..ticket })
     }
 
-    pub(super) fn sign(&self, payload: &Payload, nonce: String) -> Result<proto::Transaction> {
-        Ok(self.of_library()?.sign(payload, nonce)?)
+    pub(super) fn sign(&self, ticket: &Ticket, nonce: String) -> Result<proto::Transaction> {
+        Ok(self.of_library()?.sign(ticket, nonce)?)
     }
 
     /// Submits transactions in one batch, and says what they did.
@@ -282,7 +288,7 @@ impl<'a> Wallet<'a> {
     }
 
     fn report(&self, out: &mut dyn Write, signed: &SignedCommand, batch: &str) -> Result<()> {
-        let Payload { command, tid, .. } = &signed.payload;
+        let Ticket { instruction: command, tid, .. } = &signed.ticket;
         let transfer = Payer::of(command, signed.account).zip(tid.as_ref());
         match (signed.outcome(self.node, Some(batch))?, command, transfer) {
             (Outcome::Moved(what), ..) => tell(what),
@@ -301,23 +307,23 @@ impl<'a> Wallet<'a> {
                 let subject = tid.as_ref().map_or_else(|| "this".to_owned(), Label::to_string);
                 writeln!(out, "{approvals} of {needed} have approved {subject}")?;
             }
-            (_, Command::Cancel | Command::CancelPayout, Some((payer, tid))) => {
-                tell(self.after_cancel(&signed.payload, payer, tid)?);
+            (_, _, Some((payer, tid))) if command.is_cancel() => {
+                tell(self.after_cancel(&signed.ticket, payer, tid)?);
             }
             (Outcome::Other, ..) => {}
         }
         Ok(())
     }
 
-    fn after_cancel(&self, payload: &Payload, payer: Payer, tid: &Label) -> Result<String> {
+    fn after_cancel(&self, ticket: &Ticket, payer: Payer, tid: &Label) -> Result<String> {
         let transfer = self.node.transfer(payer, tid)?;
-        let standing = self.of_library()?.standing(&transfer, payload, None);
+        let standing = dgt_client::Wallet::standing(&transfer, ticket, None);
         if let Standing::Cancelled(_) = standing {
             return Ok(format!(
                 "{tid} is void for {payer} for 7 days; other payers can still use or complete it"
             ));
         }
-        let explained = standing::explain(self.node, &transfer, standing, Some(&payload.command));
+        let explained = standing::explain(self.node, &transfer, standing, Some(&ticket.instruction));
         Ok(explained.unwrap_or_else(|| format!("{tid} is not pending for {payer}, and nothing was paid")))
     }
 
@@ -325,14 +331,14 @@ impl<'a> Wallet<'a> {
     /// was made may fail for any reason, for example because of a policy.
     fn earlier_use(
         &self,
-        payload: &Payload,
+        ticket: &Ticket,
         (payer, tid): (Payer, &Label),
         error: &anyhow::Error,
     ) -> Result<Option<String>> {
         let wallet = self.of_library()?;
         let explain = |transfer: &Transfer| {
-            let standing = wallet.standing(transfer, payload, NotCommitted::rejection(error));
-            standing::explain(self.node, transfer, standing, Some(&payload.command))
+            let standing = dgt_client::Wallet::standing(transfer, ticket, NotCommitted::rejection(error));
+            standing::explain(self.node, transfer, standing, Some(&ticket.instruction))
         };
         if let Some(verdict) = NotCommitted::verdict(error) {
             return Ok(explain(&wallet.transfer_after(payer, tid, verdict)?));
@@ -370,7 +376,7 @@ impl<'a> Wallet<'a> {
         if error.is::<AlreadyDone>() {
             return error;
         }
-        let Payload { command, tid, .. } = &signed.payload;
+        let Ticket { instruction: command, tid, .. } = &signed.ticket;
         let rejection = NotCommitted::rejection(&error);
         let is = |violation: Violation| rejection == Some(violation.to_string().as_str());
         let transfer = Payer::of(command, signed.account).zip(tid.as_ref());
@@ -380,7 +386,7 @@ impl<'a> Wallet<'a> {
             orders.clear();
         }
         let fate = self.fate(orders, &error);
-        let earlier = transfer.map_or(Ok(None), |id| self.earlier_use(&signed.payload, id, &error));
+        let earlier = transfer.map_or(Ok(None), |id| self.earlier_use(&signed.ticket, id, &error));
         let unpaid = match (earlier, fate) {
             (Ok(Some(used)), _) => return NotCommitted::explained(&error, &format!("\n{used}")),
             (Err(_), _) => {
@@ -391,9 +397,7 @@ impl<'a> Wallet<'a> {
             _ => "this payment may still be made",
         };
         let hint = match transfer {
-            Some((_, tid))
-                if rejection.is_some() && matches!(command, Command::Cancel | Command::CancelPayout) =>
-            {
+            Some((_, tid)) if rejection.is_some() && command.is_cancel() => {
                 format!("\n{tid} was not cancelled, so a payment with this id can be made until it expires")
             }
             Some((payer, tid)) if fate == Fate::Open && rejection.is_some() && self.tid.is_some() => format!(
@@ -426,7 +430,7 @@ impl<'a> Wallet<'a> {
             return NotCommitted::explained(&error, &hint);
         }
         // Even a batch that was refused may have been seen.
-        let expires = utc(signed.payload.expires_ms());
+        let expires = utc(signed.ticket.expires_ms());
         let validity = format!(
             "the signed command stays valid until {expires}, and anyone who has it can post it again"
         );

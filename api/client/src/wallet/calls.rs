@@ -1,0 +1,110 @@
+//! Pays a contract, which cannot spend its caller's coins: a hold sets them aside, and a call takes them.
+
+use std::time::Duration;
+
+use dgt_api_types::ErrorKind;
+use ledger_types::proto::client::Transaction;
+use txfamilies::dec::{ContractCall, Decimal, Ticket};
+
+use super::giving::unknown;
+use super::{Approval, Payment, PaymentError, Wallet};
+use crate::error::Result;
+use crate::signer::{end_ms, hold_for};
+use crate::submit::rejection_in;
+
+impl Wallet {
+    /// Pays a contract: holds the coins for it, and makes a call, which is its name, a version and a payload. Both take
+    /// effect or neither.
+    ///
+    /// The hold's name is the transfer id, and repeats are as for [`Wallet::pay`], whatever their call's payload. If the
+    /// contract leaves the coins in the hold, the payer can refund them once the time `lasts` is over.
+    pub fn hold(
+        &self,
+        amount: Decimal,
+        transfer_id: &str,
+        lasts: Duration,
+        (contract, version, call): (&str, &str, impl Into<Vec<u8>>),
+    ) -> Result<Payment, PaymentError> {
+        let tid = self.checked(transfer_id)?;
+        let ticket =
+            self.order(hold_for(contract, amount, tid, self.client().now_ms()?, lasts), transfer_id)?;
+        let call = self.signer.call_until(ticket.expires_ms(), (contract, version, call.into()))?;
+        self.give_now(ticket, vec![self.signer.sign_transaction(call)?])
+    }
+
+    /// Approves a payment to a contract from an account with other owners, together with the call that it is for. The
+    /// last approval holds the coins and makes the call, and both take effect or neither.
+    ///
+    /// The hold is named after the call, so no other call can take it. `lasts` must leave time for all approvals. The
+    /// contract must take the hold with the SDK's `dec::take_approved`.
+    pub fn approve_call(
+        &self,
+        amount: Decimal,
+        transfer_id: &str,
+        lasts: Duration,
+        call: &ContractCall,
+    ) -> Result<Approval, PaymentError> {
+        let client = self.client();
+        if call.payload.len() > ContractCall::PAYLOAD_BYTES {
+            let most = ContractCall::PAYLOAD_BYTES;
+            return Err(client
+                .unsigned(&format_args!("a call that owners approve has at most {most} bytes"))
+                .into());
+        }
+        let ticket = self.order(call.hold(amount, end_ms(client.now_ms()?, lasts)), transfer_id)?;
+        // Co-signers must repeat the first one's end.
+        if let Some(mut pending) = self.transfer(transfer_id)?.pending
+            && pending.instruction.as_ref().is_some_and(|earlier| ticket.instruction.repeats(earlier))
+        {
+            pending.call = Some(call.clone());
+            return self.approve_pending(&pending);
+        }
+        let needed = match client.account(&self.account()) {
+            Err(error) if error.is(ErrorKind::AccountNotFound) => 1,
+            account => account?.owners.needed,
+        };
+        self.give_for_call(ticket, call, needed == 1)
+    }
+
+    /// The call that takes the hold in a ticket. It acts for no role, since the contract must not care who makes it.
+    #[doc(hidden)]
+    pub fn sign_approved_call(&self, ticket: &Ticket, call: &ContractCall) -> Result<Transaction> {
+        let signer = self.signer.without_role();
+        let ContractCall { contract, version, payload } = call;
+        signer.sign_transaction(signer.call_until(ticket.expires_ms(), (contract, version, payload.clone()))?)
+    }
+
+    pub(super) fn give_for_call(
+        &self,
+        ticket: Ticket,
+        call: &ContractCall,
+        is_last: bool,
+    ) -> Result<Approval, PaymentError> {
+        let signed = self.sign_approved_call(&ticket, call)?;
+        let ticket = Ticket { call: Some(call.clone()), ..ticket };
+        if is_last || !self.companions.is_empty() {
+            return self.give(ticket, vec![signed]);
+        }
+        match self.give(ticket, Vec::new())? {
+            // Another owner's approval came in between, so this one was the last.
+            Approval::Paid(payment) if !payment.is_repeat => {
+                self.call_late(signed, payment).map(Approval::Paid)
+            }
+            approval => Ok(approval),
+        }
+    }
+
+    fn call_late(&self, call: Transaction, payment: Payment) -> Result<Payment, PaymentError> {
+        let doubt = |error: &dyn std::fmt::Display| {
+            unknown(format_args!("the coins are held for the call, but {error}"))
+        };
+        let batch = self.signer.batch_of(vec![call]).map_err(|error| doubt(&error))?;
+        let status = self.decide(&batch).map_err(|error| doubt(&error))?;
+        if let Some(reason) = rejection_in(&status) {
+            return Err(PaymentError::HeldWithoutCall { reason: reason.to_owned() });
+        }
+        let receipts =
+            self.signer.client.receipts_of(&batch, status, self.patience).map_err(|error| doubt(&error))?;
+        Ok(Payment { receipt: receipts.into_iter().next(), ..payment })
+    }
+}

@@ -1,0 +1,152 @@
+//! Posts an order, and finds out what its batch's verdict means for its transfer id.
+
+use std::fmt::Display;
+use std::time::Duration;
+
+use dgt_api_types::BatchStatus;
+use ledger_types::TransactionId;
+use ledger_types::proto::client::{Batch, Transaction};
+use txfamilies::dec::{Execution, Instruction, Label, Order, Tally, Ticket, TransferStatus, Violation};
+
+use super::attempts::Attempt;
+use super::{Approval, Payment, PaymentError, Standing, Wallet};
+use crate::error::{Error, Result};
+use crate::submit::rejection_in;
+
+/// How an older protocol rejects an order with `once`, and a trade.
+const UNKNOWN_FAMILIES: [(&str, &str); 2] = [("family dec 1.1", "once"), ("family dgt_trade 1.0", "a trade")];
+
+impl Wallet {
+    pub(super) fn give_now(&self, ticket: Ticket, calls: Vec<Transaction>) -> Result<Payment, PaymentError> {
+        match self.give(Ticket { now: true, ..ticket }, calls)? {
+            Approval::Paid(payment) | Approval::Offered(payment) => Ok(payment),
+            Approval::Pending(_) => Err(unknown("the receipt shows an approval, which was not asked for")),
+        }
+    }
+
+    /// `calls` follow the order in its batch.
+    pub(super) fn give(&self, mut ticket: Ticket, calls: Vec<Transaction>) -> Result<Approval, PaymentError> {
+        // The ledger would accept it, use the id, and move nothing.
+        if matches!(ticket.instruction.order(), Some(Order::Pay { to, .. } | Order::TokenTransfer { to, .. }) if *to == self.account())
+        {
+            return Err(self.signer.client.unsigned(&"the payee is the payer").into());
+        }
+        // The rest of the batch must not take effect after a mere approval.
+        ticket.now |= !(calls.is_empty() && self.companions.is_empty());
+        let tid = ticket.tid.as_ref().ok_or_else(|| self.signer.client.unsigned(&Violation::NoTid))?;
+        let mut transactions = vec![self.signer.sign_transaction(ticket.transaction(self.account()))?];
+        transactions.extend(calls);
+        for companion in &self.companions {
+            transactions.push(self.signer.sign_transaction(companion.clone())?);
+        }
+        let batch = self.signer.batch_of(transactions)?;
+        let attempt = Attempt {
+            network: ticket.network,
+            account: self.account(),
+            tid: tid.clone(),
+            batch: batch.header_signature.clone(),
+            expires_ms: ticket.expires_ms(),
+        };
+        let earlier = attempt.begin(ticket.timestamp_ms);
+        let decided = self.decide(&batch);
+        if !matches!(decided, Err(PaymentError::Unknown { .. })) {
+            attempt.end();
+        }
+        let status = decided?;
+        match rejection_in(&status) {
+            Some(reason) => self.after_rejection(&ticket, tid, (reason, &status), &earlier),
+            None => self.after_commit(&ticket, &batch, status),
+        }
+    }
+
+    pub(super) fn decide(&self, batch: &Batch) -> Result<BatchStatus, PaymentError> {
+        self.signer.client.decide(batch, &[], self.patience, true).map_err(|error| match error {
+            Error::Undecided { .. } => unknown(error),
+            _ => PaymentError::NotSent(error),
+        })
+    }
+
+    fn after_commit(
+        &self,
+        ticket: &Ticket,
+        batch: &Batch,
+        status: BatchStatus,
+    ) -> Result<Approval, PaymentError> {
+        let mut receipts =
+            self.signer.client.receipts_of(batch, status, self.patience).map_err(unknown)?.into_iter();
+        let of_order = receipts.next().ok_or_else(|| unknown("the order has no receipt"))?;
+        let payment = Payment { transaction: of_order.id, is_repeat: false, receipt: receipts.next() };
+        Ok(match Tally::of(&of_order.into()) {
+            Some(tally) => Approval::Pending(tally),
+            None if ticket.instruction.is_offer() => Approval::Offered(payment),
+            None => Approval::Paid(payment),
+        })
+    }
+
+    fn after_rejection(
+        &self,
+        ticket: &Ticket,
+        tid: &Label,
+        (reason, status): (&str, &BatchStatus),
+        earlier: &[Attempt],
+    ) -> Result<Approval, PaymentError> {
+        let doubt =
+            |cause: &dyn Display| unknown(format_args!("this call was rejected ({reason}), but {cause}"));
+        let transfer = self.transfer_after(self.account().into(), tid, status);
+        let transfer =
+            transfer.map_err(|error| doubt(&format_args!("an earlier one may have paid: {error}")))?;
+        let is_same = |earlier: &Instruction| ticket.instruction.repeats(earlier);
+        match Self::standing(&transfer, ticket, Some(reason)) {
+            Standing::Executed(first) if is_same(&first.instruction) => Ok(Approval::Paid(repeated(first))),
+            Standing::Offered(opening)
+                if is_same(&opening.instruction) && transfer.status() == TransferStatus::Offered =>
+            {
+                Ok(Approval::Offered(repeated(opening)))
+            }
+            Standing::Executed(_) | Standing::Offered(_) | Standing::Cancelled(_) => {
+                Err(PaymentError::TransferIdUsed(transfer.into()))
+            }
+            Standing::Pending(pending) => {
+                let is_approved = pending.approved_by.contains(&self.signer.account())
+                    && pending.instruction.as_ref().is_some_and(is_same)
+                    && pending.reuse >= ticket.reuse;
+                if is_approved && !ticket.now {
+                    return Ok(Approval::Pending(pending.tally()));
+                }
+                Err(PaymentError::StillPending { reason: reason.to_owned(), transfer: transfer.into() })
+            }
+            Standing::Unknown => Err(used_for_unknown(tid)),
+            Standing::Unused if self.may_commit(earlier, transfer.time_ms) => {
+                Err(doubt(&"an earlier one may still pay; cancel the transfer id to be certain"))
+            }
+            Standing::Unused => {
+                let hint = UNKNOWN_FAMILIES.iter().find(|(text, _)| reason.contains(text));
+                let hint = hint.map(|(_, what)| format!("; {what} needs dgt.protocol 6")).unwrap_or_default();
+                Err(PaymentError::Rejected { reason: format!("{reason}{hint}"), is_final: status.is_final })
+            }
+        }
+    }
+
+    /// Whether one of these attempts can commit after the block of this time.
+    fn may_commit(&self, attempts: &[Attempt], time_ms: u64) -> bool {
+        let is_over = |attempt: &Attempt| {
+            let status = || self.signer.client.statuses(&[&attempt.batch], Duration::ZERO);
+            attempt.expires_ms <= time_ms || status().is_ok_and(|found| found.iter().all(|it| it.is_final))
+        };
+        !attempts.iter().all(is_over)
+    }
+}
+
+fn repeated(first: &Execution) -> Payment {
+    Payment { transaction: TransactionId(first.transaction), is_repeat: true, receipt: None }
+}
+
+pub(super) fn unknown(reason: impl Display) -> PaymentError {
+    PaymentError::Unknown { reason: reason.to_string() }
+}
+
+pub(super) fn used_for_unknown(tid: &Label) -> PaymentError {
+    unknown(format_args!(
+        "the transfer id {tid} is used, but this node cannot tell for what; ask one with a longer history"
+    ))
+}

@@ -1,0 +1,160 @@
+//! `/dec/accounts/{account}/history`: the changes to an account's balance, or to its holding of a token.
+
+use std::iter::successors;
+use std::sync::Arc;
+
+use axum::extract::State;
+use dgt_api_types::U64;
+use ledger::reader::ReadError;
+use ledger_types::receipt::Receipt;
+use ledger_types::{Protocol, TransactionId, setting};
+use txfamilies::dec::{Account, AccountId, BalanceChange, HoldingChange, LastMove, SideRecord, TokenId};
+
+use super::records;
+use crate::http::call::Call;
+use crate::http::error::{ApiResult, ErrorKind};
+use crate::http::paging::{Listed, Page};
+use crate::reading::committed::{StateAtHeight, header_at, missing};
+use crate::reading::shared::ApiContext;
+
+/// The approximate size of one entry in an account's history.
+const ENTRY_BYTES: usize = 400;
+
+/// `GET /dec/accounts/{account}/history`.
+pub(crate) async fn list(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {
+    shared.heavy(move |shared| page_of_history(shared, &call)).await
+}
+
+/// A page of an account's history. Each balance change links to the transaction that made the previous change, so only
+/// the receipts for this page have to be read. The history ends with the first link that leads to the base or below.
+fn page_of_history(shared: &ApiContext, call: &Call) -> ApiResult {
+    let request = call.query.page(&shared.limits)?;
+    if call.query.get("reverse").is_some_and(|value| !value.eq_ignore_ascii_case("false")) {
+        return Err(ErrorKind::SortInvalid.into());
+    }
+    let (pin, state) = shared.state_at(call.query.head()?)?;
+    let token = call.query.get("token").map(|name| records::token(state, name)).transpose()?.map(|it| it.id);
+    let account = records::account(state, &call.id_before_last::<String>()?)?;
+    let find = |id| BalanceEntries::find(state, account.id, token.as_ref(), id);
+    let linked = |id| find(id)?.ok_or_else(|| missing(&id));
+    let first = match request.start() {
+        None => latest_change(state, &account, token.as_ref())?.map(linked),
+        Some(start) => {
+            let (id, skipped) = parse_position(start).ok_or(ErrorKind::PagingInvalid)?;
+            let found = find(id)?.filter(|found| skipped < found.entries.len());
+            let mut found = found.ok_or(ErrorKind::PagingInvalid)?;
+            found.entries.drain(..skipped);
+            Some(Ok(found))
+        }
+    };
+    let transactions = successors(first, |found| found.as_ref().ok()?.previous.map(linked));
+    let mut cut_by = None;
+    let entries = transactions.flat_map(|found| match found {
+        Ok(found) => found.entries.into_iter().map(Ok).collect(),
+        Err(ReadError::Pruned { base, .. }) => {
+            cut_by = Some(base);
+            Vec::new()
+        }
+        Err(error) => vec![Err(error)],
+    });
+    Page::collect(entries, &request)?.cut_by(cut_by).respond(call, &request, pin.id, |entry| Ok(entry.shape))
+}
+
+fn latest_change(
+    state: StateAtHeight<'_>,
+    account: &Account,
+    token: Option<&TokenId>,
+) -> ApiResult<Option<TransactionId>> {
+    let Some(token) = token else { return Ok(account.last_transaction.map(TransactionId)) };
+    // An empty list would say that the account has never had the token.
+    let protocol = state.reader.state(&setting::address(setting::PROTOCOL), state.height)?;
+    if Protocol::read(protocol.as_deref()).is_ok_and(|protocol| protocol < Protocol::V6) {
+        return Err(ErrorKind::TokenHistoryUnsupported.into());
+    }
+    Ok(match records::side_record(state, &LastMove::address(account.id, token))? {
+        Some(SideRecord::LastMove(last)) => Some(TransactionId(last.transaction)),
+        _ => None,
+    })
+}
+
+/// A receipt's changes to the balance or the holding, oldest first, each with its item.
+fn changes_in(
+    receipt: &Receipt,
+    account: AccountId,
+    token: Option<&TokenId>,
+) -> Vec<(BalanceChange, Option<String>)> {
+    let Some(token) = token else {
+        return BalanceChange::find(receipt, account).into_iter().map(|change| (change, None)).collect();
+    };
+    let moves = receipt.events.iter().filter_map(HoldingChange::of);
+    moves
+        .filter(|it| it.token == *token && it.change.account == account)
+        .map(|it| (it.change, it.item))
+        .collect()
+}
+
+/// What one transaction adds to an account's history. Only a contract's can add more than one entry.
+struct BalanceEntries {
+    /// Newest first.
+    entries: Vec<BalanceEntry>,
+    /// The transaction that changed the balance before this one.
+    previous: Option<TransactionId>,
+}
+
+struct BalanceEntry {
+    shape: dgt_api_types::BalanceChange,
+    /// How many newer entries the same transaction has.
+    newer: usize,
+}
+
+impl BalanceEntries {
+    /// Returns `None` unless the transaction changed the account's balance in a block at or below `state.height`.
+    fn find(
+        state: StateAtHeight<'_>,
+        account: AccountId,
+        token: Option<&TokenId>,
+        id: TransactionId,
+    ) -> Result<Option<Self>, ReadError> {
+        let height = state.reader.transaction_place(&id)?.map(|place| place.batch.height);
+        let Some(height) = height.filter(|height| *height <= state.height) else { return Ok(None) };
+        let receipt = state.reader.receipt(&id)?.ok_or_else(|| missing(&id))?;
+        let changes = changes_in(&receipt, account, token);
+        let Some(&(BalanceChange { previous, .. }, _)) = changes.first() else { return Ok(None) };
+        let time_ms = U64(header_at(state.reader, height)?.time_ms);
+        let entry = |(newer, (BalanceChange { change, balance, with, verb, tid, .. }, item))| {
+            let shape = dgt_api_types::BalanceChange {
+                balance,
+                block_num: U64(height),
+                change,
+                item,
+                tid,
+                time_ms,
+                token: token.map(TokenId::to_string),
+                transaction_id: id,
+                verb,
+                with,
+            };
+            BalanceEntry { shape, newer }
+        };
+        Ok(Some(Self { entries: changes.into_iter().rev().enumerate().map(entry).collect(), previous }))
+    }
+}
+
+/// Reads what [`BalanceEntry::position`] writes.
+fn parse_position(text: &str) -> Option<(TransactionId, usize)> {
+    let (id, newer) = text.split_once('-').unwrap_or((text, "0"));
+    Some((id.parse().ok()?, newer.parse().ok()?))
+}
+
+impl Listed for BalanceEntry {
+    fn position(&self) -> String {
+        match self.newer {
+            0 => self.shape.transaction_id.to_string(),
+            newer => format!("{}-{newer}", self.shape.transaction_id),
+        }
+    }
+
+    fn content_bytes(&self) -> usize {
+        ENTRY_BYTES
+    }
+}

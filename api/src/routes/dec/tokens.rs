@@ -1,0 +1,123 @@
+//! `/dec/tokens` and `/dec/offers`: the tokens, who has them, and who sells them.
+
+use std::sync::Arc;
+
+use axum::extract::State;
+use bytes::Bytes;
+use dgt_api_types::{self as shape, U64};
+use ledger::reader::ReadError;
+use ledger_types::{Address, AddressPrefix};
+use txfamilies::dec::{Holding, OpenOffer, RecordGroup, RecordName, SideRecord, Token, Violation};
+
+use super::records::{damaged, decode, kind_shape, parse_account, record, text, token};
+use crate::http::call::Call;
+use crate::http::envelope;
+use crate::http::error::{ApiResult, ErrorKind};
+use crate::http::paging::{ListFilter, Page, SEARCH_TIME};
+use crate::http::query::PageRequest;
+use crate::reading::committed::StateAtHeight;
+use crate::reading::scan::{ALL_ADDRESSES, ScannedState, ScannedValue, ascending};
+use crate::reading::shared::ApiContext;
+use crate::routes::state::page_under;
+
+/// `GET /dec/tokens`.
+pub(crate) async fn list(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {
+    shared
+        .heavy(move |shared| {
+            let request = call.query.page(&shared.limits)?;
+            let (pin, _) = shared.state_at(call.query.head()?)?;
+            let page = page_under(shared, &call, RecordGroup::Tokens.prefix(), None, pin, &request)?;
+            page.respond(&call, &request, pin.id, |(_, value)| Ok(token_shape(&decode(&value)?)))
+        })
+        .await
+}
+
+/// `GET /dec/tokens/{token}`.
+pub(crate) async fn fetch(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {
+    let (pin, state) = shared.state_at(call.query.head()?)?;
+    Ok(envelope::pinned(token_shape(&token(state, call.last_segment())?), &call, pin.id))
+}
+
+/// `GET /dec/tokens/{token}/holders`. Holdings are sorted by account, so this searches those of all tokens.
+pub(crate) async fn holders(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {
+    shared
+        .heavy(move |shared| {
+            let request = call.query.page(&shared.limits)?;
+            let (pin, state) = shared.state_at(call.query.head()?)?;
+            let holdings = values(state, (RecordGroup::Holdings.prefix(), Address::ZERO), &request)?;
+            let token = token(state, call.segment_before_last())?;
+            // A damaged record is kept, so that the answer names it.
+            let accepts = |(_, value): &(Address, Bytes)| {
+                decode::<Holding>(value).map_or(true, |holding| holding.token == token.id)
+            };
+            let filter = ListFilter { accepts: &accepts, time_limit: SEARCH_TIME };
+            Page::select(holdings, &request, Some(&filter))?.respond(&call, &request, pin.id, |(_, value)| {
+                let holding: Holding = decode(&value)?;
+                Ok(shape::TokenHolder {
+                    account: holding.account.to_string(),
+                    amount: holding.amount().to_string(),
+                })
+            })
+        })
+        .await
+}
+
+/// `GET /dec/offers`.
+pub(crate) async fn offers(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {
+    shared
+        .heavy(move |shared| {
+            let request = call.query.page(&shared.limits)?;
+            let party = call.query.get("account").map(parse_account).transpose()?;
+            let (pin, state) = shared.state_at(call.query.head()?)?;
+            let offers = values(state, OpenOffer::list(party, state.block_time_ms()?), &request)?;
+            let page = Page::collect(offers, &request)?;
+            page.respond(&call, &request, pin.id, |(_, value)| Ok(offer_shape(state, &value)?))
+        })
+        .await
+}
+
+/// The values under a prefix, from the requested position on, but from no lower address than `first`.
+fn values<'a>(
+    state: StateAtHeight<'a>,
+    (prefix, first): (AddressPrefix, Address),
+    request: &PageRequest,
+) -> Result<impl Iterator<Item = ScannedValue> + use<'a>, ErrorKind> {
+    let start = match request.start() {
+        None => first,
+        Some(text) => {
+            text.parse().ok().filter(|start| prefix.covers(start)).ok_or(ErrorKind::PagingInvalid)?
+        }
+    };
+    Ok(ascending(ScannedState::Pinned(state), prefix, start.max(first)..=*ALL_ADDRESSES.end()))
+}
+
+fn token_shape(token: &Token) -> shape::Token {
+    shape::Token {
+        cap: token.amount(token.cap).to_string(),
+        decimals: token.kind.decimals(),
+        issuer: token.issuer.to_string(),
+        kind: kind_shape(token.kind),
+        supply: token.amount(token.supply).to_string(),
+        token: token.id.to_string(),
+    }
+}
+
+fn offer_shape(state: StateAtHeight<'_>, value: &[u8]) -> Result<shape::Offer, ReadError> {
+    let unreadable = || damaged(Violation::Unreadable);
+    let Ok(SideRecord::Offer(OpenOffer { seller, id, buyer, terms, until_ms })) = SideRecord::decode(value)
+    else {
+        return Err(unreadable());
+    };
+    let token: Token = record(state, &RecordName::Token(terms.token))?.ok_or_else(unreadable)?;
+    Ok(shape::Offer {
+        amount: terms.quantity.amount().map(|amount| amount.to_string()),
+        buyer: buyer.to_string(),
+        id: text(&id),
+        issuer: token.issuer.to_string(),
+        item: terms.quantity.item().map(text),
+        price: terms.price.to_string(),
+        seller: seller.to_string(),
+        token: token.id.to_string(),
+        until_ms: U64(until_ms),
+    })
+}
