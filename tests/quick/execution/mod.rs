@@ -1,6 +1,7 @@
 //! Tests for execution through the ledger's public interface, with real transaction families and real files.
 
 mod acting;
+mod authority;
 mod boundaries;
 mod chain;
 mod containers;

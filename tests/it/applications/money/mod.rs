@@ -5,6 +5,7 @@ mod bank;
 mod blocks;
 mod interruptions;
 mod invoices;
+mod lists;
 mod network;
 mod outcomes;
 mod rest;

@@ -10,8 +10,8 @@ use tests::node::Home;
 use tests::released::PREVIOUS;
 use tests::user::assert_says;
 use txfamilies::container::{self, Column, ColumnType, Identifier, TableOptions, TableSchema, Value, Verb};
-use txfamilies::dec::Order;
 use txfamilies::dec::Reuse::AfterAWeek;
+use txfamilies::dec::{Order, Payload, Quantity, TokenId, TokenKind};
 
 use super::bank::{Bank, CONTRACT, account, call};
 
@@ -72,6 +72,32 @@ fn a_deployed_contract_at_its_limits_of_fuel_and_events_keeps_its_results() {
     assert_eq!(verdict(needed_fuel, most_events).unwrap().events.len(), EVENTS_PER_TRANSACTION);
     assert_says(&verdict(needed_fuel - 1, most_events).unwrap_err(), "ran out of fuel");
     assert_says(&verdict(ample_fuel, most_events + 1).unwrap_err(), "the number of events");
+}
+
+#[test]
+fn a_deployed_contract_that_moves_tokens_needs_no_more_fuel_or_events() {
+    let emit = format!("[{EVENTS_PER_TRANSACTION} ~(call $emit %abc %nothing %nothing)]");
+    let [before, after] = ["another.setting", PROTOCOL].map(|setting| {
+        let bank = Bank::under(5);
+        let (token, quantity) = ("BOND".parse::<TokenId>().unwrap(), Quantity::Amount(5.into()));
+        let issue = [
+            Order::TokenDefine { token: token.clone(), kind: TokenKind::Fungible { decimals: 0 }, cap: None },
+            Order::TokenMint { token: token.clone(), to: account(CONTRACT), quantity: quantity.clone() },
+        ];
+        let now_ms = bank.chain.header().time_ms;
+        bank.commit("alice", issue.map(|order| Payload::new(order, now_ms).transaction(account("alice"))));
+        bank.deploy(&[("first", &emit)]).unwrap();
+        bank.set(setting, "6");
+        let delivery = Order::TokenTransfer { token, to: account("bob"), quantity, price: None };
+        let batch = bank.sign("alice", [call(&Payload::new(delivery, now_ms).encode(account(CONTRACT)))]);
+        assert_eq!(bank.decide(&batch), Ok(()));
+        let id: TransactionId = batch.transactions[0].header_signature.parse().unwrap();
+        (
+            bank.families.take_notes().runs[&id].fuel,
+            bank.chain.reader().receipt(&id).unwrap().unwrap().events.len(),
+        )
+    });
+    assert_eq!(after, (before.0, EVENTS_PER_TRANSACTION + 2));
 }
 
 fn numbers() -> Identifier {

@@ -160,7 +160,8 @@ impl Model {
             Command::Payout { .. } | Command::CancelPayout => self.count(signer, None, payload),
             Command::Order(_) | Command::Cancel => {
                 need(payload.command.verb() != "opts" || self.accounts.contains_key(&by))?;
-                need(!self.terms(by)?.is_frozen)?;
+                let may_be_frozen = self.protocol >= 6 && payload.command == Command::Cancel;
+                need(!self.terms(by)?.is_frozen || may_be_frozen)?;
                 self.terms(by)?.has_acted = true;
                 self.count(signer, Some(by), payload)
             }

@@ -1,0 +1,56 @@
+//! The ledger releases a hold for one call in no other, whatever the contract's code. `crossing` has the calls that work.
+
+use tests::user::assert_says;
+use txfamilies::dec::{ContractCall, Order, Settlement, Ticket};
+
+use super::world::{COINS, DAY_MS, MAKER, TELLER, TREASURY, World, account};
+use crate::execution::members::OK;
+
+fn call() -> ContractCall {
+    ContractCall { contract: TELLER.to_owned(), version: "1.0".to_owned(), payload: b"approved".to_vec() }
+}
+
+fn settlement(how: Settlement) -> Order {
+    Order::Settle {
+        how,
+        name: call().hold_name(),
+        payer: account(TREASURY),
+        payee: account(TELLER),
+        made_by: None,
+    }
+}
+
+#[test]
+fn neither_another_call_nor_the_payer_releases_it() {
+    for protocol in [5, 6] {
+        let mut world = World::under(protocol);
+        assert_eq!(world.order(TREASURY, "hold", call().hold(250.into(), world.site.now_ms + DAY_MS)), OK);
+        let taken = world.order(TELLER, "take", settlement(Settlement::Release));
+        if protocol == 5 {
+            assert_eq!(taken, OK, "a block of protocol 5 must stay as it was");
+            continue;
+        }
+        assert_says(&taken, "only by the call that its owners have approved");
+        assert_says(&world.order(TREASURY, "give", settlement(Settlement::Release)), "only by the call");
+        assert_eq!(world.order(TELLER, "back", settlement(Settlement::Refund)), OK);
+        assert_eq!([TREASURY, TELLER].map(|party| world.coins(party)), [COINS; 2]);
+    }
+}
+
+#[test]
+fn a_maker_can_show_only_the_call_that_the_hold_is_for() {
+    let mut world = World::under(6);
+    let hold = world.ticket(TREASURY, "hold", call().hold(250.into(), world.site.now_ms + DAY_MS));
+    let shown = |call: ContractCall| {
+        let transaction = Ticket { call: Some(call), ..hold.clone() }.transaction(account(TREASURY));
+        Ticket::decode("dec", "1.0", &transaction.payload).unwrap().call
+    };
+    assert_eq!(shown(call()), Some(call()));
+    assert_eq!(shown(ContractCall { payload: b"harmless".to_vec(), ..call() }), None);
+    assert_eq!(shown(ContractCall { version: "2.0".to_owned(), ..call() }), None);
+    assert_eq!(shown(ContractCall { contract: "other".to_owned(), ..call() }), None);
+
+    let largest = ContractCall { payload: vec![0; ContractCall::PAYLOAD_BYTES], ..call() };
+    let hold = world.ticket(TREASURY, &"x".repeat(64), largest.hold(250.into(), world.site.now_ms + DAY_MS));
+    assert_eq!(world.send(MAKER, Ticket { call: Some(largest), ..hold }.transaction(account(TREASURY))), OK);
+}
