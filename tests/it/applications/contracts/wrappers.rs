@@ -12,7 +12,10 @@ use tests::money::{Payer, emission, payout};
 use tests::user::assert_says;
 use tests::{wasm, workspace};
 use txfamilies::container::{self, Column, TableOptions, TableSchema, Value, Verb, Writers};
-use txfamilies::dec::{self, AccountId, Command, Label, Order, RecordName, Settlement};
+use txfamilies::dec::{
+    self, AccountId, AccountOptions, Appointment, Command, ContractCall, Label, Order, RecordName,
+    Settlement, Signers,
+};
 use txfamilies::{MemoryContext, UnsignedTransaction, settings};
 
 const SDK: &str = "txfamilies/contracts/sdk";
@@ -86,6 +89,17 @@ impl Recorder {
         self.cases.push(case);
     }
 
+    /// Like [`Self::expect`], with these of dec's records as the state.
+    fn expect_with(&mut self, case: Json, records: &[RecordName]) {
+        self.expect(case);
+        let value =
+            |address| Some((format!("{address}"), HEXLOWER.encode(self.context.state().get(&address)?)));
+        let state = records.iter().map(RecordName::address).filter_map(value).collect();
+        let case = self.cases.last_mut().unwrap();
+        case["state"] = state;
+        case.sort_all_objects();
+    }
+
     fn record_payments(&mut self, bank: &Payer) {
         let (key, own, payee) =
             (bank.key.public_key(), AccountId::of_key(&self.own), Payer::numbered(2).account);
@@ -129,13 +143,8 @@ impl Recorder {
             let name = hold.parse().unwrap();
             self.dec(key, Order::Hold { name, payee, amount: amount.parse().unwrap(), until_ms, arbiter });
             let answer = json!([payee.to_string(), arbiter.map(|it| it.to_string()), amount, until_ms]);
-            self.expect(json!({"do": "hold", "hold": hold, "from": from, "answer": answer}));
             let records = [RecordName::Coin, RecordName::Hold(payer, hold.parse().unwrap())];
-            let value = |address| (format!("{address}"), HEXLOWER.encode(&self.context.state()[&address]));
-            let state = records.iter().map(RecordName::address).map(value).collect();
-            let case = self.cases.last_mut().unwrap();
-            case["state"] = state;
-            case.sort_all_objects();
+            self.expect_with(json!({"do": "hold", "hold": hold, "from": from, "answer": answer}), &records);
         }
         let (how, name) = (Settlement::Release, "L-1".parse().unwrap());
         let payload = self.dec(self.own, Order::Settle { how, name, payer, payee: own, made_by: None });
@@ -143,6 +152,53 @@ impl Recorder {
         self.expect(
             json!({"do": "take", "hold": "L-1", "signer": signer, "payload": payload, "answer": "39.5"}),
         );
+    }
+
+    /// Whether the key alone could spend from its account, and that account's limits.
+    fn expect_rules(&mut self, of: &Payer, is_payer: bool, limits: &Json) {
+        let (signer, id) = (of.key.public_key().to_string(), of.account.to_string());
+        let case = json!({"do": "rules", "signer": signer, "of": id, "answer": [is_payer, limits]});
+        self.expect_with(case, &[RecordName::Coin, RecordName::Account(of.account)]);
+    }
+
+    /// Needs a ledger without a coin.
+    fn record_accounts(&mut self, bank: &Payer) {
+        let [consortium, plain, other] = [2, 3, 4].map(Payer::numbered);
+        self.expect_rules(&plain, true, &json!([null, 0, false, true]));
+        let Command::Emission(mut charter) = emission(bank.account) else { unreachable!() };
+        (charter.consortium, charter.limit, charter.spend_period) =
+            (consortium.account, "99.5".parse().unwrap(), 7);
+        let (key, bounds) = (bank.key.public_key(), json!(["99.5", 7, false, true]));
+        self.dec(key, Command::Emission(charter));
+        self.expect_rules(&plain, true, &bounds);
+
+        let options = AccountOptions { limit: Some(5.into()), spend_period: Some(8), is_on: Some(false) };
+        self.dec(plain.key.public_key(), Command::Open { options, owners: None });
+        self.expect_rules(&plain, true, &json!(["5", 8, false, false]));
+        self.dec(key, Order::Govern { account: plain.account, limit: Some(0.into()), frozen: Some(true) });
+        self.expect_rules(&plain, true, &json!([null, 8, true, false]));
+
+        for (number, needed, is_owner) in [(5, 1, true), (6, 1, false), (7, 2, true)] {
+            let shared = Payer::numbered(number);
+            let members = vec![other.account, if is_owner { shared.account } else { plain.account }];
+            let (options, owners) = (AccountOptions::default(), Some(Signers { needed, members }));
+            self.dec(shared.key.public_key(), Command::Open { options, owners });
+            self.expect_rules(&shared, needed == 1 && is_owner, &bounds);
+        }
+
+        let limits = json!(["100001", 1, false, true]);
+        self.expect_rules(&consortium, false, &limits);
+        self.dec(key, payout(consortium.account, 1));
+        self.expect_rules(&consortium, false, &limits);
+        let signers = Some(Signers::only(consortium.account));
+        self.dec(key, Command::Appoint(Appointment { admin: None, issuers: None, signers }));
+        self.expect_rules(&consortium, true, &limits);
+    }
+
+    fn record_call_name(&mut self) {
+        let text = r#"{"open":"ä"}"#;
+        let call = ContractCall { contract: "any".into(), version: "1.0".into(), payload: text.into() };
+        self.expect_with(json!({"do": "name", "call": text, "answer": call.hold_name().as_str()}), &[]);
     }
 
     /// Each round has the rows of the dropped containers still in the state.
@@ -195,8 +251,11 @@ fn the_cases_of_the_sdk_are_those_of_the_real_families() {
     recorder.record_payments(&bank);
     recorder.record_rows();
     recorder.record_holds(&bank);
-    let expected =
-        format!("[\n{}\n]\n", Vec::from_iter(recorder.cases.iter().map(Json::to_string)).join(",\n"));
+    recorder.record_call_name();
+    let mut with_bounds = Recorder::new(bank.key.public_key());
+    with_bounds.record_accounts(&bank);
+    let cases = recorder.cases.iter().chain(&with_bounds.cases);
+    let expected = format!("[\n{}\n]\n", Vec::from_iter(cases.map(Json::to_string)).join(",\n"));
     let path = workspace::root().join(SDK).join("tests/ledger.json");
     if std::env::var_os("DGT_BLESS").is_some() {
         std::fs::write(&path, &expected).unwrap();
@@ -213,9 +272,10 @@ mod long {
     fn the_sdk_passes_them() {
         let mut cargo = wasm::cargo();
         let output = run(cargo
-            .args(["test", "--locked", "--test", "ledger"])
+            .args(["test", "--locked", "--test", "ledger", "--test", "dec"])
             .current_dir(workspace::root().join(SDK)))
         .ok();
         assert_says(&output, "test result: ok. 2 passed");
+        assert_says(&output, "test result: ok. 4 passed");
     }
 }

@@ -41,6 +41,11 @@ pub trait Host {
     /// The family version that the transaction names.
     fn version(&self) -> String;
 
+    /// The bytes of the running call's payload. `None` outside a call, and in a host that was written without it.
+    fn raw_payload(&self) -> Option<Vec<u8>> {
+        None
+    }
+
     /// The block's time in milliseconds since 1970. A contract has no other clock.
     fn time_ms(&self) -> u64;
 

@@ -36,6 +36,7 @@ mod cbor;
 mod column;
 pub mod container;
 pub mod dec;
+mod dec_account;
 mod dec_record;
 mod decimal;
 mod error;

@@ -160,6 +160,10 @@ impl Host for Node {
         input_text(Input::Version)
     }
 
+    fn raw_payload(&self) -> Option<Vec<u8>> {
+        Some(input(Input::Payload).unwrap_or_default())
+    }
+
     fn time_ms(&self) -> u64 {
         dgt1::time()
     }

@@ -27,6 +27,14 @@ fn apply(host: &mut TestHost, case: Value) -> Result {
             json!(settle(host, case["hold"].as_str().unwrap(), &field(&case, "from"), &field(&case, "to"))?)
         }
         "take" => json!(dec::take(host, case["hold"].as_str().unwrap())?),
+        "rules" => {
+            let limits = dec::limits(host, &field(&case, "of"))?;
+            json!([
+                dec::payer(host).is_ok(),
+                [limits.limit, limits.spend_period, limits.is_frozen, limits.is_on]
+            ])
+        }
+        "name" => json!(host.call_hold_name(case["call"].as_str().unwrap().as_bytes())),
         "hold" => {
             let hold = dec::hold(host, case["hold"].as_str().unwrap(), &field(&case, "from"))?;
             json!(hold.map(|it| json!([it.payee, it.arbiter, it.amount, it.until_ms])))

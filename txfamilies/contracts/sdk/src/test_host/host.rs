@@ -73,6 +73,10 @@ impl Host for TestHost {
         self.version.clone()
     }
 
+    fn raw_payload(&self) -> Option<Vec<u8>> {
+        self.running.as_ref().map(|running| running.payload.clone())
+    }
+
     fn time_ms(&self) -> u64 {
         self.time_ms
     }

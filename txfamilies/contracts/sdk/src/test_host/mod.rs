@@ -1,6 +1,7 @@
 //! The host of tests, which run on the developer's machine and not in WebAssembly.
 
-mod callees;
+mod containers;
+mod dec;
 mod host;
 mod record;
 mod rows;
@@ -54,6 +55,7 @@ pub struct TestHost {
 /// What the current transaction has done so far.
 #[derive(Default)]
 struct Running {
+    payload: Vec<u8>,
     reads: RefCell<Changes>,
     changes: Changes,
     calls: Vec<record::Call>,
@@ -139,7 +141,7 @@ impl TestHost {
     pub fn send_bytes(&mut self, signer: &Key, payload: &[u8]) -> Result<Receipt> {
         self.signer = signer.clone();
         self.sent += 1;
-        self.running = Some(Running::default());
+        self.running = Some(Running { payload: payload.into(), ..Running::default() });
         let apply = Rc::clone(&self.apply);
         let ended = catch_unwind(AssertUnwindSafe(|| apply(self, payload.to_vec())));
         let mut running = self.running.take().unwrap_or_default();
