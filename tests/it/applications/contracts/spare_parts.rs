@@ -16,7 +16,7 @@ mod long {
         // The harness creates the same network on free ports, and stops it even if the test fails.
         assert!(page.block("set-up").contains("dgt testnet create --clusters 1 --nodes 1 --out net\n"));
         let (network, postgres) = (Testnet::start(1, 1), Postgres::start());
-        let test = "$ cd \"$example\" && dgt contract test\ntest result: ok. 4 passed...\n";
+        let test = "$ cd \"$example\" && dgt contract test\ntest result: ok. 5 passed...\n";
         let user = postgres.equip(wasm::equip(network.user())).with("example", example);
         user.follow(&(page.all("console") + test));
     }

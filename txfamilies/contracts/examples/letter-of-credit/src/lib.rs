@@ -12,7 +12,15 @@ const MOST_SECONDS: u64 = 366 * 86_400;
 #[serde(rename_all = "snake_case", deny_unknown_fields)]
 enum Call {
     /// Opens a credit for so many seconds. Its cover is the signer's hold for this contract, whose name is the id.
-    Open { id: String, amount: Amount, beneficiary: Account, examiner: Account, seconds: u64 },
+    /// With an applicant, the cover is the hold that this account's owners have approved for this very call.
+    Open {
+        id: String,
+        amount: Amount,
+        applicant: Option<Account>,
+        beneficiary: Account,
+        examiner: Account,
+        seconds: u64,
+    },
     /// As the examiner, confirms that the documents were presented in time and comply. That pays the beneficiary.
     Present { id: String, documents: String },
     /// Returns the cover of a credit that has expired to its applicant. Anybody can call it.
@@ -49,15 +57,19 @@ contract!(apply, tables = [Credit]);
 fn apply(host: &mut impl Host, call: Call) -> Result {
     let (signer, now) = (Account::of(host, &host.signer()), host.time_ms());
     match call {
-        Call::Open { id, amount, beneficiary, examiner, seconds } => {
+        Call::Open { id, amount, applicant, beneficiary, examiner, seconds } => {
             ensure!(Credit::get(host, &id)?.is_none(), "{id} already exists");
             ensure!((1..=MOST_SECONDS).contains(&seconds), "A credit lasts 1 to {MOST_SECONDS} seconds");
             beneficiary.check(host)?;
             examiner.check(host)?;
+            dec::ensure_payable(host, amount)?;
             // A hold that was only read could end before the credit does. The rejection below undoes the payment.
-            let cover = dec::take(host, &id)?;
+            let (cover, applicant) = match applicant {
+                Some(applicant) => (dec::take_approved(host, &applicant)?, applicant),
+                None => (dec::take(host, &id)?, signer),
+            };
             ensure!(cover == amount, "{id} needs a cover of {amount}, not {cover}");
-            let (applicant, expires, state) = (signer, now + seconds * 1000, State::Open);
+            let (expires, state) = (now + seconds * 1000, State::Open);
             Credit { id, amount, applicant, beneficiary, examiner, expires, state, documents: None }.put(host)
         }
         Call::Present { id, documents } => {

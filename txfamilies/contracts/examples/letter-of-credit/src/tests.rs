@@ -1,4 +1,4 @@
-use dgt_contract_sdk::dec::{self, Account, Amount, Hold};
+use dgt_contract_sdk::dec::{self, Account, Amount, Hold, Limits};
 use dgt_contract_sdk::{Host as _, Key, Receipt, Result, TestHost, json};
 
 use super::{Credit, apply};
@@ -82,4 +82,46 @@ fn an_expired_credit_goes_back_to_the_role_once() {
     refund(&mut host).unwrap();
     assert_eq!(host.balance(&role), Amount::from(250));
     assert_eq!(refund(&mut host).unwrap_err(), "L1 is settled");
+}
+
+#[test]
+fn a_shared_account_opens_only_the_credit_that_its_owners_have_approved() {
+    let (mut host, officer, [role, own]) = ledger();
+    let [maker, checker, beta, bank] = ["maker", "checker", "beta", "bank"].map(|name| account(&host, name));
+    host.set_owners(&role, 2, &[maker, checker]);
+    host.add_hold("L1", &role, &own, "250");
+    assert!(open(&mut host, &officer).unwrap_err().message().starts_with("The signer alone cannot spend"));
+
+    let call = |beneficiary: &Account| {
+        json!({"open": {
+            "id": "L1", "amount": "250", "applicant": role, "beneficiary": beneficiary, "examiner": bank, "seconds": 60,
+        }})
+    };
+    host.add_hold_for_call(&role, "250", call(&beta));
+    let diverted = host.send_as(&officer, "treasurer", call(&Account::of(&host, &officer)));
+    assert!(diverted.unwrap_err().message().contains("approved no coins for exactly this call"));
+    host.send(&TestHost::key("checker"), call(&beta)).unwrap();
+    host.set_time_ms(EXPIRES);
+    refund(&mut host).unwrap();
+    assert_eq!(host.balance(&role), Amount::from(250));
+}
+
+#[test]
+fn a_credit_that_could_not_be_paid_out_is_not_opened() {
+    let (mut host, officer, [role, own]) = ledger();
+    host.add_hold("L1", &role, &own, "250");
+    let free = Limits::default();
+    for limits in [Limits { limit: Some(249.into()), ..free }, Limits { spend_period: 1, ..free }] {
+        host.set_limits(&own, limits);
+        assert!(
+            open(&mut host, &officer)
+                .unwrap_err()
+                .message()
+                .starts_with("The contract could not pay out 250")
+        );
+    }
+    host.set_limits(&own, Limits { limit: Some(250.into()), ..free });
+    open(&mut host, &officer).unwrap();
+    present(&mut host, "bank").unwrap();
+    assert_eq!(host.balance(&account(&host, "beta")), Amount::from(250));
 }

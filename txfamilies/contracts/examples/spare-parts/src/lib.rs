@@ -88,11 +88,13 @@ fn apply(host: &mut impl Host, action: Action) -> Result {
         Action::Buy { part: id, hold } => {
             let part = find(host, &id)?;
             let price = part.price.ok_or_else(|| format!("{id} is not for sale"))?;
-            // dec refuses unless the signer made the hold for the owner. The rejection below undoes the payment.
-            let paid = dec::release(host, &hold, &member, &part.owner)?;
+            // A hold does not name the part, so only a signer who could spend the coins alone may choose it.
+            let buyer = dec::payer(host)?;
+            // dec refuses unless the buyer made the hold for the owner. The rejection below undoes the payment.
+            let paid = dec::release(host, &hold, &buyer, &part.owner)?;
             ensure!(paid == price, "{id} costs {price}, not {paid}");
             let seller = part.owner;
-            ("buy", Part { owner: member.clone(), price: None, ..part }, Some(seller), Some(price))
+            ("buy", Part { owner: buyer, price: None, ..part }, Some(seller), Some(price))
         }
     };
 

@@ -50,6 +50,17 @@ fn a_part_is_sold_once_and_only_for_its_price() {
 }
 
 #[test]
+fn a_key_that_has_no_say_in_its_account_cannot_spend_its_hold() {
+    let mut host = ledger();
+    let [maker, dealer, first, second] = ["maker", "dealer", "first", "second"].map(|it| account(&host, it));
+    act(&mut host, "maker", json!({"offer": {"part": "P1", "price": "40"}})).unwrap();
+    host.set_owners(&dealer, 2, &[first, second]);
+    host.add_hold("for-another-part", &dealer, &maker, "40");
+    let bought = act(&mut host, "dealer", json!({"buy": {"part": "P1", "hold": "for-another-part"}}));
+    assert!(bought.unwrap_err().message().starts_with("The signer alone cannot spend"));
+}
+
+#[test]
 fn a_shipment_needs_its_holder_and_its_receiver() {
     let mut host = ledger();
     let dealer = account(&host, "dealer");
