@@ -51,7 +51,7 @@ impl MirrorCursor {
 pub struct Mirror {
     session: DatabaseSession,
     cursor: MirrorCursor,
-    was_migrated: bool,
+    remarks: Vec<String>,
 }
 
 impl Mirror {
@@ -59,7 +59,7 @@ impl Mirror {
     /// whether the mirror keeps history.
     pub async fn open(mut session: DatabaseSession, network: NetworkId, block_0: &RunRows) -> Result<Self> {
         let database = begin(&mut session.client).await?;
-        let was_migrated = schema::update(&database).await?;
+        let remarks = schema::update(&database).await?;
         let has_history = block_0.history.is_some();
         let insert = "INSERT INTO ledger.cursor VALUES ($1, 0, $2, $3) ON CONFLICT DO NOTHING";
         if database
@@ -78,7 +78,7 @@ impl Mirror {
         }
         database.batch_execute("LISTEN ledger_feed").await?;
         database.commit().await?;
-        let mut mirror = Self { session, cursor: MirrorCursor::decode(&stored)?, was_migrated };
+        let mut mirror = Self { session, cursor: MirrorCursor::decode(&stored)?, remarks };
         mirror.refresh().await?;
         Ok(mirror)
     }
@@ -87,9 +87,9 @@ impl Mirror {
         self.cursor
     }
 
-    /// Whether opening the mirror has updated its schema.
-    pub fn was_migrated(&self) -> bool {
-        self.was_migrated
+    /// Notes and warnings about what opening the mirror has done to its schema.
+    pub fn remarks(&self) -> &[String] {
+        &self.remarks
     }
 
     pub async fn inspect(&mut self) -> Result<MirrorProblems> {

@@ -20,6 +20,7 @@ mod error;
 mod history;
 mod journal;
 mod migration;
+mod money;
 mod outbox;
 pub mod partition;
 mod problems;

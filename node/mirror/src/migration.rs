@@ -9,6 +9,7 @@ use crate::error::Result;
 
 /// `routines` is the SQL that replaces all functions and views.
 pub(crate) async fn migrate(database: &Transaction<'_>, routines: &str) -> Result<()> {
+    database.batch_execute(include_str!("../sql/migration/become_owner.sql")).await?;
     database.batch_execute(include_str!("../sql/migration/begin.sql")).await?;
     add_kinds(database).await?;
     add_outcomes(database).await?;

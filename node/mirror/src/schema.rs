@@ -4,6 +4,7 @@ use tokio_postgres::{Client, IsolationLevel, Transaction};
 
 use crate::error::{MirrorError, Result};
 use crate::migration::migrate;
+use crate::money;
 
 /// The SQL that creates the schemas `ledger` and `containers`, and the tables. A change here needs a migration.
 const TABLES: [&str; 3] = [
@@ -33,7 +34,7 @@ const INSPECT: &str = include_str!("../sql/queries/inspect.sql");
 
 /// The SQL that creates a mirror.
 pub fn schema_sql() -> String {
-    format!("{}\n{REPLICA_IDENTITY}\n{}", TABLES.join("\n"), routines())
+    format!("{}\n{REPLICA_IDENTITY}\n{}\n{}", TABLES.join("\n"), money::views_sql(), routines())
 }
 
 fn routines() -> String {
@@ -70,21 +71,25 @@ pub async fn install(client: &mut Client) -> Result<bool> {
     Ok(!exists)
 }
 
-/// Checks the schema, and migrates it if it is older than this program. Returns whether it did so.
-pub(crate) async fn update(database: &Transaction<'_>) -> Result<bool> {
+/// Checks the schema, and updates it if it is older than this program. Returns the lines that the operator should read.
+pub(crate) async fn update(database: &Transaction<'_>) -> Result<Vec<String>> {
     database.batch_execute(LOCK).await?;
     if !database.query_one(INSPECT, &[]).await?.try_get("is_complete")? {
         return Err(MirrorError::Incomplete);
     }
-    let version = database.query_one("SELECT ledger.version()", &[]).await?.try_get(0)?;
-    if version <= VERSION {
-        database.batch_execute(REPLICA_IDENTITY).await?;
+    let version: i32 = database.query_one("SELECT ledger.version()", &[]).await?.try_get(0)?;
+    if !(1..=VERSION).contains(&version) {
+        return Err(MirrorError::Incompatible(format!(
+            "the schema `ledger` has version {version}, but this program requires version {VERSION}"
+        )));
     }
-    match version {
-        VERSION => Ok(false),
-        1 => migrate(database, &routines()).await.map(|()| true),
-        other => Err(MirrorError::Incompatible(format!(
-            "the schema `ledger` has version {other}, but this program requires version {VERSION}"
-        ))),
+    // Indexing the events takes long, so it comes before the steps that lock readers out.
+    let mut remarks = Vec::from_iter(money::add_views(database).await?);
+    database.batch_execute(REPLICA_IDENTITY).await?;
+    if version == 1 {
+        migrate(database, &routines()).await?;
+        remarks
+            .push("note: the schema ledger has been updated; feeds of 0.1.0 can no longer use it".to_owned());
     }
+    Ok(remarks)
 }

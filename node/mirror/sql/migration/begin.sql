@@ -1,9 +1,5 @@
 -- Gives the tables of version 1 the columns of version 2.
 
--- New functions must belong to the owner of the others, even if a superuser runs the feed.
-SELECT set_config('role', pg_get_userbyid(relowner), true) FROM pg_class WHERE oid = 'ledger.cursor'::regclass;
-SELECT FROM ledger.cursor FOR UPDATE;
-
 ALTER TABLE ledger.transactions ADD outcome text, DISABLE TRIGGER append_only;
 ALTER TABLE ledger.definitions ADD kinds text[], DISABLE TRIGGER append_only;
 ALTER TABLE ledger.targets ADD held text[], ADD misfit text, ADD doubt text,

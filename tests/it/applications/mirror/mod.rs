@@ -4,6 +4,7 @@ mod amounts;
 mod faults;
 mod gateways;
 mod history;
+mod money;
 mod page;
 mod parameters;
 mod partitions;

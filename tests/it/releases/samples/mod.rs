@@ -291,6 +291,14 @@ fn a_released_mirror_is_continued_and_equals_a_fresh_one() {
         feed("released");
         assert_eq!(cursor(), node.client().head().id);
         assert_eq!(postgres.psql("released", "SELECT name FROM stock ORDER BY id"), "Käse\ntea");
+        for account in node.client().get("/dec/accounts")["data"].as_array().unwrap() {
+            let [id, balance] = ["account", "balance"].map(|field| account[field].as_str().unwrap());
+            let sum = format!(
+                "SELECT trim_scale(coalesce(sum(CASE payee WHEN '{id}' THEN amount ELSE -amount END), 0))
+                FROM ledger.payments WHERE '{id}' IN (payer, payee)"
+            );
+            assert_eq!(postgres.psql("released", &sum), balance, "{id}");
+        }
 
         // The table that the release set up for publishing still publishes. The second run fetches the row back.
         postgres.psql("released", "INSERT INTO stage.notes VALUES (2, 'published after the upgrade')");

@@ -87,8 +87,8 @@ async fn connect(plan: &FeedPlan) -> Result<DatabaseSession, ConnectError> {
 
 async fn open(plan: &FeedPlan, session: DatabaseSession) -> Result<Mirror, MirrorError> {
     let mirror = Mirror::open(session, plan.lineage.current(), &plan.block_0).await?;
-    if mirror.was_migrated() {
-        eprintln!("note: the schema ledger has been updated; feeds of 0.1.0 can no longer use it");
+    for remark in mirror.remarks() {
+        eprintln!("{remark}");
     }
     Ok(mirror)
 }
