@@ -94,7 +94,7 @@ type ReceiptEvent = Dgt.ProvenEvent;
 /** An account, one of the coin's pools, a public key, or a name with its address in the state. */
 type Party = { account?: string; pool?: string; key?: string; name?: string; address?: string };
 /** The word for a transaction that was executed. */
-type Done = 'paid' | 'held' | 'refunded' | 'done';
+type Done = 'paid' | 'held' | 'refunded' | 'offered' | 'done';
 /** What a transaction asks for. `brief` adds what the other fields do not say. The coin has no `unit`. */
 type Movement = { from?: Party; to?: Party; amount?: string; unit?: string; done?: Done; brief?: string };
 /** The tone is `warn` if what was asked for has not happened, or is not known to have. */
@@ -107,8 +107,24 @@ type Effect = Movement & { outcome: Outcome };
 type Deed = Effect & { id: string; actor?: string; href?: string; time_ms: string; record: Record<string, any> };
 /** When a transaction was committed, and with which events. */
 type Place = Pick<Rest.Outcome, 'time_ms' | 'events'>;
-/** The first approval, the execution or the cancellation of a transfer id. */
-type TransferEvent = { transaction_id: string; time_ms?: string; order?: Rest.Order | null; once?: boolean };
+/** The first approval, the offer, the execution or the cancellation of a transfer id. */
+type TransferEvent = {
+  transaction_id: string;
+  time_ms?: string;
+  order?: Rest.Order | null;
+  once?: boolean;
+  approved_by?: string[];
+};
+/** An amount of a token, or one of its items. */
+type Lot = { token: string | null; amount?: string | null; item?: string | null };
+type Terms = Lot & { price: string | null };
+/** A paged route, the accounts that a row mentions, and the columns. */
+type Listing<Row> = { path: string; accounts(row: Row): Accounts; columns(aliases: Aliases): Column<Row>[] };
+/** `to` gives the URL of the page that begins at a position. */
+type PagedList = <Row>(
+  visit: Visit,
+  list: Listing<Row> & { query: Query; to(start: string | null): string },
+) => Promise<Content>;
 type Accounts = Party['account'][];
 /** The names of accounts. If `truncated`, the node did not look at all aliases. */
 type Aliases = Map<string, string[]> & { truncated: boolean };

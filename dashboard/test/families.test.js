@@ -43,6 +43,16 @@ test('a vote that changes no setting is not shown as done', () => {
   assert.equal(outcomeOf(updates('example.fee', proposals)).label, 'done');
 });
 
+test('a contract that only offers or approves is not shown as having paid', () => {
+  const event = (type, values) => ({ type: `dec/${type}`, values });
+  const [offer, approval] = [event('offer', { status: 'offered' }), event('approval', { approvals: '1', needed: '2' })];
+  const delivery = event('holding', { verb: 'token_transfer' });
+  assert.deepEqual(outcomeOf([offer]), { tone: 'warn', label: 'offered, nothing paid' });
+  assert.equal(outcomeOf([], 'offered').tone, 'warn');
+  assert.equal(outcomeOf([event('offer', { status: 'cancelled' })]).label, 'done');
+  assert.equal(outcomeOf([approval, delivery]).label, 'paid');
+});
+
 test('the record of a member is decoded, and found by its key', () => {
   const text = it => `${String.fromCharCode(0x60 + it.length)}${it}`;
   const record = name =>

@@ -13,8 +13,10 @@ import { containers } from './pages/containers.js';
 import { contracts } from './pages/contracts.js';
 import { money } from './pages/money.js';
 import { network } from './pages/network.js';
+import { offers, orders } from './pages/orders.js';
 import { search } from './pages/search.js';
 import { state } from './pages/state.js';
+import { token, tokens } from './pages/tokens.js';
 import { transaction } from './pages/transaction.js';
 import { transactions } from './pages/transactions.js';
 import { value } from './pages/value.js';
@@ -38,7 +40,7 @@ const SECTIONS = [
   [labels.state, { state, value }],
   [labels.containers, { containers, container }],
   [labels.contracts, { contracts }],
-  [labels.money, { money, account }],
+  [labels.money, { money, account, tokens, token, offers, orders }],
   [labels.check, { check }],
 ];
 const PAGES = new Map([['search', search], ...SECTIONS.flatMap(([, pages]) => Object.entries(pages))]);

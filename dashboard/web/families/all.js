@@ -5,19 +5,24 @@ import { attempt, flatten, guess } from '../codec/guess.js';
 import { bgt } from './bgt.js';
 import { container } from './container.js';
 import { code, sabre } from './contracts.js';
-import { dec, transfers } from './dec.js';
+import { dec } from './dec.js';
+import { sideRecords, transfers } from './dec-records.js';
 import { identity } from './identity.js';
 import { intkey } from './intkey.js';
 import { member } from './member.js';
 import { paymentsOf } from './outcome.js';
 import { settings } from './settings.js';
 import { topology } from './topology.js';
+import { claim, trade } from './trade.js';
 import { user } from './user.js';
 import { xcert } from './xcert.js';
 import { xo } from './xo.js';
 
-const FAMILIES = [settings, dec, container, bgt, intkey, xo, identity, xcert, topology, member, user, code, sabre];
-const STATES = [...FAMILIES.flatMap(it => it.state ?? []), transfers];
+const FAMILIES = [
+  ...[settings, dec, trade, claim, container, bgt, intkey, xo],
+  ...[identity, xcert, topology, member, user, code, sabre],
+];
+const STATES = [...FAMILIES.flatMap(it => it.state ?? []), transfers, sideRecords];
 
 /** @param {string} name */
 export const familyOf = name => FAMILIES.find(it => it.names.includes(name));

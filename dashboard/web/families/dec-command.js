@@ -61,12 +61,18 @@ export function describeCommand(bytes) {
 const DONE = { send: 'paid', pay: 'paid', faucet: 'paid', release: 'paid', hold: 'held', refund: 'refunded' };
 
 /** @type {(verb: string) => Done} */
-export const doneBy = verb => (verb === 'token_transfer' ? 'paid' : (DONE[verb] ?? 'done'));
+export const doneBy = verb => (['token_transfer', 'accept'].includes(verb) ? 'paid' : (DONE[verb] ?? 'done'));
 
-/** @type {(verb: string, tid: string | null | undefined, subject?: string) => string} */
+/**
+ * Whether it is the name of a hold that only one call of a contract can take.
+ * @param {string | null} name
+ */
+export const isForCall = name => /^call-[0-9a-f]{56}$/.test(`${name}`);
+
+/** @type {(verb: string, tid: string | null | undefined, subject?: string | null) => string} */
 export const briefly = (verb, tid, subject) =>
   (decVerbs[verb] ?? verb.replace('_', ' ')) +
-  (subject ? sentence(' {0}', subject) : '') +
+  (subject ? sentence(isForCall(subject) ? words.forCall : ' {0}', subject) : '') +
   (tid ? sentence(words.tid, tid) : '');
 
 /** @type {MovementDecoder} */

@@ -4,7 +4,6 @@ import { DEC_NAMESPACE, Message, Reader, decAddress, decodeCbor, toInteger, toTe
 import { notation } from '../codec/guess.js';
 import { families as words } from '../words/en.js';
 import { amount, fill } from '../words/format.js';
-import { sentence } from './common.js';
 import { commandFields, commandMovement, describeCommand } from './dec-command.js';
 
 /**
@@ -12,9 +11,6 @@ import { commandFields, commandMovement, describeCommand } from './dec-command.j
  * their values are rounded or omitted.
  */
 const [ACCOUNT, ALIAS, HOLD, TOKEN, HOLDING, ITEM] = [3, 4, 6, 7, 8, 9];
-/** The tags of an order, and of a payment. */
-const PAYMENT = '0801';
-const NEVER = 2n ** 64n - 1n;
 
 /** @param {string} id */
 export const aliasAddress = id => decAddress('aliases', id);
@@ -23,13 +19,16 @@ export const aliasAddress = id => decAddress('aliases', id);
 export const isAccount = text => /^0x[0-9a-f]{44}$/.test(text);
 
 /** @type {(units: bigint, decimals: number) => string} */
-function fromUnits(units, decimals) {
+export function toDecimal(units, decimals) {
   const scale = 10n ** BigInt(decimals);
-  return amount(`${units / scale}.${`${units % scale}`.padStart(decimals, '0')}`);
+  return `${units / scale}.${`${units % scale}`.padStart(decimals, '0')}`;
 }
 
+/** @type {typeof toDecimal} */
+const fromUnits = (units, decimals) => amount(toDecimal(units, decimals));
+
 /** @param {Reader} reader */
-function borsh(reader) {
+export function borsh(reader) {
   const integer = (length = 8) => toInteger(reader.take(length).slice().reverse());
   const label = () => toText(reader.take(Number(integer(4))));
   const account = () => `0x${reader.hex(22)}`;
@@ -78,6 +77,7 @@ export const dec = {
   state: {
     namespace: DEC_NAMESPACE,
     title: words.dec.title,
+    hasKeys: true,
     entries: bytes =>
       Object.entries(decodeCbor(bytes)).map(([name, encoded]) => {
         const info = new Message(encoded);
@@ -86,26 +86,4 @@ export const dec = {
     addresses: name =>
       (isAccount(name) ? ['accounts', 'aliases', 'targets'] : ['tokens']).map(it => decAddress(it, name)),
   },
-};
-
-/** @type {FamilyState} */
-export const transfers = {
-  namespace: '00d003',
-  title: words.dec.transfers,
-  entries(bytes) {
-    const reader = new Reader(bytes);
-    const { integer, label, account } = borsh(reader);
-    const event = () => reader.flag() && { id: reader.hex(64), time: new Date(Number(integer())).toISOString() };
-    if (reader.number(1) !== 0) throw new SyntaxError('layout');
-    const [payer, name, free, cancelled, executed] = [account(), label(), integer(), event(), event()];
-    const isPayment = executed && reader.hex(2) === PAYMENT;
-    const parts = [
-      executed ? fill(words.dec.executed, executed.time) : words.dec.notExecuted,
-      free === NEVER && words.dec.once,
-      isPayment && fill(words.dec.paid, account(), fromUnits(integer(), Number(integer(2)))),
-      cancelled && fill(words.dec.cancelled, cancelled.time),
-    ];
-    return [[sentence(words.dec.transfer, name, payer), parts.filter(Boolean).join('')]];
-  },
-  addresses: () => [],
 };

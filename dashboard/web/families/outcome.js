@@ -14,14 +14,17 @@ export const eventsOf = events =>
     values: Object.fromEntries(attributes.map(({ key = '', value = '' }) => [key, value])),
   }));
 
+/** @param {ReceiptEvent} event */
+const isMove = ({ type }) => type === 'dec/balance' || type === 'dec/holding';
+
 /**
- * A payment has an event for each of its accounts, but a hold only for the payer's.
+ * A payment has an event for each of its accounts, but a hold or the burning of tokens only for the giver's.
  * @type {(events: ReceiptEvent[]) => Movement[]}
  */
 export const paymentsOf = events =>
-  events.flatMap(({ type, values: it }) => {
-    if (type !== 'dec/balance' || (it.change.startsWith('-') && it.verb !== 'hold')) return [];
-    return { ...partiesOf(it), amount: it.change.replace('-', ''), done: doneBy(it.verb) };
+  events.filter(isMove).flatMap(({ values: it }) => {
+    if (it.change.startsWith('-') && !['hold', 'token_burn'].includes(it.verb)) return [];
+    return { ...partiesOf(it), amount: it.change.replace('-', ''), unit: it.token, done: doneBy(it.verb) };
   });
 
 /** @type {(change: Record<string, any>) => Movement} */
@@ -44,11 +47,14 @@ export const completed = (done = 'done') => ({ tone: done === 'paid' ? 'good' : 
  */
 export function outcomeOf(events, done) {
   const find = (/** @type {string} */ type) => events.find(it => it.type === type)?.values;
+  const moved = events.filter(isMove).at(-1)?.values;
   // A contract can both approve one payment and make another.
-  const tally = !find('dec/balance') && find('dec/approval');
+  const tally = !moved && find('dec/approval');
   if (tally) return { tone: 'warn', label: fill(words.approval, tally.approvals, tally.needed, words[done ?? 'paid']) };
+  if (!moved && (done ?? find('dec/offer')?.status) === 'offered') return { tone: 'warn', label: words.open };
+  if (find('dec/claim')?.status === 'pending') return { tone: 'warn', label: words.claimed };
   if (find('topology/agreed')) return { tone: 'plain', label: words.agreed };
   const updated = events.flatMap(it => (it.type === 'settings/update' ? it.values.updated : []));
   if (updated.length && updated.every(key => key === `${VOTE}proposals`)) return { tone: 'warn', label: words.counted };
-  return completed(done ?? doneBy(find('dec/balance')?.verb ?? ''));
+  return completed(done ?? doneBy(moved?.verb ?? ''));
 }

@@ -1,30 +1,28 @@
-// The Account page: balance, owners, payments, holds and tokens.
+// The Account page: balance, owners, tokens, pending orders, offers, payments and holds.
 
 import { accountAddress } from '../client.js';
 import { describeState } from '../families/all.js';
 import { briefly, doneBy } from '../families/dec-command.js';
 import { completed, partiesOf } from '../families/outcome.js';
 import { readAliases } from '../node/deeds.js';
+import { amountText } from '../parts/amounts.js';
 import { deedList } from '../parts/deeds.js';
+import { el } from '../parts/dom.js';
 import { badge, href, id, idLink, link, text, time } from '../parts/inline.js';
-import { baseNote, card, commands, curl, dgt, facts, loading, note, page } from '../parts/layout.js';
-import { keyId, keyText } from '../parts/names.js';
+import { baseNote, card, commands, curl, dgt, facts, form, loading, note, notice, page } from '../parts/layout.js';
+import { keyIds, signers } from '../parts/money.js';
+import { keyText } from '../parts/names.js';
 import { accountLink, aliasTag } from '../parts/parties.js';
 import { ROWS, list, pager, records } from '../parts/table.js';
 import { checks, labels, money as words } from '../words/en.js';
 import { amount, fill } from '../words/format.js';
 import { checkBar } from './check-bar.js';
+import { offerCard, orderCard } from './orders.js';
 import { transferCard } from './transfer.js';
 
 /** @type {Part<[Rest.AccountSummary]>} */
 export const accountState = ({ frozen, on }) =>
   frozen ? badge('bad', words.frozen) : on ? badge('good', words.on) : badge('plain', words.off);
-
-/** @type {Part<[Rest.Signers]>} */
-export const signers = ({ needed, members }) => [
-  fill(words.signers, needed, members.length),
-  members.map(it => [' ', keyId(it)]),
-];
 
 export const account = page(labels.account, async visit => {
   const [path, address] = [`dec/accounts/${encodeURIComponent(visit.item)}`, accountAddress(visit.item)];
@@ -41,8 +39,8 @@ export const account = page(labels.account, async visit => {
     [words.period, data.spend_period > 0 && fill(words.seconds, data.spend_period)],
     [labels.address, idLink('value', address)],
   );
-  const history = loading(visit, payments, path, head);
   return [
+    data.claim && claimNotice(data.claim),
     checkBar(visit, checks.balance, {
       path: `state/${address}?proof=true&head=${head}`,
       shown: [head, undefined, address, amount(data.balance)],
@@ -53,30 +51,51 @@ export const account = page(labels.account, async visit => {
         it && describeState(it).value,
       ],
     }),
-    card(labels.details, details),
-    transferCard(visit, data),
-    card(words.payments, history),
+    el('div.columns', {}, card(labels.details, details), card(words.tokens, tokens(data))),
+    transferCard(visit, data.account),
+    data.pending.length > 0 && loading(visit, orderCard, data.account),
+    loading(visit, offerCard, data.account),
+    card(words.payments, loading(visit, history, data.account, head)),
     data.holds.length > 0 && card(words.holds, holds(data, aliases)),
-    data.tokens.length > 0 && card(words.tokens, tokens(data)),
     data.truncated && note(words.truncated),
     commands(curl(path), dgt('dec account show', visit.item), dgt('dec history -F csv', visit.item)),
   ];
 });
 
-/** @type {Loader<[string, string]>} */
-async function payments(visit, path, head) {
+/** @type {Part<[NonNullable<Rest.Account['claim']>]>} */
+const claimNotice = it =>
+  notice(
+    'bad',
+    words.claimed,
+    words.claimEffect,
+    facts(
+      [words.newOwners, signers(it.owners)],
+      [labels.votes, [fill(words.claimVotes, it.votes.length, it.needed), keyIds(it.votes)]],
+      [words.alone, it.alone_from_ms && [words.aloneFrom, time(it.alone_from_ms)]],
+      [words.lapses, time(it.lapses_ms)],
+    ),
+  );
+
+/** The verbs whose transfer id is the giver's. That of a release or refund may be the arbiter's. */
+const BY_THE_GIVER = ['send', 'pay', 'hold', 'accept', 'token_transfer', 'token_burn'];
+
+/**
+ * An account's history of a token, or else of coins.
+ * @type {Loader<[string, string, string?]>}
+ */
+export async function history(visit, account, head, token = undefined) {
+  const query = { token, head, start: visit.query.start, limit: ROWS };
   /** @type {Rest.BalanceChangeList} */
-  const { data, paging } = await visit.get(`${path}/history`, { head, start: visit.query.start, limit: ROWS });
+  const { data, paging } = await visit.get(`dec/accounts/${account}/history`, query);
   const deeds = data.map(it => {
-    const parties = partiesOf({ ...it, account: visit.item });
-    const [outcome, brief] = [completed(doneBy(it.verb)), briefly(it.verb, it.tid)];
+    const parties = partiesOf({ ...it, account });
+    const [outcome, brief] = [completed(doneBy(it.verb)), briefly(it.verb, it.tid, it.item)];
     const deed = { id: it.transaction_id, time_ms: it.time_ms, ...parties, amount: it.change, outcome, brief };
-    // The id of a release or refund may be the arbiter's.
-    const payer = ['send', 'pay', 'hold'].includes(it.verb) && it.tid ? parties.from?.account : undefined;
-    return { ...deed, href: payer && href('account', payer, { id: it.tid }), record: it };
+    const payer = BY_THE_GIVER.includes(it.verb) && it.tid ? parties.from?.account : undefined;
+    return { ...deed, unit: token, href: payer && href('account', payer, { id: it.tid }), record: it };
   });
   const changes = await deedList(visit, deeds, pager(visit, paging.next_position), [
-    [words.balance, it => amount(it.record.balance), 'number.side'],
+    [words.balance, it => amountText(it.record.balance), 'number.side'],
   ]);
   return [changes, baseNote(paging)];
 }
@@ -85,14 +104,24 @@ async function payments(visit, path, head) {
 const holds = (account, aliases) =>
   records(account.holds, [
     [labels.name, it => text(it.name)],
-    [labels.amount, it => amount(it.amount), 'number'],
+    [labels.amount, it => amountText(it.amount), 'number'],
     [labels.to, it => accountLink(it.payee, aliases)],
     [words.until, it => time(it.until_ms)],
   ]);
 
 /** @type {Part<[Rest.Account]>} */
-const tokens = account =>
-  list(account.tokens, [
-    [labels.name, it => link(href('search', it.token), it.token)],
-    [labels.amount, it => amount(it.amount), 'number'],
-  ]);
+function tokens({ account, tokens: held }) {
+  /** @param {string} token */
+  const historyOf = token => href('token', token, { account });
+  return [
+    held.length
+      ? list(held, [
+          [labels.name, it => link(href('token', it.token), text(it.token))],
+          [labels.amount, it => amountText(it.amount), 'number'],
+          [labels.details, it => link(historyOf(it.token), labels.history)],
+        ])
+      : note(words.none),
+    // A token that the account no longer has is not in the list.
+    form({ name: 'token', size: 12, required: true }, it => historyOf(it.toUpperCase()), words.tokenHistory),
+  ];
+}

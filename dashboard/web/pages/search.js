@@ -1,6 +1,6 @@
 // The Search page: tries every interpretation of the search text, and redirects if just one item matches.
 
-import { accountAddress, accountOfText, containerAddress } from '../client.js';
+import { accountAddress, accountOfText, containerAddress, decAddress } from '../client.js';
 import { addressesOf, describeState, stateOf } from '../families/all.js';
 import { aliasAddress, isAccount } from '../families/dec.js';
 import { rememberAlias } from '../node/deeds.js';
@@ -123,7 +123,8 @@ async function byName(visit) {
     .map(it => {
       const { name, value } = describeState(it);
       const isContainer = it.address === containerAddress(name) && value !== containers.dropped;
-      const page = isContainer ? 'container' : it.address === accountAddress(name) && 'account';
+      const pages = { [accountAddress(name)]: 'account', [decAddress('tokens', name)]: 'token' };
+      const page = isContainer ? 'container' : pages[it.address];
       const to = page ? href(page, name) : href('value', it.address);
       return { kind: `${stateOf(it.address)?.title}`, label: `${name}: ${value}`, to };
     });

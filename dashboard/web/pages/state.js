@@ -1,6 +1,6 @@
 // The State page: the namespaces, their values, and the voting rules.
 
-import { transfers } from '../families/dec.js';
+import { sideRecords, transfers } from '../families/dec-records.js';
 import { SETTINGS } from '../families/settings.js';
 import { findBlock, readVoting } from '../node/ledger.js';
 import { readDescriber, titleOf } from '../node/names.js';
@@ -29,7 +29,7 @@ async function namespaces({ get, query: { at } }, prefix) {
   return el(
     'nav',
     { 'aria-label': words.namespaces },
-    [...all.add(transfers.namespace)]
+    [...all.add(transfers.namespace).add(sideRecords.namespace)]
       .sort()
       .map(it =>
         el(

@@ -1,11 +1,14 @@
 // The Transaction page: what a transaction does, who signed it, and what it changed.
 
 import { fromBase64 } from '../client.js';
+import { attempt } from '../codec/guess.js';
 import { completed, eventsOf, paymentsOf } from '../families/outcome.js';
+import { describeEvent } from '../families/trade.js';
 import { accountsOf, deedOf, readAliases } from '../node/deeds.js';
 import { findBlock, valueAt } from '../node/ledger.js';
 import { readDescriber } from '../node/names.js';
 import { deedFacts, deedList } from '../parts/deeds.js';
+import { el } from '../parts/dom.js';
 import { badge, blockLink, href, id, idLink, link, longText, text, time } from '../parts/inline.js';
 import { familyLink, namedValue } from '../parts/items.js';
 import { card, commands, curl, dgt, facts, loading, note, page } from '../parts/layout.js';
@@ -91,6 +94,13 @@ function changeList(visit, changes, { parents: [parent] }, describe) {
   );
 }
 
+/** @type {Part<[Rest.Receipt['events'][0]]>} */
+function eventText(event) {
+  const attributes = longText(event.attributes.map(({ key = '', value = '' }) => `${key}: ${value}`).join(', '));
+  const words = attempt(() => describeEvent(eventsOf([event])[0]));
+  return words ? [textWithNames(words, 400), el('small', {}, attributes)] : attributes;
+}
+
 /** @type {Part<[Rest.Transaction, Rest.Receipt]>} */
 const related = ({ header: { dependencies } }, { events, data }) => [
   dependencies.length > 0 &&
@@ -109,7 +119,7 @@ const related = ({ header: { dependencies } }, { events, data }) => [
         [
           labels.value,
           it => [
-            longText(it.attributes.map(({ key = '', value = '' }) => `${key}: ${value}`).join(', ')),
+            eventText(it),
             it.data && bytesView(fromBase64(it.data)),
           ],
           'wide',

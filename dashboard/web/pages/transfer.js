@@ -1,48 +1,52 @@
 import { COIN_ADDRESS, fromText } from '../client.js';
+import { readAliases } from '../node/deeds.js';
 import { valueAt } from '../node/ledger.js';
-import { badge, href, idLink, link, longText, text, time } from '../parts/inline.js';
+import { el } from '../parts/dom.js';
+import { badge, href, idLink, longText, time } from '../parts/inline.js';
 import { card, facts, form, loading } from '../parts/layout.js';
-import { keyId } from '../parts/names.js';
-import { records } from '../parts/table.js';
+import { keyIds } from '../parts/money.js';
+import { accountLink } from '../parts/parties.js';
 import { families, labels, money as words, transferStatuses } from '../words/en.js';
-import { fill } from '../words/format.js';
+import { callOf } from './orders.js';
 
 /** How many accounts to search. Each takes a request. */
 export const PAYERS = 20;
 const ID_BYTES = 64;
 
-/** @type {Part<[Visit, Rest.Account]>} */
-export const transferCard = (visit, { account, owners, pending = [] }) =>
+/** @type {Part<[Visit, string]>} */
+export const transferCard = (visit, account) =>
   card(
     families.dec.transfers,
     form({ name: 'id', value: visit.query.id }, id => visit.with({ id }), words.transfer),
     visit.query.id && loading(visit, content, account),
-    pending.length > 0 &&
-      records(pending, [
-        [words.pending, it => link(visit.with({ id: it.id }), text(it.id))],
-        [labels.status, it => fill(words.approvals, it.approved_by.length, owners.needed)],
-        [labels.signer, it => it.approved_by.map(key => [keyId(key), ' '])],
-        [words.until, it => time(it.lapses_ms)],
-      ]),
   );
 
 /** @type {Loader<[string]>} */
 async function content(visit, account) {
   const { data } = await visit.get(`dec/accounts/${account}/transfer`, { id: visit.query.id });
-  const { status, pending, execution, cancellation } = data;
+  const { status, pending, offer, execution, cancellation } = data;
+  const party = (pending ?? execution ?? offer)?.order?.to ?? undefined;
+  const aliases = await readAliases(visit, [party]);
   return facts(
     [labels.status, [badge(status === 'done' ? 'good' : 'warn', status), ' ', transferStatuses[status]]],
-    [words.pending, pending && event(pending)],
-    [words.executed, execution && event(execution)],
+    [words.pending, pending && event(pending, callOf(pending))],
+    [words.offered, offer && event(offer)],
+    // The execution of an offer only repeats its order and its approvals.
+    offer
+      ? [words.accepted, execution && event({ ...execution, order: null, approved_by: [] })]
+      : [words.executed, execution && event(execution)],
+    [labels.to, party && accountLink(party, aliases)],
     [words.cancelled, cancellation && event(cancellation)],
     [words.free, data.once ? words.never : data.free_ms && time(data.free_ms)],
     [labels.address, idLink('value', data.address)],
   );
 }
 
-/** @type {Part<[TransferEvent]>} */
-const event = it => [
+/** @type {Part<[TransferEvent, Content?]>} */
+const event = (it, call) => [
   it.order && longText(it.order.text + (it.once ? families.dec.once : '')),
+  call,
+  !!it.approved_by?.length && el('div', {}, words.approvedBy, keyIds(it.approved_by)),
   idLink('transaction', it.transaction_id),
   it.time_ms && [' ', time(it.time_ms)],
 ];

@@ -2,9 +2,9 @@
 
 import { accountsOf, readAliases, readDeeds } from '../node/deeds.js';
 import { labels, money } from '../words/en.js';
-import { amount } from '../words/format.js';
+import { amountText } from './amounts.js';
 import { el } from './dom.js';
-import { badge, href, link, text, time } from './inline.js';
+import { badge, href, link, time } from './inline.js';
 import { note } from './layout.js';
 import { actingAs, textWithNames } from './names.js';
 import { partyLink, partyText } from './parties.js';
@@ -18,8 +18,7 @@ export const outcomeBadge = ({ tone, label }) => badge(tone, label);
  * @type {Part<[Effect]>}
  */
 const amountOf = it =>
-  it.amount !== undefined &&
-  el(it.outcome.tone === 'warn' ? 'em' : 'b', {}, amount(it.amount), it.unit && [' ', el('small', {}, text(it.unit))]);
+  it.amount !== undefined && el(it.outcome.tone === 'warn' ? 'em' : 'b', {}, amountText(it.amount, it.unit));
 
 /**
  * Accounts are shown in full, because somebody could search for a key whose account begins and ends like another.

@@ -8,6 +8,7 @@ import { button, copyButton, link, text, visible } from './inline.js';
 import { showNames } from './names.js';
 
 const STATE_NOT_KEPT = 113;
+const NO_HISTORY_OF_TOKENS = 159;
 
 /** @type {Part<[string, ...Content[]]>} */
 export const heading = (title, ...tools) => el('div.heading', {}, el('h1', { tabindex: -1 }, title), tools);
@@ -85,7 +86,7 @@ export const redirect = href => new Promise(() => location.replace(href));
 /** @type {Part<[Visit, Failure, () => void]>} */
 export function failure(visit, { name, message, code }, retry) {
   // Nothing has gone wrong, and another try would not help.
-  if (code === HISTORY_NOT_KEPT) return notice('plain', name, text(message, 500));
+  if (code === HISTORY_NOT_KEPT || code === NO_HISTORY_OF_TOKENS) return notice('plain', name, text(message, 500));
   const oldest = code === STATE_NOT_KEPT && /\d+$/.exec(message)?.[0];
   return notice(
     'bad',

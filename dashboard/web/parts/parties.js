@@ -37,6 +37,7 @@ export function accountLink(account, aliases, isWhole = false) {
 /** @type {Part<[Party | undefined, Aliases?, boolean?]>} */
 export function partyLink({ account, pool, key, name, address } = {}, aliases, isWhole = false) {
   if (account) return accountLink(account, aliases, isWhole);
+  if (pool === 'supply') return el('em', {}, words.tokenSupply);
   if (pool) return link(href('money'), el('em', {}, fill(words.pool, guarded(pool))));
   // A proof comes without aliases. It shows no names either, because they are only the node's word.
   const shown = key && (aliases ? keyText(key) : shortId(key, isWhole));

@@ -3,6 +3,7 @@
 import { toCsv } from '../codec/csv.js';
 import { frame as words } from '../words/en.js';
 import { fill } from '../words/format.js';
+import { lineUp } from './amounts.js';
 import { el, replace } from './dom.js';
 import { button } from './inline.js';
 
@@ -14,6 +15,7 @@ export function table(rows, columns) {
   const cells = rows.map(row =>
     columns.map(([name, cell, style = '']) => el(`td.${style}`, { 'data-label': name }, cell(row))),
   );
+  columns.forEach(([, , style], at) => style?.startsWith('number') && lineUp(cells.map(line => line[at])));
   const [head, ...body] = [headings, ...cells].map(line => el('tr', {}, line));
   return el('div.scroll', {}, el('table', {}, el('thead', {}, head), el('tbody', {}, body)));
 }

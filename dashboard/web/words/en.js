@@ -9,3 +9,4 @@ export * from './en/network.js';
 export * from './en/processors.js';
 export * from './en/proofs.js';
 export * from './en/settings.js';
+export * from './en/trades.js';

@@ -57,18 +57,6 @@ export const ledger = {
   ],
 };
 
-export const outcomes = {
-  paid: 'paid',
-  held: 'held',
-  refunded: 'refunded',
-  done: 'done',
-  approval: 'approval {0} of {1}, nothing {2}',
-  counted: 'vote counted, nothing changed',
-  agreed: 'change agreed',
-  rejected: 'rejected, nothing done',
-  unproven: 'outcome not proven',
-};
-
 /** @type {Record<string, Record<string, string>>} */
 export const families = {
   bgt: {
@@ -108,11 +96,13 @@ export const families = {
     to: 'to {0}',
     tid: ', transfer id {0}',
     once: ', once',
+    forCall: ' for a call',
     transfers: 'Transfer ids',
     transfer: '{0} of {1}',
     executed: 'executed {0}',
     notExecuted: 'not executed',
     paid: ', paid {1} to {0}',
+    approvedBy: ', approved by {0}',
     cancelled: ', id cancelled {0}',
     alias: 'alias for {0}',
     disabled: 'disabled alias',

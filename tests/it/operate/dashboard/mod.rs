@@ -17,6 +17,7 @@ mod proofs;
 mod proxy;
 mod pruned;
 mod sample;
+mod trades;
 mod transfer_ids;
 mod long {
     mod busy;

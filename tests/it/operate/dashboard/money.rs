@@ -52,7 +52,7 @@ fn the_coin_accounts_and_payments_are_shown_with_exact_amounts() {
     browser.screenshots("money");
     browser.search(&alice).see(&format!("Balance {balance}"));
     browser
-        .until("/-40 held .*-100.25 paid 123,456,688.750000001 send, transfer id rent-may.*order-17 40 .*GOLD 2.5/.test(probe.text())");
+        .until("/GOLD 2.5 .*-40 held .*-100.25 paid 123,456,688.750000001 send, transfer id rent-may.*order-17 40 /.test(probe.text())");
     browser.click("Check").see("Consistent");
     browser.screenshots("account");
     browser.click("send, transfer id rent").see("Status done");
@@ -60,7 +60,7 @@ fn the_coin_accounts_and_payments_are_shown_with_exact_amounts() {
         .tab_to(".facts [href^='#/transaction/']")
         .press("Enter")
         .see("123,456,789.000000001 123,456,688.750000001");
-    browser.go("state/c2939e").see(&format!("GOLD {alice} has 2.5"));
+    browser.go("state/c2939e").see(&format!("GOLD {}…{} has 2.5", &alice[..10], &alice[40..]));
     browser.see("GOLD supply 2.5");
 
     browser.tab_to("header [href='#/money']").press("Enter").see("Circulating");

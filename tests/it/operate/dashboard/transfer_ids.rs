@@ -60,7 +60,7 @@ fn the_search_finds_a_transfer_id() {
     browser.search(&format!("{} rent-may", landlord.account)).see("Status free It may have paid");
     browser.click("send, transfer id rent-may").see("Status done Executed pay 1200.5");
     browser.click("State").click("Transfer ids").see("not executed, id cancelled 20");
-    browser.see(&format!("paid 7.25 to {}", landlord.account));
+    browser.see(&format!("paid 7.25 to {}…", &landlord.account.to_string()[..10]));
     assert_eq!(browser.count("main i"), 0);
     browser.screenshots("transfer-records");
 }
