@@ -57,3 +57,4 @@ pub use reading::members::member_record;
 pub use reading::shared::ApiState;
 pub use reading::{render, scan};
 pub use router::{audited, router};
+pub use routes::dec::orders::order_shape;

@@ -1,7 +1,7 @@
 //! `/dec`: the coin, its accounts and their histories, for wallets.
 
 pub(crate) mod history;
-mod orders;
+pub(crate) mod orders;
 pub(crate) mod pending;
 mod records;
 pub(crate) mod tokens;

@@ -133,7 +133,7 @@ const AFTER_PROTOCOL_5: &[&str] = &[
     "An offer must end",
     "The offer ",
     "The seller",
-    "not opened with other owners",
+    "does not exist, or is the consortium",
     "already has these owners",
     "has made no such claim",
     "claim or withdraw",

@@ -1,6 +1,6 @@
 //! Binds a hold to one call of a contract, so that the owners who approve the coins also approve what they are for.
 //!
-//! The hold's name is the hash of the call, and its arbiter is the contract. So an approval of the hold covers the call
+//! The hold's name is the hash of the call, and the contract is its payee and arbiter. So an approval of the hold covers the call
 //! under every protocol, and the SDK takes such a hold in no other call. From protocol 6 on, the ledger sees to that
 //! itself, whatever the contract's code.
 
@@ -41,7 +41,7 @@ impl ContractCall {
 
     /// Whether the order is a hold for this call.
     pub fn is_for(&self, order: &Order) -> bool {
-        matches!(order, Order::Hold { name, arbiter, .. } if *arbiter == Some(self.account()) && *name == self.hold_name())
+        matches!(order, Order::Hold { amount, until_ms, .. } if *order == self.hold(*amount, *until_ms))
     }
 
     fn account(&self) -> AccountId {

@@ -3,7 +3,7 @@
 use ledger_types::TransactionId;
 use ledger_types::receipt::{Event, Receipt};
 
-use super::approvals::Tally;
+use super::approvals::{Signers, Tally};
 use super::claim::PendingClaim;
 use super::names::{AccountId, Label, TokenId};
 use super::side_records::OpenOffer;
@@ -127,9 +127,13 @@ impl OpenOffer {
 
 impl PendingClaim {
     pub(super) fn event(&self, status: &str) -> Event {
+        let owners = self.owners.clone().unwrap_or_else(|| Signers::only(self.account));
         let attributes = [
             ("status", status.to_owned()),
             ("account", self.account.to_string()),
+            ("claimant", self.claimant.to_string()),
+            ("owners", Vec::from_iter(owners.members.iter().map(AccountId::to_string)).join(",")),
+            ("owners_needed", owners.needed.to_string()),
             ("votes", self.votes.len().to_string()),
         ];
         event(CLAIM_EVENT, attributes)

@@ -227,7 +227,7 @@ rules! {
             "Only an account's order with a transfer id can be sent with once"
     }
     "Holds for one call" {
-        HoldForCall "From protocol 6 on, a hold that is named after a call is released only by its arbiter, in that call."
+        HoldForCall "From protocol 6 on, a contract takes a hold that is named after a call only in that call."
             "The hold can be released only by the call that its owners have approved"
     }
     "Trades and claims" {
@@ -251,8 +251,8 @@ rules! {
             "The seller's account is switched off"
         SellerLacks { lot: String } "An offer reserves nothing, so the seller must have the tokens when it is accepted."
             "The seller does not have {lot}"
-        NotClaimable "A member claims only an account that was opened with other owners than its key."
-            "The account was not opened with other owners"
+        NotClaimable "A member claims only an account that exists, and is not the consortium's."
+            "The account does not exist, or is the consortium's"
         SameOwners "A claim changes the account's owners."
             "The account already has these owners"
         NoClaim "Other members vote only for the claim that the account's own member has made, within 30 days."

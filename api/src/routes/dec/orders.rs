@@ -39,7 +39,8 @@ pub(super) fn pending_shape(
     })
 }
 
-pub(super) fn order_shape(instruction: &Instruction) -> shape::Order {
+/// The command line gives the same fields, also at nodes that do not send them.
+pub fn order_shape(instruction: &Instruction) -> shape::Order {
     let fields = match instruction {
         Instruction::Trade(trade) => of_trade(trade),
         other => other.order().map(of_order).unwrap_or_default(),

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use axum::extract::State;
+use data_encoding::HEXLOWER;
 use dgt_api_types::PendingOrder;
 use ledger_types::Address;
 use txfamilies::dec::{Account, AccountId, PendingTransfer, RecordGroup, RecordName};
@@ -44,46 +45,57 @@ struct Search<'a> {
 }
 
 impl Search<'_> {
-    /// Also returns the position of the next page: an account's address, and how many of its orders come before.
+    /// Also returns the position of the next page. It names a transfer id, so approvals between two pages skip nothing.
     fn page(&self, request: &PageRequest) -> ApiResult<(Vec<PendingOrder>, Option<String>)> {
         let prefix = match self.account {
             Some(account) => RecordName::Account(account).address().into(),
             None => RecordGroup::Accounts.prefix(),
         };
-        let (first, mut skipped) = match request.start() {
-            None => (Address::ZERO, 0),
+        let (first, first_id) = match request.start() {
+            None => (Address::ZERO, Vec::new()),
             Some(start) => {
                 parse_position(start).filter(|(at, _)| prefix.covers(at)).ok_or(ErrorKind::PagingInvalid)?
             }
         };
         let (mut orders, mut bytes, now_ms) = (Vec::new(), 0, self.state.block_time_ms()?);
-        let mut began: Option<Instant> = None;
+        // The first account and order are always read, so that every page makes progress.
+        let (began, mut has_advanced) = (Instant::now(), false);
         for found in ascending(ScannedState::Pinned(self.state), prefix, first..=*ALL_ADDRESSES.end()) {
             let (address, value) = found?;
-            // The first account is always examined, so that every page makes progress.
-            if began.is_some_and(|began| began.elapsed() >= SEARCH_TIME) {
-                return Ok((orders, Some(format!("{address}-0"))));
+            if has_advanced && began.elapsed() >= SEARCH_TIME {
+                return Ok((orders, Some(position(address, b""))));
             }
-            began.get_or_insert_with(Instant::now);
             let mut account: Account = decode(&value)?;
             let owners = account.signers(|| coin(self.state))?;
             account.approvals.prune(&owners, now_ms);
             let is_wanted = self.owner.is_none_or(|owner| owners.terms.contains_key(&owner));
-            let approvals = account.approvals.pending.iter().filter(|_| is_wanted).enumerate();
-            for (number, pending) in approvals.skip(std::mem::take(&mut skipped)) {
-                if orders.len() >= request.items || bytes > request.bytes {
-                    return Ok((orders, Some(format!("{address}-{number}"))));
+            for (tid, approvals) in account.approvals.pending.iter().filter(|_| is_wanted) {
+                let id = tid.as_str().as_bytes();
+                if address == first && id < &first_id[..] {
+                    continue;
                 }
-                let pending = PendingTransfer::find(&self.state, (account.id.into(), &owners), pending)?;
+                // An order can take the reading of a whole block.
+                let is_late = has_advanced && began.elapsed() >= SEARCH_TIME;
+                if is_late || orders.len() >= request.items || bytes > request.bytes {
+                    return Ok((orders, Some(position(address, id))));
+                }
+                let pending =
+                    PendingTransfer::find(&self.state, (account.id.into(), &owners), (tid, approvals))?;
                 bytes += ORDER_BYTES + pending.call.as_ref().map_or(0, |call| call.payload.len());
                 orders.push(pending_shape(self.state, &pending)?);
+                has_advanced = true;
             }
+            has_advanced = true;
         }
         Ok((orders, None))
     }
 }
 
-fn parse_position(text: &str) -> Option<(Address, usize)> {
-    let (address, skipped) = text.split_once('-')?;
-    Some((address.parse().ok()?, skipped.parse().ok()?))
+fn position(account: Address, id: &[u8]) -> String {
+    format!("{account}-{}", HEXLOWER.encode(id))
+}
+
+fn parse_position(text: &str) -> Option<(Address, Vec<u8>)> {
+    let (address, id) = text.split_once('-')?;
+    Some((address.parse().ok()?, HEXLOWER.decode(id.as_bytes()).ok()?))
 }

@@ -1,4 +1,4 @@
-//! The ledger releases a hold for one call in no other, whatever the contract's code. `crossing` has the calls that work.
+//! A contract takes a hold for one call in no other, whatever its code. `crossing` has the calls that work.
 
 use tests::user::assert_says;
 use txfamilies::dec::{ContractCall, Order, Settlement, Ticket};
@@ -21,7 +21,7 @@ fn settlement(how: Settlement) -> Order {
 }
 
 #[test]
-fn neither_another_call_nor_the_payer_releases_it() {
+fn no_other_call_takes_it() {
     for protocol in [5, 6] {
         let mut world = World::under(protocol);
         assert_eq!(world.order(TREASURY, "hold", call().hold(250.into(), world.site.now_ms + DAY_MS)), OK);
@@ -31,10 +31,26 @@ fn neither_another_call_nor_the_payer_releases_it() {
             continue;
         }
         assert_says(&taken, "only by the call that its owners have approved");
-        assert_says(&world.order(TREASURY, "give", settlement(Settlement::Release)), "only by the call");
         assert_eq!(world.order(TELLER, "back", settlement(Settlement::Refund)), OK);
         assert_eq!([TREASURY, TELLER].map(|party| world.coins(party)), [COINS; 2]);
     }
+}
+
+#[test]
+fn a_payer_cannot_disable_an_arbiter_by_giving_its_hold_such_a_name() {
+    let mut world = World::under(6);
+    for (tid, (payee, arbiter)) in
+        ["a", "b", "c"].into_iter().zip([("bob", "beta"), ("bob", TELLER), ("bob", "bob")])
+    {
+        let (name, until_ms) = (call().hold_name(), world.site.now_ms + DAY_MS);
+        let (payee, arbiter_id) = (account(payee), Some(account(arbiter)));
+        let hold = Order::Hold { name: name.clone(), payee, amount: 5.into(), until_ms, arbiter: arbiter_id };
+        assert_eq!(world.order("ann", tid, hold), OK);
+        let release =
+            Order::Settle { how: Settlement::Release, name, payer: account("ann"), payee, made_by: None };
+        assert_eq!(world.order(arbiter, tid, release), OK);
+    }
+    assert_eq!(world.coins("bob"), 15);
 }
 
 #[test]

@@ -118,11 +118,25 @@ fn the_old_owners_approvals_do_not_count_for_the_new_ones() {
 }
 
 #[test]
-fn only_a_shared_account_gets_valid_owners() {
+fn an_account_that_is_in_use_can_get_four_eyes() {
+    let mut world = World::under(6);
+    assert!(is_regained(&mut world, DESK));
+    for member in ["beta", "admin"] {
+        assert_eq!(
+            world.send(member, about(DESK, ClaimVerb::Claim(Some(signers(2, &[MAKER, CHECKER]))))),
+            OK
+        );
+    }
+    let owners = format!("dec/claim {} {},{} 2", account("beta"), account(MAKER), account(CHECKER));
+    assert_eq!(world.events(&["claimant", "owners", "owners_needed"]), [owners]);
+    assert!(!is_regained(&mut world, DESK));
+}
+
+#[test]
+fn only_an_existing_account_gets_valid_owners() {
     let mut world = World::under(6);
     let to = |party, needed| about(party, ClaimVerb::Claim(Some(signers(needed, &["ann"]))));
-    assert_says(&world.send("beta", to(DESK, 1)), "was not opened with other owners");
-    assert_says(&world.send("beta", to("beta:nobody", 1)), "was not opened with other owners");
+    assert_says(&world.send("beta", to("beta:nobody", 1)), "does not exist");
     assert_says(&world.send("beta", to(VAULT, 2)), "1 to 16 distinct signers");
     assert_says(&world.send("beta", to("beta:No Role", 1)), "the name of a role");
     assert_says(&World::under(5).send("beta", claim(VAULT)), "no transaction family dgt_claim");

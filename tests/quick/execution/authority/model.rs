@@ -304,11 +304,11 @@ impl Model {
     }
 
     fn settle(&mut self, by: Party, is_release: bool, id: (Party, HoldName), payee: Party) -> Option<()> {
-        let (hold, (payer, name)) = (self.holds.remove(&id)?, id);
+        let (hold, payer) = (self.holds.remove(&id)?, id.0);
         let is_arbiter = hold.arbiter == Some(by);
         need(hold.payee == payee)?;
         if is_release {
-            need((is_arbiter || by == payer) && matches!(name, HoldName::Plain(_)))?;
+            need(is_arbiter || by == payer)?;
         } else {
             need(is_arbiter || by == payee || (by == payer && hold.until_ms <= self.now_ms))?;
         }
@@ -326,10 +326,7 @@ impl Model {
     /// There are two members, of whom either decides a setting.
     fn claim(&mut self, voter: Party, of: Party, owners: &Owners) -> Option<bool> {
         let now_ms = self.now_ms;
-        need(
-            ["admin", "beta"].contains(&voter)
-                && self.account(of).owners.as_ref().is_some_and(|it| it != owners),
-        )?;
+        need(["admin", "beta"].contains(&voter) && self.owners(of) != *owners)?;
         let open =
             self.claims.get(of).filter(|(named, made_ms)| named == owners && now_ms < made_ms + 30 * DAY_MS);
         match open {

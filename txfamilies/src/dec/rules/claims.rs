@@ -49,7 +49,7 @@ impl Vote {
             book.get::<Account>(&RecordName::Account(self.account))?.ok_or(Violation::NotClaimable)?;
         let new_owners = owners.cloned().map_or(Owners::Key, Owners::Several);
         require!(account.owners != new_owners, SameOwners);
-        require!(matches!(account.owners, Owners::Several(_)), NotClaimable);
+        require!(account.owners != Owners::Consortium, NotClaimable);
         let mut claim = match self.pending(book)?.filter(|claim| claim.owners.as_ref() == owners) {
             Some(claim) => claim,
             None => {
@@ -64,7 +64,7 @@ impl Vote {
             keep(book, claim);
             return Ok(());
         }
-        account.owners = new_owners;
+        (account.owners, account.is_opened) = (new_owners, true);
         // The old owners gave these approvals under another threshold.
         account.approvals.pending.clear();
         end(book, claim, "done");

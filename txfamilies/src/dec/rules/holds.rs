@@ -53,9 +53,14 @@ impl Act<'_> {
         match how {
             Settlement::Release => {
                 require!(is_arbiter || is_payer, MayNotRelease);
-                if book.protocol() >= Protocol::V6 && is_hold_name(&hold.name) {
-                    let running = book.call_hash()?.map(|hash| hold_name(&hash));
-                    require!(is_arbiter && running == Some(hold.name), HoldForCall);
+                // The payer chooses the name, so it must not bind an arbiter who releases to somebody else.
+                let is_taken = is_arbiter && hold.payee == self.by.signer;
+                if is_taken
+                    && book.protocol() >= Protocol::V6
+                    && is_hold_name(&hold.name)
+                    && let Some(running) = book.call_hash()?
+                {
+                    require!(hold_name(&running) == hold.name, HoldForCall);
                 }
                 self.credit(book, hold.payee, hold.units, &hold.payer)
             }

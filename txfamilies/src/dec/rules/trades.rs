@@ -72,6 +72,7 @@ impl Act<'_> {
         record.accept_offer(&self.by);
         book.put_transfer(&record);
         close(book, offer, "done");
+        book.emit_exempt_attributes(vec![("buyer_tid".to_owned(), self.tid()?.as_str().to_owned())]);
         Ok(())
     }
 
