@@ -3,6 +3,7 @@
 
 mod code;
 mod defined;
+mod escrow;
 mod needs;
 mod permitted;
 mod proposing;

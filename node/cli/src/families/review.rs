@@ -3,13 +3,14 @@
 use std::io::Write;
 
 use anyhow::Result;
-use ledger_types::contract::{self, ContractModule as _, ContractSetting};
+use ledger_types::contract::{self, Callee, ContractModule as _, ContractSetting};
 use ledger_types::external::{self, ExternalFamily};
 use ledger_types::{AddressPrefix, Protocol};
 use txfamilies::settings::check_value;
 
 use super::code::Code;
 use super::defined::Families;
+use super::escrow::limit_warnings;
 use super::permitted::unpermitted;
 use super::rust_types::RustTypes;
 use super::tables::{abandoned, opening};
@@ -123,12 +124,7 @@ impl Review {
                 "the new module has no schema of its payloads; `dgt contract build` adds one".to_owned(),
             );
         }
-        if new.roles && !old.is_some_and(|it| it.roles) {
-            warnings.push(format!(
-                "{name} takes calls for roles, so one person can call as several signers; two signers then do not \
-                 prove that two people agree"
-            ));
-        }
+        warnings.extend(change_of_roles(name, old.is_some_and(|it| it.roles), new.roles));
         if old.is_none() && families.external.contains_key(name) {
             warnings.push(format!("the contract would hide the external family {name}"));
         }
@@ -181,6 +177,9 @@ impl Review {
                 }),
             });
             warnings.extend(unpermitted(connection, name, &new.versions)?);
+            if new.calls.contains(&Callee::Dec) {
+                warnings.extend(limit_warnings(connection, name)?);
+            }
         }
         Ok(Self { facts, warnings, obstacles, endangers_rows })
     }
@@ -191,6 +190,20 @@ impl Review {
         out.flush()?;
         self.warnings.iter().for_each(|warning| eprintln!("warning: {}", printable(warning)));
         Ok(())
+    }
+}
+
+fn change_of_roles(name: &str, had_roles: bool, has_roles: bool) -> Option<String> {
+    match (had_roles, has_roles) {
+        (false, true) => Some(format!(
+            "{name} takes calls for roles, so one person can call as several signers; two signers then do not prove \
+             that two people agree"
+        )),
+        (true, false) => Some(format!(
+            "{name} no longer takes calls for roles, so whatever only a role can claim there, such as coins in \
+             escrow, is locked until it is deployed with --roles again"
+        )),
+        _ => None,
     }
 }
 
