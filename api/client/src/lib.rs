@@ -5,6 +5,7 @@
 mod agent_key;
 mod client;
 mod conditions;
+mod containers;
 mod contracts;
 mod credentials;
 mod error;
@@ -34,6 +35,7 @@ mod time;
 mod timing;
 mod transfers;
 mod transport;
+mod users;
 mod wallet;
 
 pub use bytes::Bytes;
@@ -43,6 +45,7 @@ pub use {dgt_api_types as api, genesis, ledger_types as types, serde_json as jso
 #[cfg(unix)]
 pub use agent_key::{AgentError, AgentKey, InvalidAgentKey};
 pub use client::{Builder, Client};
+pub use containers::ContainerChanges;
 pub use contracts::{Declare, Prepared};
 pub use credentials::Credentials;
 pub use error::{Error, Refusal, Result, TransportError};
@@ -55,10 +58,13 @@ pub use signing::{new_key, new_nonce, parse_key, sign, sign_final};
 pub use stopper::Stopper;
 pub use submit::{Pipeline, Posted};
 pub use subscription::{BlockEvent, Subscription};
+pub use users::{Enrolment, EnrolmentRequest, Expiry, UserChange, UserError};
 pub use wallet::{Approval, Payment, PaymentError, Wallet};
 
 // The rest is there for the other crates of dgt.
 #[doc(hidden)]
 pub mod url;
+#[doc(hidden)]
+pub use {containers::PlannedAlteration, users::UserPlan, users::check_user_label, users::decode_user};
 #[doc(hidden)]
 pub use {runs::Run, session::Session, transport::pinned::Pins, wallet::Standing, wallet::check_transfer_id};

@@ -2,12 +2,13 @@
 
 use dgt_api_types::KeyKind;
 use ledger_types::acting::Actor;
-use ledger_types::user::{self, UserRecord, check_label, check_role};
+use ledger_types::user::{check_label, check_role};
 use ledger_types::{PrivateKey, PublicKey};
-use txfamilies::user::consent;
+use txfamilies::dec::AccountId;
 
 use crate::client::Client;
 use crate::error::{Error, Result};
+use crate::users::EnrolmentRequest;
 
 /// A `member` is given by its name, its id or a later admin key.
 impl Client {
@@ -31,14 +32,18 @@ impl Client {
         self.role_of(member, role).map(|role| role.key())
     }
 
+    /// The account of a role, which all its users can spend from unless it was opened with other owners.
+    pub fn role_account(&self, member: &str, role: &str) -> Result<AccountId> {
+        self.role_key(member, role).map(|key| AccountId::of_key(&key))
+    }
+
     /// The text of `dgt member request`, for the member's administrator. The label stays on the ledger for ever.
     pub fn enrolment_request(&self, signer: &PrivateKey, member: &str, label: &str) -> Result<String> {
         check_label(label).map_err(|problem| self.unsigned(&problem))?;
-        let (key, member, network) = (signer.public_key(), self.member_id(member)?, self.network_id()?);
-        let record = self.at_newest().state(&user::address(&key))?.and_then(|it| UserRecord::decode(&it));
-        let sequence = record.map_or(1, |it| it.sequence.saturating_add(1));
-        let signature = signer.sign(consent(network, &member, &key, sequence).as_bytes());
-        Ok(format!("dgt-request {label} {key} {member} {network} {sequence} {signature}"))
+        let (member, network) = (self.member_id(member)?, self.network_id()?);
+        let old = self.at_newest().user(&signer.public_key())?;
+        let request = EnrolmentRequest::sign((signer, label.to_owned()), (network, member), old.as_ref());
+        request.map(|request| request.to_string()).map_err(|error| self.unsigned(&error))
     }
 
     pub(crate) fn role_of(&self, member: &str, role: &str) -> Result<Actor> {
@@ -48,7 +53,7 @@ impl Client {
         Ok(Actor::Role { member: self.member_id(member)?, role: role.to_owned() })
     }
 
-    fn member_id(&self, member: &str) -> Result<PublicKey> {
+    pub(crate) fn member_id(&self, member: &str) -> Result<PublicKey> {
         if let Ok(key) = member.parse() {
             return self.id_of(&key);
         }

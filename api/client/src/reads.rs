@@ -41,10 +41,19 @@ impl Client {
 
     /// The members, users and contracts behind those of the keys that have a name.
     pub fn names(&self, keys: &[PublicKey]) -> Result<Vec<KeyName>> {
+        self.names_of(keys)
+    }
+
+    /// Like [`Client::names`]. An account has the name of the key from which it is derived, whoever its owners are.
+    pub fn account_names(&self, accounts: &[AccountId]) -> Result<Vec<KeyName>> {
+        self.names_of(accounts)
+    }
+
+    fn names_of(&self, keys: &[impl ToString]) -> Result<Vec<KeyName>> {
         let mut names = Vec::new();
         // Proxies limit the length of a URL.
         for some in keys.chunks(50) {
-            let list = Vec::from_iter(some.iter().map(PublicKey::to_string)).join(",");
+            let list = Vec::from_iter(some.iter().map(ToString::to_string)).join(",");
             names.extend(
                 self.data::<Vec<KeyName>>(&self.waiting(Request::get("/names").query("key", &list)))?,
             );

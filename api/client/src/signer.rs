@@ -17,6 +17,8 @@ use crate::signing::new_nonce;
 
 /// Before protocol 5, anybody can post a rejected order again until it expires.
 pub(crate) const VALID_SECONDS: u64 = 300;
+/// Long enough for a network to replace a leader that has failed.
+pub(crate) const PATIENCE: Duration = Duration::from_secs(60);
 /// Any round above 0 makes a rejection final.
 const FIRST_ROUND: u64 = 1;
 
@@ -111,6 +113,18 @@ impl Signer {
 
     pub(crate) fn batch_of(&self, transactions: Vec<Transaction>) -> Result<Batch> {
         self.key.round_of(transactions, FIRST_ROUND).map_err(Error::Signing)
+    }
+
+    pub(crate) fn patient_client(&self) -> Client {
+        self.client.retrying_for(PATIENCE)
+    }
+
+    /// Commits a transaction that soon expires, so that it cannot surprise anybody long after a crash.
+    pub(crate) fn commit_briefly(&self, transaction: UnsignedTransaction) -> Result<()> {
+        let client = self.patient_client();
+        let until_ms = end_ms(client.now_ms()?, Duration::from_secs(VALID_SECONDS));
+        let nonce = nonce::expiring(client.network_id()?, until_ms, self.new_nonce()?);
+        client.commit(&self.sign([transaction.with_nonce(nonce)])?, PATIENCE).map(drop)
     }
 
     /// The same key, for no role.

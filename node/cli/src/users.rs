@@ -1,7 +1,7 @@
 //! Reads the members and their users from a node's state.
 
 use anyhow::{Context as _, Result, bail};
-use ledger_types::user::{self, Members, User, UserRecord, check_label, check_role};
+use ledger_types::user::{self, Members, User, UserRecord};
 use ledger_types::{PublicKey, setting};
 
 use crate::client::Connection;
@@ -59,12 +59,6 @@ pub(super) fn labelled<'a>(records: &'a [UserRecord], label: &str) -> Result<&'a
     }
 }
 
-/// Its texts are printed, and only an honest node has checked them.
 fn decode(value: &[u8]) -> Result<UserRecord> {
-    let is_plain = |it: &UserRecord| {
-        check_label(&it.label).is_ok() && it.roles.iter().all(|role| check_role(role).is_ok())
-    };
-    UserRecord::decode(value)
-        .filter(is_plain)
-        .context("the node sent a user's record that this version cannot read")
+    dgt_client::decode_user(value).context("the node sent a user's record that this version cannot read")
 }

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use dgt_api_types::ErrorKind;
 use ledger_types::proto::client::Transaction;
-use txfamilies::dec::{ContractCall, Decimal, Ticket};
+use txfamilies::dec::{ContractCall, Decimal, PendingTransfer, Ticket};
 
 use super::giving::unknown;
 use super::{Approval, Payment, PaymentError, Wallet};
@@ -52,12 +52,8 @@ impl Wallet {
                 .into());
         }
         let ticket = self.order(call.hold(amount, end_ms(client.now_ms()?, lasts)), transfer_id)?;
-        // Co-signers must repeat the first one's end.
-        if let Some(mut pending) = self.transfer(transfer_id)?.pending
-            && pending.instruction.as_ref().is_some_and(|earlier| ticket.instruction.repeats(earlier))
-        {
-            pending.call = Some(call.clone());
-            return self.approve_pending(&pending);
+        if let Some(pending) = self.pending_like(&ticket)? {
+            return self.approve_pending(&PendingTransfer { call: Some(call.clone()), ..pending });
         }
         let needed = match client.account(&self.account()) {
             Err(error) if error.is(ErrorKind::AccountNotFound) => 1,

@@ -8,7 +8,10 @@
 mod attempts;
 mod calls;
 mod giving;
+mod holds;
 mod outcome;
+mod pending;
+mod tokens;
 mod transfer_id;
 
 use std::time::Duration;
@@ -17,8 +20,8 @@ use dgt_api_types::{BalanceChange, BatchStatus, ErrorKind};
 use ledger_types::proto::client::Transaction;
 use txfamilies::UnsignedTransaction;
 use txfamilies::dec::{
-    AccountId, Command, Decimal, Instruction, Label, Order, Payer, PendingTransfer, Reuse, Ticket, Trade,
-    TradeTerms, Transfer, Violation, is_hold_name,
+    AccountId, Command, Decimal, Instruction, Label, Order, Payer, Reuse, Ticket, Trade, TradeTerms,
+    Transfer, Violation,
 };
 
 use self::giving::{unknown, used_for_unknown};
@@ -27,12 +30,8 @@ pub use self::transfer_id::check_transfer_id;
 use crate::client::Client;
 use crate::error::Result;
 use crate::items::Items;
-use crate::signer::{Signer, VALID_SECONDS, end_ms};
+use crate::signer::{PATIENCE, Signer, VALID_SECONDS, end_ms};
 use crate::submit::rejection_in;
-use crate::transfers::typed_pending;
-
-/// Long enough for a network to replace a leader that has failed.
-const PATIENCE: Duration = Duration::from_secs(60);
 
 /// An account, and a key that may order its payments. Clones are cheap, and many threads may pay at once.
 #[derive(Clone)]
@@ -84,8 +83,9 @@ impl Wallet {
         Self { is_fresh: true, ..self.clone() }
     }
 
-    /// A wallet whose order shares its batch with these transactions, such as a row that books it. All take effect or
-    /// none, so an order that needs more approvals is rejected. The repeat of an order that has paid executes none again.
+    /// A wallet whose order shares its batch with these transactions, such as a [row](Client::prepare_put) that books it.
+    /// All take effect or none, so an order that needs more approvals is rejected. The repeat of an order that has paid
+    /// executes none of them, also if it has paid without them.
     #[must_use]
     pub fn together_with(&self, transactions: impl IntoIterator<Item = UnsignedTransaction>) -> Self {
         Self { companions: transactions.into_iter().collect(), ..self.clone() }
@@ -116,15 +116,6 @@ impl Wallet {
         self.reader().transfer(self.account(), &self.checked(transfer_id)?)
     }
 
-    /// The account's orders that await approval, also those that this signer has approved.
-    pub fn pending(&self) -> impl Iterator<Item = Result<PendingTransfer>> + use<> {
-        let client = self.reader();
-        client.pending_orders(Some(&self.account()), None).map(move |order| {
-            typed_pending(&order?)
-                .map_err(|violation| client.unexpected("/dec/pending", &violation.to_string()))
-        })
-    }
-
     /// Pays, and succeeds only if the coins have moved. If more approvals are needed, it is rejected.
     ///
     /// A repeat returns the first payment. So take `transfer_id` from your own records, such as an invoice's number, and
@@ -153,34 +144,8 @@ impl Wallet {
         self.give(self.order(order, transfer_id)?, Vec::new())
     }
 
-    /// Approves the very order that [`Wallet::pending`] has listed. If its owners have replaced it since, that is
-    /// [`PaymentError::StillPending`].
-    pub fn approve_pending(&self, pending: &PendingTransfer) -> Result<Approval, PaymentError> {
-        let refused = |reason: &str| Err(self.signer.client.unsigned(&reason).into());
-        let Some(instruction) = pending.instruction.clone() else {
-            return refused("this node cannot show the pending order, so give the same one yourself");
-        };
-        if pending.payer != self.account().into() {
-            return refused("the pending order is another account's");
-        }
-        let ticket = self.ticket(instruction, Some(pending.tid.clone()), self.client().now_ms()?)?;
-        let ticket = Ticket { reuse: ticket.reuse.max(pending.reuse), ..ticket };
-        match (&pending.call, ticket.instruction.order()) {
-            (Some(call), _) => {
-                let others =
-                    pending.approved_by.iter().filter(|owner| **owner != self.signer.account()).count();
-                self.give_for_call(ticket, call, others + 1 >= pending.needed)
-            }
-            (None, Some(Order::Hold { name, .. })) if is_hold_name(name) => {
-                refused("the hold is for a call that this node cannot show")
-            }
-            (None, _) => self.give(ticket, Vec::new()),
-        }
-    }
-
     /// Approves an offer of tokens to one buyer, which the last approval opens for the time `lasts`. It reserves nothing,
-    /// and any one owner can [cancel](Wallet::cancel) it until it is accepted. Co-signers
-    /// [approve what is pending](Wallet::approve_pending), since it has its end. The network needs protocol 6.
+    /// and any one owner can [cancel](Wallet::cancel) it until it is accepted. The network needs protocol 6.
     ///
     /// The transfer id names the offer, and is used for ever. A repeat says how the offer stands.
     pub fn offer(
@@ -191,7 +156,7 @@ impl Wallet {
         transfer_id: &str,
     ) -> Result<Approval, PaymentError> {
         let until_ms = end_ms(self.client().now_ms()?, lasts);
-        self.give(self.order(Trade::Offer { buyer, terms, until_ms }, transfer_id)?, Vec::new())
+        self.give_or_join(self.order(Trade::Offer { buyer, terms, until_ms }, transfer_id)?)
     }
 
     /// Approves the acceptance of the offer that the seller has opened under its id `offer`. The last approval moves the

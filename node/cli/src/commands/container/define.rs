@@ -5,13 +5,14 @@ use std::io::Write;
 use std::path::Path;
 use std::str::FromStr;
 
-use anyhow::{Context as _, Error, Result, bail, ensure};
+use anyhow::{Context as _, Error, Result, ensure};
 use clap::Args;
+use dgt_client::ContainerChanges;
 use ledger_types::user::Group;
 use ledger_types::{Protocol, PublicKey};
 use query::ColumnList;
 use txfamilies::container::{
-    Alteration, Column, Definition, Groups, Identifier, TableOptions, TableSchema, Verb, Writers,
+    Alteration, Column, Definition, Identifier, TableOptions, TableSchema, Verb, Writers,
 };
 
 use super::edit::{pair, position};
@@ -71,7 +72,8 @@ impl CreateContainer {
         }
         let key: Vec<_> = parsed.key_columns().map(|column| column.name.clone()).collect();
         let schema = TableSchema::new(columns, &key).map_err(Error::msg)?;
-        let (writers, groups) = changed_writers(&self.signing.connection, Vec::new(), &self.writer, &[])?;
+        let writers = new_writers(&self.signing.connection, &self.writer)?;
+        let (writers, groups) = Writers::parse_under(Protocol::NEWEST, &writers).map_err(Error::msg)?;
         let private = holding::privacy(&self.signing.connection, &schema, list.private, &self.holder)?;
         let options = TableOptions { keep_ms: self.keep.0, insert_only: self.insert_only, writers, private };
         options.check(&schema).map_err(Error::msg)?;
@@ -152,27 +154,10 @@ impl AlterContainer {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
         let writer = ContainerWriter::connect(&self.signing, &[])?;
         let definition = writer.definition(&self.name)?;
-        let mut private = definition.options.private.iter().flat_map(|it| &it.columns).map(|it| &it.name);
-        let changes =
-            |name: &&Identifier| self.index.contains(name) || self.rename.iter().any(|(old, _)| old == *name);
-        if let Some(name) = private.find(changes) {
-            bail!("{name} is a private column, which cannot be renamed or indexed");
-        }
-        let added = self.add.iter().map(|text| new_columns(text));
         let node = &self.signing.connection;
-        let (writers, groups) =
-            changed_writers(node, definition.writer_texts(), &self.writer, &self.drop_writer)?;
-        let mut alteration = Alteration {
-            was: None,
-            add: added.collect::<Result<Vec<_>>>()?.concat(),
-            index: self.indexes(&definition.schema)?,
-            holders: self.holders(&definition)?,
-            rename: self.rename,
-            keep_ms: self.keep.map(|keep| keep.0),
-            writers: (self.writer.len() + self.drop_writer.len() > 0).then_some(writers),
-            owner: self.owner.as_deref().map(|owner| signer(node, owner)).transpose()?,
-        };
-        ensure!(alteration != Alteration::default(), "nothing to change; see `dgt container alter --help`");
+        let plan = self.changes(&definition)?.plan(&definition).map_err(Error::msg)?;
+        let alteration = &plan.alteration;
+        ensure!(*alteration != Alteration::default(), "nothing to change; see `dgt container alter --help`");
         if definition.options.private.is_some() {
             let owner =
                 self.owner.as_deref().map(|owner| contract_keys::named_by(node, owner)).transpose()?;
@@ -181,10 +166,11 @@ impl AlterContainer {
                 "a contract cannot own a container with private columns: the owner holds the values, and every \
                  validator executes the contract"
             );
-            // The node may be behind, or another alteration pending. A removed holder must not return with this one.
-            alteration.was = Some(definition.digest());
-            if definition.options.insert_only && self.drop_holder.is_empty() {
-                holding::keep_old_owner(&definition, &mut alteration);
+            if plan.keeps_old_owner {
+                tell(format_args!(
+                    "note: {} is insert-only, so its old owner stays a holder",
+                    definition.name
+                ));
             }
             // A role has no nodes.
             let is_role = self.owner.as_ref().is_some_and(|owner| owner.starts_with(Group::PREFIX));
@@ -193,52 +179,51 @@ impl AlterContainer {
             holding::describe(&writer, holders.filter(|key| !definition.is_holder(key)))?;
         }
         if !self.force {
-            holding::check_removal(&writer, &definition, &alteration)?;
-            let TableOptions { keep_ms, insert_only, private, .. } = &definition.options;
-            // An insert-only container rejects a lower age.
-            let erases =
-                |age: &u64| private.is_some() && !insert_only && keep_ms.is_none_or(|old| *age < old);
-            if let Some(age_ms) = alteration.keep_ms.flatten().filter(erases) {
+            if let Some(staying) = plan.holders_after_loss(&definition) {
+                holding::check_removal(&writer, &definition, staying)?;
+            }
+            if let Some(age_ms) = plan.erases_at_ms(&definition) {
                 TableOptions { keep_ms: Some(age_ms), ..Default::default() }
                     .check(&definition.schema)
                     .map_err(Error::msg)?;
                 Erasure::Expire(&writer, &definition, age_ms).confirm()?;
             }
         }
-        writer.send_with(out, (&writer.payload_for(&definition, Verb::Alter(alteration)), &groups), None, &[])
+        let payload = writer.payload_for(&definition, Verb::Alter(plan.alteration));
+        writer.send_with(out, (&payload, &plan.groups), None, &[])
     }
 
-    /// All holders besides the owner after the alteration, or `None` if none is added or removed.
-    fn holders(&self, definition: &Definition) -> Result<Option<BTreeSet<PublicKey>>> {
-        if self.holder.is_empty() && self.drop_holder.is_empty() {
-            return Ok(None);
-        }
-        let name = &definition.name;
-        let privacy =
-            definition.options.private.as_ref().with_context(|| format!("{name} has no private columns"))?;
-        let [added, removed] = [&self.holder, &self.drop_holder]
-            .map(|texts| holding::keys(&self.signing.connection, texts).map(Vec::from_iter));
-        let (added, removed) = (added?, removed?);
+    /// The flags, with keys in place of names and files.
+    fn changes(&self, definition: &Definition) -> Result<ContainerChanges> {
+        let (node, present) = (&self.signing.connection, definition.writer_texts());
+        let has_holders = self.holder.len() + self.drop_holder.len() > 0;
         ensure!(
-            !added.iter().any(|key| removed.contains(key)),
+            !has_holders || definition.options.private.is_some(),
+            "{} has no private columns",
+            definition.name
+        );
+        let changes = ContainerChanges {
+            rename: self.rename.clone(),
+            writers: new_writers(node, &self.writer)?,
+            drop_writers: self
+                .drop_writer
+                .iter()
+                .map(|it| old_writer(node, &present, it))
+                .collect::<Result<_>>()?,
+            add: self.add.iter().map(|text| new_columns(text)).collect::<Result<Vec<_>>>()?.concat(),
+            index: self.index.clone(),
+            drop_index: self.drop_index.clone(),
+            keep_ms: self.keep.map(|keep| keep.0),
+            holders: Vec::from_iter(holding::keys(node, &self.holder)?),
+            drop_holders: Vec::from_iter(holding::keys(node, &self.drop_holder)?),
+            owner: self.owner.as_deref().map(|owner| signer(node, owner)).transpose()?,
+            erase: self.force,
+        };
+        ensure!(
+            !changes.holders.iter().any(|key| changes.drop_holders.contains(key)),
             "--holder and --drop-holder name the same key"
         );
-        ensure!(self.owner.is_some() || !removed.contains(&definition.owner), "the owner is always a holder");
-        let holders =
-            changed(Vec::from_iter(privacy.holders.clone()), &added, &removed, "is not among the holders")?;
-        Ok(Some(holders.into_iter().collect()))
-    }
-
-    /// The names of all indexed columns after the alteration, or `None` if no index is added or removed.
-    fn indexes(&self, schema: &TableSchema) -> Result<Option<Vec<Identifier>>> {
-        if self.index.is_empty() && self.drop_index.is_empty() {
-            return Ok(None);
-        }
-        let renamed =
-            |name| self.rename.iter().find(|(old, _)| old == name).map_or(name, |(_, new)| new).clone();
-        let indexed =
-            schema.columns().iter().filter(|column| column.indexed).map(|column| renamed(&column.name));
-        changed(indexed.collect(), &self.index, &self.drop_index, "has no index").map(Some)
+        Ok(changes)
     }
 }
 
@@ -298,46 +283,25 @@ impl FromStr for KeepTime {
     }
 }
 
-fn changed<T: Clone + Ord + std::fmt::Display>(
-    mut items: Vec<T>,
-    added: &[T],
-    removed: &[T],
-    if_absent: &str,
-) -> Result<Vec<T>> {
-    if let Some(absent) = removed.iter().find(|item| !items.contains(item)) {
-        bail!("{absent} {if_absent}");
-    }
-    items.retain(|item| !removed.contains(item));
-    items.extend_from_slice(added);
-    items.sort();
-    items.dedup();
-    Ok(items)
-}
-
-fn changed_writers(
-    node: &Connection,
-    present: Vec<String>,
-    added: &[String],
-    removed: &[String],
-) -> Result<(Writers, Groups)> {
+fn new_writers(node: &Connection, texts: &[String]) -> Result<Vec<String>> {
     let new = |text: &String| match names::new_group(node, text)? {
         Some(group) => Ok(group.to_string()),
         None if text == "*" => Ok(text.clone()),
         None => signer(node, text).map(|key| key.to_string()),
     };
-    let old = |text: &String| match names::group(node, text)? {
+    texts.iter().map(new).collect()
+}
+
+fn old_writer(node: &Connection, present: &[String], text: &str) -> Result<String> {
+    match names::group(node, text)? {
         Some(group) => Ok(group.to_string()),
-        None if text == "*" => Ok(text.clone()),
+        None if text == "*" => Ok(text.to_owned()),
         // Another client may have added a later admin key itself.
         None => match public_key(node, text)? {
             key if present.contains(&key.to_string()) => Ok(key.to_string()),
             key => as_id(node, key).map(|id| id.to_string()),
         },
-    };
-    let added = added.iter().map(new).collect::<Result<Vec<_>>>()?;
-    let removed = removed.iter().map(old).collect::<Result<Vec<_>>>()?;
-    let texts = changed(present, &added, &removed, "is not among the writers")?;
-    Writers::parse_under(Protocol::NEWEST, &texts).map_err(Error::msg)
+    }
 }
 
 /// A key that is to own or write a container. With a mistyped owner, the container would be lost.

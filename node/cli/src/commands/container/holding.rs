@@ -9,9 +9,7 @@ use dgt_client::Error;
 use dgt_client::api::{Container, HolderReport};
 use import::gist;
 use ledger_types::PublicKey;
-use txfamilies::container::{
-    Alteration, Column, Definition, Identifier, Privacy, RowError, Slip, TableSchema, Value,
-};
+use txfamilies::container::{Column, Definition, Identifier, Privacy, RowError, Slip, TableSchema, Value};
 
 use super::writer::ContainerWriter;
 use crate::ask::{confirm, tell};
@@ -115,29 +113,15 @@ pub(super) fn describe(writer: &ContainerWriter, holders: impl IntoIterator<Item
     Ok(())
 }
 
-/// Lets an insert-only container change hands. It cannot lose a holder, and its owner is one.
-pub(super) fn keep_old_owner(old: &Definition, alteration: &mut Alteration) {
-    let Some(privacy) = old.options.private.as_ref() else { return };
-    if alteration.owner.is_some_and(|new| new != old.owner)
-        && alteration.holders.get_or_insert_with(|| privacy.holders.clone()).insert(old.owner)
-    {
-        tell(format_args!("note: {} is insert-only, so its old owner stays a holder", old.name));
-    }
-}
-
-/// Fails if an alteration removes a holder, unless one that stays reports that it has all values.
+/// Fails unless one of the holders that stay reports that it has all values.
 pub(super) fn check_removal(
     writer: &ContainerWriter,
     old: &Definition,
-    alteration: &Alteration,
+    mut staying: BTreeSet<PublicKey>,
 ) -> Result<()> {
-    let Some(privacy) = &old.options.private else { return Ok(()) };
-    let mut staying = alteration.holders.clone().unwrap_or_else(|| privacy.holders.clone());
-    staying.insert(alteration.owner.unwrap_or(old.owner));
     // A role has no nodes, and so no values.
     staying.extend(writer.signer.user.as_ref().map(|_| writer.public_key()));
-    // An insert-only container rejects the change.
-    if staying.is_superset(&old.holders()) || old.options.insert_only {
+    if staying.is_superset(&old.holders()) {
         return Ok(());
     }
     let stays = |report: &HolderReport| report.member.parse().is_ok_and(|key| staying.contains(&key));

@@ -1,13 +1,12 @@
 //! What the commands share with which a member changes its users.
 
-use std::collections::BTreeSet;
 use std::io::Write;
 use std::time::Duration;
 
-use anyhow::{Context as _, Error, Result, bail, ensure};
+use anyhow::{Context as _, Error, Result, anyhow, bail, ensure};
 use clap::Args;
-use dgt_client::Client;
-use ledger_types::user::{Members, ROLES, UserRecord, check_label, check_role};
+use dgt_client::{Client, Enrolment, Expiry, UserError, UserPlan, check_user_label};
+use ledger_types::user::{ROLES, check_role};
 use ledger_types::{Protocol, PublicKey};
 use txfamilies::container::timestamp;
 use txfamilies::user::{self, Payload, Terms, Verb};
@@ -50,25 +49,10 @@ pub(super) struct TermFlags {
     pub(super) label: Option<String>,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Expiry {
-    Never,
-    After(u64),
-    At(u64),
-}
-
 impl TermFlags {
-    /// `terms`, with what the flags give instead.
-    pub(super) fn over(&self, terms: Terms, now_ms: u64) -> Terms {
-        Terms {
-            label: self.label.clone().unwrap_or(terms.label),
-            roles: if self.roles.is_empty() { terms.roles } else { self.roles.iter().cloned().collect() },
-            expires_ms: self.expires.map_or(terms.expires_ms, |expiry| match expiry {
-                Expiry::Never => None,
-                Expiry::After(ms) => Some(now_ms.saturating_add(ms)),
-                Expiry::At(ms) => Some(ms),
-            }),
-        }
+    pub(super) fn enrolment(&self, force: bool) -> Enrolment {
+        let roles = self.roles.iter().cloned().collect();
+        Enrolment { roles, expires: self.expires, label: self.label.clone(), force }
     }
 
     pub(super) fn check(&self, users: usize) -> Result<()> {
@@ -79,14 +63,7 @@ impl TermFlags {
 }
 
 pub(super) fn label(text: &str) -> Result<String, String> {
-    // `dgt member remove` would take it for another user's key or file.
-    if text.to_ascii_lowercase().parse::<PublicKey>().is_ok()
-        || text.ends_with(".pub")
-        || text.starts_with('-')
-    {
-        return Err("a label must not look like a key, a key's file or an option".to_owned());
-    }
-    check_label(text).map(|()| text.to_owned())
+    check_user_label(text).map(|()| text.to_owned())
 }
 
 fn role(text: &str) -> Result<String, String> {
@@ -116,15 +93,12 @@ fn expiry(text: &str) -> Result<Expiry, &'static str> {
 /// A member at one node, and the changes that it is about to make.
 pub(super) struct Admin {
     pub(super) node: Connection,
-    pub(super) member: PublicKey,
     /// The member's name, or else its key.
     pub(super) name: String,
-    pub(super) members: Members,
-    pub(super) now_ms: u64,
+    pub(super) plan: UserPlan,
     protocol: Protocol,
     key: SigningKey,
     wait: Duration,
-    planned: Vec<(Payload, UserRecord)>,
 }
 
 impl Admin {
@@ -150,56 +124,68 @@ impl Admin {
         let text = member.to_string();
         let name = Names::of(&node, [&text]).get(&text).unwrap_or_else(|| format!("{text:.16}"));
         let (now_ms, wait) = (node.signing_ms()?, Duration::from_secs(flags.wait));
-        Ok(Self { node, member, name, members, now_ms, protocol, key, wait, planned: Vec::new() })
-    }
-
-    /// Checks a change by the ledger's own rules, so that a mistake in a long list stops it before anything is sent.
-    pub(super) fn plan(&mut self, payload: Payload, old: Option<&UserRecord>) -> Result<()> {
-        Payload::decode(&payload.encode()).map_err(Error::msg)?;
-        let record = payload.record(old, (self.member, &self.members), self.now_ms).map_err(Error::msg)?;
-        self.planned.push((payload, record));
-        Ok(())
+        let plan = UserPlan { member, members, now_ms, changes: Vec::new() };
+        Ok(Self { node, name, plan, protocol, key, wait })
     }
 
     /// Fails if a planned label is that of another user.
     pub(super) fn check_labels(&self) -> Result<()> {
-        let changed = BTreeSet::from_iter(self.planned.iter().map(|(payload, _)| payload.key));
-        let mut taken = BTreeSet::new();
+        let mut present = Vec::new();
         users::scan(&self.node, users::COUNTED, |it| {
-            if it.member == self.member && !it.removed && !changed.contains(&it.key) {
-                taken.insert(it.label.to_ascii_lowercase());
-            }
+            present.extend(Some(it).filter(|it| self.plan.takes_label(it)));
         })?;
-        for (_, UserRecord { label, .. }) in &self.planned {
-            ensure!(
-                taken.insert(label.to_ascii_lowercase()),
-                "two keys would be {}/{label}: remove the old one first, or choose another label with --label",
-                self.name
-            );
+        self.plan.check_labels(&present).map_err(|error| self.in_words(error))
+    }
+
+    /// The library's reason, with the names of members and the flags that help.
+    pub(super) fn in_words(&self, error: UserError) -> Error {
+        let name = &self.name;
+        let whose = |key: PublicKey| Names::of(&self.node, [key.to_string()]).beside(&key.to_string());
+        match error {
+            UserError::Expired(_) | UserError::OtherTerms(_) => anyhow!("{name}/{error}"),
+            UserError::Removed => anyhow!(
+                "you have removed this key. Let its owner make a new one; if it was never in the wrong hands, add --force"
+            ),
+            UserError::Taken(member) => {
+                anyhow!("this key belongs to {}, whose key still votes", whose(member))
+            }
+            UserError::OfFormerMember(member) => anyhow!(
+                "{member} has enrolled this key. If that was your admin key, add `--from {member}` to keep the roles \
+                 and the expiry; otherwise add --force"
+            ),
+            UserError::ForOtherMember(member) => {
+                anyhow!("the request is for {}, not for {name}", whose(member))
+            }
+            UserError::LabelTaken(label) => anyhow!(
+                "two keys would be {name}/{label}: remove the old one first, or choose another label with --label"
+            ),
+            other => other.into(),
         }
-        Ok(())
     }
 
     /// Shows the planned terms, and asks a person at a terminal.
     pub(super) fn confirm(&self, question: &str) -> Result<()> {
-        self.planned
+        self.plan
+            .changes
             .iter()
             .for_each(|(_, record)| tell(format_args!("note: {}/{}", self.name, Terms::from(record))));
-        if self.planned.is_empty() { Ok(()) } else { confirm(question) }
+        if self.plan.changes.is_empty() { Ok(()) } else { confirm(question) }
     }
 
     /// Commits the planned changes, and prints a line for each.
     pub(super) fn commit(&self, out: &mut dyn Write) -> Result<()> {
         // That nobody reads the lines is no reason to leave half of the users as they were.
         let mut printed = Ok(());
-        for (changes, done) in self.planned.chunks(CHANGES_PER_BATCH).zip((0..).step_by(CHANGES_PER_BATCH)) {
+        for (changes, done) in
+            self.plan.changes.chunks(CHANGES_PER_BATCH).zip((0..).step_by(CHANGES_PER_BATCH))
+        {
             let transactions = changes.iter().map(|(payload, _)| payload.transaction_under(self.protocol));
             governance::sign(&self.node, &self.key, transactions)
                 .and_then(|batch| submit::commit(&self.node, batch, self.wait))
                 .with_context(|| {
                     format!(
                         "{done} of {} changes are committed; repeat the command for the rest",
-                        self.planned.len()
+                        self.plan.changes.len()
                     )
                 })?;
             for (Payload { key, verb, .. }, record) in changes {

@@ -4,18 +4,17 @@ use std::collections::BTreeMap;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context as _, Error, Result, bail, ensure};
+use anyhow::{Context as _, Error, Result, ensure};
 use clap::Args;
+use dgt_client::{Enrolment, EnrolmentRequest};
 use ledger_types::signature::Curve;
 use ledger_types::user::UserRecord;
 use ledger_types::{NetworkId, PublicKey};
-use txfamilies::user::{Payload, Terms, Verb};
+use txfamilies::user::Terms;
 
-use super::admin::{Admin, AdminFlags, Expiry, TermFlags, label};
-use super::request::Request;
+use super::admin::{Admin, AdminFlags, TermFlags, label};
 use crate::ask::{confirm, tell};
 use crate::holders::member_key;
-use crate::names::Names;
 use crate::users;
 use dgt::home::keys::read_private;
 use dgt::home::signing_key::SigningKey;
@@ -44,7 +43,7 @@ pub(crate) struct EnrolUsers {
 
 /// What a file offers for one key.
 enum Applicant {
-    Request(Box<Request>),
+    Request(Box<EnrolmentRequest>),
     /// A key that can sign here, and its label.
     Key(SigningKey, String),
 }
@@ -97,64 +96,26 @@ impl EnrolUsers {
         (applicant, old): (&Applicant, Option<&UserRecord>),
         (network, from): (NetworkId, Option<PublicKey>),
     ) -> Result<()> {
-        let mut terms = Terms { label: applicant.label().to_owned(), roles: [].into(), expires_ms: None };
-        let whose = |key: PublicKey| Names::of(&admin.node, [key.to_string()]).beside(&key.to_string());
-        match old {
-            Some(old) if old.member == admin.member && !old.removed => return self.check_same(admin, old),
-            Some(old) if old.member == admin.member => ensure!(
-                self.force,
-                "you have removed this key. Let its owner make a new one; if it was never in the wrong hands, add --force"
-            ),
-            Some(old) if admin.members.0.contains(&old.member) => {
-                bail!("this key belongs to {}, whose key still votes", whose(old.member))
-            }
-            Some(old) if old.removed => bail!("{} has removed this key for good", old.member),
-            Some(old) if Some(old.member) == from => terms = old.into(),
-            Some(old) => ensure!(
-                self.force,
-                "{0} has enrolled this key. If that was your admin key, add `--from {0}` to keep the roles and the \
-                 expiry; otherwise add --force",
-                old.member
-            ),
-            None => {}
-        }
+        let enrolment = self.terms.enrolment(self.force);
+        let terms = admin.plan.terms((applicant.label(), old), (&enrolment, from));
+        let Some(terms) = terms.map_err(|error| admin.in_words(error))? else {
+            old.into_iter().for_each(|old| note_enrolled(admin, &enrolment, old));
+            return Ok(());
+        };
         let request = match applicant {
             Applicant::Request(request) => (**request).clone(),
-            Applicant::Key(key, label) => Request::sign((key, label.clone()), (network, admin.member), old)?,
+            Applicant::Key(key, label) => {
+                EnrolmentRequest::sign((key, label.clone()), (network, admin.plan.member), old)?
+            }
         };
-        let again = "its owner must run `dgt member request` again";
-        ensure!(
-            request.member == admin.member,
-            "the request is for {}, not for {}",
-            whose(request.member),
-            admin.name
-        );
-        ensure!(
-            request.network == network,
-            "the request is for another network, or from before a rollback; {again}"
-        );
-        ensure!(request.sequence > old.map_or(0, |old| old.sequence), "the request is outdated; {again}");
-        let verb = Verb::Enrol(self.terms.over(terms, admin.now_ms), request.signature);
-        admin.plan(Payload { key: request.key, sequence: request.sequence, verb }, old)
+        admin.plan.enrol((&request, old), terms, network).map_err(|error| admin.in_words(error))
     }
+}
 
-    /// Fails unless a repetition of this command would have left the record as it is.
-    fn check_same(&self, admin: &Admin, old: &UserRecord) -> Result<()> {
-        let (present, mut wanted) = (Terms::from(old), self.terms.over(old.into(), admin.now_ms));
-        // The record does not tell whether a duration is the one that it was enrolled with.
-        let keeps_expiry = matches!(self.terms.expires, Some(Expiry::After(_))) && old.expires_ms.is_some();
-        if keeps_expiry {
-            wanted.expires_ms = old.expires_ms;
-        }
-        let text = format!("{}/{present} is enrolled already", admin.name);
-        let is_expired = admin.members.lapse(old, admin.now_ms).is_some();
-        ensure!(!is_expired, "{text}, but has expired; `dgt member change --expires` renews it");
-        ensure!(wanted == present, "{text}; `dgt member change` gives it other roles or a new expiry");
-        let kept =
-            if keeps_expiry { ", and keeps that expiry; `dgt member change` sets another" } else { "" };
-        tell(format_args!("note: {text}{kept}"));
-        Ok(())
-    }
+fn note_enrolled(admin: &Admin, enrolment: &Enrolment, user: &UserRecord) {
+    let keeps_expiry = enrolment.keeps_expiry_of(user);
+    let kept = if keeps_expiry { ", and keeps that expiry; `dgt member change` sets another" } else { "" };
+    tell(format_args!("note: {}/{} is enrolled already{kept}", admin.name, Terms::from(user)));
 }
 
 impl Applicant {
@@ -185,7 +146,7 @@ fn read(file: &Path) -> Result<Vec<Applicant>> {
         true => read_text(std::io::stdin(), INPUT_BYTES).context("reading standard input")?,
         false => read_text_file(file)?,
     };
-    let requests = Request::parse_all(&text).with_context(name)?;
+    let requests = EnrolmentRequest::parse_all(&text).map_err(Error::msg).with_context(name)?;
     // An employee could otherwise slip in a second key, which would outlast the first one's removal.
     ensure!(
         is_input || requests.len() == 1,

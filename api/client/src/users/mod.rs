@@ -1,0 +1,150 @@
+//! A member enrols and removes its users. Each call reads the user's record first, and sends only what that lacks. So it
+//! is safe to repeat.
+
+mod plan;
+mod request;
+
+use ledger_types::user::{self, Members, UserRecord, check_label, check_role};
+use ledger_types::{Protocol, PublicKey};
+use txfamilies::user::{Terms, Verb};
+
+pub use self::plan::{Enrolment, Expiry, UserPlan};
+pub use self::request::{EnrolmentRequest, check_user_label};
+use crate::client::Client;
+use crate::error::{Error, Result};
+use crate::signer::Signer;
+
+/// How many records are searched for a label. Otherwise a member with millions could hold up another's enrolment.
+const SEARCHED_USERS: u64 = 100_000;
+
+/// A user is as a call has asked.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct UserChange {
+    pub user: UserRecord,
+    /// Whether it was so already.
+    pub is_repeat: bool,
+}
+
+/// Why a user was not enrolled or removed. Except with `Request`, the call has changed nothing.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum UserError {
+    #[error("{0} is enrolled already, but has expired; `dgt member change --expires` renews it")]
+    Expired(Terms),
+    #[error("{0} is enrolled already; `dgt member change` gives it other roles or a new expiry")]
+    OtherTerms(Terms),
+    #[error(
+        "you have removed this key. Let its owner make a new one; if it was never in the wrong hands, set force"
+    )]
+    Removed,
+    #[error("this key belongs to {0}, whose key still votes")]
+    Taken(PublicKey),
+    #[error("{0} has removed this key for good")]
+    RemovedBy(PublicKey),
+    #[error("the former member {0} has enrolled this key; to take it over, set force")]
+    OfFormerMember(PublicKey),
+    #[error("the request is for another member, {0}")]
+    ForOtherMember(PublicKey),
+    #[error(
+        "the request is for another network, or from before a rollback; its owner must run `dgt member request` again"
+    )]
+    ForOtherNetwork,
+    #[error("the request is outdated; its owner must run `dgt member request` again")]
+    Outdated,
+    #[error("two keys would have the label {0}: remove the old one first, or choose another label")]
+    LabelTaken(String),
+    #[error("{0} is no user of this member")]
+    NoUser(PublicKey),
+    /// The change breaks a rule of the ledger.
+    #[error("{0}")]
+    Invalid(String),
+    #[error(transparent)]
+    Request(#[from] Error),
+}
+
+impl Client {
+    /// The record of a key that a member has enrolled, also if it is removed.
+    pub fn user(&self, key: &PublicKey) -> Result<Option<UserRecord>> {
+        self.state(&user::address(key))?.map(|value| self.user_in(&value)).transpose()
+    }
+
+    /// The users of a member, given by its name or id, also the removed ones. It reads those of all members.
+    pub fn users(&self, member: &str) -> Result<impl Iterator<Item = Result<UserRecord>> + use<>> {
+        let member = self.member_id(member)?;
+        Ok(self.all_users(u64::MAX)?.filter(move |it| !it.as_ref().is_ok_and(|it| it.member != member)))
+    }
+
+    fn all_users(&self, limit: u64) -> Result<impl Iterator<Item = Result<UserRecord>> + use<>> {
+        let (client, prefix) = (self.clone(), user::NAMESPACE.parse().map_err(|it| self.unsigned(&it))?);
+        Ok(self.values(prefix).at_most(limit).map(move |value| client.user_in(&value?.data.0)))
+    }
+
+    fn user_in(&self, value: &[u8]) -> Result<UserRecord> {
+        decode_user(value).ok_or_else(|| self.unexpected("/state", "expected a user's record"))
+    }
+}
+
+/// The signer is the member's admin key, and the network needs protocol 5.
+impl Signer {
+    /// Enrols the key that has signed a request. Make sure that it is the applicant's: anybody can write a request under
+    /// any label. A repeat changes nothing, and fails if the user has other terms by now.
+    pub fn enrol(&self, request: &EnrolmentRequest, enrolment: &Enrolment) -> Result<UserChange, UserError> {
+        check_user_label(enrolment.label.as_ref().unwrap_or(&request.label)).map_err(UserError::Invalid)?;
+        self.change_user(&request.key, |plan, old| {
+            let Some(terms) = plan.terms((&request.label, old), (enrolment, None))? else { return Ok(()) };
+            plan.enrol((request, old), terms, self.client.network_id()?)?;
+            let mut present = Vec::new();
+            for record in self.patient_client().all_users(SEARCHED_USERS)? {
+                present.extend(Some(record?).filter(|it| plan.takes_label(it)));
+            }
+            plan.check_labels(&present)
+        })
+    }
+
+    /// Removes a user, who loses the member's rights from the next block on. It takes no label, since that may be
+    /// somebody else's when the call is repeated.
+    pub fn remove_user(&self, key: &PublicKey) -> Result<UserChange, UserError> {
+        self.change_user(key, |plan, old| match old.filter(|old| old.member == plan.member) {
+            None => Err(UserError::NoUser(*key)),
+            Some(old) if old.removed => Ok(()),
+            Some(old) => plan.change(old, Verb::Remove),
+        })
+    }
+
+    fn change_user(
+        &self,
+        key: &PublicKey,
+        decide: impl Fn(&mut UserPlan, Option<&UserRecord>) -> Result<(), UserError>,
+    ) -> Result<UserChange, UserError> {
+        let client = self.patient_client();
+        let attempt = || {
+            // A node that is behind could call a user removed who is not.
+            let old = client.fresh().user(key)?;
+            let members = Members::read(|address| client.state(address))?;
+            let members = members.ok_or_else(|| client.unsigned(&"users need dgt.protocol 4"))?;
+            let mut plan =
+                UserPlan { member: self.id(), members, now_ms: client.now_ms()?, changes: Vec::new() };
+            decide(&mut plan, old.as_ref())?;
+            let Some((payload, user)) = plan.changes.pop() else {
+                return Ok(UserChange { user: old.ok_or(UserError::NoUser(*key))?, is_repeat: true });
+            };
+            // The fresh read has shown that the network has this protocol.
+            self.commit_briefly(payload.transaction_under(Protocol::V5))?;
+            Ok(UserChange { user, is_repeat: false })
+        };
+        match attempt() {
+            // The batch of a run that crashed may have come first.
+            Err(UserError::Request(Error::Rejected { .. })) => attempt(),
+            outcome => outcome,
+        }
+    }
+}
+
+/// A record's texts are printed, and only an honest node has checked them.
+pub fn decode_user(value: &[u8]) -> Option<UserRecord> {
+    let is_plain = |it: &UserRecord| {
+        check_label(&it.label).is_ok() && it.roles.iter().all(|role| check_role(role).is_ok())
+    };
+    UserRecord::decode(value).filter(is_plain)
+}

@@ -1,0 +1,81 @@
+//! The orders that await approval, and how a further owner approves one.
+
+use txfamilies::dec::{Instruction, Order, PendingTransfer, Ticket, Trade, is_hold_name};
+
+use super::{Approval, PaymentError, Wallet};
+use crate::error::Result;
+use crate::transfers::typed_pending;
+
+/// How far the first signer's clock may be ahead. The ledger allows no more.
+const CLOCK_SKEW_MS: u64 = 300_000;
+
+impl Wallet {
+    /// The account's orders that await approval, also those that this signer has approved.
+    pub fn pending(&self) -> impl Iterator<Item = Result<PendingTransfer>> + use<> {
+        let client = self.reader();
+        client.pending_orders(Some(&self.account()), None).map(move |order| {
+            typed_pending(&order?)
+                .map_err(|violation| client.unexpected("/dec/pending", &violation.to_string()))
+        })
+    }
+
+    /// The account's pending orders that lack this signer's approval.
+    pub fn inbox(&self) -> impl Iterator<Item = Result<PendingTransfer>> + use<> {
+        let signer = self.signer.account();
+        self.pending().filter(move |it| !it.as_ref().is_ok_and(|it| it.approved_by.contains(&signer)))
+    }
+
+    /// Approves the very order that was listed. If its owners have replaced it since, that is
+    /// [`PaymentError::StillPending`]. The last approval of a hold for a call also makes that call.
+    pub fn approve_pending(&self, pending: &PendingTransfer) -> Result<Approval, PaymentError> {
+        let refused = |reason: &str| Err(self.signer.client.unsigned(&reason).into());
+        let Some(instruction) = pending.instruction.clone() else {
+            return refused("this node cannot show the pending order, so give the same one yourself");
+        };
+        if pending.payer != self.account().into() {
+            return refused("the pending order is another account's");
+        }
+        let ticket = self.ticket(instruction, Some(pending.tid.clone()), self.client().now_ms()?)?;
+        let ticket = Ticket { reuse: ticket.reuse.max(pending.reuse), ..ticket };
+        match (&pending.call, ticket.instruction.order()) {
+            (Some(call), Some(Order::Hold { amount, until_ms, .. }))
+                if ticket.instruction == call.hold(*amount, *until_ms).into() =>
+            {
+                let others =
+                    pending.approved_by.iter().filter(|owner| **owner != self.signer.account()).count();
+                self.give_for_call(ticket, call, others + 1 >= pending.needed)
+            }
+            (Some(_), _) => refused("the order is not the hold for its call"),
+            (None, Some(Order::Hold { name, .. })) if is_hold_name(name) => {
+                refused("the hold is for a call that this node cannot show")
+            }
+            (None, _) => self.give(ticket, Vec::new()),
+        }
+    }
+
+    /// Gives an order whose end was asked for as a duration.
+    pub(super) fn give_or_join(&self, ticket: Ticket) -> Result<Approval, PaymentError> {
+        match self.pending_like(&ticket)? {
+            Some(pending) => self.approve_pending(&pending),
+            None => self.give(ticket, Vec::new()),
+        }
+    }
+
+    /// The same order, if it awaits approval and ends no later. Co-signers must repeat the first one's end.
+    pub(super) fn pending_like(&self, ticket: &Ticket) -> Result<Option<PendingTransfer>> {
+        let Some(tid) = &ticket.tid else { return Ok(None) };
+        let latest_ms = end_of(&ticket.instruction).saturating_add(CLOCK_SKEW_MS);
+        let is_like = |first: &Instruction| ticket.instruction.repeats(first) && end_of(first) <= latest_ms;
+        let pending = self.client().transfer(self.account(), tid)?.pending;
+        Ok(pending.filter(|it| it.instruction.as_ref().is_some_and(is_like)))
+    }
+}
+
+fn end_of(instruction: &Instruction) -> u64 {
+    match (instruction, instruction.order()) {
+        (Instruction::Trade(Trade::Offer { until_ms, .. }), _) | (_, Some(Order::Hold { until_ms, .. })) => {
+            *until_ms
+        }
+        _ => 0,
+    }
+}
