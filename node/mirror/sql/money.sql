@@ -9,10 +9,10 @@ CREATE VIEW ledger.movements AS
 SELECT b.time, e.height, e.position, e.number, t.id AS transaction, type,
     {payer} AS payer,
     {payee} AS payee,
-    abs((attributes #>> '{1,value}')::numeric) AS amount,
-    attributes #>> '{4,value}' AS verb,
+    abs((attributes -> 1 ->> 'value')::numeric) AS amount,
+    attributes -> 4 ->> 'value' AS verb,
     jsonb_path_query_first(attributes, '$[*] ? (@.key == "tid").value') #>> '{}' AS transfer_id,
-    attributes #>> '{3,value}' AS other_party,
+    attributes -> 3 ->> 'value' AS other_party,
     {token} AS token,
     jsonb_path_query_first(attributes, '$[*] ? (@.key == "item").value') #>> '{}' AS item
 FROM ledger.events e

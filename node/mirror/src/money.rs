@@ -12,19 +12,19 @@ use crate::error::Result;
 const EXPRESSIONS: [(&str, &str); 4] = [
     (
         "{is_row}",
-        "(attributes #>> '{1,value}' NOT LIKE '-%' OR attributes #>> '{4,value}' IN ('hold', 'token_burn'))",
+        "(attributes -> 1 ->> 'value' NOT LIKE '-%' OR attributes -> 4 ->> 'value' IN ('hold', 'token_burn'))",
     ),
     (
         "{payer}",
-        r#"(CASE WHEN attributes #>> '{1,value}' LIKE '-%' THEN attributes #>> '{0,value}'
-        WHEN attributes #>> '{4,value}' IN ('release', 'refund') THEN 'hold'
-        ELSE attributes #>> '{3,value}' END COLLATE "C")"#,
+        r#"(CASE WHEN attributes -> 1 ->> 'value' LIKE '-%' THEN attributes -> 0 ->> 'value'
+        WHEN attributes -> 4 ->> 'value' IN ('release', 'refund') THEN 'hold'
+        ELSE attributes -> 3 ->> 'value' END COLLATE "C")"#,
     ),
     (
         "{payee}",
-        r#"(CASE WHEN attributes #>> '{1,value}' NOT LIKE '-%' THEN attributes #>> '{0,value}'
-        WHEN attributes #>> '{4,value}' = 'hold' THEN 'hold'
-        ELSE attributes #>> '{3,value}' END COLLATE "C")"#,
+        r#"(CASE WHEN attributes -> 1 ->> 'value' NOT LIKE '-%' THEN attributes -> 0 ->> 'value'
+        WHEN attributes -> 4 ->> 'value' = 'hold' THEN 'hold'
+        ELSE attributes -> 3 ->> 'value' END COLLATE "C")"#,
     ),
     ("{token}", r#"(jsonb_path_query_first(attributes, '$[*] ? (@.key == "token").value') #>> '{}')"#),
 ];
