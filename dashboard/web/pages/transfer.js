@@ -25,7 +25,8 @@ export const transferCard = (visit, account) =>
 async function content(visit, account) {
   const { data } = await visit.get(`dec/accounts/${account}/transfer`, { id: visit.query.id });
   const { status, pending, offer, execution, cancellation } = data;
-  const party = (pending ?? execution ?? offer)?.order?.to ?? undefined;
+  const order = (pending ?? execution ?? offer)?.order;
+  const party = order?.to ?? undefined;
   const aliases = await readAliases(visit, [party]);
   return facts(
     [labels.status, [badge(status === 'done' ? 'good' : 'warn', status), ' ', transferStatuses[status]]],
@@ -36,6 +37,7 @@ async function content(visit, account) {
       ? [words.accepted, execution && event({ ...execution, order: null, approved_by: [] })]
       : [words.executed, execution && event(execution)],
     [labels.to, party && accountLink(party, aliases)],
+    [words.until, order?.until_ms && time(order.until_ms)],
     [words.cancelled, cancellation && event(cancellation)],
     [words.free, data.once ? words.never : data.free_ms && time(data.free_ms)],
     [labels.address, idLink('value', data.address)],

@@ -66,7 +66,7 @@ export const money = {
   trades: 'Newest offers and trades',
   token: 'Token',
   issuer: 'Issuer',
-  cap: 'Largest supply',
+  cap: 'Cap',
   decimals: 'Decimals',
   holders: 'Holders',
   allHolders: 'All holders',

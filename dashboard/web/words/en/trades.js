@@ -2,7 +2,7 @@
 // the end.
 
 export const tradeWords = {
-  title: 'Offers, moves, claims',
+  title: 'Side records',
   item: 'the item {0} of {1}',
   offer: 'offer {0} to {2} for {1} until {3}',
   accept: 'buy {0} from {2} for {1}',
@@ -42,5 +42,5 @@ export const tradeWords = {
     withdrawn: 'the claim to {0} was withdrawn',
   },
   claimName: 'claim',
-  claimed: '{0} claims {1}{2}, since {3}, with the votes of {4}',
+  claimed: '{0} claims the account {1}{2}, since {3}, with the votes of {4}',
 };

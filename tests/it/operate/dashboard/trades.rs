@@ -171,7 +171,7 @@ fn two_banks_settle_a_bond_and_nothing_looks_paid_before_it_is() {
     assert_eq!(browser.count("main i"), 0);
     assert_amounts_line_up(&mut browser);
     browser.screenshots("trades-account");
-    browser.click("credit-1").see("call credit 1.0 with");
+    browser.click("credit-1").until("/Status pending .* call credit 1.0 with .* Address/.test(probe.text())");
     browser.click("sale-1").see("Status offered Nothing moves until");
     browser.see("Approved by alpha/");
     browser.click("Money").click("Pending orders").see("purchase-1 approval 1 of 2");
@@ -190,7 +190,7 @@ fn two_banks_settle_a_bond_and_nothing_looks_paid_before_it_is() {
         }
     }
     browser.see("alpha offers 40.5 BOND27 to beta for 40,100.25 until 20");
-    browser.click("State").click("Offers, moves").see("offer sale-1 alpha offers 40.5 BOND27 to beta");
+    browser.click("State").click("Side records").see("offer sale-1 alpha offers 40.5 BOND27 to beta");
     browser.see("BOND27 the holding of alpha last changed in transaction");
     let record = |bank: &Bank<'_>, id: &str| {
         format!("value/{}", TransferRecord::address(bank.account(), &id.parse().unwrap()))
@@ -219,7 +219,7 @@ fn two_banks_settle_a_bond_and_nothing_looks_paid_before_it_is() {
     browser.screenshots("trades-money");
     browser.click("Tokens").see("BOND27 fungible");
     browser.screenshots("trades-tokens");
-    browser.search("BOND27").see("Supply 1,000 Largest supply 1,000,000");
+    browser.search("BOND27").see("Supply 1,000 Cap 1,000,000");
     browser.see("alpha 959.5 History");
     browser.screenshots("trades-token");
     browser.go(&alpha.page("")).see("BOND27 959.5 History");
@@ -258,7 +258,9 @@ fn a_claim_is_shown_to_the_owners_and_lists_are_paged() {
     browser.go(&beta.page("")).see("Account Its member has claimed this account.");
     browser.see("New owners 1 of 1 must sign: beta/maker Votes 1 of 2: beta Without more votes");
     browser.screenshots("claim-account");
-    browser.go("state/00d004").see("beta claims beta for the owners beta/maker, of whom 1 must sign, since");
+    browser
+        .go("state/00d004")
+        .see("beta claims the account beta for the owners beta/maker, of whom 1 must sign, since");
     browser.screenshots("claim-state");
     browser.go(&claimed).see("Outcome claim pending, owners unchanged To beta");
     browser.see("the claim to beta is pending, votes so far: 1");
