@@ -5,29 +5,34 @@ use std::fmt::Display;
 use std::path::Path;
 
 use anyhow::{Context as _, Error, Result, bail, ensure};
-use dgt_client::api::KeyKind;
+use dgt_client::api::{KeyKind, KeyName};
 use ledger_types::identity::ANY_KEY;
 use ledger_types::user::{Group, check_role};
 use ledger_types::{Protocol, PublicKey};
 use serde_json::Value;
+use txfamilies::dec::AccountId;
 
 use crate::ask::tell;
 use crate::client::Connection;
 use crate::families::{require_protocol, suggestion};
 use crate::holders::member_key;
 use crate::member_ids::as_id;
-use crate::output::{Cell, Format, Row, printable, terminal_width};
+use crate::output::{Cell, DocumentFormat, Format, Row, printable, terminal_width};
 use crate::users;
 
 /// The names of some keys, as one node tells them.
 pub(super) struct Names(BTreeMap<String, String>);
 
 impl Names {
-    /// Looks up the keys in `texts`, also those in groups. If the node cannot tell, such as one of 0.2.0, keys stay keys.
+    /// Looks up the keys and accounts in `texts`, also the keys in groups. If the node cannot tell, such as one of 0.2.0,
+    /// keys stay keys.
     pub(super) fn of(node: &Connection, texts: impl IntoIterator<Item = impl AsRef<str>>) -> Self {
+        let texts = Vec::from_iter(texts);
         let key = |text: &str| text.parse().ok().or_else(|| text.parse::<Group>().ok()?.member);
-        let keys = BTreeSet::from_iter(texts.into_iter().filter_map(|text| key(text.as_ref())));
-        let found = node.ask(|node| node.names(&Vec::from_iter(keys))).unwrap_or_default();
+        let keys = BTreeSet::from_iter(texts.iter().filter_map(|text| key(text.as_ref())));
+        let accounts = BTreeSet::from_iter(texts.iter().filter_map(|text| text.as_ref().parse().ok()));
+        let mut found = node.ask(|node| node.names(&Vec::from_iter(keys))).unwrap_or_default();
+        found.extend(of_accounts(node, &Vec::from_iter(accounts)).unwrap_or_default());
         let shown = found.into_iter().map(|it| match it.kind {
             KeyKind::Member | KeyKind::User | KeyKind::Role | KeyKind::Contract => (it.key, it.name),
             lapse => (it.key, format!("{} [{lapse}]", it.name)),
@@ -49,6 +54,58 @@ impl Names {
     /// The text, followed by its name.
     pub(super) fn beside(&self, text: &str) -> String {
         self.get(text).map_or_else(|| text.to_owned(), |name| format!("{text} ({name})"))
+    }
+
+    /// A sentence in which each account is followed by its name.
+    fn within(&self, sentence: &str) -> String {
+        let named = |piece: &str| {
+            let word = piece.trim_end_matches(ends_word);
+            self.beside(word) + &piece[word.len()..]
+        };
+        sentence.split_inclusive(ends_word).map(named).collect()
+    }
+}
+
+fn ends_word(character: char) -> bool {
+    !character.is_ascii_alphanumeric()
+}
+
+fn accounts_in(sentence: &str) -> impl Iterator<Item = &str> {
+    sentence.split(ends_word).filter(|word| word.starts_with("0x"))
+}
+
+/// What the node knows of the keys from which these accounts are derived.
+pub(super) fn of_accounts(node: &Connection, accounts: &[AccountId]) -> Result<Vec<KeyName>> {
+    let mut names = Vec::new();
+    // Proxies limit the length of a URL.
+    for some in accounts.chunks(50) {
+        let list = Vec::from_iter(some.iter().map(AccountId::to_string)).join(",");
+        names.extend(node.data::<Vec<KeyName>>("/names", &[("key", &list)])?);
+    }
+    Ok(names)
+}
+
+/// A message in which each account is followed by its name.
+pub(super) fn with_names(node: &Connection, message: &str) -> String {
+    Names::of(node, accounts_in(message)).within(message)
+}
+
+/// Puts names beside the accounts in these fields of documents for a terminal. Scripts keep the bare accounts.
+pub(super) fn in_fields(node: &Connection, format: DocumentFormat, fields: &[&str], documents: &mut [Value]) {
+    if format != DocumentFormat::Default || terminal_width().is_none() {
+        return;
+    }
+    let objects = documents.iter_mut().filter_map(Value::as_object_mut);
+    let values = objects.flatten().filter(|(name, _)| fields.contains(&name.as_str()));
+    let values = values.flat_map(|(_, value)| match value {
+        Value::Array(items) => items.as_mut_slice(),
+        single => std::slice::from_mut(single),
+    });
+    let texts: Vec<&mut String> =
+        values.filter_map(|value| if let Value::String(text) = value { Some(text) } else { None }).collect();
+    let names = Names::of(node, texts.iter().flat_map(|text| accounts_in(text)));
+    for text in texts {
+        *text = names.within(text);
     }
 }
 

@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 
 use anyhow::Result;
 use dgt_client::api::Container;
-use ledger_types::acting::role_key;
 use ledger_types::identity::{ALLOWED_KEYS, POLICY_PREFIX};
 use ledger_types::proto::families::PolicyList;
 use ledger_types::setting::CONTAINER_ADMINS;
@@ -100,14 +99,8 @@ pub(super) fn describe(connection: &Connection, value: &str) -> Result<bool> {
 fn warn_of_belongings(connection: &Connection, key: &str, names: &Names) -> bool {
     let Ok(id) = key.parse() else { return false };
     let name = names.get(key).unwrap_or_else(|| format!("{key:.16}"));
-    let mut keys = BTreeMap::from([(id, name.clone())]);
-    let scanned = users::scan(connection, COUNTED, |user| {
-        if user.member == id {
-            keys.extend(user.roles.iter().map(|it| (role_key(&id, it), format!("member:{name}:{it}"))));
-            keys.extend((!user.removed).then(|| (user.key, format!("the key of {name}/{}", user.label))));
-        }
-    });
-    let sentences = scanned.and_then(|_| belongings::sentences(connection, &keys));
+    let keys = belongings::keys_of_member(connection, id, &name);
+    let sentences = keys.and_then(|keys| Ok(belongings::of_keys(connection, &keys)?.sentences));
     let sentences =
         sentences.unwrap_or_else(|error| vec![format!("cannot tell what {name} still has: {error:#}")]);
     sentences.iter().take(NAMED).for_each(|sentence| eprintln!("warning: {sentence}"));

@@ -6,9 +6,13 @@ use ledger_types::{Protocol, PublicKey, identity, setting};
 
 use super::voter::Voters;
 use crate::ask::tell;
+use crate::belongings;
 use crate::client::Connection;
 use crate::member_ids::admin_keys;
 use crate::names::Names;
+
+const CLAIMS: &str =
+    "pending orders and claims: dgt dec approvals. `dgt dec account claim` gives an account other owners";
 
 fn step_in(node: &Connection, key: &str, value: &str) -> Option<Step> {
     let step = value.parse().ok().filter(|_| key == setting::ADMIN_KEYS);
@@ -60,13 +64,19 @@ pub(super) fn advise(node: &Connection, key: &str, value: &str) {
     let last = admin_keys(node).ok().and_then(|all| all.line(&id)?.last().copied());
     if last.is_some_and(|it| it.key == new && it.voted_ms.is_some()) {
         let name = name_of(node, &id);
+        let accounts = match belongings::accounts_of_member(node, id, &name) {
+            Ok(lines) if lines.is_empty() => lines,
+            Ok(lines) => [lines, vec![CLAIMS.to_owned()]].concat(),
+            Err(error) => vec![format!("its accounts, which could not be listed: {error:#}")],
+        };
+        let accounts = String::from_iter(accounts.iter().flat_map(|line| ["  ", line, "\n"]));
         tell(format_args!(
             "What the old key did stays. So {name} should review, with its new key:\n  \
              its users: dgt member users {name}\n  \
              its nodes: dgt member list\n  \
              its votes: dgt proposal list\n  \
              its containers' writers and holders: dgt container list\n\
-             Then each operator of a node with private values runs: dgt private accept {new}"
+             {accounts}Then each operator of a node with private values runs: dgt private accept {new}"
         ));
     }
 }

@@ -1,6 +1,6 @@
 //! `dgt member change` and `remove`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::Write;
 use std::path::Path;
 
@@ -8,7 +8,7 @@ use anyhow::{Context as _, Result, bail, ensure};
 use clap::Args;
 use ledger_types::PublicKey;
 use ledger_types::user::UserRecord;
-use txfamilies::user::{Payload, Terms, Verb};
+use txfamilies::user::{Terms, Verb};
 
 use super::admin::{Admin, AdminFlags, TermFlags};
 use crate::ask::tell;
@@ -36,24 +36,34 @@ impl ChangeUsers {
         ensure!(is_given, "nothing to change; give --role, --no-roles, --expires or --label");
         self.terms.check(self.users.len())?;
         let mut admin = Admin::connect(&self.admin, false)?;
+        let mut lost_roles = BTreeSet::new();
         for old in own_records(&admin, &self.users)? {
             let name = format!("{}/{}", admin.name, old.label);
             ensure!(!old.removed, "nothing was sent: {name} is removed");
-            let mut terms = self.terms.over(Terms::from(&old), admin.now_ms);
+            let mut terms = self.terms.enrolment(false).over(Terms::from(&old), admin.plan.now_ms);
             terms.roles.retain(|_| !self.no_roles);
+            lost_roles.extend(old.roles.difference(&terms.roles).cloned());
             if let Some(lost) =
                 old.roles.difference(&terms.roles).map(String::clone).reduce(|all, it| all + ", " + &it)
             {
                 tell(format_args!("note: {name} loses {lost}"));
             }
             admin
-                .plan(next(&old, Verb::Change(terms)), Some(&old))
+                .plan
+                .change(&old, Verb::Change(terms))
                 .with_context(|| format!("nothing was sent: {name}"))?;
         }
         if label.is_some() {
             admin.check_labels()?;
         }
-        admin.commit(out)
+        admin.commit(out)?;
+        belongings::review_departure(
+            &admin.node,
+            (admin.plan.member, &admin.name),
+            BTreeMap::new(),
+            lost_roles,
+        );
+        Ok(())
     }
 }
 
@@ -73,30 +83,16 @@ impl RemoveUsers {
         for old in &records {
             match old.removed {
                 true => tell(format_args!("note: {}/{} is removed already", admin.name, old.label)),
-                false => admin.plan(next(old, Verb::Remove), Some(old))?,
+                false => admin.plan.change(old, Verb::Remove)?,
             }
         }
         admin.commit(out)?;
         // Only afterwards, so that a user cannot delay its removal by owning much.
         let names = records.iter().map(|it| (it.key, format!("the key of {}/{}", admin.name, it.label)));
-        match belongings::sentences(&admin.node, &names.collect()) {
-            Ok(sentences) if sentences.is_empty() => {}
-            Ok(sentences) => {
-                sentences.iter().for_each(|sentence| tell(format_args!("warning: {sentence}")));
-                tell(
-                    "note: what is the company's should belong to a role: docs/operate/users.md#what-a-role-owns",
-                );
-            }
-            Err(error) => {
-                tell(format_args!("warning: cannot tell what the removed keys still have: {error:#}"));
-            }
-        }
+        let roles = records.iter().flat_map(|it| it.roles.clone()).collect();
+        belongings::review_departure(&admin.node, (admin.plan.member, &admin.name), names.collect(), roles);
         Ok(())
     }
-}
-
-fn next(old: &UserRecord, verb: Verb) -> Payload {
-    Payload { key: old.key, sequence: old.sequence.saturating_add(1), verb }
 }
 
 /// The records of the member's users that `texts` name. A key costs one read, so it works however many users there are.
@@ -105,7 +101,7 @@ fn own_records(admin: &Admin, texts: &[String]) -> Result<Vec<UserRecord>> {
     for text in texts {
         let mut find = || match (key_in(text)?, text.split_once('/')) {
             (Some(key), _) => users::record(&admin.node, &key)?
-                .filter(|record| record.member == admin.member)
+                .filter(|record| record.member == admin.plan.member)
                 .with_context(|| format!("{text} is no user of {}", admin.name)),
             (None, Some((name, _))) if name != admin.name => {
                 bail!("{text:?} is no user of {}, whose admin key this is", admin.name)
@@ -113,7 +109,7 @@ fn own_records(admin: &Admin, texts: &[String]) -> Result<Vec<UserRecord>> {
             (None, named) => {
                 let all = match &mut all {
                     Some(all) => all,
-                    none => none.insert(users::of_member(&admin.node, &admin.member)?),
+                    none => none.insert(users::of_member(&admin.node, &admin.plan.member)?),
                 };
                 users::labelled(all, named.map_or(text, |(_, label)| label)).cloned()
             }
