@@ -4,6 +4,7 @@
 use anyhow::{Result, bail};
 use ledger_types::contract::{self, ContractSetting};
 use ledger_types::{Protocol, PublicKey};
+use txfamilies::dec::AccountId;
 
 use super::client::Connection;
 use super::pages::{Window, read_values};
@@ -43,6 +44,12 @@ pub(super) fn named_by(node: &Connection, text: &str) -> Result<Option<String>> 
     }
     let Ok(key @ PublicKey::Ed25519(_)) = text.to_ascii_lowercase().parse() else { return Ok(None) };
     Ok(known_names(node)?.into_iter().find(|name| contract::signer(name) == key))
+}
+
+/// The name of a contract that has one of these accounts.
+pub(super) fn of_account(node: &Connection, accounts: &[AccountId]) -> Result<Option<String>> {
+    let has_one = |name: &String| accounts.contains(&AccountId::of_key(&contract::signer(name)));
+    Ok(known_names(node)?.into_iter().find(has_one))
 }
 
 /// Reads the proposals first, so that one that is accepted meanwhile is not missed.

@@ -1,7 +1,7 @@
 //! Adds human-readable fields to JSON documents: times in UTC, and summaries of payloads and state values.
 
 use anyhow::{Result, bail, ensure};
-use dgt_client::api::{Receipt, Transaction, U64};
+use dgt_client::api::{Order, Receipt, Transaction, U64};
 use ledger_types::TransactionId;
 use ledger_types::receipt::{self, Event};
 use serde_json::{Value, json};
@@ -95,6 +95,7 @@ pub(super) fn execution_document(execution: &dec::Execution) -> Value {
     let mut document = json!({
         "approved_by": Value::from_iter(approved_by.iter().map(ToString::to_string)),
         "command": instruction.to_string(),
+        "order": order_document(&order_shape(instruction)),
         "time": utc(*time_ms),
         "transaction": TransactionId(*transaction),
     });
@@ -104,6 +105,27 @@ pub(super) fn execution_document(execution: &dec::Execution) -> Value {
     {
         document["amount"] = amount.to_string().into();
         document["to"] = to.to_string().into();
+    }
+    document
+}
+
+/// The fields that the REST interface gives an order. It has no payouts, which get those of a payment.
+pub(super) fn order_shape(instruction: &dec::Instruction) -> Order {
+    let shape = api::order_shape(instruction);
+    match instruction.command() {
+        Some(dec::Command::Payout { to, amount, .. }) => {
+            Order { amount: Some(amount.to_string()), to: Some(to.to_string()), ..shape }
+        }
+        _ => shape,
+    }
+}
+
+/// The fields that an order's verb has. Its sentence stands beside them.
+pub(super) fn order_document(order: &Order) -> Value {
+    let mut document = json!(order);
+    if let Some(fields) = document.as_object_mut() {
+        fields.retain(|name, value| !value.is_null() && !["encoded", "text"].contains(&name.as_str()));
+        fields.extend(order.until_ms.map(|U64(until_ms)| ("until".to_owned(), utc(until_ms).into())));
     }
     document
 }

@@ -12,6 +12,7 @@ use ledger_types::family::FamilyRegistry as _;
 use ledger_types::identity::{self, ALLOWED_KEYS, ANY_KEY, DEFAULT_POLICY, POLICY_PREFIX, ROLE_PREFIX};
 use ledger_types::proto::families::policy::EntryType;
 use ledger_types::proto::families::{PolicyList, RoleList};
+use ledger_types::transfer::permitted_as;
 use ledger_types::user::Group;
 use ledger_types::{Protocol, PublicKey, setting};
 use prost::Message;
@@ -262,11 +263,22 @@ fn warn_unless_enforced(role: &str, defined: &Families) {
     let restricted = families
         .iter()
         .flat_map(|family| family.names.iter().filter(|name| !identity::is_governance(name, family.version)));
+    let (restricted, parts): (Vec<&str>, Vec<&str>) =
+        restricted.copied().partition(|name| permitted_as(Protocol::NEWEST, name) == *name);
+    if let Some(part) = parts.into_iter().find(|name| identity::family_role(name) == role) {
+        let whole = identity::family_role(permitted_as(Protocol::NEWEST, part));
+        eprintln!("warning: the role {role:?} has no effect; the role {whole} applies to {part}");
+        return;
+    }
     let defined_names = defined.external.keys().chain(defined.contracts.keys()).map(String::as_str);
-    let restricted = restricted.copied().chain([sabre::FAMILY]).chain(defined_names);
+    let restricted = restricted.into_iter().chain([sabre::FAMILY]).chain(defined_names);
     let general =
         [identity::TRANSACTOR, identity::BATCH_SIGNER, identity::TRANSACTION_SIGNER].map(str::to_owned);
-    let enforced: Vec<String> = general.into_iter().chain(restricted.map(identity::family_role)).collect();
+    let mut enforced: Vec<String> =
+        general.into_iter().chain(restricted.map(identity::family_role)).collect();
+    // A family with two versions is described twice.
+    let mut seen = HashSet::new();
+    enforced.retain(|name| seen.insert(name.clone()));
     if !enforced.iter().any(|name| name == role) {
         eprintln!("warning: the role {role:?} has no effect; the enforced roles are {}", enforced.join(", "));
     }

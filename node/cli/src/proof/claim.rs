@@ -65,6 +65,10 @@ pub(crate) fn warn_unless_executed(claim: &Value) {
                 "warning: this proves no payment: the transfer id was only approved, offered or cancelled"
             );
         }
+        (Some("offered"), _) => eprintln!(
+            "warning: this proves only that an offer was opened, which moves nothing. `dgt dec transfer --proof` proves \
+             that it was accepted"
+        ),
         (Some(outcome), Some(false)) => eprintln!(
             "warning: this proves only {outcome}. The last approval executes the command: prove that transaction"
         ),

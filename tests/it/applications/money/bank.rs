@@ -1,5 +1,7 @@
 //! A node with a coin, and a user at its shell.
 
+use ledger_types::PrivateKey;
+use ledger_types::signature::Curve;
 use tests::binary::Ran;
 use tests::testnet::Testnet;
 use txfamilies::dec::AccountId;
@@ -71,6 +73,10 @@ impl Bank {
 
     pub(super) fn key(&self, name: &str) -> String {
         self.0.user().read(&format!("{name}.pub"))
+    }
+
+    pub(super) fn private_key(&self, name: &str) -> PrivateKey {
+        dgt_client::parse_key(Curve::Ed25519, &self.0.user().read(&format!("{name}.priv"))).unwrap()
     }
 
     pub(super) fn account(&self, name: &str) -> AccountId {

@@ -3,13 +3,17 @@
 
 mod bank;
 mod blocks;
+mod calls;
+mod claims;
 mod interruptions;
 mod invoices;
 mod lists;
 mod network;
 mod outcomes;
+mod reports;
 mod rest;
 mod roles;
+mod trades;
 #[path = "../../../../txfamilies/tests/families/dec/vectors.rs"]
 mod vectors;
 mod wallet;

@@ -17,7 +17,7 @@ use crate::applications::money::bank::Bank;
 
 impl Bank {
     /// Runs a command in a terminal. When it asks, runs `meanwhile`, and then answers.
-    fn asked(&self, line: &str, meanwhile: &str, answer: &str) -> Ran {
+    pub(super) fn asked(&self, line: &str, meanwhile: &str, answer: &str) -> Ran {
         tools::require("script");
         let mut script =
             self.0.user().command(&format!("script --quiet --return --command '{line}' /dev/null"));

@@ -1,6 +1,8 @@
 //! A node of protocol 5 with a coin. The network's admin key signs alone for its account, and the account of `firm`
 //! needs `maker` and `checker`. All payments go to `bob`.
 
+use std::ffi::OsString;
+
 use ledger_types::setting::PROTOCOL;
 use serde_json::Value;
 use tests::client::Client;
@@ -46,6 +48,13 @@ impl Bank {
         bank.commit(commands.map(|command| Payload::new(command, now_ms()).transaction(admin)));
         bank.user().ok("dgt dec account open --owners 2 maker.pub checker.pub --key firm.priv");
         bank
+    }
+
+    pub(super) fn restart_under(&mut self, wrapper: Vec<OsString>) {
+        self.network.stop(0);
+        self.network.run_under(0, wrapper);
+        self.network.start_node(0);
+        self.network.wait_ready();
     }
 
     pub(super) fn client(&self) -> &Client {

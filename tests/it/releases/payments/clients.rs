@@ -1,6 +1,5 @@
 //! The command and the Python library of the last release, beside today's command.
 
-use std::ffi::OsString;
 use std::sync::mpsc::channel;
 
 use ledger_types::proto::client as proto;
@@ -32,13 +31,6 @@ fn released_user(bank: &Bank) -> User {
     user.with("PYTHONPATH", sources.join("api/python/src"))
 }
 
-fn restart_under(bank: &mut Bank, wrapper: Vec<OsString>) {
-    bank.network.stop(0);
-    bank.network.run_under(0, wrapper);
-    bank.network.start_node(0);
-    bank.network.wait_ready();
-}
-
 #[test]
 #[ignore = "needs the previous release and Python"]
 fn all_clients_repeat_each_others_payments_across_the_upgrade_and_the_vote() {
@@ -61,7 +53,7 @@ fn all_clients_repeat_each_others_payments_across_the_upgrade_and_the_vote() {
     pay_with_each("may");
     repeat_with_each(&["may-1", "may-2", "may-3"], "already paid at");
 
-    restart_under(&mut bank, Vec::new());
+    bank.restart_under(Vec::new());
     bank.vote_for_protocol_6();
     pay_with_each("june");
     new.ok(&format!("{SEND} --tid for-ever --once"));
@@ -100,7 +92,7 @@ fn what_released_clients_paid_is_remembered_on_day_9() {
         [(admin, "rent"), (admin, "fee"), (firm, "weekly")].map(|(payer, tid)| bank.transfer(payer, tid));
 
     let day_9 = tools::at_another_time("+9d");
-    restart_under(&mut bank, day_9.clone());
+    bank.restart_under(day_9.clone());
     let [new, released] = [new, released].map(|user| user.under(day_9.clone()));
     new.refused(&format!("{SEND} --tid fee --once"), "already paid at");
     new.refused(&format!("{BEGIN} --tid for-ever"), "already paid at");

@@ -3,3 +3,4 @@
 mod bank;
 mod clients;
 mod route;
+mod trades;

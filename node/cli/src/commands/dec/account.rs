@@ -5,12 +5,19 @@ use std::io::Write;
 use anyhow::{Result, ensure};
 use clap::{Args, Subcommand};
 use dgt_client::api::AccountSummary;
+use ledger_types::acting::Actor;
+use serde_json::Value;
 use txfamilies::dec::{AccountOptions, Command, Decimal, Order};
 
-use super::reports::{Listing, Whose};
-use super::wallet::{AsKey, AsOwner};
+use super::cautions::warn_of_plain_keys;
+use super::claim;
+use super::lookup::Lookup;
+use super::reports::{Listing, Source, Whose};
+use super::wallet::{AsKey, AsOwner, Wallet};
+use crate::ask::confirm;
 use crate::client::Connection;
 use crate::output::{Cell, Column, DocumentStyle, Row, print_document};
+use crate::users;
 
 const COLUMNS: &[Column] = &[
     Column { key: "account", heading: "ACCOUNT" },
@@ -22,7 +29,8 @@ const COLUMNS: &[Column] = &[
 pub(crate) enum Accounts {
     /// Open an account for the signing key. This is needed only if the account should have owners other than that key.
     Open {
-        /// The number of owners who must sign, followed by the list of all owners. Neither can be changed later.
+        /// The number of owners who must sign, followed by the list of all owners. Neither can be changed later, except by
+        /// a member's `claim`.
         #[arg(long, num_args = 2.., value_names = ["M", "ACCOUNT"])]
         owners: Vec<String>,
         #[command(flatten)]
@@ -37,6 +45,11 @@ pub(crate) enum Accounts {
         #[command(flatten)]
         owner: AsOwner,
     },
+    /// As a member, give your own account or a role's new owners, or vote for another member's claim.
+    ///
+    /// A claim takes as many members' votes as a setting, and at least two. Where one vote changes a setting, the member
+    /// can also complete it alone, by repeating it after 7 days.
+    Claim(claim::Claim),
     /// Show an account with its owners, holds and tokens.
     Show {
         #[command(flatten)]
@@ -79,26 +92,43 @@ impl Accounts {
         match self {
             Self::Open { owners, options, key } => {
                 let wallet = key.wallet()?;
-                wallet.send(
-                    out,
-                    Command::Open { options: options.into(), owners: wallet.node.signers(&owners)? },
-                )
+                let owners = wallet.node.signers(&owners)?;
+                if let Some(owners) = &owners
+                    && is_of_company(&wallet)?
+                    && warn_of_plain_keys(wallet.node, owners)?
+                {
+                    confirm("Open it anyway?")?;
+                }
+                wallet.send(out, Command::Open { options: options.into(), owners })
             }
+            Self::Claim(claim) => claim.run(out),
             Self::Set { options, owner } => {
                 let options = AccountOptions::from(options);
                 ensure!(options != AccountOptions::default(), "pass --limit, --spend-period or --status");
                 owner.wallet()?.send(out, Order::Options(options))
             }
             Self::Show { whose, style } => {
-                let answer = whose.connection.data(&format!("/dec/accounts/{}", whose.id()?), &[])?;
-                print_document(out, style.format, &answer)
+                let account = whose.id()?;
+                let answer: Value = whose.connection.data(&format!("/dec/accounts/{account}"), &[])?;
+                print_document(out, style.format, &answer)?;
+                if answer["claim"].is_null() {
+                    Ok(())
+                } else {
+                    claim::warn_of(Lookup(&whose.connection), account)
+                }
             }
             Self::Id(whose) => Ok(writeln!(out, "{}", whose.id_offline()?)?),
             Self::List { connection, listing } => {
-                listing.print(out, &connection, "/dec/accounts", COLUMNS, row)
+                listing.print(out, &connection, Source::at("/dec/accounts"), COLUMNS, row)
             }
         }
     }
+}
+
+/// Whether the signer's own account is that of a role or a member.
+fn is_of_company(wallet: &Wallet<'_>) -> Result<bool> {
+    Ok(matches!(wallet.key.actor(), Some(Actor::Role { .. }))
+        || users::members(wallet.node.0)?.0.contains(&wallet.key.seen))
 }
 
 fn row(account: &AccountSummary) -> Row {

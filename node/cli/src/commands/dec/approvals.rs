@@ -4,65 +4,189 @@ use std::io::Write;
 
 use anyhow::Result;
 use clap::Args;
-use ledger_types::TransactionId;
+use dgt_client::api::{PendingOrder, U64};
+use ledger_types::{AddressPrefix, TransactionId};
 use serde_json::{Value, json};
-use txfamilies::dec::{AccountId, Coin, DecRecord, Label, Payer, RecordGroup, RecordName};
+use txfamilies::dec::{
+    Account, AccountId, Coin, DecRecord, Hold, Label, Order, Payer, RecordGroup, RecordName, Reuse,
+};
 
+use super::cautions::unpaid_price;
+use super::claim;
+use super::delivery::{call_document, call_shape};
 use super::lookup::Lookup;
+use super::outcome::{Hidden, SignedCommand};
 use super::payers::{approvals_in, begun};
-use crate::client::Connection;
-use crate::output::{DocumentStyle, print_document};
-use crate::pages::Window;
+use super::reports::Whose;
+use crate::ask::tell;
+use crate::names;
+use crate::output::{DocumentStyle, print_document, printable};
+use crate::pages::{Window, read_pages};
+use crate::readable::{order_document, order_shape};
 use dgt::clock::utc;
 
+const OWNER_HELP: &str = "Show only the commands that this owner can still approve";
+
 #[derive(Debug, Args)]
+#[command(mut_arg("account", |account| account.long("owner").value_name("ACCOUNT").help(OWNER_HELP)))]
+#[command(mut_arg("key", |key| key.help("Like --mine, for the private key in this file")))]
+#[command(mut_arg("acting", |acting| acting.help("Like --mine, for this role of the key's member")))]
 pub(crate) struct ShowApprovals {
     /// Show only commands with this transfer id. Different payers may use the same id.
     tid: Option<Label>,
     /// Show only this account's commands [default: the commands of all accounts and of the coin's pools].
     #[arg(long, visible_alias = "from", value_name = "ACCOUNT")]
     by: Option<String>,
+    /// Show only the commands that your key can still approve.
+    #[arg(long, conflicts_with = "account")]
+    mine: bool,
     #[command(flatten)]
-    connection: Connection,
+    owner: Whose,
     #[command(flatten)]
     style: DocumentStyle,
 }
 
+/// Which pending commands are wanted.
+struct Search<'a> {
+    node: Lookup<'a>,
+    coin: Coin,
+    now_ms: u64,
+    tid: Option<Label>,
+    account: Option<AccountId>,
+    owner: Option<AccountId>,
+}
+
 impl ShowApprovals {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
-        let node = Lookup(&self.connection);
-        let (coin, now_ms) = (node.coin()?, node.0.now_ms()?);
-        let prefixes = match node.optional_account(self.by.as_deref())? {
-            Some(account) => vec![RecordName::Account(account).address().into()],
-            None => vec![RecordGroup::Emissions.prefix(), RecordGroup::Accounts.prefix()],
+        let node = Lookup(&self.owner.connection);
+        let search = Search {
+            node,
+            coin: node.coin()?,
+            now_ms: node.0.now_ms()?,
+            tid: self.tid,
+            account: node.optional_account(self.by.as_deref())?,
+            owner: (self.mine || self.owner.is_given()).then(|| self.owner.id()).transpose()?,
         };
-        let mut commands = Vec::new();
-        for prefix in prefixes {
-            node.scan(prefix, &Window::default(), |records| {
-                records.iter().try_for_each(|record| self.collect(record, &coin, now_ms, &mut commands))
-            })?;
+        let mut documents: Vec<Value> =
+            search.commands()?.iter().map(|pending| document(node, pending)).collect::<Result<_>>()?;
+        names::in_fields(node.0, self.style.format, &["approved_by", "command", "payer"], &mut documents);
+        print_document(out, self.style.format, &documents.into())?;
+        // Scripts take each item of the list for something to approve, so claims are not among them.
+        search.warn_of_claims()
+    }
+}
+
+impl Search<'_> {
+    fn commands(&self) -> Result<Vec<PendingOrder>> {
+        let mut found = Vec::new();
+        if self.account.is_none() {
+            self.scan(RecordGroup::Emissions.prefix(), &mut found)?;
         }
-        print_document(out, self.style.format, &commands.into())
+        if self.node.has_lists()? {
+            let pages = self.node.0.client()?.pending_orders(self.account.as_ref(), self.owner.as_ref());
+            read_pages(self.node.0, pages, |orders| {
+                found.extend(orders.into_iter().filter(|it| self.wants(&it.id, &it.approved_by, it.needed)));
+                Ok(())
+            })?;
+        } else {
+            let one = self.account.map(|account| RecordName::Account(account).address().into());
+            self.scan(one.unwrap_or_else(|| RecordGroup::Accounts.prefix()), &mut found)?;
+        }
+        Ok(found)
     }
 
-    fn collect(&self, record: &DecRecord, coin: &Coin, now_ms: u64, commands: &mut Vec<Value>) -> Result<()> {
-        let Some((payer, signers, approvals)) = approvals_in(record, coin) else { return Ok(()) };
+    fn wants(&self, tid: &str, approved_by: &[String], needed: usize) -> bool {
+        // After an appointment has lowered the threshold, a repeated approval executes the command.
+        let can_approve =
+            |owner: AccountId| approved_by.len() >= needed || !approved_by.contains(&owner.to_string());
+        self.tid.as_ref().is_none_or(|wanted| wanted.as_str() == tid) && self.owner.is_none_or(can_approve)
+    }
+
+    /// Reads the payers' records themselves. No route lists the pools' payouts, and released nodes list nothing.
+    fn scan(&self, prefix: AddressPrefix, found: &mut Vec<PendingOrder>) -> Result<()> {
+        let collect = |records: &[DecRecord]| records.iter().try_for_each(|it| self.collect(it, found));
+        self.node.scan(prefix, &Window::default(), collect).map(drop)
+    }
+
+    fn collect(&self, record: &DecRecord, found: &mut Vec<PendingOrder>) -> Result<()> {
+        let Some((payer, signers, approvals)) = approvals_in(record, &self.coin) else { return Ok(()) };
+        if self.owner.is_some_and(|owner| !signers.terms.contains_key(&owner)) {
+            return Ok(());
+        }
         let mut approvals = approvals.clone();
-        approvals.prune(&signers, now_ms);
-        approvals.pending.retain(|tid, _| self.tid.as_ref().is_none_or(|wanted| wanted == tid));
+        approvals.prune(&signers, self.now_ms);
         for (tid, pending) in &approvals.pending {
-            let first = TransactionId(pending.transaction);
-            let request = begun(Lookup(&self.connection), payer, tid, pending)?;
-            commands.push(json!({
-                "approved_by": Value::from_iter(pending.approved_by.keys().map(AccountId::to_string)),
-                "command": request.map_or_else(|why| why.to_string(), |it| it.instruction.to_string()),
-                "lapses": utc(pending.lapses_ms),
-                "needed": signers.needed,
-                "payer": if payer == Payer::Pools { "pools".to_owned() } else { payer.to_string() },
-                "tid": tid.as_str(),
-                "transaction": first.to_string(),
-            }));
+            let approved_by = Vec::from_iter(pending.approved_by.keys().map(AccountId::to_string));
+            if !self.wants(tid.as_str(), &approved_by, signers.needed) {
+                continue;
+            }
+            let request = begun(self.node, payer, tid, pending)?.ok();
+            let mut order = request.as_ref().map(|it| order_shape(&it.instruction));
+            let asked = request.as_ref().and_then(|it| it.instruction.order());
+            if let Some((order, Order::Settle { name, payer, made_by, .. })) = order.as_mut().zip(asked) {
+                let hold = self.node.record::<Hold>(&RecordName::Hold(*payer, name.clone()))?;
+                let hold = hold.filter(|hold| made_by.is_none_or(|id| id == hold.made_by));
+                order.amount = hold.map(|hold| self.coin.amount(hold.units).to_string());
+            }
+            found.push(PendingOrder {
+                account: if payer == Payer::Pools { "pools".to_owned() } else { payer.to_string() },
+                approved_by,
+                call: request.as_ref().and_then(|it| it.call.as_ref()).map(call_shape),
+                id: tid.as_str().to_owned(),
+                lapses_ms: U64(pending.lapses_ms),
+                needed: signers.needed,
+                once: request.is_some_and(|it| it.reuse == Reuse::Never),
+                order,
+                transaction_id: TransactionId(pending.transaction),
+            });
         }
         Ok(())
     }
+
+    fn warn_of_claims(&self) -> Result<()> {
+        let accounts = self.account.map_or_else(|| claim::claimed_accounts(self.node), |it| Ok(vec![it]))?;
+        for account in accounts {
+            if self.is_owned(account)? {
+                claim::warn_of(self.node, account)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Whether the wanted owner, if there is one, is among an account's.
+    fn is_owned(&self, account: AccountId) -> Result<bool> {
+        let Some(owner) = self.owner else { return Ok(true) };
+        let Some(account) = self.node.record::<Account>(&RecordName::Account(account))? else {
+            return Ok(false);
+        };
+        Ok(account.signers(|| self.node.coin())?.terms.contains_key(&owner))
+    }
+}
+
+fn document(node: Lookup<'_>, pending: &PendingOrder) -> Result<Value> {
+    let command = match &pending.order {
+        Some(order) => order.text.clone(),
+        None => {
+            SignedCommand::fetch(node, pending.transaction_id)?.err().unwrap_or(Hidden::Pruned).to_string()
+        }
+    };
+    let transfer = pending.order.as_ref().filter(|order| order.verb == "token_transfer");
+    if let Some(price) = transfer.and_then(|order| order.price.as_ref()) {
+        tell(printable(&format!("warning: {} of {}: {}", pending.id, pending.account, unpaid_price(price))));
+    }
+    let mut document = json!({
+        "approved_by": pending.approved_by,
+        "command": command,
+        "lapses": utc(pending.lapses_ms.0),
+        "needed": pending.needed,
+        "once": pending.once,
+        "order": pending.order.as_ref().map(order_document),
+        "payer": pending.account,
+        "tid": pending.id,
+        "transaction": pending.transaction_id,
+    });
+    if let Some(call) = &pending.call {
+        document["call"] = call_document(call);
+    }
+    Ok(document)
 }

@@ -7,14 +7,17 @@ use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use clap::Args;
 use ledger_types::TransactionId;
 use txfamilies::dec::{
-    AccountId, Coin, Command, Hold, Instruction, Label, Order, Payer, PendingCommand, RecordName,
+    AccountId, Coin, Command, Hold, Instruction, Label, Order, Payer, PendingCommand, RecordName, Trade,
+    is_hold_name,
 };
 
+use super::delivery::{Delivery, call_words};
 use super::lookup::Lookup;
 use super::payers::{EXAMINED, KnownId, Stage};
 use super::standing::{command_line, describe, payer_flag};
 use super::wallet::{AsKey, Wallet};
-use crate::ask::{confirm, tell};
+use crate::ask::tell;
+use crate::names::with_names;
 use crate::output::shell_word;
 use crate::pages::Window;
 use dgt::clock::utc;
@@ -65,24 +68,48 @@ impl Approve {
         let held = pin(node, &coin, &mut request.instruction)?;
         let (count, needed) = (pending.approved_by.len(), transfer.signers.needed);
         let approvers = Vec::from_iter(pending.approved_by.keys().map(AccountId::to_string)).join(", ");
-        tell(request.asks(held.as_deref()));
-        tell(format_args!(
-            "approved by {approvers} ({count} of {needed}); lapses at {}",
-            utc(pending.lapses_ms)
+        let (asks, lapses) = (request.asks(held.as_deref()), utc(pending.lapses_ms));
+        tell(with_names(
+            node.0,
+            &format!("{asks}\napproved by {approvers} ({count} of {needed}); lapses at {lapses}"),
         ));
+        match (&request.call, request.instruction.order()) {
+            (Some(call), _) => tell(call_words(call)),
+            (None, Some(Order::Hold { name, .. })) if is_hold_name(name) => bail!(
+                "nothing was approved: this hold is for one call of a contract, but its first approval does not show \
+                 that call, or this node no longer has it. Its signers can cancel it, and begin again with \
+                 `dgt contract call --pay`"
+            ),
+            (None, _) => {}
+        }
         // After an appointment has lowered the threshold, a repeated approval executes the command.
         ensure!(
             count >= needed || !pending.approved_by.contains_key(&signer),
             "this key has already approved {tid}, which is still pending, {count} of {needed}; another signer must run:\n  {}",
             command_line(node, "approve", transfer.payer, tid)
         );
-        confirm(if count + 1 >= needed { "Approve and execute it?" } else { "Approve it?" })?;
         let mut repeat_with = if named.is_some() { Vec::new() } else { payer_flag(transfer.payer) };
         if self.transaction.is_none() {
             repeat_with.extend(["--transaction".to_owned(), first.to_string()]);
         }
-        Wallet { by, tid: Some(self.tid.clone()), reuse: request.reuse, repeat_with, ..wallet }
-            .send(out, request.instruction)
+        let is_last = count + 1 >= needed;
+        let question = match is_last {
+            true if request.instruction.is_offer() => "Approve and open it?",
+            true => "Approve and execute it?",
+            false => "Approve it?",
+        };
+        let wallet = Wallet {
+            by,
+            tid: Some(self.tid.clone()),
+            reuse: request.reuse,
+            // The call must not run after a mere approval of its hold.
+            now: is_last && request.call.is_some(),
+            repeat_with,
+            question: Some(question),
+            delivery: request.call.map(Delivery::Approved),
+            ..wallet
+        };
+        wallet.send(out, request.instruction)
     }
 }
 
@@ -138,7 +165,11 @@ fn choose<'a>(
 /// Checks the payee as if the command had been typed. A settlement is bound to the hold as it is now, whose amount is
 /// returned: the first signer may have left open which hold of that name is meant.
 fn pin(node: Lookup<'_>, coin: &Coin, instruction: &mut Instruction) -> Result<Option<String>> {
-    let Instruction::Command(command) = instruction else { return Ok(None) };
+    let command = match instruction {
+        Instruction::Command(command) => command,
+        Instruction::Trade(Trade::Offer { buyer, .. }) => return check_payee(node, *buyer).map(|()| None),
+        _ => return Ok(None),
+    };
     match command {
         Command::Order(Order::Settle { name, payer, made_by, .. }) => {
             let hold = node.record::<Hold>(&RecordName::Hold(*payer, name.clone()))?;
@@ -153,13 +184,16 @@ fn pin(node: Lookup<'_>, coin: &Coin, instruction: &mut Instruction) -> Result<O
             | Order::Hold { payee: to, .. }
             | Order::TokenMint { to, .. }
             | Order::TokenTransfer { to, .. },
-        ) => {
-            node.check_owned(*to)?;
-            if !node.has_account(*to)? {
-                tell(format_args!("warning: the payee {to} has no account yet"));
-            }
-        }
+        ) => check_payee(node, *to)?,
         _ => {}
     }
     Ok(None)
+}
+
+fn check_payee(node: Lookup<'_>, payee: AccountId) -> Result<()> {
+    node.check_owned(payee)?;
+    if !node.has_account(payee)? {
+        tell(format_args!("warning: the payee {payee} has no account yet"));
+    }
+    Ok(())
 }

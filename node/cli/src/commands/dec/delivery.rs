@@ -1,28 +1,32 @@
-//! `dgt dec hold --call`: delivery versus payment. One batch has the hold, and a call of the contract that arbitrates it.
+//! The call of a contract that follows a hold in its batch, so that both take effect or neither.
 
 use anyhow::{Context as _, Result, ensure};
+use dgt_client::api::{Base64, HeldCall};
 use ledger_types::contract::{Callee, ContractSetting};
 use ledger_types::nonce;
 use ledger_types::proto::client as proto;
 use ledger_types::receipt::Event;
 use serde::de::IgnoredAny;
+use serde_json::{Value, json};
 use txfamilies::BatchSigner as _;
-use txfamilies::dec::{BalanceChange, Order};
+use txfamilies::dec::{BalanceChange, ContractCall, Order};
 
 use super::lookup::Lookup;
 use super::outcome::SignedCommand;
-use crate::acting::Signer;
+use super::wallet::Wallet;
 use crate::contract_keys;
 use crate::families::unsimulated_call;
+use crate::output::{printable, python_bytes};
 
-pub(super) struct Delivery {
-    name: String,
-    contract: ContractSetting,
-    json: String,
+pub(super) enum Delivery {
+    /// The call of `dgt dec hold --call`, which only its signer has seen.
+    Typed { name: String, contract: ContractSetting, json: String },
+    /// The call after which the hold is named, and which all owners approve with it.
+    Approved(ContractCall),
 }
 
 impl Delivery {
-    pub(super) fn new(node: Lookup<'_>, arbiter: &str, json: String) -> Result<Self> {
+    pub(super) fn typed(node: Lookup<'_>, arbiter: &str, json: String) -> Result<Self> {
         let name = contract_keys::name_in(arbiter).context("--call needs --arbiter contract:NAME")?;
         serde_json::from_str::<IgnoredAny>(&json).context("--call is not JSON")?;
         contract_keys::resolve(node.0, arbiter)?;
@@ -33,36 +37,48 @@ impl Delivery {
             contract.calls.contains(&Callee::Dec),
             "the contract {name} may not call dec, so it cannot settle a hold"
         );
-        Ok(Self { name: name.to_owned(), contract, json })
+        Ok(Self::Typed { name: name.to_owned(), contract, json })
     }
 
-    pub(super) fn json(&self) -> &str {
-        &self.json
+    fn contract(&self) -> &str {
+        let (Self::Typed { name, .. } | Self::Approved(ContractCall { contract: name, .. })) = self;
+        name
+    }
+
+    /// What the hold does not say of the call.
+    pub(super) fn json(&self) -> Option<&str> {
+        if let Self::Typed { json, .. } = self { Some(json) } else { None }
+    }
+
+    pub(super) fn approved(&self) -> Option<&ContractCall> {
+        if let Self::Approved(call) = self { Some(call) } else { None }
     }
 
     pub(super) fn request(&self) -> String {
-        format!("call {}", self.name)
+        format!("call {}", printable(self.contract()))
     }
 
-    /// The call's nonce comes from the hold, so that the same hold always gives the same batch.
-    pub(super) fn sign(&self, key: &Signer, hold: &proto::Transaction) -> Result<proto::Transaction> {
-        let ticket = SignedCommand::of(hold)?.ticket;
-        // A role takes much of a nonce's room.
+    pub(super) fn sign(&self, wallet: &Wallet<'_>, hold: &proto::Transaction) -> Result<proto::Transaction> {
+        let (key, ticket) = (&wallet.key, SignedCommand::of(hold)?.ticket);
+        let (name, contract, json) = match self {
+            Self::Approved(call) => return Ok(wallet.of_library()?.sign_approved_call(&ticket, call)?),
+            Self::Typed { name, contract, json } => (name, contract, json),
+        };
+        // The nonce comes from the hold, so that the same hold always gives the same batch. A role takes much of its room.
         let unique =
             if key.actor().is_some() { &hold.header_signature[..48] } else { &hold.header_signature };
-        let nonce = match ticket.network.filter(|_| self.contract.deadline) {
+        let nonce = match ticket.network.filter(|_| contract.deadline) {
             Some(network) => nonce::expiring(network, ticket.expires_ms(), unique),
             None => unique.to_owned(),
         };
-        let version = self.contract.versions.last().map_or("", String::as_str);
-        let call =
-            unsimulated_call(&self.contract, &self.name, version, self.json.clone().into()).with_nonce(nonce);
+        let version = contract.versions.last().map_or("", String::as_str);
+        let call = unsimulated_call(contract, name, version, json.clone().into()).with_nonce(nonce);
         Ok(key.sign_transaction(&call, &key.public_key())?)
     }
 
     /// What the call did with the hold, according to its events.
     pub(super) fn outcome(&self, hold: &SignedCommand, events: &[Event]) -> String {
-        let (name, payer) = (&self.name, hold.account.to_string());
+        let (name, payer) = (printable(self.contract()), hold.account.to_string());
         let settlement = |change: BalanceChange| {
             let Some(&Order::Hold { payee, .. }) = hold.ticket.instruction.order() else { return None };
             let BalanceChange { account, change, with, verb, .. } = change;
@@ -81,4 +97,33 @@ impl Delivery {
             format!("{name} has neither released nor refunded the hold, so the coins stay in it")
         })
     }
+}
+
+/// The whole of a call, for those who approve it.
+pub(super) fn call_words(ContractCall { contract, version, payload }: &ContractCall) -> String {
+    let (contract, version) = (printable(contract), printable(version));
+    format!(
+        "the coins are for this call of the contract {contract}, version {version}:\n  {}",
+        payload_text(payload)
+    )
+}
+
+pub(super) fn call_shape(call: &ContractCall) -> HeldCall {
+    let ContractCall { contract, version, payload } = call.clone();
+    HeldCall { contract, payload: Base64(payload.into()), version }
+}
+
+/// `payload` has the exact bytes, and `text` is for people.
+pub(super) fn call_document(HeldCall { contract, payload, version }: &HeldCall) -> Value {
+    json!({
+        "contract": printable(contract),
+        "payload": payload,
+        "text": payload_text(&payload.0),
+        "version": printable(version),
+    })
+}
+
+/// The first signer chose the payload, so it must not be able to hide a part of itself.
+fn payload_text(payload: &[u8]) -> String {
+    str::from_utf8(payload).map_or_else(|_| python_bytes(payload), printable)
 }

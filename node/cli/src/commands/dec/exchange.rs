@@ -17,6 +17,7 @@ use serde::de::IgnoredAny;
 use txfamilies::BatchSigner as _;
 use txfamilies::dec::{Decimal, Offer, Order, Reuse};
 
+use super::cautions::check_exchange;
 use super::lookup::{Lookup, unless_pruned};
 use super::token::Lot;
 use super::wallet::{AsOwner, Wallet};
@@ -111,6 +112,7 @@ impl Exchange {
                 price.positive_units(wallet.node.coin()?.charter.decimals).context("--price")?;
                 let to = wallet.node.party(&to)?;
                 let quantity = lot.quantity()?;
+                check_exchange(wallet.node, [wallet.account(), to])?;
                 let order = Order::TokenTransfer { token: lot.token, to, quantity, price: Some(price) };
                 let transfer = wallet.sign(&wallet.ticket(order)?, dgt_client::new_nonce()?)?;
                 eprintln!("{}", terms(wallet.node, &checked(wallet.node, &transfer)?)?);
@@ -134,6 +136,7 @@ fn accept(out: &mut dyn Write, wallet: &Wallet<'_>, file: &Path, deal: &Deal) ->
     let offer = checked(wallet.node, &transfer)?;
     ensure!(offer.buyer == wallet.account(), "the offer is for another account, {}", offer.buyer);
     deal.check(&offer)?;
+    check_exchange(wallet.node, [offer.seller, offer.buyer])?;
     eprintln!("{}", terms(wallet.node, &offer)?);
     eprintln!(
         "the payment is valid until {}; its transfer id is {}",
@@ -149,6 +152,7 @@ fn settle(out: &mut dyn Write, wallet: &Wallet<'_>, file: &Path, deal: &Deal) ->
     let offer = checked(wallet.node, &transfer)?;
     ensure!(offer.transfer.signer == wallet.key.public_key(), "the offer was signed with another key");
     deal.check(&offer)?;
+    check_exchange(wallet.node, [offer.seller, offer.buyer])?;
     let paid = offer.check_payment(&Transaction::from_proto(payment.clone())?);
     paid.map_err(|problem| anyhow!("the payment is refused: {problem}"))?;
     // The same file gives the same batch.

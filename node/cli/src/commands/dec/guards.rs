@@ -42,13 +42,18 @@ pub(super) fn check_own(
         let (payer, flag) = (transfer.payer, payer_flag(transfer.payer).join(" "));
         let theirs = transfer.request(node)?;
         let is_same = theirs.as_ref().is_ok_and(|it| command.repeats(&it.instruction));
+        let is_offer = theirs.as_ref().is_ok_and(|it| it.instruction.is_offer());
         let request = theirs.map_or_else(|why| why.to_string(), |it| it.asks(None));
         match (&transfer.stage, command.command()) {
             // A refusal would let a stranger keep the key from voiding a payment.
             (Stage::Pending(_) | Stage::Used, Some(Command::Cancel)) => {
-                let stage = if matches!(transfer.stage, Stage::Used) { "already used" } else { "pending" };
+                let stage = match transfer.stage {
+                    Stage::Used if is_offer => "an offer of",
+                    Stage::Used => "already used for",
+                    _ => "pending for",
+                };
                 tell(format_args!(
-                    "warning: {tid} is {stage} for {payer}, which this does not cancel: {flag} is missing"
+                    "warning: {tid} is {stage} {payer}, which this does not cancel: {flag} is missing"
                 ));
                 return confirm("Void the id for this key's own account instead?");
             }
@@ -128,12 +133,13 @@ pub(super) fn check_twin(node: Lookup<'_>, own: AccountId, command: &Instruction
     for (payer, tid, first) in waiting.into_iter().take(EXAMINED) {
         let theirs = begun(node, payer, &tid, &first)?;
         if theirs.is_ok_and(|it| command.repeats(&it.instruction)) {
+            let (verb, noun) = if command.is_offer() { ("offers", "offer") } else { ("pays", "payment") };
             tell(format_args!(
-                "warning: this pays from the key's own account, but the same payment is pending for {payer}, and \
+                "warning: this {verb} from the key's own account, but the same {noun} is pending for {payer}, and \
                  stays so. To approve that one instead:\n  {}",
                 command_line(node, "approve", payer, &tid)
             ));
-            return confirm("Pay from the key's own account as well?");
+            return confirm("Use the key's own account as well?");
         }
     }
     Ok(())

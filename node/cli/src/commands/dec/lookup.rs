@@ -4,6 +4,7 @@ use std::path::Path;
 
 use anyhow::{Context as _, Result, ensure};
 use dgt_client::api::{ErrorKind, Receipt};
+use dgt_client::{Error, StatusCode};
 use ledger_types::contract::{self, Callee, ContractSetting};
 use ledger_types::receipt::Event;
 use ledger_types::user::Group;
@@ -55,6 +56,15 @@ impl Lookup<'_> {
 
     pub(super) fn transfer(self, payer: Payer, tid: &Label) -> Result<Transfer> {
         self.0.ask(|node| node.transfer(payer, tid))
+    }
+
+    /// Whether the node has the routes for pending orders and tokens. A released one has not, and a proxy may pass only
+    /// the routes of one.
+    pub(super) fn has_lists(self) -> Result<bool> {
+        self.0.ask(|node| match node.tokens().at_most(1).next_page().transpose() {
+            Err(Error::Unsupported { .. } | Error::Http { status: StatusCode::FORBIDDEN, .. }) => Ok(false),
+            page => page.map(|_| true),
+        })
     }
 
     pub(super) fn coin(self) -> Result<Coin> {

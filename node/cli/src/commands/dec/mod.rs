@@ -3,7 +3,10 @@
 mod account;
 mod approvals;
 mod approve;
+pub(super) mod call_approval;
+mod cautions;
 mod charter;
+mod claim;
 mod delivery;
 mod exchange;
 mod governance;
@@ -16,6 +19,7 @@ mod reports;
 mod sales;
 mod standing;
 mod token;
+mod trade;
 mod transfer;
 mod wallet;
 
@@ -39,7 +43,7 @@ pub(super) enum Dec {
     Approvals(approvals::ShowApprovals),
     /// Show the pending command with a transfer id, and approve it. Asks first in a terminal.
     Approve(approve::Approve),
-    /// Open, change, show and list accounts.
+    /// Open, change, show, list and regain accounts.
     #[command(subcommand)]
     Account(account::Accounts),
     /// Offer an item for sale, and print its id.
@@ -49,7 +53,10 @@ pub(super) enum Dec {
     /// Define, mint, transfer, burn and show the members' tokens.
     #[command(subcommand)]
     Token(token::Tokens),
-    /// Exchange tokens for coins atomically.
+    /// Sell tokens for coins: both move together, once the owners of both accounts have approved.
+    #[command(subcommand)]
+    Trade(trade::Trades),
+    /// Exchange tokens for coins by passing files, between accounts that need one signature each. See also `trade`.
     #[command(subcommand)]
     Exchange(exchange::Exchange),
     #[command(flatten)]
@@ -68,6 +75,7 @@ impl Dec {
             Self::Sell(command) => command.run(out),
             Self::Buy(command) => command.run(out),
             Self::Token(command) => command.run(out),
+            Self::Trade(command) => command.run(out),
             Self::Exchange(command) => command.run(out),
             Self::Governance(command) => command.run(out),
         }

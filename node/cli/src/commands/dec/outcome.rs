@@ -6,8 +6,8 @@ use anyhow::{Context as _, Result};
 use ledger_types::proto::client as proto;
 use ledger_types::{PublicKey, Transaction, TransactionId};
 use txfamilies::dec::{
-    AccountId, BalanceChange, Command, Instruction, Label, Order, Payer, Reuse, Settlement, Tally, Ticket,
-    Trade,
+    AccountId, BalanceChange, Command, ContractCall, Instruction, Label, Order, Payer, Reuse, Settlement,
+    Tally, Ticket, Trade,
 };
 
 use super::lookup::{Lookup, unless_pruned};
@@ -45,6 +45,35 @@ pub(super) struct Request {
     pub(super) payer: Payer,
     pub(super) tid: Option<Label>,
     pub(super) reuse: Reuse,
+    /// The call that a hold is for, if it is known.
+    pub(super) call: Option<ContractCall>,
+}
+
+/// The words for a command that has failed. An offer pays nothing, so it has its own.
+pub(super) struct Failure {
+    pub(super) unknown: &'static str,
+    pub(super) never: &'static str,
+    pub(super) so_far: &'static str,
+    pub(super) open: &'static str,
+}
+
+impl Failure {
+    pub(super) fn of(instruction: &Instruction) -> Self {
+        match instruction.is_offer() {
+            true => Self {
+                unknown: "the outcome is unknown: an earlier offer with this transfer id may have been opened",
+                never: "nothing was offered",
+                so_far: "nothing is offered so far",
+                open: "this offer may still be opened",
+            },
+            false => Self {
+                unknown: "the outcome is unknown: an earlier payment with this transfer id may have been made",
+                never: "nothing was paid",
+                so_far: "nothing is paid so far",
+                open: "this payment may still be made",
+            },
+        }
+    }
 }
 
 /// What a committed command did.
@@ -53,6 +82,8 @@ pub(super) enum Outcome {
     Approval(Tally),
     /// It moved coins or tokens, as the text says.
     Moved(String),
+    /// It opened an offer, which moves nothing.
+    Offered,
     Other,
 }
 
@@ -85,8 +116,8 @@ impl SignedCommand {
     }
 
     pub(super) fn request(&self) -> Request {
-        let Ticket { instruction, tid, reuse, .. } = self.ticket.clone();
-        Request { instruction, payer: self.account.into(), tid, reuse }
+        let Ticket { instruction, tid, reuse, call, .. } = self.ticket.clone();
+        Request { instruction, payer: self.account.into(), tid, reuse, call }
     }
 
     /// Reads the receipt. A node that lags behind first waits for the batch `after`.
@@ -94,6 +125,9 @@ impl SignedCommand {
         let events = node.events(&self.id.to_string(), after)?;
         if let Some(tally) = events.iter().find_map(Tally::of_event) {
             return Ok(Outcome::Approval(tally));
+        }
+        if self.ticket.instruction.is_offer() {
+            return Ok(Outcome::Offered);
         }
         let change = events.iter().find_map(BalanceChange::of).map(|change| change.change);
         Ok(self.request().moved(change.as_deref()).map_or(Outcome::Other, Outcome::Moved))
@@ -114,21 +148,31 @@ impl Request {
         })
     }
 
-    /// What its execution has moved, if it is a payment.
+    /// What its execution has moved, if it is a payment. An offer is executed when its buyer accepts it.
     pub(super) fn moved(&self, held: Option<&str>) -> Option<String> {
         if matches!(self.instruction.order(), Some(Order::Pay { to, .. }) if self.payer == (*to).into()) {
             return Some(format!("nothing was paid: {} is both payer and payee", self.payer));
+        }
+        if let Instruction::Trade(Trade::Offer { buyer, terms, .. }) = &self.instruction {
+            return Some(self.with_tid(format!("sold {terms} from {} to {buyer}", self.payer)));
         }
         let ([_, verb], what) = movement(&self.instruction, self.payer, held)?;
         Some(self.with_tid(format!("{verb} {what}")))
     }
 
     fn with_tid(&self, text: String) -> String {
-        self.tid.iter().fold(text, |text, tid| format!("{text}, transfer id {tid}{}", self.reuse.remark()))
+        // A trade has no other choice.
+        let remark = self.instruction.command().map_or("", |_| self.reuse.remark());
+        self.tid.iter().fold(text, |text, tid| format!("{text}, transfer id {tid}{remark}"))
     }
 }
 
-/// Whether a command moves coins or tokens.
+/// Whether an instruction is one side of an exchange by files. By itself, it gives the tokens away.
+pub(super) fn has_price(instruction: &Instruction) -> bool {
+    matches!(instruction.order(), Some(Order::TokenTransfer { price: Some(_), .. }))
+}
+
+/// Whether a command moves coins or tokens, or lets a buyer move them.
 pub(super) fn is_payment(instruction: &Instruction, account: AccountId) -> bool {
     movement(instruction, account.into(), None).is_some()
 }

@@ -135,6 +135,7 @@ impl KnownId {
             Stage::Used => {
                 let transfer = node.transfer(self.payer, &self.tid)?;
                 let execution = transfer.execution.as_ref().filter(|_| transfer.cancellation.is_none());
+                let execution = execution.or(transfer.offer.as_ref());
                 Ok(execution.map(|it| standing::executed(&transfer, it)).ok_or(Hidden::Pruned))
             }
         }

@@ -49,7 +49,7 @@ pub(crate) enum Payments {
     /// deadline.
     Refund(Settle),
     /// Withdraw your approval of a pending command. If the account needs only one signature, this instead voids every
-    /// signed command that has the given transfer id.
+    /// signed command that has the given transfer id. Any one owner can close an open offer in this way.
     Cancel {
         /// The transfer id.
         tid: Label,
@@ -96,7 +96,7 @@ impl Payments {
                 if let (Some(arbiter), Some(json)) = (&arbiter, call) {
                     // The call must not run after a mere approval of the hold.
                     wallet.now = true;
-                    wallet.delivery = Some(Delivery::new(wallet.node, arbiter, json)?);
+                    wallet.delivery = Some(Delivery::typed(wallet.node, arbiter, json)?);
                 }
                 let payee = wallet.node.party(&payee)?;
                 let arbiter = wallet.node.optional_party(arbiter.as_deref())?;

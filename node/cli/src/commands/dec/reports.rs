@@ -6,16 +6,18 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Result, bail, ensure};
 use clap::{Args, Subcommand};
 use dgt_client::api::BalanceChange;
-use ledger_types::PublicKey;
 use ledger_types::signature::Curve;
+use ledger_types::{Protocol, PublicKey};
 use serde::de::DeserializeOwned;
 use serde_json::json;
-use txfamilies::dec::{Account, AccountId, Decimal, NAMESPACE, RecordName, Supply};
+use txfamilies::dec::{Account, AccountId, Decimal, NAMESPACE, RecordName, Supply, TokenId};
 
 use super::lookup::{Lookup, direct_account, direct_key};
 use crate::acting::Signer;
 use crate::client::Connection;
+use crate::families::require_protocol;
 use crate::member_ids::{as_id, as_id_if_known};
+use crate::names;
 use crate::output::{
     Cell, Column, DocumentFormat, DocumentStyle, Format, List, ListStyle, Row, print_document, printable,
 };
@@ -31,6 +33,7 @@ const HISTORY: &[Column] = &[
     Column { key: "with", heading: "WITH" },
     Column { key: "transaction_id", heading: "TRANSACTION" },
     Column { key: "tid", heading: "TRANSFER_ID" },
+    Column { key: "item", heading: "ITEM" },
 ];
 
 #[derive(Debug, Subcommand)]
@@ -53,6 +56,9 @@ pub(crate) enum Reports {
         /// apostrophe. The other formats always have the exact id.
         #[arg(long)]
         ids: bool,
+        /// List the changes to the account's holding of this token instead. They begin with protocol 6.
+        #[arg(long)]
+        token: Option<TokenId>,
     },
     /// Show the coin's details, including its supply and pools.
     Supply {
@@ -84,6 +90,11 @@ pub(crate) struct Whose {
 impl Whose {
     pub(super) fn id(&self) -> Result<AccountId> {
         self.id_by(as_id)
+    }
+
+    /// Whether any of the arguments was given.
+    pub(super) fn is_given(&self) -> bool {
+        self.account.is_some() || self.key.is_some() || self.acting.is_some()
     }
 
     /// Like [`Self::id`], but a key's account is given without a node, too.
@@ -121,18 +132,36 @@ pub(crate) struct Listing {
     pub(super) style: ListStyle,
 }
 
+/// The route that has a list.
+#[derive(Clone, Copy)]
+pub(super) struct Source<'a> {
+    pub(super) path: &'a str,
+    pub(super) query: Option<(&'a str, &'a str)>,
+    /// The keys of the columns in which a terminal shows names for accounts.
+    pub(super) named: &'a [&'a str],
+}
+
+impl<'a> Source<'a> {
+    pub(super) fn at(path: &'a str) -> Self {
+        Self { path, query: None, named: &[] }
+    }
+}
+
 impl Listing {
     pub(super) fn print<T: DeserializeOwned>(
         self,
         out: &mut dyn Write,
         connection: &Connection,
-        path: &str,
+        source: Source<'_>,
         columns: &'static [Column],
-        row: fn(&T) -> Row,
+        row: impl Fn(&T) -> Row,
     ) -> Result<()> {
-        let mut list = List::new(out, self.style.format, columns);
-        let end = read_list(connection, path, &[], &self.window.printed(self.style.format), |items| {
-            list.print(&Vec::from_iter(items.iter().map(row)))
+        let format = self.style.format;
+        let (mut list, window) = (List::new(out, format, columns), self.window.printed(format));
+        let end = read_list(connection, source.path, source.query.as_slice(), &window, |items| {
+            let named = (0..columns.len()).filter(|at| source.named.contains(&columns[*at].key));
+            let rows = Vec::from_iter(items.iter().map(&row));
+            list.print(&named.fold(rows, |rows, at| names::in_column(connection, format, at, rows)))
         })?;
         end.finish(list)
     }
@@ -142,15 +171,8 @@ impl Reports {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
         match self {
             Self::Balance { whose, style } => balance(out, &whose, style.format),
-            Self::History { whose, listing, ids } => {
-                let path = format!("/dec/accounts/{}/history", whose.id()?);
-                let (columns, row): (_, fn(&BalanceChange) -> Row) = match (listing.style.format, ids) {
-                    // Scripts count the columns of CSV.
-                    (Format::Csv, false) => (&HISTORY[..HISTORY.len() - 1], history_row),
-                    (Format::Csv, true) => (HISTORY, |entry| with_id(entry, entry.tid.as_deref().map(inert))),
-                    _ => (HISTORY, |entry| with_id(entry, entry.tid.clone())),
-                };
-                listing.print(out, &whose.connection, &path, columns, row)
+            Self::History { whose, listing, ids, token } => {
+                history(out, &whose, listing, ids, token.as_ref())
             }
             Self::Supply { check: true, connection, style } => {
                 check_supply(out, Lookup(&connection), style.format)
@@ -173,22 +195,47 @@ fn balance(out: &mut dyn Write, whose: &Whose, format: DocumentFormat) -> Result
     }
 }
 
-fn history_row(entry: &BalanceChange) -> Row {
+fn history(
+    out: &mut dyn Write,
+    whose: &Whose,
+    listing: Listing,
+    has_ids: bool,
+    token: Option<&TokenId>,
+) -> Result<()> {
+    let (node, format) = (&whose.connection, listing.style.format);
+    if let Some(token) = token {
+        require_protocol(node, Protocol::V6, "the history of a token needs")?;
+        // A released node stops at the vote, and would answer with the history of the coins.
+        node.ask(|node| node.token(token))?;
+    }
+    let left_out = match (token, format) {
+        (Some(_), _) => 0,
+        // Scripts count the columns of CSV.
+        (None, Format::Csv) if !has_ids => 2,
+        (None, _) => 1,
+    };
+    let columns = &HISTORY[..HISTORY.len() - left_out];
+    let (path, token) = (format!("/dec/accounts/{}/history", whose.id()?), token.map(TokenId::to_string));
+    let source = Source { path: &path, query: token.as_deref().map(|it| ("token", it)), named: &["with"] };
+    listing
+        .print(out, node, source, columns, |entry| history_row(entry, format).take(columns.len()).collect())
+}
+
+fn history_row(entry: &BalanceChange, format: Format) -> impl Iterator<Item = Cell> + use<> {
     let texts =
         [&utc(entry.time_ms.0), &entry.change, &entry.balance, &entry.verb, &entry.with].map(Cell::shown);
-    texts.into_iter().chain([Cell::id(&entry.transaction_id)]).collect()
+    let chosen = [&entry.tid, &entry.item].map(|text| chosen_text(text.as_deref(), format));
+    texts.into_iter().chain([Cell::id(&entry.transaction_id)]).chain(chosen)
 }
 
-fn with_id(entry: &BalanceChange, tid: Option<String>) -> Row {
-    let mut row = history_row(entry);
-    row.push(Cell::Json(tid.into()));
-    row
-}
-
-/// Any payer chooses the ids in a payee's history, so neither a spreadsheet nor a terminal may execute one.
-fn inert(tid: &str) -> String {
-    let is_formula = tid.trim_start().starts_with(['=', '+', '-', '@']);
-    format!("{}{}", if is_formula { "'" } else { "" }, printable(tid))
+/// A text that another account chose, such as a payer's transfer id. Neither a spreadsheet nor a terminal may execute
+/// one in CSV.
+pub(super) fn chosen_text(text: Option<&str>, format: Format) -> Cell {
+    let inert = |text: &str| {
+        let is_formula = text.trim_start().starts_with(['=', '+', '-', '@']);
+        format!("{}{}", if is_formula { "'" } else { "" }, printable(text))
+    };
+    Cell::Json(if format == Format::Csv { text.map(inert).into() } else { text.into() })
 }
 
 fn check_supply(out: &mut dyn Write, node: Lookup<'_>, format: DocumentFormat) -> Result<()> {

@@ -2,11 +2,11 @@
 
 use dgt_client::Standing;
 use txfamilies::dec::{
-    Command, Execution, Instruction, Label, Payer, Reuse, Tally, Transfer, TransferStatus,
+    Command, Execution, Instruction, Label, Payer, Reuse, Tally, Trade, Transfer, TransferStatus,
 };
 
 use super::lookup::Lookup;
-use super::outcome::Request;
+use super::outcome::{Request, has_price};
 use crate::output::shell_word;
 use dgt::clock::utc;
 
@@ -46,6 +46,7 @@ pub(super) fn executed(transfer: &Transfer, execution: &Execution) -> Request {
         payer: transfer.payer,
         tid: Some(transfer.tid.clone()),
         reuse,
+        call: None,
     }
 }
 
@@ -57,6 +58,7 @@ pub(super) fn pending(transfer: &Transfer) -> Option<Request> {
         payer: transfer.payer,
         tid: Some(transfer.tid.clone()),
         reuse: pending.reuse,
+        call: pending.call,
     })
 }
 
@@ -87,6 +89,9 @@ pub(super) fn explain(
             )
         }
         Standing::Executed(execution) => explain_execution(transfer, execution, sent),
+        Standing::Cancelled(_) if let Some(opening) = &transfer.offer => {
+            explain_offer(transfer, opening, sent)
+        }
         Standing::Cancelled(cancellation) => {
             let (from, until) = (utc(cancellation.time_ms), utc(transfer.free_ms));
             let cancelled =
@@ -97,18 +102,40 @@ pub(super) fn explain(
             }
         }
         Standing::Pending(first) => explain_pending(node, transfer, first.tally(), sent),
-        Standing::Offered(opening) => {
-            format!(
-                "{tid} is {}, and has moved nothing: {}",
-                status(transfer),
-                executed(transfer, opening).asks(None)
-            )
-        }
+        Standing::Offered(opening) => explain_offer(transfer, opening, sent),
         Standing::Unknown => format!(
             "the outcome is unknown: {payer} used the transfer id {tid} earlier, but this node cannot tell for what. \
              Ask one with a longer history, and do not pay under another id"
         ),
     })
+}
+
+/// Says how an offer stands that was not accepted.
+fn explain_offer(transfer: &Transfer, opening: &Execution, sent: Option<&Instruction>) -> String {
+    let (tid, what) = (&transfer.tid, executed(transfer, opening).asks(None));
+    let state = match (&transfer.cancellation, transfer.status()) {
+        (Some(cancellation), _) => format!("was cancelled at {}", utc(cancellation.time_ms)),
+        (None, TransferStatus::Expired) => "has expired".to_owned(),
+        (None, _) => format!("is open since {}", utc(opening.time_ms)),
+    };
+    let standing = format!("the offer {tid} {state}, and has moved nothing: {what}");
+    match sent.filter(|sent| !sent.is_cancel()) {
+        Some(other) if !other.repeats(&opening.instruction) => {
+            format!("this command was NOT executed, and needs another transfer id: {standing}")
+        }
+        Some(_) if transfer.status() != TransferStatus::Offered => {
+            format!("{standing}\nits id is used for ever, so a new offer needs another")
+        }
+        _ => standing,
+    }
+}
+
+/// The status of the offer that an acceptance is for, if that is no longer open. A node that does not answer leaves it at
+/// the ledger's own rejection.
+fn closed_offer(node: Lookup<'_>, instruction: &Instruction) -> Option<&'static str> {
+    let Instruction::Trade(Trade::Accept { seller, offer, .. }) = instruction else { return None };
+    let transfer = node.transfer((*seller).into(), offer).ok()?;
+    (transfer.offer.is_some() && transfer.status() != TransferStatus::Offered).then(|| status(&transfer))
 }
 
 fn explain_pending(
@@ -122,15 +149,29 @@ fn explain_pending(
     let what = request.as_ref().map(|request| format!(": {}", request.asks(None))).unwrap_or_default();
     let state = format!("{tid} is still pending, {} of {}{what}", tally.approvals, tally.needed);
     let line = |verb: &str| command_line(node, verb, *payer, tid);
+    let first = request.map(|request| request.instruction);
+    let other = sent.filter(|sent| first.as_ref().is_some_and(|first| !sent.repeats(first)));
     match sent {
-        Some(cancel) if cancel.is_cancel() => {
-            format!(
-                "{state}\nit can be paid until each signer who has approved it has run:\n  {}",
-                line("cancel")
-            )
-        }
-        Some(other) if request.is_some_and(|request| !other.repeats(&request.instruction)) => format!(
+        _ if let Some(status) = first.as_ref().and_then(|first| closed_offer(node, first)) => format!(
+            "{state}\nits offer is {status}, so it can no longer pay. It lapses, or each signer withdraws it by:\n  {}",
+            line("cancel")
+        ),
+        Some(cancel) if cancel.is_cancel() => format!(
+            "{state}\nit can be {} until each signer who has approved it has run:\n  {}",
+            if first.as_ref().is_some_and(Instruction::is_offer) { "opened" } else { "paid" },
+            line("cancel")
+        ),
+        _ if sent.into_iter().chain(&first).any(has_price) => format!(
+            "{state}\nthat is no exchange: it would take effect without the buyer's payment. Its signers withdraw it \
+             by:\n  {}",
+            line("cancel")
+        ),
+        _ if other.is_some() => format!(
             "{state}\nthis command differs from that one, and was not counted. If that one is right, approve it by:\n  {}",
+            line("approve")
+        ),
+        Some(offer) if offer.is_offer() && sent != first.as_ref() => format!(
+            "{state}\nthis command has another end, and was not counted. If that one is right, approve it by:\n  {}",
             line("approve")
         ),
         _ => format!(
@@ -154,11 +195,18 @@ fn explain_execution(transfer: &Transfer, execution: &Execution, sent: Option<&I
         Some(cancel) if cancel.is_cancel() => {
             format!("too late to cancel: already {done} at {time}: {what}")
         }
+        // An offer is accepted only once, under whichever id.
+        Some(trade @ Instruction::Trade(_)) if !trade.repeats(&execution.instruction) => format!(
+            "this command was NOT executed, and needs another id in --tid. {} belongs to a different one, of {time}: \
+             {what}",
+            transfer.tid
+        ),
         Some(other) if !other.repeats(&execution.instruction) => format!(
             "this command was NOT executed. {} belongs to a different one, of {time}: {what}\n\
              check whether that was for the same invoice, before you pay under another id",
             transfer.tid
         ),
+        _ if execution.instruction.is_offer() => format!("the offer was accepted and paid at {time}: {what}"),
         _ => format!("already {done} at {time}, and not {done} again: {what}"),
     }
 }

@@ -4,14 +4,17 @@ use std::io::Write;
 
 use anyhow::{Context as _, Result};
 use clap::{Args, Subcommand};
-use serde_json::json;
-use txfamilies::dec::{DecRecord, Decimal, Label, Order, Quantity, RecordGroup, TokenId, TokenKind};
+use dgt_client::api::TokenHolder;
+use serde_json::{Value, json};
+use txfamilies::dec::{
+    DecRecord, Decimal, Holding, Label, Order, Quantity, RecordGroup, RecordKind as _, TokenId, TokenKind,
+};
 
 use super::lookup::Lookup;
-use super::reports::Listing;
+use super::reports::{Listing, Source};
 use super::wallet::AsOwner;
 use crate::client::Connection;
-use crate::output::{Cell, Column, DocumentStyle, List, Row, print_document};
+use crate::output::{Cell, Column, DocumentStyle, Format, List, Row, print_document};
 
 const TOKENS: &[Column] = &[
     Column { key: "token", heading: "TOKEN" },
@@ -21,6 +24,14 @@ const TOKENS: &[Column] = &[
 ];
 const ITEMS: &[Column] =
     &[Column { key: "item", heading: "ITEM" }, Column { key: "holder", heading: "HOLDER" }];
+const HOLDERS: &[Column] =
+    &[Column { key: "holder", heading: "HOLDER" }, Column { key: "amount", heading: "AMOUNT" }];
+/// For scripts that expect the columns of [`ITEMS`] whatever the token's kind.
+const HOLDERS_AS_ITEMS: &[Column] = &[
+    Column { key: "item", heading: "ITEM" },
+    Column { key: "holder", heading: "HOLDER" },
+    Column { key: "amount", heading: "AMOUNT" },
+];
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Tokens {
@@ -76,9 +87,19 @@ pub(crate) enum Tokens {
         #[command(flatten)]
         style: DocumentStyle,
     },
-    /// List all tokens, or the items of a unique token.
+    /// List the accounts that have some of a token, with their amounts.
+    #[command(mut_arg("reverse", |reverse| reverse.hide(true)))]
+    Holders {
+        /// The token's id.
+        token: TokenId,
+        #[command(flatten)]
+        connection: Connection,
+        #[command(flatten)]
+        listing: Listing,
+    },
+    /// List all tokens, or who has one of them.
     List {
-        /// List the items of the unique token with this id.
+        /// List the items of this token if it is unique, and otherwise its holders.
         token: Option<TokenId>,
         #[command(flatten)]
         connection: Connection,
@@ -132,6 +153,10 @@ impl Tokens {
                 owner.wallet()?.send(out, Order::TokenBurn { quantity: lot.quantity()?, token: lot.token })
             }
             Self::Show { token, connection, style } => show(out, Lookup(&connection), &token, style),
+            Self::Holders { token, connection, listing } => {
+                let node = Lookup(&connection);
+                holders(out, node, &node.token(&token)?.id, listing, HOLDERS)
+            }
             Self::List { token, connection, listing } => list(out, Lookup(&connection), token, listing),
         }
     }
@@ -151,14 +176,50 @@ fn show(out: &mut dyn Write, node: Lookup<'_>, id: &TokenId, style: DocumentStyl
 }
 
 fn list(out: &mut dyn Write, node: Lookup<'_>, token: Option<TokenId>, listing: Listing) -> Result<()> {
-    let (prefix, columns) = match token {
-        Some(token) => (RecordGroup::Items.prefix_within(&node.token(&token)?.id), ITEMS),
+    let (prefix, columns) = match token.map(|id| node.token(&id)).transpose()? {
+        Some(token) if token.kind == TokenKind::Unique => {
+            (RecordGroup::Items.prefix_within(&token.id), ITEMS)
+        }
+        Some(token) => {
+            let columns = if listing.style.format == Format::Default { HOLDERS } else { HOLDERS_AS_ITEMS };
+            return holders(out, node, &token.id, listing, columns);
+        }
         None => (RecordGroup::Tokens.prefix(), TOKENS),
     };
     let mut list = List::new(out, listing.style.format, columns);
     let window = listing.window.printed(listing.style.format);
     let end =
         node.scan(prefix, &window, |records| list.print(&Vec::from_iter(records.iter().filter_map(row))))?;
+    end.finish(list)
+}
+
+fn holders(
+    out: &mut dyn Write,
+    node: Lookup<'_>,
+    token: &TokenId,
+    listing: Listing,
+    columns: &'static [Column],
+) -> Result<()> {
+    let row = |account: String, amount: String| {
+        let cell = |column: &Column| match column.key {
+            "holder" => Cell::shown(&account),
+            "amount" => Cell::shown(&amount),
+            _ => Cell::Json(Value::Null),
+        };
+        Vec::from_iter(columns.iter().map(cell))
+    };
+    if node.has_lists()? {
+        let source =
+            Source { path: &format!("/dec/tokens/{token}/holders"), query: None, named: &["holder"] };
+        let row = |holder: &TokenHolder| row(holder.account.clone(), holder.amount.clone());
+        return listing.print(out, node.0, source, columns, row);
+    }
+    // A released node cannot search, so `--limit` counts the holdings of all tokens.
+    let mut list = List::new(out, listing.style.format, columns);
+    let end = node.scan(RecordGroup::Holdings.prefix(), &listing.window, |records| {
+        let holdings = records.iter().filter_map(Holding::of).filter(|holding| holding.token == *token);
+        list.print(&Vec::from_iter(holdings.map(|it| row(it.account.to_string(), it.amount().to_string()))))
+    })?;
     end.finish(list)
 }
 

@@ -8,6 +8,7 @@ use ledger_types::TransactionId;
 use serde_json::{Value, json};
 use txfamilies::dec::{AccountId, Label, Payer, Reuse, Transfer, TransferRecord, TransferStatus};
 
+use super::delivery::{call_document, call_shape};
 use super::lookup::Lookup;
 use super::reports::Whose;
 use super::standing::status;
@@ -15,7 +16,7 @@ use super::wallet::check_spelling;
 use crate::ask::tell;
 use crate::output::{DocumentFormat, DocumentStyle, print_document};
 use crate::proof::{fetch_proof, fetch_state_proof};
-use crate::readable::execution_document;
+use crate::readable::{execution_document, order_document, order_shape};
 use dgt::clock::utc;
 
 #[derive(Debug, Args)]
@@ -35,7 +36,7 @@ pub(crate) struct ShowTransfer {
     style: DocumentStyle,
 }
 
-const BY_HELP: &str = "The account that pays [default: the key's account]";
+const BY_HELP: &str = "The account that pays, or offers [default: the key's account]";
 
 impl ShowTransfer {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
@@ -79,10 +80,12 @@ fn document(transfer: &Transfer) -> Value {
     let pending = transfer.pending.as_ref().map(|pending| {
         json!({
             "approved_by": Value::from_iter(pending.approved_by.iter().map(AccountId::to_string)),
+            "call": pending.call.as_ref().map(|call| call_document(&call_shape(call))),
             "command": pending.instruction.as_ref().map(ToString::to_string),
             "lapses": utc(pending.lapses_ms),
             "needed": pending.needed,
             "once": pending.reuse == Reuse::Never,
+            "order": pending.instruction.as_ref().map(|it| order_document(&order_shape(it))),
             "transaction": pending.transaction,
         })
     });
@@ -93,6 +96,7 @@ fn document(transfer: &Transfer) -> Value {
         "cancellation": cancellation,
         "execution": transfer.execution.as_ref().map(execution_document),
         "free_from": (transfer.free_ms > 0 && !once).then(|| utc(transfer.free_ms)),
+        "offer": transfer.offer.as_ref().map(execution_document),
         "once": once,
         "payer": if transfer.payer == Payer::Pools { "pools".to_owned() } else { transfer.payer.to_string() },
         "pending": pending,

@@ -12,16 +12,18 @@ use ledger_types::Protocol;
 use ledger_types::proto::client as proto;
 use txfamilies::BatchSigner as _;
 use txfamilies::dec::{
-    Account, AccountId, Instruction, Label, Payer, Payload, RecordName, Reuse, Tally, Ticket, Transfer,
-    Violation,
+    Account, AccountId, ContractCall, Instruction, Label, Payer, Payload, RecordName, Reuse, Tally, Ticket,
+    Trade, Transfer, Violation,
 };
 
+use super::cautions;
 use super::delivery::Delivery;
 use super::guards::{check_own, check_twin};
 use super::lookup::Lookup;
-use super::outcome::{Outcome, SignedCommand, is_payment};
+use super::outcome::{Failure, Outcome, SignedCommand, has_price, is_payment};
 use super::payers::has_records;
 use super::standing::{self, command_line};
+use super::trade::acceptance_line;
 use crate::acting::Signer;
 use crate::ask::{confirm, tell};
 use crate::attempt::{AlreadyDone, Attempt, Run, Token};
@@ -116,7 +118,9 @@ pub(super) struct Wallet<'a> {
     pub(super) wait: Duration,
     /// The arguments that a safe repeat of the command needs besides its own.
     pub(super) repeat_with: Vec<String>,
-    /// The call that follows the command in its batch.
+    /// What a person is asked in any case, after all warnings.
+    pub(super) question: Option<&'static str>,
+    /// The call that follows a hold. With `now`, it is in the same batch.
     pub(super) delivery: Option<Delivery>,
 }
 
@@ -132,6 +136,7 @@ impl<'a> Wallet<'a> {
             valid: Payload::DEFAULT_VALID,
             wait: Duration::from_secs(signing.wait),
             repeat_with: Vec::new(),
+            question: None,
             delivery: None,
         })
     }
@@ -151,16 +156,20 @@ impl<'a> Wallet<'a> {
     }
 
     pub(super) fn send(&self, out: &mut dyn Write, command: impl Into<Instruction>) -> Result<()> {
-        let mut ticket = self.ticket(command)?;
+        let command = command.into();
         ensure!(
-            self.reuse == Reuse::AfterAWeek || ticket.instruction.is_order(),
+            self.reuse == Reuse::AfterAWeek || command.is_order(),
             "--once is only for an account's orders; the transfer id of a payout works once in 7 days"
         );
         if let (Some(tid), None, Some(Payer::Account(_))) =
-            (&self.tid, self.by, Payer::of(&ticket.instruction, self.account()))
+            (&self.tid, self.by, Payer::of(&command, self.account()))
         {
-            check_own(self.node, &self.key, tid, &ticket.instruction, self.reuse)?;
+            check_own(self.node, &self.key, tid, &command, self.reuse)?;
         }
+        let caution = cautions::tell_of_order(self, &command)?;
+        self.question.or(caution).map_or(Ok(()), confirm)?;
+        // Only now, because a person may have taken longer than a signed command is valid.
+        let mut ticket = self.ticket(command)?;
         if self.tid.is_some() {
             in_flight::repeat_with(&self.repeat_with);
         }
@@ -187,7 +196,7 @@ impl<'a> Wallet<'a> {
             other => format!("{other:?}"),
         };
         let mut intent = format!("dec {:?} {signer} {account} {requested}", ticket.network);
-        intent.extend(self.delivery.as_ref().map(Delivery::json));
+        intent.extend(self.delivery.as_ref().and_then(Delivery::json));
         if let Some(tid) = &self.tid {
             return Attempt::with_token(&intent, tid.as_str());
         }
@@ -211,7 +220,7 @@ impl<'a> Wallet<'a> {
         Ok(attempt)
     }
 
-    fn of_library(&self) -> Result<dgt_client::Wallet> {
+    pub(super) fn of_library(&self) -> Result<dgt_client::Wallet> {
         let Signer { key, seen, .. } = self.key.clone();
         let signer = self.node.0.client()?.signer_seen_as(key, seen, self.key.actor().cloned());
         let mut wallet = dgt_client::Wallet::new(signer).waiting_for(LOOKUP_PATIENCE);
@@ -224,7 +233,11 @@ impl<'a> Wallet<'a> {
     pub(super) fn ticket(&self, command: impl Into<Instruction>) -> Result<Ticket> {
         let ticket =
             self.of_library()?.ticket(command.into(), self.tid.clone(), self.node.0.signing_ms()?)?;
-        Ok(Ticket { now: self.now, valid: self.valid, ..ticket })
+        Ok(Ticket { now: self.now, valid: self.valid, call: self.approved_call().cloned(), ..ticket })
+    }
+
+    pub(super) fn approved_call(&self) -> Option<&ContractCall> {
+        self.delivery.as_ref().and_then(Delivery::approved)
     }
 
     pub(super) fn sign(&self, ticket: &Ticket, nonce: String) -> Result<proto::Transaction> {
@@ -240,10 +253,12 @@ impl<'a> Wallet<'a> {
     ) -> Result<()> {
         let commands = transactions.iter().map(SignedCommand::of).collect::<Result<Vec<_>>>()?;
         let requests = commands.iter().map(|command| command.request().asks(None));
-        let what = Vec::from_iter(requests.chain(self.delivery.as_ref().map(Delivery::request))).join("; ");
-        let call = self.delivery.as_ref().map(|delivery| delivery.sign(&self.key, &transactions[0]));
-        let call = self.delivery.as_ref().zip(call.transpose()?);
-        transactions.extend(call.iter().map(|(_, call)| call.clone()));
+        let what =
+            Vec::from_iter(requests.chain(self.delivery.iter().filter(|_| self.now).map(Delivery::request)));
+        let what = what.join("; ");
+        let call =
+            self.delivery.as_ref().map(|delivery| delivery.sign(self, &transactions[0])).transpose()?;
+        transactions.extend(call.clone().filter(|_| self.now));
         let orders = attempt.as_ref().and_then(|attempt| attempt.orders.clone());
         let posted = match attempt {
             Some(attempt) => {
@@ -276,13 +291,34 @@ impl<'a> Wallet<'a> {
         if let Err(error) = commands.iter().try_for_each(|command| self.report(out, command, &id)) {
             tell(format_args!("warning: cannot tell whether more approvals are needed: {error:#}"));
         }
-        if let Some((delivery, call)) = call {
-            match self.node.events(&call.header_signature, Some(&id)) {
-                Ok(events) => tell(delivery.outcome(&commands[0], &events)),
-                Err(error) => {
-                    tell(format_args!("warning: cannot tell whether the hold is settled: {error:#}"));
-                }
-            }
+        match self.delivery.as_ref().zip(call) {
+            Some((delivery, call)) => self.finish_call(out, (&commands[0], id), delivery, call),
+            None => Ok(()),
+        }
+    }
+
+    /// Says what the call did with a hold that is committed in `batch`.
+    fn finish_call(
+        &self,
+        out: &mut dyn Write,
+        (hold, mut batch): (&SignedCommand, String),
+        delivery: &Delivery,
+        call: proto::Transaction,
+    ) -> Result<()> {
+        let id = call.header_signature.clone();
+        if !self.now {
+            // Another owner's approval may have come in between, so that this one was the last.
+            let Ok(Outcome::Moved(_)) = hold.outcome(self.node, Some(&batch)) else { return Ok(()) };
+            let late = self.key.round_of(vec![call], 1)?;
+            batch.clone_from(&late.header_signature);
+            submit::post(out, self.node.0, late, &delivery.request(), self.wait).map_err(|error| {
+                let held = "\nthe coins are held. Anybody can make the call, or the account refunds the hold after its end";
+                NotCommitted::explained(&error, held)
+            })?;
+        }
+        match self.node.events(&id, Some(&batch)) {
+            Ok(events) => tell(delivery.outcome(hold, &events)),
+            Err(error) => tell(format_args!("warning: cannot tell whether the hold is settled: {error:#}")),
         }
         Ok(())
     }
@@ -293,12 +329,16 @@ impl<'a> Wallet<'a> {
         match (signed.outcome(self.node, Some(batch))?, command, transfer) {
             (Outcome::Moved(what), ..) => tell(what),
             (Outcome::Approval(Tally { approvals, needed }), ..) => {
-                let done = if is_payment(command, signed.account) { "paid" } else { "changed" };
+                let done = match is_payment(command, signed.account) {
+                    true if command.is_offer() => "offered",
+                    true => "paid",
+                    false => "changed",
+                };
                 tell(format_args!(
                     "approval {approvals} of {needed}, nothing {done} yet: {}",
                     signed.request().asks(None)
                 ));
-                if let Some((payer, tid)) = transfer {
+                if let Some((payer, tid)) = transfer.filter(|_| !has_price(command)) {
                     let approve = command_line(self.node, "approve", payer, tid);
                     tell(format_args!(
                         "a co-signer approves it, with its own --key and any --as, by:\n  {approve}"
@@ -307,10 +347,18 @@ impl<'a> Wallet<'a> {
                 let subject = tid.as_ref().map_or_else(|| "this".to_owned(), Label::to_string);
                 writeln!(out, "{approvals} of {needed} have approved {subject}")?;
             }
+            (Outcome::Offered, Instruction::Trade(Trade::Offer { buyer, terms, .. }), Some((_, tid))) => {
+                tell(format_args!(
+                    "the offer is open: {}\nnothing moves until the buyer accepts, with its own --key and any --as, \
+                     by:\n  {}",
+                    signed.request().asks(None),
+                    acceptance_line(self.node, (signed.account, tid), *buyer, terms)
+                ));
+            }
             (_, _, Some((payer, tid))) if command.is_cancel() => {
                 tell(self.after_cancel(&signed.ticket, payer, tid)?);
             }
-            (Outcome::Other, ..) => {}
+            (Outcome::Offered | Outcome::Other, ..) => {}
         }
         Ok(())
     }
@@ -318,7 +366,7 @@ impl<'a> Wallet<'a> {
     fn after_cancel(&self, ticket: &Ticket, payer: Payer, tid: &Label) -> Result<String> {
         let transfer = self.node.transfer(payer, tid)?;
         let standing = dgt_client::Wallet::standing(&transfer, ticket, None);
-        if let Standing::Cancelled(_) = standing {
+        if matches!(standing, Standing::Cancelled(_)) && transfer.offer.is_none() {
             return Ok(format!(
                 "{tid} is void for {payer} for 7 days; other payers can still use or complete it"
             ));
@@ -387,14 +435,13 @@ impl<'a> Wallet<'a> {
         }
         let fate = self.fate(orders, &error);
         let earlier = transfer.map_or(Ok(None), |id| self.earlier_use(&signed.ticket, id, &error));
+        let words = Failure::of(command);
         let unpaid = match (earlier, fate) {
             (Ok(Some(used)), _) => return NotCommitted::explained(&error, &format!("\n{used}")),
-            (Err(_), _) => {
-                "the outcome is unknown: an earlier payment with this transfer id may have been made"
-            }
-            (_, Fate::Never) => "nothing was paid",
-            (_, Fate::IfPostedAgain) if postdated_ms().is_none() => "nothing is paid so far",
-            _ => "this payment may still be made",
+            (Err(_), _) => words.unknown,
+            (_, Fate::Never) => words.never,
+            (_, Fate::IfPostedAgain) if postdated_ms().is_none() => words.so_far,
+            _ => words.open,
         };
         let hint = match transfer {
             Some((_, tid)) if rejection.is_some() && command.is_cancel() => {
@@ -404,7 +451,13 @@ impl<'a> Wallet<'a> {
                 "\n{unpaid}. Repeat it with the same id, or stop it, with the same --key and --as, by:\n  {}",
                 command_line(self.node, "cancel", payer, tid)
             ),
-            _ if is(Violation::NoTid) => {
+            _ if let Instruction::Trade(Trade::Accept { offer, .. }) = command
+                && unpaid != words.unknown
+                && is(Violation::OfferAccepted { id: offer.clone() }) =>
+            {
+                "\nit was paid for under another transfer id, and not paid again".to_owned()
+            }
+            _ if is(Violation::NoTid) && !has_price(command) => {
                 format!("\n{unpaid}: co-signers are needed, so choose an id with --tid")
             }
             Some((_, tid))

@@ -1,0 +1,167 @@
+//! What a signer should know before it gives or approves a command that the ledger would take. Scripts get a warning, and a
+//! person is asked as well.
+
+use anyhow::Result;
+use dgt_client::api::KeyKind;
+use ledger_types::Protocol;
+use txfamilies::dec::{
+    Account, AccountId, Hold, Holding, Instruction, Label, Order, Owners, Quantity, RecordName, Settlement,
+    Signers, TokenItem, Trade, TradeTerms, is_hold_name,
+};
+
+use super::claim;
+use super::lookup::Lookup;
+use super::wallet::Wallet;
+use crate::ask::{confirm, tell};
+use crate::names::{self, Names};
+use crate::{contract_keys, users};
+
+const GO_ON: &str = "Go on anyway?";
+
+/// Says what is at stake in an order. Returns the question for a person, if there is one.
+pub(super) fn tell_of_order(wallet: &Wallet<'_>, instruction: &Instruction) -> Result<Option<&'static str>> {
+    let (node, account) = (wallet.node, wallet.account());
+    if !instruction.is_order() {
+        return Ok(None);
+    }
+    claim::warn_of(node, account)?;
+    let warning = match (instruction, instruction.order()) {
+        (Instruction::Trade(Trade::Accept { terms, .. }), _) => {
+            let issuer = node.token(&terms.token)?.issuer.to_string();
+            let issuer = Names::of(node.0, [&issuer]).beside(&issuer);
+            tell(format_args!("the issuer of {} is {issuer}", terms.token));
+            return Ok(Some("Is that the issuer that you expect?"));
+        }
+        (Instruction::Trade(Trade::Offer { terms, .. }), _) => {
+            of_offer(node, account, wallet.tid.as_ref(), terms)?
+        }
+        (_, Some(Order::Hold { name, .. })) if is_hold_name(name) => wallet.approved_call().is_none().then(|| {
+            format!(
+                "{name} is the name of a hold for one call of a contract, and this command does not show that call. \
+                 `dgt dec approve` does"
+            )
+        }),
+        (_, Some(Order::Hold { payee, arbiter, .. })) => of_hold(node, account, *payee, *arbiter)?,
+        (_, Some(Order::Settle { how: Settlement::Release, name, payer, .. })) => {
+            of_release(node, *payer, name)?
+        }
+        (_, Some(Order::TokenTransfer { price: Some(price), .. })) => Some(unpaid_price(price)),
+        _ => None,
+    };
+    Ok(warning.map(|warning| {
+        tell(format_args!("warning: {warning}"));
+        GO_ON
+    }))
+}
+
+/// The warning for a transfer of tokens that has a price.
+pub(super) fn unpaid_price(price: &impl std::fmt::Display) -> String {
+    format!(
+        "this transfer names a price of {price}, but nobody has to pay it: the last approval gives the tokens away. \
+         To sell them, use `dgt dec trade offer`"
+    )
+}
+
+fn of_offer(
+    node: Lookup<'_>,
+    seller: AccountId,
+    tid: Option<&Label>,
+    TradeTerms { token, quantity, .. }: &TradeTerms,
+) -> Result<Option<String>> {
+    let decimals = node.token(token)?.kind.decimals();
+    let has_tokens = match quantity {
+        Quantity::Amount(amount) => {
+            let holding = node.record::<Holding>(&RecordName::Holding(seller, token.clone()))?;
+            amount.units(decimals)? <= holding.map_or(0, |holding| holding.units)
+        }
+        Quantity::Item(item) => node
+            .record::<TokenItem>(&RecordName::TokenItem(token.clone(), item.clone()))?
+            .is_some_and(|item| item.holder == Some(seller)),
+    };
+    // The repeat of an offer that has sold them opens nothing.
+    let is_repeat = |tid| anyhow::Ok(node.transfer(seller.into(), tid)?.offer.is_some());
+    if has_tokens || tid.map_or(Ok(false), is_repeat)? {
+        return Ok(None);
+    }
+    Ok(Some(format!(
+        "{seller} does not have {quantity} of {token}, so the buyer cannot accept until it does. If another account \
+         sells, check --by and --as"
+    )))
+}
+
+fn of_hold(
+    node: Lookup<'_>,
+    payer: AccountId,
+    payee: AccountId,
+    arbiter: Option<AccountId>,
+) -> Result<Option<String>> {
+    let account = node.record::<Account>(&RecordName::Account(payer))?;
+    if account.is_none_or(|account| account.owners == Owners::Key) {
+        return Ok(None);
+    }
+    Ok(contract_among(node, payee, arbiter)?.map(|contract| {
+        format!(
+            "this holds a shared account's coins for the contract {contract}. Whoever calls that then chooses the \
+             terms, and need not be an owner. To have the owners approve the call too, use:\n  \
+             dgt contract call {contract} JSON --pay AMOUNT --by {payer} --tid ID{}",
+            node.0.flag()
+        )
+    }))
+}
+
+fn of_release(node: Lookup<'_>, payer: AccountId, name: &Label) -> Result<Option<String>> {
+    let Some(hold) = node.record::<Hold>(&RecordName::Hold(payer, name.clone()))? else { return Ok(None) };
+    Ok(contract_among(node, hold.payee, hold.arbiter)?.map(|contract| {
+        format!(
+            "the hold {name} is for the contract {contract}, and a release pays it without a call. So the contract \
+             books and delivers nothing for these coins. `dgt dec refund` takes them back once the hold has ended"
+        )
+    }))
+}
+
+fn contract_among(node: Lookup<'_>, payee: AccountId, arbiter: Option<AccountId>) -> Result<Option<String>> {
+    contract_keys::of_account(node.0, &Vec::from_iter([payee].into_iter().chain(arbiter)))
+}
+
+/// An exchange by files has one signature of each side.
+pub(super) fn check_exchange(node: Lookup<'_>, parties: [AccountId; 2]) -> Result<()> {
+    let mut has_warned = false;
+    for party in parties {
+        let Some(account) = node.record::<Account>(&RecordName::Account(party))? else { continue };
+        let needed = account.signers(|| node.coin())?.needed;
+        if needed > 1 {
+            tell(format_args!(
+                "warning: {party} needs {needed} approvals, but an exchange by files collects none. Never approve one \
+                 side by itself: it would move without the other"
+            ));
+            has_warned = true;
+        }
+    }
+    if has_warned {
+        let remark = if node.0.protocol()? < Protocol::V6 { ", which needs dgt.protocol 6" } else { "" };
+        tell(format_args!("note: such accounts use `dgt dec trade`{remark}"));
+        confirm(GO_ON)?;
+    }
+    Ok(())
+}
+
+/// Warns of the owners of a company's account that are no role, member or contract. Returns whether there are any.
+pub(super) fn warn_of_plain_keys(node: Lookup<'_>, owners: &Signers) -> Result<bool> {
+    let members = Vec::from_iter(users::members(node.0)?.0.iter().map(AccountId::of_key));
+    // A node of 0.2.0 knows no names.
+    let known = names::of_accounts(node.0, &owners.members).unwrap_or_default();
+    let is_lasting = |owner: &AccountId| {
+        let kind = known.iter().find(|it| it.key == owner.to_string()).map(|it| it.kind);
+        members.contains(owner) || matches!(kind, Some(KeyKind::Role | KeyKind::Contract))
+    };
+    let plain = Vec::from_iter(owners.members.iter().filter(|it| !is_lasting(it)).map(AccountId::to_string));
+    if !plain.is_empty() {
+        let names = Names::of(node.0, &plain);
+        tell(format_args!(
+            "warning: these owners are plain keys: {}. If such a key is lost, or its holder leaves, the company may \
+             need the other members' votes to regain its account. Name roles instead, as in member:NAME:ROLE",
+            Vec::from_iter(plain.iter().map(|owner| names.beside(owner))).join(", ")
+        ));
+    }
+    Ok(!plain.is_empty())
+}

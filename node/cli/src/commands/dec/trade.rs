@@ -1,0 +1,207 @@
+//! `dgt dec trade`: delivery against payment. Each side is an order of its account, which co-signers approve as any other.
+
+use std::io::Write;
+
+use anyhow::{Context as _, Result, bail, ensure};
+use clap::{Args, Subcommand};
+use dgt_client::api::Offer;
+use ledger_types::Protocol;
+use txfamilies::dec::{
+    AccountId, Decimal, Instruction, Label, Quantity, Reuse, Trade, TradeTerms, TransferStatus,
+};
+
+use super::lookup::Lookup;
+use super::reports::{Listing, Source, chosen_text};
+use super::token::Lot;
+use super::wallet::{AsOwner, Deadline, Wallet};
+use crate::client::Connection;
+use crate::families::require_protocol;
+use crate::output::{Cell, Column, Format, Row, shell_word};
+use dgt::clock::utc;
+
+const OFFERS: &[Column] = &[
+    Column { key: "id", heading: "OFFER" },
+    Column { key: "token", heading: "TOKEN" },
+    Column { key: "amount", heading: "AMOUNT" },
+    Column { key: "item", heading: "ITEM" },
+    Column { key: "price", heading: "PRICE" },
+    Column { key: "until", heading: "UNTIL" },
+    Column { key: "seller", heading: "SELLER" },
+    Column { key: "buyer", heading: "BUYER" },
+    Column { key: "issuer", heading: "ISSUER" },
+];
+
+const OFFER_ID_HELP: &str =
+    "A transfer id, which names the offer. It is used for ever, so the command is safe to repeat";
+const ACCEPTANCE_ID_HELP: &str = "The buyer's transfer id. It is used for ever, so the command is safe to repeat [default: the offer's id]";
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum Trades {
+    /// As the seller, offer tokens to one buyer. Nothing moves or is reserved yet.
+    ///
+    /// Co-signers use `dgt dec approve`. Until the offer is accepted, any one owner can close it with `dgt dec cancel`.
+    #[command(mut_arg("tid", |tid| tid.required(true).help(OFFER_ID_HELP)))]
+    #[command(mut_arg("once", |once| once.hide(true)))]
+    Offer {
+        #[command(flatten)]
+        terms: Terms,
+        /// The buyer.
+        #[arg(long, value_name = "ACCOUNT")]
+        to: String,
+        /// When the offer ends: a time such as 2030-01-31T12:00:00Z, or a duration such as 1d. Leave time for the
+        /// approvals of both sides.
+        #[arg(long, value_name = "TIME", value_parser = Deadline::parse)]
+        until: Deadline,
+        #[command(flatten)]
+        owner: AsOwner,
+    },
+    /// As the buyer, accept an open offer. The last approval moves the tokens and the coins together.
+    ///
+    /// Type the terms that you agreed to: an offer with others is not accepted. Co-signers use `dgt dec approve`.
+    #[command(mut_arg("tid", |tid| tid.help(ACCEPTANCE_ID_HELP)))]
+    #[command(mut_arg("once", |once| once.hide(true)))]
+    Accept {
+        /// The seller's account.
+        seller: String,
+        /// The seller's transfer id.
+        offer: Label,
+        #[command(flatten)]
+        terms: Terms,
+        #[command(flatten)]
+        owner: AsOwner,
+    },
+    /// List the open offers, those that end first on top.
+    #[command(mut_arg("reverse", |reverse| reverse.hide(true)))]
+    List {
+        /// List only the offers from and to this account.
+        account: Option<String>,
+        #[command(flatten)]
+        connection: Connection,
+        #[command(flatten)]
+        listing: Listing,
+    },
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Terms {
+    #[command(flatten)]
+    lot: Lot,
+    /// The price of the whole lot, in coins.
+    #[arg(long, value_name = "AMOUNT")]
+    price: Decimal,
+}
+
+impl Terms {
+    fn typed(self) -> Result<TradeTerms> {
+        Ok(TradeTerms { quantity: self.lot.quantity()?, token: self.lot.token, price: self.price })
+    }
+}
+
+impl Trades {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        match self {
+            Self::Offer { terms, to, until, owner } => {
+                let wallet = trading(&owner)?;
+                let offer = offer(&wallet, wallet.node.party(&to)?, terms.typed()?, until)?;
+                wallet.send(out, offer)
+            }
+            Self::Accept { seller, offer, terms, owner } => {
+                let mut wallet = trading(&owner)?;
+                let seller = wallet.node.account(&seller)?;
+                check_buyer(&wallet, seller, &offer)?;
+                wallet.tid.get_or_insert_with(|| offer.clone());
+                wallet.send(out, Trade::Accept { seller, offer, terms: terms.typed()? })
+            }
+            Self::List { account, connection, listing } => {
+                require_trades(&connection)?;
+                let account = Lookup(&connection).optional_account(account.as_deref())?;
+                let account = account.map(|id| id.to_string());
+                let source = Source {
+                    path: "/dec/offers",
+                    query: account.as_deref().map(|account| ("account", account)),
+                    named: &["seller", "buyer", "issuer"],
+                };
+                let format = listing.style.format;
+                listing.print(out, &connection, source, OFFERS, |offer| row(offer, format))
+            }
+        }
+    }
+}
+
+fn require_trades(connection: &Connection) -> Result<()> {
+    require_protocol(connection, Protocol::V6, "a trade needs")
+}
+
+fn trading(owner: &AsOwner) -> Result<Wallet<'_>> {
+    let wallet = owner.wallet()?;
+    require_trades(wallet.node.0)?;
+    Ok(Wallet { reuse: Reuse::Never, ..wallet })
+}
+
+/// Approvals must be for the same end, but a duration gives a co-signer a later one than the first signer. So it takes
+/// the pending offer's end, unless that would keep the offer open for longer than it has asked.
+fn offer(wallet: &Wallet<'_>, buyer: AccountId, terms: TradeTerms, until: Deadline) -> Result<Instruction> {
+    let own_end_ms = until.time_ms(wallet.node)?;
+    let own = Instruction::from(Trade::Offer { buyer, terms, until_ms: own_end_ms });
+    let Deadline::After(_) = until else { return Ok(own) };
+    let tid = wallet.tid.as_ref().context("an offer needs --tid")?;
+    let pending = wallet.node.transfer(wallet.account().into(), tid)?.pending.and_then(|it| it.instruction);
+    let is_meant = |first: &Instruction| {
+        own.repeats(first)
+            && matches!(first, Instruction::Trade(Trade::Offer { until_ms, .. }) if *until_ms <= own_end_ms)
+    };
+    Ok(pending.filter(is_meant).unwrap_or(own))
+}
+
+/// The ledger gives one rejection for a mistyped id, an offer that is not approved yet, and a forgotten `--by`.
+fn check_buyer(wallet: &Wallet<'_>, seller: AccountId, id: &Label) -> Result<()> {
+    let transfer = wallet.node.transfer(seller.into(), id)?;
+    let Some(Instruction::Trade(Trade::Offer { buyer, .. })) =
+        transfer.offer.as_ref().map(|it| &it.instruction)
+    else {
+        ensure!(
+            transfer.status() != TransferStatus::Pending,
+            "nothing was sent: {id} still awaits the approval of the seller's owners"
+        );
+        bail!("nothing was sent: {seller} has opened no offer {id}; `dgt dec trade list` has the open ones");
+    };
+    ensure!(
+        *buyer == wallet.account(),
+        "nothing was sent: the offer {id} is for {buyer}, but this command acts for {}; --by {buyer} or --as is missing",
+        wallet.account()
+    );
+    Ok(())
+}
+
+/// The line with which the buyer accepts an offer.
+pub(super) fn acceptance_line(
+    node: Lookup<'_>,
+    (seller, id): (AccountId, &Label),
+    buyer: AccountId,
+    TradeTerms { token, quantity, price }: &TradeTerms,
+) -> String {
+    let mut words = format!("{seller} {} {token}", shell_word(id.as_str()));
+    let mut flags = format!("--price {price} --by {buyer}{}", node.0.flag());
+    match quantity {
+        Quantity::Amount(amount) => words = format!("{words} {amount}"),
+        Quantity::Item(item) => flags = format!("--item={} {flags}", shell_word(item.as_str())),
+    }
+    match id.as_str().starts_with('-') {
+        true => format!("dgt dec trade accept {flags} -- {words}"),
+        false => format!("dgt dec trade accept {words} {flags}"),
+    }
+}
+
+fn row(offer: &Offer, format: Format) -> Row {
+    vec![
+        chosen_text(Some(&offer.id), format),
+        Cell::shown(&offer.token),
+        Cell::Json(offer.amount.clone().into()),
+        chosen_text(offer.item.as_deref(), format),
+        Cell::shown(&offer.price),
+        Cell::Text(utc(offer.until_ms.0)),
+        Cell::shown(&offer.seller),
+        Cell::shown(&offer.buyer),
+        Cell::shown(&offer.issuer),
+    ]
+}

@@ -1,0 +1,102 @@
+//! Owners who hold coins for a contract see what the coins are for.
+
+use ledger_types::contract::{Callee, Contract};
+use tests::load::fresh;
+use tests::notes::{self, NOTES};
+use tests::processors::address;
+use tests::user::{assert_says, assert_says_all};
+use tests::wait::now_ms;
+use txfamilies::dec::{ContractCall, Ticket};
+
+use crate::applications::money::bank::Bank;
+
+impl Bank {
+    fn with_notes(self) -> Self {
+        let module = notes::module(NOTES);
+        notes::store(&self.0, &module);
+        let contract = Contract { calls: vec![Callee::Dec], ..notes::definition("notes", &module) };
+        notes::define(&self.0, "notes", &contract);
+        self.open_joint("joint");
+        self
+    }
+
+    /// Bank 1 gives the first approval of a hold of 5 coins for a call, and shows the others the call `shown`.
+    fn begin_hold(&self, (account, tid): (&str, &str), call: &ContractCall, shown: &ContractCall) {
+        let hold = Ticket::new(call.hold(5.into(), now_ms() + 3_600_000), now_ms());
+        let ticket = Ticket {
+            by: Some(self.account(account)),
+            tid: tid.parse().ok(),
+            call: Some(shown.clone()),
+            ..hold
+        };
+        self.0.commit(0, &fresh(&self.private_key("bank1"), [ticket.transaction(self.account("bank1"))]));
+    }
+
+    fn has_note(&self, name: &str) -> bool {
+        self.run(&format!("dgt state show {}", address("notes", name))).code == Some(0)
+    }
+}
+
+fn call(payload: impl Into<Vec<u8>>) -> ContractCall {
+    ContractCall { contract: "notes".into(), version: "1.0".into(), payload: payload.into() }
+}
+
+fn storing(name: &str) -> ContractCall {
+    call(notes::note("notes", b's', address("notes", name), "for the bicycle").payload)
+}
+
+#[test]
+#[ignore = "needs script"]
+fn an_owner_sees_the_call_and_the_last_approval_makes_it() {
+    let bank = Bank::new().with_notes();
+    let rejected = call(format!("r{}\u{1b}[2K\nthe end", "x".repeat(20_000)));
+    bank.begin_hold(("joint", "R"), &rejected, &rejected);
+    let escaped = format!("r{}\\u{{1b}}[2K\\nthe end", "x".repeat(20_000));
+    assert_eq!(bank.0.user().json("dgt dec approvals R")[0]["call"]["text"], escaped);
+    let failed = bank.fails("dgt dec approve R --key bank2.priv");
+    assert_says_all(&failed, &["the contract notes, version 1.0", &escaped, "R is still pending, 1 of 2"]);
+    assert!(!failed.contains('\u{1b}'));
+
+    bank.begin_hold(("joint", "L"), &storing("meant"), &storing("shown"));
+    assert_says(&bank.refuses("dgt dec approve L --key bank2.priv"), "does not show that call");
+    assert_eq!(bank.balance("joint"), "100");
+
+    bank.begin_hold(("joint", "S"), &storing("one"), &storing("one"));
+    assert_says_all(
+        &bank.says("dgt dec approve S --key bank2.priv"),
+        &["for the bicycle'", "; call notes\n"],
+    );
+    assert!(bank.has_note("one") && bank.balance("joint") == "95");
+
+    // Bank 3 approves while bank 2 reads the call, so bank 2 gives the last approval without knowing it.
+    bank.says(
+        "dgt keygen all --key-dir .; dgt dec account open --owners 3 bank1.pub bank2.pub bank3.pub --key all.priv
+        dgt dec send all.pub 5 --key alice.priv",
+    );
+    bank.begin_hold(("all", "A"), &storing("two"), &storing("two"));
+    let meanwhile =
+        format!("dgt dec approve A --key bank3.priv; ! dgt state show {}", address("notes", "two"));
+    assert_says(&bank.asked("dgt dec approve A --key bank2.priv", &meanwhile, "y").ok(), "held 5 from <all>");
+    assert!(bank.has_note("two"));
+}
+
+#[test]
+#[ignore = "needs script"]
+fn a_hold_or_release_that_leaves_the_call_open_warns() {
+    let bank = Bank::new().with_notes();
+    let warning = ["Whoever calls that then chooses the terms", "--pay AMOUNT --by <joint> --tid ID"];
+    let hold = |name: &str, parties: &str| {
+        format!("dgt dec hold {name} {parties} --until 1d --by joint.pub --tid {name} --key bank1.priv")
+    };
+    assert_says_all(&bank.asked(&hold("H", "contract:notes 5"), "true", "n").stdout, &warning);
+    assert_says_all(&bank.says(&hold("H", "contract:notes 5")), &warning);
+    assert_says_all(&bank.says("dgt dec approve H --key bank2.priv"), &warning);
+    assert_says_all(&bank.says(&hold("I", "bob.pub 5 --arbiter contract:notes")), &warning);
+    for command in ["release H --by joint.pub --tid H2 --key bank1.priv", "approve H2 --key bank2.priv"] {
+        assert_says(&bank.says(&format!("dgt dec {command}")), "a release pays it without a call");
+    }
+    let harmless =
+        [hold("J", "bob.pub 5"), "dgt dec hold K contract:notes 5 --until 1d --key alice.priv".to_owned()];
+    let said = bank.says(&harmless.join("\n"));
+    assert!(!said.contains("warning"), "{said}");
+}

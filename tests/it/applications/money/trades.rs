@@ -1,0 +1,194 @@
+//! Delivery against payment through the commands, and the exchange by files beside it.
+
+use serde_json::json;
+use tests::load::fresh;
+use tests::user::{assert_says, assert_says_all, suggested};
+use tests::wait::now_ms;
+use txfamilies::dec::{Label, Order, Quantity, Ticket};
+
+use crate::applications::money::bank::Bank;
+
+const OFFER: &str = "dgt dec trade offer BOND 40 --price 90 --to buyer.pub";
+const ACCEPT: &str = "dgt dec trade accept joint.pub T BOND 40 --price 90";
+
+impl Bank {
+    /// The account `joint` has 100 of BOND. The account `buyer` has 100 coins, and needs both alice and bob.
+    fn with_bonds(self) -> Self {
+        self.open_joint("joint");
+        self.says(
+            "dgt dec token define BOND --key admin.priv; dgt dec token mint BOND 100 --to joint.pub --key admin.priv
+            dgt keygen buyer --key-dir .; dgt dec account open --owners 2 alice.pub bob.pub --key buyer.priv
+            dgt dec send buyer.pub 100 --key alice.priv",
+        );
+        self
+    }
+
+    /// The seller's bonds and coins.
+    fn of_seller(&self) -> [String; 2] {
+        let account = self.0.user().json("dgt dec account show joint.pub");
+        [&account["tokens"][0]["amount"], &account["balance"]].map(|it| it.as_str().unwrap().to_owned())
+    }
+}
+
+#[track_caller]
+fn assert_unpaid(text: &str, words: &str) {
+    assert_says(text, words);
+    assert!(!text.contains("paid") && !text.contains("sold"), "{text}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn each_step_of_a_trade_says_how_it_stands() {
+    let bank = Bank::new().with_bonds();
+    let (user, offer) = (bank.0.user(), format!("{OFFER} --by joint.pub --tid T"));
+    let status = |account: &str| user.json(&format!("dgt dec transfer T --by {account}.pub"));
+    let accept = format!("{ACCEPT} --by buyer.pub --key alice.priv");
+    assert_says(&bank.refuses(&accept), "has opened no offer T");
+    let first = format!("{offer} --until 1d --key bank1.priv");
+    assert_unpaid(&bank.says(&first), "approval 1 of 2, nothing offered yet: offer 40 of BOND for 90 coins");
+    assert_unpaid(&bank.fails(&first), "T is still pending, 1 of 2");
+    assert_says(&bank.refuses(&accept), "still awaits the approval of the seller's owners");
+    let shorter = bank.fails(&format!("{offer} --until 1h --key bank2.priv"));
+    assert_says_all(&shorter, &["has another end, and was not counted", "dgt dec approve T --by <joint>"]);
+
+    let opened = user.run(&format!("{offer} --until 1d --key bank2.priv"));
+    assert_unpaid(&opened.stderr, "the offer is open");
+    assert_unpaid(&bank.fails(&first), "the offer T is open since 2");
+    assert_unpaid(&bank.refuses("dgt dec approve T --key bank3.priv"), "the offer T is open since 2");
+    assert_unpaid(&bank.fails(&first.replace("90", "91")), "NOT executed, and needs another transfer id");
+    assert_says(&bank.refuses("dgt dec transfer T --by joint.pub --proof"), "is offered");
+    let open = status("joint");
+    assert_eq!([&open["status"], &open["execution"]], [&json!("offered"), &json!(null)]);
+    let until = &open["offer"]["order"]["until"];
+    assert_says(&opened.stderr, &format!(" until {}", until.as_str().unwrap()));
+    assert_eq!(open["offer"]["approved_by"].as_array().unwrap().len(), 2);
+    let proof = format!("dgt transaction proof {}", open["offer"]["transaction"].as_str().unwrap());
+    assert_says(&bank.says(&proof), "proves only that an offer was opened");
+    let listed = user.json("dgt dec trade list buyer.pub");
+    assert_eq!([&listed[0]["id"], &listed[0]["issuer"]], ["T", &bank.account("admin").to_string()]);
+    assert_eq!(user.json("dgt dec trade list alice.pub"), json!([]));
+
+    let cheaper = bank.fails(&accept.replace("90", "9"));
+    assert_says_all(&cheaper, &["The offer is 40 of BOND for 90 coins", "nothing was paid"]);
+    let advised = format!("{} --key alice.priv", suggested(&opened.stderr, "dgt dec trade accept"));
+    assert_says_all(
+        &bank.says(&advised),
+        &["the issuer of BOND is <admin>", "1 of 2, nothing paid yet: buy"],
+    );
+    assert_eq!(bank.of_seller(), ["100", "100"]);
+    let bought =
+        ["the issuer of BOND is <admin>", "\nbought 40 of BOND for 90 coins from <joint> for <buyer>"];
+    assert_says_all(&bank.says("dgt dec approve T --key bob.priv"), &bought);
+
+    assert_says(&bank.fails(&accept), "already paid at 2");
+    assert_says(&bank.fails(&format!("{accept} --tid other")), "paid for under another transfer id");
+    assert_says_all(&bank.fails(&first), &["the offer was accepted and paid at 2", "sold 40 of BOND"]);
+    assert_says(&bank.fails("dgt dec cancel T --by joint.pub --key bank3.priv"), "too late to cancel");
+    assert_eq!([&status("joint")["status"], &status("buyer")["status"]], ["done", "done"]);
+    assert_eq!(bank.of_seller(), ["60", "190"]);
+    user.ok("dgt dec transfer T --by joint.pub --proof > sold.json");
+    assert_says(&user.ok("dgt verify-proof sold.json --network net/network.toml"), "outcome: paid");
+}
+
+#[test]
+#[ignore = "slow"]
+fn an_offer_that_has_ended_says_so_to_both_sides() {
+    let bank = Bank::new().with_bonds();
+    bank.says(&format!(
+        "for key in bank1 bank2; do {OFFER} --until 1d --by joint.pub --tid T --key $key.priv; done"
+    ));
+    bank.says(&format!("{ACCEPT} --by buyer.pub --key alice.priv"));
+    let cancel = "dgt dec cancel T --by joint.pub";
+    assert_unpaid(&bank.fails(&format!("{cancel} --key alice.priv")), "the offer T is open since");
+    bank.says("dgt dec govern joint.pub --freeze --key admin.priv");
+    assert_unpaid(&bank.says(&format!("{cancel} --key bank3.priv")), "the offer T was cancelled at 2");
+    bank.says("dgt dec govern joint.pub --unfreeze --key admin.priv");
+    let late = bank.fails("dgt dec approve T --key bob.priv");
+    assert_says(&late, "its offer is cancelled, so it can no longer pay");
+    assert!(!late.contains("dgt dec approve"), "{late}");
+    let again = format!("{OFFER} --until 1d --by joint.pub --tid T --key bank1.priv");
+    assert_unpaid(&bank.fails(&again), "a new offer needs another");
+
+    // The token's issuer needs no co-signer, and has none of its tokens.
+    let short = format!("{OFFER} --until 2s --tid=-E --key admin.priv");
+    assert_says_all(
+        &bank.says(&short),
+        &["warning: <admin> does not have 40 of BOND", " -- <admin> -E BOND 40"],
+    );
+    let ask = "dgt dec send bob.pub 0.01 --key alice.priv; dgt dec transfer --by admin.pub -- -E";
+    bank.0.user().wait_for(ask, "status: expired");
+    assert_unpaid(&bank.fails(&short), "the offer -E has expired");
+    assert_unpaid(
+        &bank.fails(&format!("{OFFER} --until 400d --tid L --key admin.priv")),
+        "nothing was offered",
+    );
+    assert_eq!(bank.0.user().json("dgt dec trade list"), json!([]));
+    assert_eq!(bank.of_seller(), ["100", "100"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_co_signer_who_forgets_the_account_trades_nothing() {
+    let bank = Bank::new().with_bonds();
+    bank.says(&format!("{OFFER} --until 1d --by joint.pub --tid T --key bank1.priv"));
+    let slip = format!("{OFFER} --until 1d --tid T --key bank2.priv");
+    assert_says_all(&bank.refuses(&slip), &["--by <joint> is missing", "dgt dec approve T"]);
+    bank.says("dgt dec approve T --key bank3.priv");
+    assert_says(&bank.refuses(&slip), "--by <joint> is missing");
+    assert_says(
+        &bank.says("dgt dec cancel T --key bank1.priv"),
+        "T is an offer of <joint>, which this does not",
+    );
+    assert_says(&bank.refuses(&format!("{ACCEPT} --key alice.priv")), "--by <buyer> or --as is missing");
+    assert_eq!(bank.0.user().json("dgt dec trade list").as_array().unwrap().len(), 1);
+
+    // The buyer has used the offer's id for a payment.
+    bank.says("for key in alice bob; do dgt dec send bob.pub 1 --by buyer.pub --tid T --key $key.priv; done");
+    assert_says(
+        &bank.fails(&format!("{ACCEPT} --by buyer.pub --key alice.priv")),
+        "needs another id in --tid",
+    );
+    bank.says(&format!("for key in alice bob; do {ACCEPT} --by buyer.pub --tid T2 --key $key.priv; done"));
+    assert_eq!(bank.of_seller(), ["60", "190"]);
+}
+
+#[test]
+#[ignore = "needs script"]
+fn an_exchange_by_files_never_advises_to_approve_one_side() {
+    let bank = Bank::under_protocol(5).with_bonds();
+    let sale = "BOND 40 --to alice.pub --by joint.pub --tid X";
+    let offer = format!("dgt dec exchange offer {sale} --price 90 --key bank2.priv");
+    let warning = ["<joint> needs 2 approvals", "`dgt dec trade`, which needs dgt.protocol 6"];
+    assert_says_all(&bank.asked(&offer, "true", "n").stdout, &warning);
+    assert_says_all(&bank.says(&format!("{offer} > offer")), &warning);
+    assert_says_all(
+        &bank.says("dgt dec exchange accept offer BOND 40 --price 90 --key alice.priv > deal"),
+        &warning,
+    );
+    bank.says(&format!("dgt dec token transfer {sale} --key bank1.priv"));
+    let settled = bank.fails("dgt dec exchange settle deal BOND 40 --price 90 --key bank2.priv");
+    assert_says(&settled, "without the buyer's payment");
+    assert!(!settled.contains("dgt dec approve"), "{settled}");
+
+    // Only a program can leave a transfer with a price pending.
+    let (quantity, price) = (Quantity::Amount(40.into()), Some(90.into()));
+    let order =
+        Order::TokenTransfer { token: "BOND".parse().unwrap(), to: bank.account("bob"), quantity, price };
+    let (by, tid) = (Some(bank.account("joint")), "P".parse::<Label>().ok());
+    let transaction = Ticket { by, tid, ..Ticket::new(order, now_ms()) }.transaction(bank.account("bank1"));
+    bank.0.commit(0, &fresh(&bank.private_key("bank1"), [transaction]));
+    assert_says(&bank.says("dgt dec approvals P"), "nobody has to pay it");
+    let declined = bank.asked("dgt dec approve P --key bank2.priv", "true", "n");
+    assert_says(&declined.stdout, "names a price of 90, but nobody has to pay it");
+    assert_eq!(bank.of_seller(), ["100", "100"]);
+
+    for command in
+        [format!("{OFFER} --until 1d --tid T --key alice.priv"), format!("{ACCEPT} --key bob.priv")]
+    {
+        assert_says(&bank.refuses(&command), "a trade needs dgt.protocol 6");
+    }
+    for command in ["trade list", "history bob.pub --token BOND", "account claim member:alpha --key bob.priv"]
+    {
+        assert_says(&bank.refuses(&format!("dgt dec {command}")), "needs dgt.protocol 6");
+    }
+}
