@@ -2,22 +2,22 @@
 
 use serde_json::{Value, json};
 use tests::front::{response, serve};
-use tests::page::Page;
 use tests::testnet::Testnet;
 use tests::user::{assert_says, assert_says_all};
 use txfamilies::dec::TransferRecord;
 
 use crate::applications::money::bank::Bank;
-use crate::applications::money::network::{COIN, EXAMPLES};
+use crate::applications::money::network::{COIN, OTHER_COMMANDS, examples};
 
 #[test]
 #[ignore = "slow"]
-fn the_page_on_money_works() {
+fn the_pages_on_money_and_tokens_work() {
     let network = Testnet::start(1, 1);
-    let (user, page) = (network.user(), Page::read("docs/build/money.md"));
+    let user = network.user();
     user.save("coin.toml", COIN);
-    user.follow(&EXAMPLES.map(|name| page.block(name)).concat());
+    user.follow(&examples());
     assert_says(&user.ok("dgt dec supply --check"), "accounts 5000 + holds 0");
+    user.follow(OTHER_COMMANDS);
 }
 
 #[test]

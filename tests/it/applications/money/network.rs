@@ -1,4 +1,4 @@
-//! Runs the examples in docs/build/money.md on two clusters of four nodes, then puts the network under load.
+//! Runs the examples in docs/build/money.md and tokens.md on two clusters of four nodes, then puts the network under load.
 
 use serde_json::Value;
 use tests::measure::number_from_env;
@@ -15,14 +15,22 @@ pub(super) const COIN: &str = include_str!("../../../../node/cli/src/commands/de
 /// The index of a node in the second cluster.
 const FAR: usize = 6;
 
-/// The page's transcripts, in the order in which it tells the reader to run them.
-pub(super) const EXAMPLES: [&str; 15] = [
-    "keys", "issue", "approve", "pay", "repeat", "ask", "cancel", "prove", "users", "company", "sell",
-    "hold", "tokens", "exchange", "rejected",
+/// The transcripts of the page on money, in the order in which it tells the reader to run them.
+const EXAMPLES: [&str; 14] = [
+    "keys", "issue", "approve", "pay", "repeat", "ask", "cancel", "prove", "users", "company", "claim",
+    "sell", "hold", "rejected",
 ];
 
-/// An extra transcript that covers the commands for which docs/build/money.md has no example.
-const OTHER_COMMANDS: &str = "\
+/// All transcripts of the pages on money and on tokens.
+pub(super) fn examples() -> String {
+    let money = Page::read("docs/build/money.md");
+    let transcript = EXAMPLES.map(|name| money.block(name)).concat();
+    assert_eq!(transcript.len(), money.all("console").len(), "EXAMPLES must name every transcript");
+    transcript + &Page::read("docs/build/tokens.md").all("console")
+}
+
+/// An extra transcript that covers the commands for which the pages have no example.
+pub(super) const OTHER_COMMANDS: &str = "\
 $ dgt dec hold second alice.pub 1 --until 1d --key bob.priv && dgt dec refund second --payer bob.pub --key alice.priv
 $ dgt dec hold third alice.pub 1 --until 1d --key bob.priv && dgt dec account show bob.pub
 ...name: third...
@@ -93,9 +101,7 @@ mod long {
         let (user, far, page) = (net.user(), net.user_of(FAR), Page::read("docs/build/money.md"));
         assert_eq!(page.block("terms"), COIN);
         user.save("coin.toml", COIN);
-        let transcript = EXAMPLES.map(|name| page.block(name)).concat();
-        assert_eq!(transcript.len(), page.all("console").len(), "EXAMPLES must name every transcript");
-        user.follow(&(transcript + OTHER_COMMANDS));
+        user.follow(&(examples() + OTHER_COMMANDS));
         let to_alias = format!("dgt dec send {} 1 --key alice.priv", AccountId::of_text("b@example.org"));
         user.refused(&to_alias, "is the id of an alias");
         check_schemas(net.client(0), user.ok("dgt dec account id bob.pub").trim());
