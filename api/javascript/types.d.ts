@@ -189,6 +189,26 @@ export interface NewContainer {
   /** The public keys of the members whose nodes get the private values, besides the owner's. */
   holders?: string[];
 }
+/** What `Container.alter` is to change. Columns are renamed first, so the other fields have the new names. */
+export interface ContainerChanges {
+  /** From old names to new ones. */
+  rename?: Record<string, string>;
+  /** They are NULL in existing rows. */
+  add?: Column[];
+  index?: string[];
+  dropIndex?: string[];
+  /** The age at which rows expire. Null keeps them for ever. */
+  keepMs?: number | null;
+  /** These are added, and are as in `NewContainer`. */
+  writers?: string[];
+  dropWriters?: string[];
+  owner?: string;
+  /** These are added, and get all private values, also the older ones. */
+  holders?: string[];
+  dropHolders?: string[];
+  /** Needed if a holder is lost or private values expire sooner, since nodes then erase them for good. */
+  erase?: boolean;
+}
 /** A container as of the block `head`. `id` is that of the transaction that created it. */
 export interface Definition {
   id: string;
@@ -277,7 +297,45 @@ export interface Hold extends Omit<Transfer, 'to'> {
   /** If the contract leaves the coins in the hold, the payer can refund them after this time. An hour by default. */
   lastsMs?: number;
 }
-/** Coins have moved. If `isRepeat`, an earlier transaction with this transfer id moved them. */
+/** The transfer id of any order, which works as that of a payment. */
+export type Identified = Pick<Transfer, 'transferId' | 'once'>;
+/** Coins that are set aside for a payee. `transferId` is also the hold's name. */
+export interface NewHold extends Identified {
+  payee: string;
+  amount: string | bigint;
+  lastsMs: number;
+  arbiter?: string;
+}
+/** A hold, by its payer and name. `transferId` is a new one of the wallet's account. */
+export interface Settlement extends Identified {
+  payer: string;
+  name: string;
+  /** By default it is looked up, among 1,000 of the payer's holds. */
+  payee?: string;
+}
+export interface NewToken extends Identified {
+  /** 3 to 12 characters from A-Z 0-9. */
+  token: string;
+  decimals?: number;
+  /** It has named items instead of amounts. */
+  unique?: boolean;
+  /** Limits the supply. */
+  cap?: string | bigint;
+}
+/** Either an `amount` of a token, or an `item` of a unique one. */
+export interface Tokens {
+  token: string;
+  amount?: string | bigint | null;
+  item?: string | null;
+}
+export interface TokenOrder extends Tokens, Identified {}
+/** One side of a delivery against payment. It uses its `transferId` for ever, and the seller's names the offer. */
+export interface Trade extends Tokens {
+  /** The coins for all the tokens. */
+  price: string | bigint;
+  transferId: string;
+}
+/** An order has taken effect; an offer, when it is accepted. If `isRepeat`, an earlier transaction executed it. */
 export interface Payment {
   status: 'paid';
   transactionId: string;
@@ -285,6 +343,13 @@ export interface Payment {
   /** After a `hold` that is no repeat, what the call did. */
   receipt?: Receipt;
 }
+/** The offer is open, and has moved nothing yet. */
+export interface Offered {
+  status: 'offered';
+  transactionId: string;
+  isRepeat: boolean;
+}
+export type Outcome = Payment | Offered | PendingApproval;
 /** An approval was counted, and nothing is paid yet. After a repeat, `transactionId` had the first approval. */
 export interface PendingApproval {
   status: 'pending';
@@ -297,7 +362,7 @@ export interface TransferState {
   account: string;
   id: string;
   /** A `free` id may have paid more than 7 days ago. `used`: the node cannot tell for what. */
-  status: 'free' | 'pending' | 'cancelled' | 'done' | 'used';
+  status: 'free' | 'pending' | 'offered' | 'expired' | 'cancelled' | 'done' | 'used';
   height: bigint;
   time: Date;
   /** Whether the id is used for ever. */
@@ -308,11 +373,14 @@ export interface TransferState {
   /** The latest known one, even if the id has been free or cancelled since. */
   execution: Execution | null;
   cancellation: Cancellation | null;
+  /** The opening of an offer. That moves nothing: `execution` follows when the buyer accepts. */
+  offer: Execution | null;
 }
-/** What an account does. `text` says all of it in words. */
+/** What an account does. The fields that its `verb` lacks are null. `text` is the node's wording, for people. */
 export interface Order {
   verb: string;
   text: string;
+  /** The account that gets something. In an `offer` or `accept`, the other party. */
   to: string | null;
   /** Of `token`, or else of coins. */
   amount: string | null;
@@ -320,11 +388,36 @@ export interface Order {
   name: string | null;
   token: string | null;
   arbiter: string | null;
+  /** The coins for the tokens of a trade. */
+  price: string | null;
+  /** The seller's id of the offer that is accepted. */
+  offer: string | null;
+  /** The end of a new hold, or of an offer. */
+  until: Date | null;
+  /** Of the hold that is released or refunded. `madeBy` is the transaction that made it. */
+  payer: string | null;
+  payee: string | null;
+  madeBy: string | null;
+  /** Of a new token. */
+  kind: TokenState['kind'] | null;
+  decimals: number | null;
+  cap: string | null;
+  /** Of `opts`, and of `govern`, which changes another `account`. */
+  account: string | null;
+  limit: string | null;
+  spendPeriod: number | null;
+  on: boolean | null;
+  frozen: boolean | null;
 }
 /** An order that awaits approval. `transactionId` had the first one. */
 export interface PendingOrder {
+  account: string;
+  /** The transfer id. */
+  id: string;
   /** Null if the node cannot tell. */
   order: Order | null;
+  /** The call that a hold is for, checked by its hash. */
+  call: Call | null;
   approvedBy: string[];
   needed: number;
   once: boolean;
@@ -334,23 +427,83 @@ export interface PendingOrder {
 /** An order took effect, in the transaction that had its last approval. */
 export interface Execution {
   order: Order;
+  /** Empty for an account that belongs to its own key, and before protocol 6. */
+  approvedBy: string[];
   time: Date;
   transactionId: string;
 }
-/** The only owner whom the account needs has voided the id. */
+/** The only owner whom the account needs has voided the id, or any owner has closed its offer. */
 export interface Cancellation {
   time: Date;
   transactionId: string;
 }
-/** `change` and `balance` are decimals. `other` is the other account, or a pool. */
+/** `change` and `balance` are decimals. `other` is the other account, a pool, or a token's `supply`. */
 export interface BalanceChange {
   time: Date;
   change: string;
   balance: string;
   verb: string;
   other: string;
+  /** Null for coins. */
+  token: string | null;
+  item: string | null;
+  /** That of the account that gave. */
   transferId: string | null;
   transactionId: string;
+}
+export interface TokenState {
+  token: string;
+  kind: 'fungible' | 'unique';
+  /** The account that has defined it, and alone can mint it. */
+  issuer: string;
+  decimals: number;
+  supply: string;
+  cap: string;
+}
+/** How much of a token an account has. For a unique token, that is the number of items. */
+export interface Holding {
+  account: string;
+  token: string;
+  amount: string;
+}
+/** An open offer of an `amount` or an `item`. `id` is the seller's transfer id, and `price` is for all of it. */
+export interface Offer {
+  seller: string;
+  id: string;
+  buyer: string;
+  token: string;
+  issuer: string;
+  amount: string | null;
+  item: string | null;
+  price: string;
+  until: Date;
+}
+/** What a member gives a user. */
+export interface Enrolment {
+  roles?: string[];
+  /** When its rights end. */
+  expires?: Date;
+  /** The same, from now on. A user who is enrolled already keeps the expiry that it has. */
+  lastsMs?: number;
+  /** Replaces the one that the request suggests. */
+  label?: string;
+  /** Also enrols a key that the member has removed, or that a former member had enrolled. */
+  force?: boolean;
+}
+/** A key that a member has enrolled. `member` is that one's id, and `sequence` counts the changes from 1. */
+export interface User {
+  key: string;
+  member: string;
+  label: string;
+  roles: string[];
+  expires: Date | null;
+  removed: boolean;
+  sequence: bigint;
+}
+/** A user is as a call has asked. If `isRepeat`, it was so already. */
+export interface UserChange {
+  user: User;
+  isRepeat: boolean;
 }
 export interface KeyName {
   /** MEMBER, MEMBER/LABEL, member:MEMBER:ROLE or contract:NAME. */

@@ -112,6 +112,8 @@ export const balanceChangeOf = found => ({
   balance: checked(found.balance, DECIMAL),
   verb: found.verb,
   other: found.with,
+  token: found.token ?? null,
+  item: found.item ?? null,
   transferId: found.tid,
   transactionId: checked(found.transaction_id, ID),
 });

@@ -49,6 +49,8 @@ const MOST_DECLARED = 1000;
 const REMEMBERED_MS = 60_000;
 /** They go into one URL, whose length proxies limit. */
 const KEYS_IN_REQUEST = 50;
+/** @type {import('./forms.js').Form} */
+const KEY_OR_ACCOUNT = [/^((0[23])?[0-9a-f]{64}|0x[0-9a-f]{44})$/, `${PUBLIC_KEY[1]}, or an account`];
 const TOO_LARGE = [413, 414, 431];
 
 /**
@@ -341,12 +343,13 @@ export class Client {
   }
 
   /**
-   * The members, users and contracts behind these public keys. Keys without a name are left out. A former user keeps
-   * its name, so look at `kind` before you rely on one.
+   * The members, users and contracts behind these public keys or accounts. Those without a name are left out. A former
+   * user keeps its name, so look at `kind` before you rely on one. An account has the name of the key from which it is
+   * derived, whoever its owners are.
    * @param {string[]} keys
    */
   async names(keys) {
-    const wanted = [...new Set(keys.map(it => checked(it, PUBLIC_KEY)))];
+    const wanted = [...new Set(keys.map(it => checked(it, KEY_OR_ACCOUNT)))];
     /** @type {Map<string, Dgt.KeyName>} */
     const names = new Map();
     while (wanted.length) {

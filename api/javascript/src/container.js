@@ -1,12 +1,14 @@
 // Containers, the tables on the ledger.
 
+import { checkChanges, outstanding } from './alterations.js';
 import { definitionOf, integerOf, timeOf } from './answers.js';
 import { signBatch, signTransaction } from './batch.js';
 import { containerAddress } from './core/addresses.js';
-import { concat, fromHex } from './core/codec/bytes.js';
+import { concat, fromHex, toHex } from './core/codec/bytes.js';
 import { decodeCbor } from './core/codec/cbor.js';
+import { sha256 } from './core/proof/sha2.js';
 import { encodeCbor } from './encode.js';
-import { BadAnswer, Pruned, orUnsupported, reading } from './errors.js';
+import { BadAnswer, Pruned, againIfRejected, orUnsupported, reading } from './errors.js';
 import { checkSigner, checked, checkedInteger, checkedOptions } from './forms.js';
 import { STATUS, privateQuery } from './private.js';
 import { VERSION, convertKey, encodeRows, partsOf } from './rows.js';
@@ -71,6 +73,25 @@ export class Container {
   }
 
   /**
+   * Alters the container, and tells whether that has changed it. What is so already is left out, so the call is safe to
+   * repeat. The network needs protocol 5.
+   * @param {Dgt.ContainerChanges} changes
+   * @returns {Promise<boolean>}
+   */
+  async alter(changes) {
+    checkChanges(changes);
+    return againIfRejected(async () => {
+      const definition = await this.#current(true);
+      const { stored, digest } = await this.#stored(definition);
+      const fields = outstanding(changes, stored);
+      if (!Object.keys(fields).length) return false;
+      // Its lists would undo a change that came in between.
+      await this.#submit('alter', [{ Of: definition.id, Was: digest, ...fields }]);
+      return true;
+    });
+  }
+
+  /**
    * Writes all rows or none. Each replaces the whole row with its key: columns that it lacks become NULL.
    * A row with a `_version` must still have that on the ledger, or not exist if it is null. Otherwise this throws a
    * `Rejected` that `isConflict`.
@@ -79,6 +100,30 @@ export class Container {
    */
   async put(rows, options = {}) {
     const { publish = false, ifAbsent = false } = checkedOptions(options, 'publish', 'ifAbsent');
+    const { parts, expected, secrets } = await this.#encodePut(rows, publish, ifAbsent);
+    await this.#submit('put', parts, expected, secrets);
+  }
+
+  /**
+   * The transactions of a `put`, for `Wallet.togetherWith`. They are valid for an hour. The wallet's signer signs them,
+   * so that must be a writer. The container must have no private columns.
+   * @param {Dgt.Row[]} rows
+   * @param {{ ifAbsent?: boolean }} options
+   * @returns {Promise<Dgt.Draft[]>}
+   */
+  async preparePut(rows, options = {}) {
+    const { ifAbsent = false } = checkedOptions(options, 'ifAbsent');
+    const { parts, expected, secrets } = await this.#encodePut(rows, true, ifAbsent);
+    if (secrets) throw new RangeError(`${this.name} has private columns, so its rows need a batch of their own`);
+    return this.#drafts('put', parts, expected, VALID_MS);
+  }
+
+  /**
+   * @param {Dgt.Row[]} rows
+   * @param {boolean} publish
+   * @param {boolean} ifAbsent
+   */
+  async #encodePut(rows, publish, ifAbsent) {
     const isConditional = (/** @type {Dgt.Row} */ row) => ifAbsent || VERSION in Object(row);
     const versions = rows.map(row => (row?.[VERSION] == null ? null : checked(row[VERSION], VERSION_FORM)));
     if (ifAbsent && versions.some(Boolean)) throw new RangeError('a row with a _version cannot be absent');
@@ -89,7 +134,7 @@ export class Container {
     const bodies = encoded.flatMap(it => it.body ?? []);
     /** @type {Expected[]} */
     const expected = encoded.flatMap(({ key }, at) => (isConditional(rows[at]) ? [[key, versions[at]]] : []));
-    await this.#submit('put', parts, expected, rowsPrefix && { bodies, holders: definition.holders });
+    return { parts, expected, secrets: rowsPrefix && { bodies, holders: definition.holders } };
   }
 
   /**
@@ -207,10 +252,19 @@ export class Container {
    * Its last byte depends on how often the name was dropped, which only the stored definition says.
    * @param {Dgt.Definition} definition
    */
-  async #rowsPrefix({ head }) {
-    const stored = await this.#client.state(containerAddress(this.name), { head });
-    const generation = reading(() => Number(decodeCbor(stored ?? concat()).Drops % 255n) + 1);
+  async #rowsPrefix(definition) {
+    const { stored } = await this.#stored(definition);
+    const generation = reading(() => Number(stored.Drops % 255n) + 1);
     return concat(fromHex(this.#prefix, PREFIX_BYTES), [generation]);
+  }
+
+  /**
+   * The definition as the ledger stores it, and the hash of that.
+   * @type {(definition: Dgt.Definition) => Promise<{ stored: import('./alterations.js').Stored, digest: string }>}
+   */
+  async #stored({ head }) {
+    const bytes = (await this.#client.state(containerAddress(this.name), { head })) ?? concat();
+    return { stored: reading(() => decodeCbor(bytes)), digest: toHex(sha256(bytes)) };
   }
 
   /** @type {(verb: string, parts: object[], expected?: Expected[], secrets?: Dgt.Batch['private']) => Promise<void>} */
@@ -218,16 +272,23 @@ export class Container {
     const [client, signer] = [this.#client, this.#signer];
     if (!signer) throw new TypeError('changing a container needs a key: new Container(client, name, key)');
     if (!parts.length) return;
-    const Until = BigInt((await client.now()) + (secrets ? PRIVATE_VALID_MS : VALID_MS));
+    const drafts = await this.#drafts(verb, parts, expected, secrets ? PRIVATE_VALID_MS : VALID_MS);
+    const network = await client.networkId();
+    const transactions = await Promise.all(drafts.map(it => signTransaction(signer, { ...it, network })));
+    await client.submit({ ...(await signBatch(signer, transactions, { final: true })), private: secrets });
+  }
+
+  /** @type {(verb: string, parts: object[], expected: Expected[], validMs: number) => Promise<Dgt.Draft[]>} */
+  async #drafts(verb, parts, expected, validMs) {
+    const Until = BigInt((await this.#client.now()) + validMs);
     const inputs = [this.#prefix];
-    const draft = { family: 'container', version: '1.0', inputs, outputs: inputs, network: await client.networkId() };
+    const draft = { family: 'container', version: '1.0', inputs, outputs: inputs };
     const conditions = partsOf(expected).map(part => {
       const payload = encodeCbor({ Name: this.name, Keys: part.map(it => it[0]), Versions: part.map(it => it[1]) });
       return { ...draft, version: '1.1', outputs: [], payload };
     });
     const changes = parts.map(it => ({ ...draft, payload: encodeCbor({ Verb: verb, Name: this.name, Until, ...it }) }));
-    const transactions = await Promise.all([...conditions, ...changes].map(it => signTransaction(signer, it)));
-    await client.submit({ ...(await signBatch(signer, transactions, { final: true })), private: secrets });
+    return [...conditions, ...changes];
   }
 }
 

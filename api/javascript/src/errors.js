@@ -184,6 +184,24 @@ export class AlreadyPaid extends DgtError {
   }
 }
 
+/**
+ * Another owner approved at the same time, so a hold was made without its call, which was then rejected. Anybody can
+ * make that call again, and the account can refund the hold after its end.
+ */
+export class HeldWithoutCall extends DgtError {
+  name = 'HeldWithoutCall';
+
+  /** @param {string} reason */
+  constructor(reason) {
+    super(`the coins are held, but their call was rejected: ${reason}`);
+  }
+}
+
+/** A user's record or request does not allow an enrolment or removal, so nothing was changed. */
+export class UserError extends DgtError {
+  name = 'UserError';
+}
+
 /** A history may lack its oldest changes, because the node no longer has the blocks up to `height`. */
 export class Pruned extends DgtError {
   name = 'Pruned';
@@ -219,10 +237,20 @@ export const DENIALS = [401, 403];
 
 /**
  * A node answers a route that it does not know without a code.
- * @type {(error: unknown, feature: string) => unknown}
+ * @type {(error: unknown, feature: string, since?: string) => unknown}
  */
-export const orUnsupported = (error, feature) =>
-  error instanceof NodeError && error.status === 404 && error.code === null ? new Unsupported(feature) : error;
+export const orUnsupported = (error, feature, since) =>
+  error instanceof NodeError && error.status === 404 && error.code === null ? new Unsupported(feature, since) : error;
+
+/**
+ * For a call that reads a record and then changes it. The batch of a run that crashed may have come in between.
+ * @type {<T>(attempt: () => Promise<T>) => Promise<T>}
+ */
+export const againIfRejected = attempt =>
+  attempt().catch(error => {
+    if (error instanceof Rejected) return attempt();
+    throw error;
+  });
 
 /**
  * Turns the failures of code that takes an answer apart into `BadAnswer`.

@@ -10,6 +10,7 @@ export {
   AlreadyPaid,
   BadAnswer,
   DgtError,
+  HeldWithoutCall,
   InvalidProof,
   NodeError,
   Pruned,
@@ -19,11 +20,14 @@ export {
   Unavailable,
   Undecided,
   Unsupported,
+  UserError,
   WouldBeRejected,
 } from './errors.js';
 export { decodeJson, encodeJson } from './json.js';
 export { Key } from './key.js';
-export { actAs, enrolmentRequest, idOf, roleKey } from './members.js';
+export { actAs, enrolmentRequest, idOf, roleAccount, roleKey } from './members.js';
 export { proveState, proveTransaction } from './proofs.js';
+export { offers, pendingOrders, token, tokenHolders, tokens } from './tokens.js';
+export { enrol, removeUser, user, users } from './users.js';
 export { Wallet } from './wallet.js';
 export { accountOf } from './wallet/accounts.js';

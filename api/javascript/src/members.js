@@ -4,16 +4,17 @@ import { integerOf, listOf } from './answers.js';
 import { shortHash } from './core/addresses.js';
 import { fromText, toHex } from './core/codec/bytes.js';
 import { NodeError, Unsupported, reading } from './errors.js';
-import { ID, PUBLIC_KEY, checkSigner, checked, checkedBytes } from './forms.js';
+import { ID, PUBLIC_KEY, checkSigner, checked, checkedBytes, isActor } from './forms.js';
 import { decodeJson } from './json.js';
+import { accountOf } from './wallet/accounts.js';
 
 /** @typedef {import('./client.js').Client} Client */
 
 /** @type {import('./forms.js').Form} */
-const ROLE = [/^[a-z0-9_.-]{1,32}$/, 'a role of 1 to 32 characters from a-z 0-9 _ . -'];
+export const ROLE = [/^[a-z0-9_.-]{1,32}$/, 'a role of 1 to 32 characters from a-z 0-9 _ . -'];
 /** @type {import('./forms.js').Form} */
-const LABEL = [/^[\w.-]{1,64}$/, 'a label of 1 to 64 characters from A-Z a-z 0-9 _ . -'];
-const USERS = '00d002';
+export const LABEL = [/^[\w.-]{1,64}$/, 'a label of 1 to 64 characters from A-Z a-z 0-9 _ . -'];
+export const USERS = '00d002';
 /** A key may become an admin key at any time. */
 const REMEMBERED_MS = 60_000;
 /** @type {WeakMap<Client, { since: number, ids: Map<string, string> }>} */
@@ -33,6 +34,21 @@ export async function actAs(client, signer, member, role) {
  * @type {(client: Client, member: string, role: string) => Promise<string>}
  */
 export const roleKey = async (client, member, role) => (await roleOf(client, member, role)).roleKey;
+
+/**
+ * The account of a role, which all its users can spend from unless it was opened with other owners.
+ * @type {(client: Client, member: string, role: string) => Promise<string>}
+ */
+export const roleAccount = async (client, member, role) => accountOf(await roleKey(client, member, role));
+
+/**
+ * The public key that families see when this signer signs.
+ * @type {(client: Client, signer: Dgt.Signer) => Promise<string>}
+ */
+export const seenAs = async (client, signer) => (isActor(signer) ? signer.roleKey : idOf(client, signer.publicKey));
+
+/** @type {(publicKey: string) => string} */
+export const userAddress = publicKey => USERS + shortHash(publicKey, 64);
 
 /**
  * What families see as this signer: the member's id for a later admin key, and otherwise the key itself.
@@ -57,7 +73,7 @@ export async function enrolmentRequest(client, signer, member, label) {
   checked(label, LABEL);
   const key = checked(signer.publicKey, PUBLIC_KEY);
   const [id, network] = [await memberId(client, member), await client.networkId()];
-  const record = await client.state(USERS + shortHash(key, 64));
+  const record = await client.state(userAddress(key));
   const sequence = record ? reading(() => integerOf(`${decodeJson(record).sequence}`)) + 1n : 1n;
   const signature = await signer.sign(fromText(`dgt-enrol:${network}:${id}:${key}:${sequence}`));
   return ['dgt-request', label, key, id, network, sequence, checked(toHex(checkedBytes(signature)), ID)].join(' ');
@@ -73,7 +89,7 @@ async function roleOf(client, member, role) {
 }
 
 /** @type {(client: Client, member: string) => Promise<string>} */
-async function memberId(client, member) {
+export async function memberId(client, member) {
   if (PUBLIC_KEY[0].test(member)) return (await readId(client, member)) ?? member;
   const { data } = await client.get('/status');
   const keys = reading(() => listOf(data.node.members ?? [], it => checked(it.key, PUBLIC_KEY)));

@@ -1,34 +1,38 @@
-// Payments with the network's coin, the family `dec`.
+// An account's coins and tokens, in the family `dec`.
 
-import { shortHash } from './core/addresses.js';
-import { BadAnswer, DgtError, Rejected, Undecided, Unsupported, hasCode, reading } from './errors.js';
+import { listOf } from './answers.js';
+import { BadAnswer, DgtError, Rejected, Unsupported, WouldBeRejected, hasCode, reading } from './errors.js';
 import { DECIMAL, TEXT, checkSigner, checked, checkedBytes, checkedInteger, checkedOptions, isActor } from './forms.js';
-import { idOf } from './members.js';
+import { idOf, seenAs } from './members.js';
+import { offers, pendingOrders, token as readToken } from './tokens.js';
 import { decimalOf } from './values.js';
-import { ACCOUNT_NOT_FOUND, accountOf, checkedAccount, checkedTransferId } from './wallet/accounts.js';
-import { beginAttempt, endAttempt } from './wallet/attempts.js';
-import { signCancel, signHold, signSend } from './wallet/commands.js';
+import { ACCOUNT_NOT_FOUND, accountOf, checkedAccount, checkedToken, checkedTransferId } from './wallet/accounts.js';
+import { signCall, signCancel } from './wallet/commands.js';
+import { Giving } from './wallet/giving.js';
 import { historyOf } from './wallet/history.js';
 import * as search from './wallet/search.js';
 import * as standing from './wallet/standing.js';
-import { movesSameCoins } from './wallet/terms.js';
+import { accountOfContract, holdForCall, newOrder } from './wallet/terms.js';
 import { readTransfer } from './wallet/transfers.js';
 import { Verdict } from './wallet/verdict.js';
 
-/** @typedef {import('./wallet/commands.js').Signing} Signing */
-/** @typedef {import('./wallet/terms.js').Terms} Terms */
-/** @typedef {Dgt.Payment | Dgt.PendingApproval} Outcome */
-
 const HOLD_LASTS_MS = 3_600_000;
+/** The largest payload that fits into a command of `dec` beside its hold. */
+const APPROVED_CALL_BYTES = 30 * 1024;
 
 /**
  * An account: that of `signer`, or another `account` of which the signer is an owner. Reading needs no signer.
  * An actor has its role's account. With a later admin key, the first call changes `account` to that of the id.
+ *
+ * An order that gives an `Outcome` counts as the signer's approval, and the last one that is needed executes it. Its
+ * repeats and errors are as for `pay`.
  */
 export class Wallet {
   #client;
   #signer;
   #isIdentified;
+  /** @type {Dgt.Draft[]} */
+  #companions = [];
 
   /**
    * @param {import('./client.js').Client} client
@@ -52,16 +56,69 @@ export class Wallet {
     this.#isIdentified = true;
   }
 
+  /**
+   * A wallet whose order shares its batch with these transactions, such as those of `Container.preparePut`. All take
+   * effect or none, so an order that needs more approvals is rejected. The repeat of an order that has paid executes
+   * none of them, also if it has paid without them.
+   * @param {Dgt.Draft[]} transactions
+   * @returns {Wallet}
+   */
+  togetherWith(transactions) {
+    if (!Array.isArray(transactions)) throw new TypeError('expected a list of transactions; await preparePut');
+    const wallet = new Wallet(this.#client, this.#signer, this.#isIdentified ? { account: this.account } : {});
+    wallet.#companions = [...transactions];
+    return wallet;
+  }
+
   /** The coins in the account, as a decimal. One that has never received any has '0'. */
   async balance() {
     await this.#identify();
-    try {
-      const { data } = await this.#client.get(`/dec/accounts/${this.account}`);
-      return reading(() => checked(data.balance, DECIMAL));
-    } catch (error) {
-      if (hasCode(error, ACCOUNT_NOT_FOUND)) return '0';
-      throw error;
+    const account = await this.#read(this.account);
+    return account === null ? '0' : reading(() => checked(account.balance, DECIMAL));
+  }
+
+  /**
+   * The tokens that the account has. Throws if it has more than 1,000 tokens or holds.
+   * @returns {Promise<Dgt.Holding[]>}
+   */
+  async holdings() {
+    await this.#identify();
+    const { account } = this;
+    const found = await this.#read(account);
+    if (found === null) return [];
+    if (found.truncated) {
+      throw new DgtError("the account has more tokens or holds than a node lists; ask for a token's holders");
     }
+    /** @type {(found: any) => Dgt.Holding} */
+    const holdingOf = ({ token, amount }) => ({ account, token, amount: checked(amount, DECIMAL) });
+    return reading(() => listOf(found.tokens, holdingOf));
+  }
+
+  /**
+   * The open offers from and to the account.
+   * @returns {AsyncGenerator<Dgt.Offer, void>}
+   */
+  async *offers() {
+    await this.#identify();
+    yield* offers(this.#client, { account: this.account });
+  }
+
+  /**
+   * The account's orders that await approval, also those that this signer has approved.
+   * @returns {AsyncGenerator<Dgt.PendingOrder, void>}
+   */
+  async *pending() {
+    await this.#identify();
+    yield* pendingOrders(this.#client, { account: this.account });
+  }
+
+  /**
+   * The account's pending orders that lack this signer's approval.
+   * @returns {AsyncGenerator<Dgt.PendingOrder, void>}
+   */
+  async *inbox() {
+    const own = accountOf(await seenAs(this.#client, this.#requireSigner()));
+    for await (const pending of this.pending()) if (!pending.approvedBy.includes(own)) yield pending;
   }
 
   /**
@@ -73,6 +130,20 @@ export class Wallet {
     checkedOptions(options, 'head', 'complete');
     await this.#identify();
     yield* historyOf(this.#client, this.account, options);
+  }
+
+  /**
+   * Like `history`, for the account's holding of a token since the vote for protocol 6.
+   * @param {string} token
+   * @param {Dgt.HistoryOptions} options
+   * @returns {AsyncGenerator<Dgt.BalanceChange, void>}
+   */
+  async *tokenHistory(token, options = {}) {
+    checkedOptions(options, 'head', 'complete');
+    // An older node would ignore the parameter, and list the coins. It lacks this route.
+    await readToken(this.#client, token);
+    await this.#identify();
+    yield* historyOf(this.#client, this.account, { ...options, token });
   }
 
   /**
@@ -121,14 +192,142 @@ export class Wallet {
   async hold(hold, { family, version, payload }) {
     checkedOptions(hold, 'amount', 'transferId', 'lastsMs', 'once');
     const { amount, transferId, lastsMs = HOLD_LASTS_MS, once = false } = hold;
-    const to = accountOf(shortHash(`dgt.contract.${checked(family, TEXT)}`, 64));
-    const terms = { verb: 'hold', to, amount: decimalOf(amount), now: true, once };
+    const [to, coins] = [accountOfContract(family), decimalOf(amount)];
     const call = { family, version, payload: checkedBytes(payload) };
-    const signing = await this.#begin(transferId);
-    const batch = await signHold(signing, terms, Number(checkedInteger(lastsMs)), call);
-    /** @type {(receipt: Dgt.Receipt) => Dgt.Payment} */
-    const read = receipt => ({ status: 'paid', transactionId: batch.transactions[0].id, isRepeat: false, receipt });
-    return paid(await this.#give(signing, terms, batch, read));
+    const giving = await this.#begin(transferId);
+    const order = newOrder('hold', { to, amount: coins, name: transferId, arbiter: to, until: endOf(giving, lastsMs) });
+    return paid(await giving.give({ order, now: true, once }, await signCall(giving.signing, call, { forRole: true })));
+  }
+
+  /**
+   * Like `hold`, for an account with other owners, who approve the coins together with the call. The hold is named
+   * after the call, so no other call can take it. `lastsMs` must leave time for all approvals. The contract must take
+   * the hold with the SDK's `dec::take_approved`.
+   * @param {Dgt.Hold & { lastsMs: number }} hold
+   * @param {Dgt.Call} call
+   */
+  async approveCall(hold, call) {
+    checkedOptions(hold, 'amount', 'transferId', 'lastsMs', 'once');
+    const { amount, transferId, lastsMs, once = false } = hold;
+    if (checkedBytes(call.payload).length > APPROVED_CALL_BYTES) {
+      throw new RangeError(`a call that owners approve has at most ${APPROVED_CALL_BYTES} bytes`);
+    }
+    const giving = await this.#begin(transferId);
+    const order = holdForCall(call, decimalOf(amount), endOf(giving, lastsMs));
+    const pending = await giving.pendingLike(order);
+    if (pending) return giving.approvePending({ ...pending, call }, once);
+    const account = await this.#read(this.account);
+    const isLast = account === null || reading(() => account.owners.needed === 1);
+    return giving.giveForCall({ order, once }, call, { isLast });
+  }
+
+  /**
+   * Approves a listed order. It signs the fields of `pending.order`, so check those, and not its `text`. If the owners
+   * have replaced the order since, it throws `StillPending`. The last approval of a hold for a call also makes it.
+   * @param {Dgt.PendingOrder} pending
+   * @param {{ once?: boolean }} options
+   */
+  async approvePending(pending, options = {}) {
+    const { once = false } = checkedOptions(options, 'once');
+    return (await this.#begin(pending.id)).approvePending(pending, once);
+  }
+
+  /**
+   * Sets coins aside for a payee, in a hold whose name is `transferId`. The payer can release it, the payee can refund
+   * it, and an `arbiter` can do either. After `lastsMs`, the payer can also refund it.
+   * @param {Dgt.NewHold} hold
+   */
+  async holdFor(hold) {
+    checkedOptions(hold, 'payee', 'amount', 'lastsMs', 'arbiter', 'transferId', 'once');
+    const { payee, amount, lastsMs, transferId, once } = hold;
+    const arbiter = hold.arbiter === undefined ? null : checkedAccount(hold.arbiter);
+    const fields = { to: checkedAccount(payee), amount: decimalOf(amount), name: transferId, arbiter };
+    const giving = await this.#begin(transferId);
+    return giving.giveOrJoin({ order: newOrder('hold', { ...fields, until: endOf(giving, lastsMs) }), once });
+  }
+
+  /**
+   * Pays a hold to its payee. Throws `WouldBeRejected` if there is no such hold.
+   * @param {Dgt.Settlement} settlement
+   */
+  async release(settlement) {
+    return this.#settle('release', settlement);
+  }
+
+  /**
+   * Like `release`, but the coins return to the payer.
+   * @param {Dgt.Settlement} settlement
+   */
+  async refund(settlement) {
+    return this.#settle('refund', settlement);
+  }
+
+  /**
+   * Defines a token, which only this account can mint.
+   * @param {Dgt.NewToken} definition
+   */
+  async defineToken(definition) {
+    checkedOptions(definition, 'token', 'decimals', 'unique', 'cap', 'transferId', 'once');
+    const { token, decimals = 0, unique = false, cap } = definition;
+    if (unique && decimals) throw new RangeError('a unique token has no decimals');
+    const order = newOrder('token_define', {
+      token: checkedToken(token),
+      kind: unique ? 'unique' : 'fungible',
+      decimals: Number(checkedInteger(decimals)),
+      cap: cap === undefined ? null : decimalOf(cap),
+    });
+    return this.#give(order, definition);
+  }
+
+  /**
+   * Creates tokens in the account `to`.
+   * @param {Dgt.TokenOrder & { to: string }} order
+   */
+  async mintToken(order) {
+    checkedOptions(order, 'token', 'amount', 'item', 'to', 'transferId', 'once');
+    return this.#give(ofTokens('token_mint', order, checkedAccount(order.to)), order);
+  }
+
+  /**
+   * Gives tokens away. To be paid for them, make an `offer`.
+   * @param {Dgt.TokenOrder & { to: string }} order
+   */
+  async transferToken(order) {
+    checkedOptions(order, 'token', 'amount', 'item', 'to', 'transferId', 'once');
+    return this.#give(ofTokens('token_transfer', order, checkedAccount(order.to)), order);
+  }
+
+  /**
+   * Destroys tokens of this account.
+   * @param {Dgt.TokenOrder} order
+   */
+  async burnToken(order) {
+    checkedOptions(order, 'token', 'amount', 'item', 'transferId', 'once');
+    return this.#give(ofTokens('token_burn', order, null), order);
+  }
+
+  /**
+   * Offers tokens to one buyer. The last approval opens the offer. That reserves nothing, and any one owner can
+   * `cancel` it until it is accepted. A repeat says how the offer stands. The network needs protocol 6.
+   * @param {Dgt.Trade & { buyer: string, lastsMs: number }} offer
+   */
+  async offer(offer) {
+    checkedOptions(offer, 'buyer', 'token', 'amount', 'item', 'price', 'lastsMs', 'transferId');
+    const order = { ...ofTokens('offer', offer, checkedAccount(offer.buyer)), price: decimalOf(offer.price) };
+    const giving = await this.#begin(offer.transferId);
+    return giving.giveOrJoin({ order: { ...order, until: endOf(giving, offer.lastsMs) } });
+  }
+
+  /**
+   * Accepts the offer that the seller has opened under its id `offer`, if it has these terms. The last approval moves
+   * the tokens and the coins, or is rejected.
+   * @param {Dgt.Trade & { seller: string, offer: string }} trade
+   */
+  async accept(trade) {
+    checkedOptions(trade, 'seller', 'offer', 'token', 'amount', 'item', 'price', 'transferId');
+    const { seller, offer, price } = trade;
+    const order = ofTokens('accept', trade, checkedAccount(seller));
+    return this.#give({ ...order, price: decimalOf(price), offer: checked(offer, TEXT) }, trade);
   }
 
   /**
@@ -136,12 +335,12 @@ export class Wallet {
    * and is safe to repeat. Throws `AlreadyPaid` if it is too late.
    *
    * If the account needs one approval, the id is void for 7 days. Otherwise this withdraws the signer's approval, and
-   * throws `StillPending` while others' remain.
+   * throws `StillPending` while others' remain. An open offer is closed for good.
    * @param {string} transferId
    * @returns {Promise<Dgt.TransferState>}
    */
   async cancel(transferId) {
-    const signing = await this.#begin(transferId);
+    const { signing } = await this.#begin(transferId);
     const batch = await signCancel(signing);
     let rejection;
     try {
@@ -159,64 +358,84 @@ export class Wallet {
 
   /** @type {(transfer: Dgt.Transfer, now: boolean) => Promise<Dgt.Payment | Dgt.PendingApproval>} */
   async #send({ to, amount, transferId, once = false }, now) {
-    const terms = { verb: 'send', to: checkedAccount(to), amount: decimalOf(amount), now, once };
-    const signing = await this.#begin(transferId);
-    if (to === signing.account) throw new RangeError('the payee is the payer');
-    const batch = await signSend(signing, terms);
-    return this.#give(signing, terms, batch, receipt => outcomeOfSend(signing, terms, batch, receipt));
+    const order = newOrder('send', { to: checkedAccount(to), amount: decimalOf(amount) });
+    const outcome = await (await this.#begin(transferId)).give({ order, now, once });
+    return /** @type {Dgt.Payment | Dgt.PendingApproval} */ (outcome);
   }
 
-  /** @type {(transferId: string) => Promise<Signing>} */
-  async #begin(transferId) {
-    checkedTransferId(transferId);
-    if (!this.#signer) throw new TypeError('paying needs a key: new Wallet(client, key)');
-    await this.#identify();
-    const timeMs = await this.#client.now();
-    return { signer: this.#signer, network: await this.#client.networkId(), account: this.account, transferId, timeMs };
+  /** @type {(verb: string, settlement: Dgt.Settlement) => Promise<Dgt.Outcome>} */
+  async #settle(verb, settlement) {
+    checkedOptions(settlement, 'payer', 'name', 'payee', 'transferId', 'once');
+    const [payer, name] = [checkedAccount(settlement.payer), checked(settlement.name, TEXT)];
+    const payee = checkedAccount(settlement.payee ?? (await this.#payeeOf(payer, name, settlement.transferId)));
+    return this.#give(newOrder(verb, { name, payer, payee }), settlement);
   }
 
   /**
-   * Posts an order.
-   * @param {Signing} signing
-   * @param {Terms} terms
-   * @param {Dgt.Batch} batch
-   * @param {(receipt: Dgt.Receipt) => Outcome} read Tells the outcome of a committed batch from its last receipt.
-   * @returns {Promise<Outcome>}
+   * A repeat finds no hold any more, but the record of its transfer id has the payee.
+   * @type {(payer: string, name: string, transferId: string) => Promise<string>}
    */
-  async #give(signing, terms, batch, read) {
-    const earlier = beginAttempt(signing, batch.id);
-    const result = await this.#client.commit(batch).catch(error => {
-      if (error instanceof DgtError && !(error instanceof Undecided)) return error;
-      // The attempt stays open, also if the caller's own `fetch` was aborted.
+  async #payeeOf(payer, name, transferId) {
+    const account = await this.#read(payer);
+    const hold = account === null ? null : reading(() => listOf(account.holds, it => it).find(it => it.name === name));
+    const payee = hold?.payee ?? (await this.transfer(transferId)).execution?.order.payee;
+    if (payee) return payee;
+    const doubt = account?.truncated ? ' among those that a node lists; give its payee' : '';
+    throw new WouldBeRejected(`${payer} has no hold ${JSON.stringify(name)}${doubt}`);
+  }
+
+  /**
+   * An account as a node has it, or null if it does not exist.
+   * @type {(account: string) => Promise<any>}
+   */
+  async #read(account) {
+    try {
+      const { data } = await this.#client.get(`/dec/accounts/${account}`);
+      return data ?? {};
+    } catch (error) {
+      if (hasCode(error, ACCOUNT_NOT_FOUND)) return null;
       throw error;
-    });
-    endAttempt(signing, batch.id);
-    if (result instanceof DgtError && !(result instanceof Rejected)) throw result;
-    if (!(result instanceof Rejected)) return read(result);
-    const verdict = new Verdict(this.#client, signing, batch, result);
-    return standing.afterRejection(verdict, terms, earlier).catch(error => {
-      if (!(error instanceof Unsupported)) throw error;
-      return search.afterRejection(verdict, terms, earlier);
-    });
+    }
+  }
+
+  /** @type {(order: Dgt.Order, id: Dgt.Identified) => Promise<Dgt.Outcome>} */
+  async #give(order, { transferId, once }) {
+    return (await this.#begin(transferId)).give({ order, once });
+  }
+
+  #requireSigner() {
+    if (!this.#signer) throw new TypeError('paying needs a key: new Wallet(client, key)');
+    return this.#signer;
+  }
+
+  /** @type {(transferId: string) => Promise<Giving>} */
+  async #begin(transferId) {
+    checkedTransferId(transferId);
+    const signer = this.#requireSigner();
+    await this.#identify();
+    const timeMs = await this.#client.now();
+    const signing = { signer, network: await this.#client.networkId(), account: this.account, transferId, timeMs };
+    return new Giving(this.#client, signing, this.#companions);
   }
 }
 
-/** @type {(signing: Signing, terms: Terms, batch: Dgt.Batch, receipt: Dgt.Receipt) => Outcome} */
-function outcomeOfSend(signing, terms, batch, { transactionId, events }) {
-  for (const { type, attributes } of events) {
-    const { account, approvals, needed, change, with: to } = Object.fromEntries(attributes);
-    if (type === 'dec/approval') {
-      return { status: 'pending', transactionId, approvals: Number(approvals), needed: Number(needed) };
-    }
-    const isDebit = type === 'dec/balance' && account === signing.account && change?.startsWith('-');
-    if (isDebit && movesSameCoins(terms, { verb: 'send', to, amount: change.slice(1) })) {
-      return { status: 'paid', transactionId, isRepeat: false };
-    }
-  }
-  throw new Undecided(batch, 'it is committed, but its receipt shows neither this payment nor an approval');
+/** @type {(giving: Giving, lastsMs: number) => Date} */
+function endOf({ signing }, lastsMs) {
+  const end = new Date(signing.timeMs + Number(checkedInteger(lastsMs)));
+  if (Number.isNaN(end.getTime())) throw new RangeError('lastsMs is out of range');
+  return end;
 }
 
-/** @type {(outcome: Outcome) => Dgt.Payment} */
+/** @type {(verb: string, tokens: Dgt.Tokens, to: string | null) => Dgt.Order} */
+const ofTokens = (verb, { token, amount, item }, to) =>
+  newOrder(verb, {
+    to,
+    token: checkedToken(token),
+    amount: amount == null ? null : decimalOf(amount),
+    name: item == null ? null : checked(item, TEXT),
+  });
+
+/** @type {(outcome: Dgt.Outcome) => Dgt.Payment} */
 function paid(outcome) {
   if (outcome.status === 'paid') return outcome;
   throw new BadAnswer(`transaction ${outcome.transactionId} was counted as an approval, which was not asked for`);

@@ -193,8 +193,10 @@ def test_cancel_returns_only_if_the_id_cannot_pay(node, client, proxy, payer):
     payment = payer.pay(PAYEE, 1, transfer_id="b")
     assert raised(dgt.AlreadyPaid, payer.cancel, "b").transfer.execution.transaction_id == payment.transaction_id
     assert "send 1 to" in str(raised(dgt.TransferIdUsed, payer.pay, PAYEE, 2, transfer_id="b"))
+    stranger = dgt.Wallet(dgt.Client(proxy.url), dgt.Key.generate(), account=payer.account)
+    assert not raised(dgt.Rejected, stranger.cancel, "c").is_final
     node.run("dec", "govern", payer.account, "--freeze", "--key", "bank.priv")
-    assert not raised(dgt.Rejected, payer.cancel, "c").is_final
+    assert payer.cancel("c").status == "cancelled"
 
 
 def test_a_repeated_cancel_is_certain_only_with_the_route(proxy, payer):
@@ -209,7 +211,7 @@ def test_a_doubtful_answer_leaves_the_outcome_unknown(proxy, payer):
         "malformed": answering({"data": {}}),
         "lacks the block": changing(block_num="0"),
         "another transfer id": changing(id="another"),
-        "a later version": changing(status="offered"),
+        "a later version": changing(status="suspended"),
         "cannot tell for what": changing(status="used", free_ms="9000000000000", cancellation=None),
     }
     for number, (doubt, fault) in enumerate(faults.items()):

@@ -85,7 +85,7 @@ impl Wallet {
 
     /// A wallet whose order shares its batch with these transactions, such as a [row](Client::prepare_put) that books it.
     /// All take effect or none, so an order that needs more approvals is rejected. The repeat of an order that has paid
-    /// executes none of them, also if it has paid without them.
+    /// executes none of them, also if it has paid without them. The batch cannot carry private values.
     #[must_use]
     pub fn together_with(&self, transactions: impl IntoIterator<Item = UnsignedTransaction>) -> Self {
         Self { companions: transactions.into_iter().collect(), ..self.clone() }

@@ -33,3 +33,7 @@ export function checkedTransferId(text) {
   }
   return text;
 }
+
+/** @type {(text: unknown) => string} */
+export const checkedToken = text =>
+  checked(text, [/^[A-Z0-9]{3,12}$/, "a token's id of 3 to 12 characters from A-Z 0-9"]);

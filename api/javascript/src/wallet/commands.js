@@ -1,7 +1,7 @@
-// Signs the commands that a wallet gives to the family `dec`.
+// Signs the commands that a wallet gives to the families `dec` and `dgt_trade`.
 
 import { randomBytes, signBatch, signTransaction } from '../batch.js';
-import { COIN_ADDRESS, SCOPE, accountAddress, decAddress } from '../core/addresses.js';
+import { COIN, COIN_ADDRESS, SCOPE, accountAddress, decAddress } from '../core/addresses.js';
 import { toHex } from '../core/codec/bytes.js';
 import { encodeCbor } from '../encode.js';
 
@@ -10,72 +10,150 @@ import { encodeCbor } from '../encode.js';
  * Who signs a command, for which transfer id, and at what time of the chain.
  * @typedef {{ signer: Dgt.Signer, network: string, account: string, transferId: string, timeMs: number }} Signing
  */
+/**
+ * An order of `dec`: the name and group of its record, its fields, and what it writes besides its account.
+ * @typedef {{ subject: [name: string, group: string], fields: object, written?: string[], to?: string }} Form
+ */
 
 /** Before protocol 5, anyone can post a rejected payment again until it expires. */
 const VALID_SECONDS = 300;
+export const TRADES = ['offer', 'accept'];
 
 /** @type {(signing: Signing) => number} */
 export const expiryOf = ({ timeMs }) => timeMs + 1000 * VALID_SECONDS;
 
-/** @type {(signing: Signing, terms: Terms) => Promise<Dgt.Batch>} */
-export async function signSend(signing, terms) {
-  const send = await signOrder(signing, terms, [signing.account, 'accounts'], {}, accountAddress(terms.to));
-  return signBatch(signing.signer, [send], { final: true });
+/** @type {(signing: Signing, terms: Terms) => Promise<Dgt.Transaction>} */
+export function signOrder(signing, { order, now = false, once, call }) {
+  if (TRADES.includes(order.verb)) return signTrade(signing, order, now);
+  const { subject, fields, written = [], to } = formOf(order, signing.account);
+  const command = {
+    Name: [...subject, SCOPE],
+    To: to && [[to, 'accounts', SCOPE]],
+    Value: {
+      ...valueOf(signing, order.verb, { ...fields, now }),
+      call: call ? { contract: call.family, version: call.version, payload: call.payload } : undefined,
+    },
+    Verb: order.verb,
+  };
+  // It is no field of the payload, because protocols before 6 would ignore that, and pay.
+  const version = once ? '1.1' : '1.0';
+  return sign(signing, { family: 'dec', version, payload: inEnvelope(command) }, written, order.token);
 }
 
-/** @type {(signing: Signing, terms: Terms, lastsMs: number, call: Dgt.Call) => Promise<Dgt.Batch>} */
-export async function signHold(signing, terms, lastsMs, call) {
-  const { signer, network, account, transferId, timeMs } = signing;
-  const fields = { arbiter: terms.to, until: secondsOf(timeMs + lastsMs) };
-  const hold = await signOrder(signing, terms, [transferId, 'holds'], fields, decAddress('holds', transferId, account));
+/**
+ * The call that follows a hold in its batch, and expires with it.
+ * @type {(signing: Signing, call: Dgt.Call, options: { forRole: boolean }) => Promise<Dgt.Transaction>}
+ */
+export function signCall(signing, { family, version, payload }, { forRole }) {
+  const { signer, network } = signing;
+  /** @type {Dgt.Signer} */
+  const caller = forRole ? signer : { publicKey: signer.publicKey, sign: it => signer.sign(it) };
   const nonce = `until=${expiryOf(signing)}:${toHex(randomBytes(16))}`;
   // No simulation sees the hold, so none can tell the addresses.
-  const called = await signTransaction(signer, { ...call, inputs: [''], outputs: [''], network, nonce });
-  return signBatch(signer, [hold, called], { final: true });
+  return signTransaction(caller, { family, version, payload, inputs: [''], outputs: [''], network, nonce });
 }
 
 /** @type {(signing: Signing) => Promise<Dgt.Batch>} */
 export async function signCancel(signing) {
   const command = { Name: [signing.account, 'accounts', SCOPE], Value: valueOf(signing, 'cancel', {}), Verb: 'cancel' };
-  return signBatch(signing.signer, [await signCommand(signing, '1.0', command, [])], { final: true });
+  const cancel = await sign(signing, { family: 'dec', version: '1.0', payload: inEnvelope(command) }, [], null);
+  return signBatch(signing.signer, [cancel], { final: true });
+}
+
+/** @type {(order: Dgt.Order, by: string) => Form} */
+function formOf(order, by) {
+  const { verb, to, amount: val, name, token, payer, payee, account, limit } = order;
+  if (verb === 'send' && to) return { subject: [by, 'accounts'], fields: { val }, written: [accountAddress(to)], to };
+  if (verb === 'hold' && to && name) {
+    const fields = { arbiter: order.arbiter, until: endOf(order), val };
+    return { subject: [name, 'holds'], fields, written: [decAddress('holds', name, by)], to };
+  }
+  if ((verb === 'release' || verb === 'refund') && name && payer && payee) {
+    const written = [decAddress('holds', name, payer), accountAddress(payer), accountAddress(payee)];
+    return { subject: [name, 'holds'], fields: { made_by: order.madeBy, payer }, written, to: payee };
+  }
+  if (verb === 'burn') return { subject: [COIN, 'emissions'], fields: { supply_total: val }, written: [COIN_ADDRESS] };
+  if (verb === 'opts') {
+    const status = order.on === null ? null : order.on ? 'on' : 'off';
+    return { subject: [by, 'accounts'], fields: { limit, spend_period: wholeOf(order.spendPeriod), status } };
+  }
+  if (verb === 'govern' && account) {
+    const fields = { frozen: order.frozen, limit };
+    return { subject: [account, 'accounts'], fields, written: [accountAddress(account)] };
+  }
+  const form = token && tokenFormOf(order, token, by);
+  if (form) return { subject: [token, 'tokens'], ...form };
+  throw new RangeError(`this library cannot sign that order ${JSON.stringify(verb)}; approve it with dgt dec approve`);
+}
+
+/** @type {(order: Dgt.Order, token: string, by: string) => Omit<Form, 'subject'> | undefined} */
+function tokenFormOf(order, token, by) {
+  const { verb, to, cap, kind, price } = order;
+  const record = decAddress('tokens', token);
+  if (verb === 'token_define') return { fields: { cap, decimals: wholeOf(order.decimals), kind }, written: [record] };
+  if (verb === 'token_mint' && to) return { fields: quantityOf(order), written: [record, ...heldBy(order, to)], to };
+  if (verb === 'token_burn') return { fields: quantityOf(order), written: [record, ...heldBy(order, by)] };
+  if (verb === 'token_transfer' && to) {
+    return { fields: { ...quantityOf(order), price }, written: heldBy(order, by, to), to };
+  }
+  return undefined;
+}
+
+/** @type {(signing: Signing, order: Dgt.Order, now: boolean) => Promise<Dgt.Transaction>} */
+function signTrade(signing, order, now) {
+  const { verb, to, token, price, offer } = order;
+  if (!to) throw new RangeError('a trade needs the other party');
+  const own = verb === 'offer' ? { buyer: to, until: endOf(order) } : { seller: to, offer };
+  const common = { verb, by: signing.account, tid: signing.transferId, now, token, price };
+  const payload = encodeCbor(given({ ...common, ...own, ...quantityOf(order), ...validityOf(signing) }));
+  const written = verb === 'offer' ? [] : heldBy(order, signing.account, to);
+  return sign(signing, { family: 'dgt_trade', version: '1.0', payload }, written, token);
+}
+
+/** @type {(order: Dgt.Order) => object} */
+function quantityOf({ amount, name }) {
+  if ((amount === null) === (name === null)) throw new RangeError('give either an amount of the token, or an item');
+  return { val: amount, item: name };
 }
 
 /**
- * @param {Signing} signing
- * @param {Terms} terms
- * @param {[name: string, group: string]} subject
- * @param {object} fields
- * @param {string} written The address that changes besides the account's.
+ * The addresses that change when these accounts give or get the order's tokens.
+ * @type {(order: Dgt.Order, ...holders: string[]) => string[]}
  */
-function signOrder(signing, { verb, to, amount, now, once }, subject, fields, written) {
-  const command = {
-    Name: [...subject, SCOPE],
-    To: [[to, 'accounts', SCOPE]],
-    Value: valueOf(signing, verb, { ...fields, now, val: amount }),
-    Verb: verb,
-  };
-  // It is no field of the payload, because protocols before 6 would ignore that, and pay.
-  const version = once ? '1.1' : '1.0';
-  return signCommand(signing, version, command, [written]);
+function heldBy({ token, name }, ...holders) {
+  const item = name === null ? [] : [decAddress('items', name, token ?? '')];
+  return [...holders.flatMap(it => [accountAddress(it), decAddress('holdings', token ?? '', it)]), ...item];
 }
 
 /** @type {(signing: Signing, verb: string, fields: object) => object} */
-const valueOf = ({ network, account, transferId, timeMs }, verb, fields) => ({
-  [verb]: { by: account, tid: transferId, ...fields },
-  network,
+const valueOf = (signing, verb, fields) => ({
+  [verb.replace(/^token_/, '')]: given({ by: signing.account, tid: signing.transferId, ...fields }),
   // From protocol 6 on, this keeps the id out of the account's list, which takes only 1,000 a week.
   record_only: true,
-  timestamp: secondsOf(timeMs),
-  valid: BigInt(VALID_SECONDS),
+  ...validityOf(signing),
 });
 
-/** @type {(signing: Signing, version: string, command: object, written: string[]) => Promise<Dgt.Transaction>} */
-function signCommand({ signer, network, account }, version, command, written) {
-  const outputs = [accountAddress(account), ...written];
-  const inputs = [...outputs, COIN_ADDRESS];
-  const payload = encodeCbor({ val: encodeCbor(command) });
-  return signTransaction(signer, { family: 'dec', version, payload, inputs, outputs, network });
+/** @type {(signing: Signing) => object} */
+const validityOf = ({ network, timeMs }) => ({ network, timestamp: secondsOf(timeMs), valid: BigInt(VALID_SECONDS) });
+
+/** @type {(fields: object) => object} */
+const given = fields => Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== null));
+
+/** @type {(command: object) => Uint8Array} */
+const inEnvelope = command => encodeCbor({ val: encodeCbor(command) });
+
+/** @type {(signing: Signing, call: Dgt.Call, written: string[], token: string | null) => Promise<Dgt.Transaction>} */
+function sign({ signer, network, account }, call, written, token) {
+  const outputs = [...new Set([accountAddress(account), ...written])];
+  const inputs = [...new Set([...outputs, COIN_ADDRESS, ...(token ? [decAddress('tokens', token)] : [])])];
+  return signTransaction(signer, { ...call, inputs, outputs, network });
 }
+
+/** @type {(number: number | null) => bigint | null} */
+const wholeOf = number => (number === null ? null : BigInt(number));
+
+/** @type {(order: Dgt.Order) => string | null} */
+const endOf = ({ until }) => until && secondsOf(until.getTime());
 
 /**
  * With milliseconds, since an approval counts only if it is later than its signer's last `cancel`.

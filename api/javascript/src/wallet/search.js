@@ -9,7 +9,7 @@ import { AlreadyPaid, BadAnswer, DgtError, NodeError, Pruned, TransferIdUsed, ha
 import { ID, checked } from '../forms.js';
 import { ACCOUNT_NOT_FOUND } from './accounts.js';
 import { historyOf } from './history.js';
-import { movesSameCoins } from './terms.js';
+import { movesSameCoins, newOrder } from './terms.js';
 import { checkHeight } from './verdict.js';
 
 /** @typedef {import('./attempts.js').Attempt} Attempt */
@@ -20,14 +20,17 @@ import { checkHeight } from './verdict.js';
 const ID_IS_USED_FOR_MS = 7 * 86_400_000;
 const SEARCHED_CHANGES = 10_000;
 const TRANSFER_RECORDS = '00d003';
-const NO_DETAILS = { once: false, freeFrom: null, pending: null, execution: null, cancellation: null };
+const NO_DETAILS = { once: false, freeFrom: null, pending: null, execution: null, cancellation: null, offer: null };
 
 /** @type {(verdict: Verdict, terms: Terms, earlier: Attempt[]) => Promise<Dgt.Payment>} */
 export async function afterRejection(verdict, terms, earlier) {
+  if (!['send', 'hold'].includes(terms.order.verb)) {
+    throw verdict.undecided('only dgt 0.5.0 or later tells whether an earlier call has given this order');
+  }
   const block = await verdict.asking(decidingBlock(verdict));
   let first = await verdict.asking(recentExecution(verdict, block));
   if (terms.once || verdict.saysIdIsUsed) first ??= await verdict.asking(recordedExecution(verdict, block));
-  if (first && movesSameCoins(terms, first.order)) {
+  if (first && movesSameCoins(terms.order, first.order)) {
     return { status: 'paid', transactionId: first.transactionId, isRepeat: true };
   }
   if (first) {
@@ -138,5 +141,5 @@ async function needsOneApproval({ client, signing }, block) {
 function executionOf({ verb, other: to, change, time, transactionId }) {
   const amount = change.slice(1);
   const text = `${verb} ${amount} to ${to}`;
-  return { order: { verb, text, to, amount, name: null, token: null, arbiter: null }, time, transactionId };
+  return { order: newOrder(verb, { text, to, amount }), time, transactionId, approvedBy: [] };
 }

@@ -5,8 +5,7 @@
 // rules of the Rust client, in api/client/src/wallet.
 
 import { AlreadyPaid, StillPending, TransferIdUsed } from '../errors.js';
-import { isActor } from '../forms.js';
-import { idOf } from '../members.js';
+import { seenAs } from '../members.js';
 import { accountOf } from './accounts.js';
 import { repeats } from './terms.js';
 import { readTransfer } from './transfers.js';
@@ -17,17 +16,20 @@ import { checkHeight } from './verdict.js';
 /** @typedef {import('./verdict.js').Verdict} Verdict */
 /**
  * What has the id, as far as one command is concerned. At most one field is set, and none if the id is unused.
- * @typedef {Partial<Pick<Dgt.TransferState, 'execution' | 'cancellation' | 'pending'>>} Standing
+ * @typedef {Partial<Pick<Dgt.TransferState, 'execution' | 'cancellation' | 'pending' | 'offer'>>} Standing
  */
 
-/** @type {(verdict: Verdict, terms: Terms, earlier: Attempt[]) => Promise<Dgt.Payment | Dgt.PendingApproval>} */
+/** @type {(verdict: Verdict, terms: Terms, earlier: Attempt[]) => Promise<Dgt.Outcome>} */
 export async function afterRejection(verdict, terms, earlier) {
   const transfer = await verdict.asking(transferAfter(verdict));
-  const { execution, cancellation, pending } = standingOf(verdict, transfer, terms);
-  if (execution && repeats(terms, transfer.id, execution.order)) {
+  const { execution, cancellation, pending, offer } = standingOf(verdict, transfer, terms);
+  if (execution && repeats(terms.order, execution.order)) {
     return { status: 'paid', transactionId: execution.transactionId, isRepeat: true };
   }
-  if (execution || cancellation) {
+  if (offer && transfer.status === 'offered' && repeats(terms.order, offer.order)) {
+    return { status: 'offered', transactionId: offer.transactionId, isRepeat: true };
+  }
+  if (execution || cancellation || offer) {
     throw new TransferIdUsed(`the transfer id ${JSON.stringify(transfer.id)} ${lastUse(transfer)}`, { transfer });
   }
   if (pending) {
@@ -43,11 +45,12 @@ export async function afterRejection(verdict, terms, earlier) {
 export async function afterCancel(verdict) {
   const transfer = await verdict.asking(transferAfter(verdict));
   // Whoever cancels wants to know that the id has never paid.
-  const { execution, cancellation, pending } = standingOf(verdict, transfer, { once: true });
+  const { execution, cancellation, pending, offer } = standingOf(verdict, transfer, { once: true });
   if (execution) throw new AlreadyPaid(transfer);
   if (pending) throw stillPending(verdict, transfer);
   // Nothing was cancelled, so nothing about the payment is final.
   if (verdict.rejection && !cancellation) throw verdict.rejected({ mayBeFinal: false });
+  if (offer) throw verdict.undecided('other owners have opened the offer since');
   return transfer;
 }
 
@@ -58,9 +61,9 @@ async function transferAfter(verdict) {
   return transfer;
 }
 
-/** @type {(verdict: Verdict, transfer: Dgt.TransferState, terms: { once: boolean }) => Standing} */
+/** @type {(verdict: Verdict, transfer: Dgt.TransferState, terms: { once?: boolean }) => Standing} */
 function standingOf(verdict, transfer, { once }) {
-  const { execution, cancellation, pending, freeFrom } = transfer;
+  const { execution, cancellation, pending, offer, freeFrom } = transfer;
   if (once && execution) return { execution };
   // The id may have been in use for the command, and be free by now.
   const earliestMs = Math.min(transfer.time.getTime(), verdict.signing.timeMs);
@@ -68,15 +71,14 @@ function standingOf(verdict, transfer, { once }) {
   if (!(transfer.once || isWithinWeek || verdict.saysIdIsUsed)) return { pending };
   if (cancellation) return { cancellation };
   if (execution) return { execution };
+  if (offer) return { offer };
   throw verdict.undecided('this node cannot tell for what the transfer id is used; ask one with a longer history');
 }
 
 /** @type {(verdict: Verdict, terms: Terms, pending: Dgt.PendingOrder) => Promise<boolean>} */
 async function hasApproved(verdict, terms, pending) {
-  const { signer, transferId } = verdict.signing;
-  if (!repeats(terms, transferId, pending.order) || (terms.once && !pending.once)) return false;
-  const key = isActor(signer) ? signer.roleKey : await verdict.asking(idOf(verdict.client, signer.publicKey));
-  return pending.approvedBy.includes(accountOf(key));
+  if (!repeats(terms.order, pending.order) || (terms.once && !pending.once)) return false;
+  return pending.approvedBy.includes(accountOf(await verdict.asking(seenAs(verdict.client, verdict.signing.signer))));
 }
 
 /** @type {(verdict: Verdict, transfer: Dgt.TransferState) => StillPending} */
@@ -87,9 +89,11 @@ function stillPending({ batch, rejection }, transfer) {
 }
 
 /** @type {(transfer: Dgt.TransferState) => string} */
-function lastUse({ execution, cancellation }) {
-  if (!execution) return 'was cancelled';
-  const { verb, amount, to, text } = execution.order;
+function lastUse({ status, execution, cancellation, offer }) {
+  if (status === 'expired') return 'was an offer, which has expired';
+  const use = execution ?? (cancellation ? null : offer);
+  if (!use) return 'was cancelled';
+  const { verb, amount, to, text } = use.order;
   const words = verb === 'send' ? `send ${amount} to ${to}` : text;
   return cancellation ? `was cancelled, and earlier used to ${words}` : `was used otherwise: ${words}`;
 }

@@ -1,12 +1,14 @@
 // Asks a node what has become of a transfer id.
 
 import { integerOf, listOf, timeOf } from '../answers.js';
+import { fromBase64 } from '../core/codec/bytes.js';
 import { BadAnswer, NodeError, Unsupported, reading } from '../errors.js';
 import { DECIMAL, ID, TEXT, checked } from '../forms.js';
+import { isForCall } from './terms.js';
 
 /** @typedef {import('../client.js').Client} Client */
 
-const STATUSES = ['free', 'pending', 'cancelled', 'done', 'used'];
+const STATUSES = ['free', 'pending', 'offered', 'expired', 'cancelled', 'done', 'used'];
 
 /** @type {(client: Client, account: string, transferId: string) => Promise<Dgt.TransferState>} */
 export async function readTransfer(client, account, transferId) {
@@ -37,21 +39,32 @@ const transferOf = found => ({
   pending: found.pending === null ? null : pendingOf(found.pending),
   execution: found.execution === null ? null : executionOf(found.execution),
   cancellation: found.cancellation === null ? null : cancellationOf(found.cancellation),
+  offer: found.offer === null ? null : executionOf(found.offer),
 });
 
 /** @type {(found: any) => Dgt.PendingOrder} */
-const pendingOf = found => ({
-  order: found.order === null ? null : orderOf(found.order),
-  approvedBy: listOf(found.approved_by, it => checked(it, TEXT)),
-  needed: Number(integerOf(found.needed)),
-  once: found.once === true,
-  lapses: timeOf(found.lapses_ms),
-  transactionId: checked(found.transaction_id, ID),
-});
+export function pendingOf(found) {
+  const order = found.order === null ? null : orderOf(found.order);
+  const shown = found.call;
+  const call = shown && { family: shown.contract, version: shown.version, payload: fromBase64(shown.payload) };
+  return {
+    account: checked(found.account, TEXT),
+    id: checked(found.id, TEXT),
+    order,
+    // The owner reads the call, but signs only the hold.
+    call: order && call && isForCall(order, call) ? call : null,
+    approvedBy: listOf(found.approved_by, it => checked(it, TEXT)),
+    needed: Number(integerOf(found.needed)),
+    once: found.once === true,
+    lapses: timeOf(found.lapses_ms),
+    transactionId: checked(found.transaction_id, ID),
+  };
+}
 
 /** @type {(found: any) => Dgt.Execution} */
 const executionOf = found => ({
   order: orderOf(found.order),
+  approvedBy: listOf(found.approved_by, it => checked(it, TEXT)),
   time: timeOf(found.time_ms),
   transactionId: checked(found.transaction_id, ID),
 });
@@ -64,8 +77,25 @@ const orderOf = found => ({
   verb: checked(found.verb, TEXT),
   text: checked(found.text, TEXT),
   to: found.to === null ? null : checked(found.to, TEXT),
-  amount: found.amount === null ? null : checked(found.amount, DECIMAL),
+  amount: optionalDecimal(found.amount),
   name: found.name,
   token: found.token,
   arbiter: found.arbiter,
+  price: optionalDecimal(found.price),
+  offer: found.offer,
+  until: found.until_ms === null ? null : timeOf(found.until_ms),
+  payer: found.payer,
+  payee: found.payee,
+  madeBy: found.made_by,
+  kind: found.kind,
+  decimals: found.decimals,
+  cap: optionalDecimal(found.cap),
+  account: found.account,
+  limit: optionalDecimal(found.limit),
+  spendPeriod: found.spend_period,
+  on: found.on,
+  frozen: found.frozen,
 });
+
+/** @type {(found: unknown) => string | null} */
+const optionalDecimal = found => (found === null ? null : checked(found, DECIMAL));

@@ -4,8 +4,8 @@ import { integerOf, listOf } from '../answers.js';
 import { BadAnswer, Rejected, Undecided, Unsupported, reading } from '../errors.js';
 import { mayCommit } from './attempts.js';
 
-/** How an older protocol rejects an order with `once`. */
-const UNKNOWN_VERSION = 'family dec 1.1';
+/** How an older protocol rejects an order with `once`, and a trade. */
+const UNKNOWN_FAMILIES = Object.entries({ 'family dec 1.1': 'once', 'family dgt_trade 1.0': 'a trade' });
 
 /** A batch is decided. Without a `rejection`, it is committed. */
 export class Verdict {
@@ -63,7 +63,8 @@ export class Verdict {
    */
   rejected({ mayBeFinal }) {
     const { message, batchId, transactionId, blockId, height, isFinal } = /** @type {Rejected} */ (this.rejection);
-    const hint = message.includes(UNKNOWN_VERSION) ? '; once needs dgt.protocol 6' : '';
+    const [, what] = UNKNOWN_FAMILIES.find(([text]) => message.includes(text)) ?? [];
+    const hint = what ? `; ${what} needs dgt.protocol 6` : '';
     return new Rejected(message + hint, { batchId, transactionId, blockId, height, isFinal: isFinal && mayBeFinal });
   }
 

@@ -142,7 +142,7 @@ export async function aDoubtfulAnswerLeavesTheOutcomeUnknown(site) {
     malformed: atRoute(() => Response.json({ data: {} })),
     'lacks the block': changing({ block_num: '0' }),
     'another transfer id': changing({ id: 'another' }),
-    'a later version': changing({ status: 'offered' }),
+    'a later version': changing({ status: 'suspended' }),
     'cannot tell for what': changing({ status: 'used', free_ms: '9000000000000', cancellation: null }),
   };
   const payAndCancel = async ([doubt, fault], index) => {

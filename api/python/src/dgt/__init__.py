@@ -10,6 +10,7 @@ from ._errors import (
     BehindWarning,
     ErasureWarning,
     Error,
+    HeldWithoutCall,
     Incomplete,
     IncompleteWarning,
     NodeError,
@@ -21,20 +22,24 @@ from ._errors import (
     TransferIdUsed,
     Unavailable,
     Unsupported,
+    UserError,
     WouldBeRejected,
 )
 from ._events import Block
 from ._keys import Actor, Curve, Key
-from ._members import act_as, enrolment_request, id_of, role_key
+from ._members import act_as, enrolment_request, id_of, role_account, role_key
 from ._money import Wallet
 from ._names import KeyName
-from ._outcomes import Payment, PendingApproval
+from ._orders import Order
+from ._outcomes import Done, Offered, Outcome, Payment, PendingApproval
 from ._receipts import Receipt
 from ._simulation import Simulation
 from ._streams import Subscription
 from ._subscription import Event, EventBlock, Selector
-from ._transactions import Batch, Transaction
-from ._transfers import Cancellation, Execution, Order, PendingOrder, Transfer
+from ._tokens import Holding, Offer, Token, offers, pending_orders, token, token_holders, tokens
+from ._transactions import Batch, Draft, Transaction
+from ._transfers import Cancellation, Execution, PendingOrder, Transfer
+from ._users import User, UserChange, enrol, remove_user, user, users
 from ._values import Value
 
 __all__ = [
@@ -51,17 +56,24 @@ __all__ = [
     "Container",
     "Curve",
     "Definition",
+    "Done",
+    "Draft",
     "ErasureWarning",
     "Error",
     "Event",
     "EventBlock",
     "Execution",
+    "HeldWithoutCall",
+    "Holding",
     "Incomplete",
     "IncompleteWarning",
     "Key",
     "KeyName",
     "NodeError",
+    "Offer",
+    "Offered",
     "Order",
+    "Outcome",
     "OutcomeUnknown",
     "Payment",
     "PendingApproval",
@@ -76,17 +88,31 @@ __all__ = [
     "SlipWarning",
     "StillPending",
     "Subscription",
+    "Token",
     "Transaction",
     "Transfer",
     "TransferIdUsed",
     "Unavailable",
     "Unsupported",
+    "User",
+    "UserChange",
+    "UserError",
     "Value",
     "Wallet",
     "WouldBeRejected",
     "account_of",
     "act_as",
+    "enrol",
     "enrolment_request",
     "id_of",
+    "offers",
+    "pending_orders",
+    "remove_user",
+    "role_account",
     "role_key",
+    "token",
+    "token_holders",
+    "tokens",
+    "user",
+    "users",
 ]

@@ -40,6 +40,10 @@ def checked_transfer_id(text: str) -> str:
     return plain(text)
 
 
+def checked_token(text: str) -> str:
+    return checked(text, ("[A-Z0-9]{3,12}", "a token's id of 3 to 12 characters from A-Z 0-9"))
+
+
 def address(group: str, name: str, scope: str = DID) -> str:
     parts = ((group, 2), (scope, 22), (name, 40))
     return "c2939e" + "".join(hashlib.sha256(text.encode()).hexdigest()[:length] for text, length in parts)

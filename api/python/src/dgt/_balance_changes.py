@@ -11,7 +11,10 @@ from ._values import decimal_of, time_of
 
 @dataclass(frozen=True)
 class BalanceChange:
-    """An entry of an account's history. `other` is the other account, or a pool."""
+    """An entry of an account's history. `other` is the other account, a pool, or "supply" for minted or burnt tokens.
+
+    The amounts are of `token`, or else of coins. `transfer_id` is that of the account that gave.
+    """
 
     time: datetime
     change: Decimal
@@ -20,6 +23,8 @@ class BalanceChange:
     other: str
     transfer_id: str | None
     transaction_id: str
+    token: str | None = None
+    item: str | None = None
 
 
 def balance_change_of(found: Any) -> BalanceChange:
@@ -32,4 +37,6 @@ def balance_change_of(found: Any) -> BalanceChange:
             other=found["with"],
             transfer_id=found["tid"],
             transaction_id=found["transaction_id"],
+            token=found.get("token"),
+            item=found.get("item"),
         )

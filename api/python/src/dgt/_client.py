@@ -52,6 +52,7 @@ _MOST_DECLARED = 1000
 _REMEMBERED_SECONDS = 60
 # They go into one URL, whose length proxies limit.
 _KEYS_IN_REQUEST = 50
+_KEY_OR_ACCOUNT = (f"{PUBLIC_KEY[0]}|0x[0-9a-f]{{44}}", f"{PUBLIC_KEY[1]}, or an account")
 _TOO_LARGE = (413, 414, 431)
 # A payment that is postdated by this much expires while its transfer id still protects it.
 _BELIEVED_AHEAD_MS = 3 * 86_400_000
@@ -341,11 +342,12 @@ class Client:
             return {family["name"]: dict(family["contract"]) for family in answer["data"] if "contract" in family}
 
     def names(self, keys: Iterable[str]) -> dict[str, KeyName]:
-        """The members, users and contracts behind these public keys, by key. Keys without a name are left out.
+        """The members, users and contracts behind these public keys or accounts. Those without a name are left out.
 
-        A former user keeps its name, so look at `kind` before you rely on one.
+        A former user keeps its name, so look at `kind` before you rely on one. An account has the name of the key from
+        which it is derived, whoever its owners are.
         """
-        wanted = list(dict.fromkeys(checked(key, PUBLIC_KEY) for key in listed(keys)))
+        wanted = list(dict.fromkeys(checked(key, _KEY_OR_ACCOUNT) for key in listed(keys)))
         names: dict[str, KeyName] = {}
         while asked := wanted[: self._keys_in_request]:
             try:
@@ -443,13 +445,14 @@ class Client:
         """
         return self._commit(batch, receipt_of)
 
-    def _commit(self, batch: Batch, read: Callable[[dict[str, Any]], T]) -> T:
+    def _commit(self, batch: Batch, read: Callable[[dict[str, Any]], T], *, at: int = -1) -> T:
+        """`read` gets the receipt of the transaction with the index `at`."""
         receipts = self._submit(batch, {"receipts": "true"}).get("receipts")
-        last = batch.transactions[-1].id
+        wanted = batch.transactions[at].id
         try:
             with reading_answer():
-                receipt = _checked_receipt(receipts[-1], last) if receipts else None
-            return read(receipt or self.receipt(last))
+                receipt = _checked_receipt(receipts[at], wanted) if receipts else None
+            return read(receipt or self.receipt(wanted))
         except Error as error:
             # Any other error would invite the caller to repeat a call that has taken effect.
             raise OutcomeUnknown(

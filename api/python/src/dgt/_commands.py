@@ -1,4 +1,4 @@
-"""Signs the commands that a wallet gives to the family `dec`."""
+"""Signs the commands that a wallet gives to the families `dec` and `dgt_trade`."""
 
 import secrets
 from collections.abc import Mapping, Sequence
@@ -9,12 +9,15 @@ from decimal import Decimal
 import cbor2
 
 from ._accounts import DID, address
-from ._keys import Key
+from ._keys import Actor, Key
+from ._orders import Call, Order
 from ._transactions import Batch, Transaction
-from ._values import decimal_text
+from ._values import decimal_text, time_of
 
 # Before protocol 5, anyone can post a rejected payment again until it expires.
 _VALID_SECONDS = 300
+_COIN = "_DEC_EMISSION_KEY_"
+TRADES = ("offer", "accept")
 
 
 @dataclass(frozen=True)
@@ -34,68 +37,148 @@ class Signing:
 
 @dataclass(frozen=True)
 class Terms:
-    """What the caller asks for. An order with `now` is rejected instead of waiting for more approvals."""
+    """What the caller asks for. An order with `now` is rejected instead of waiting for more approvals.
 
-    verb: str
-    to: str
-    amount: Decimal
-    now: bool
-    once: bool
+    `call` is the one that a hold is named after. It goes into the payload, so that the other owners can read it.
+    """
 
-
-def sign_send(signing: Signing, terms: Terms) -> Batch:
-    send = _order(signing, terms, (signing.account, "accounts"), {}, address("accounts", terms.to))
-    return Batch.sign(signing.key, [send], final=True)
+    order: Order
+    now: bool = False
+    once: bool = False
+    call: Call | None = None
 
 
-def sign_hold(signing: Signing, terms: Terms, lasts: timedelta, call: tuple[str, str, bytes]) -> Batch:
-    arguments = {"arbiter": terms.to, "until": _timestamp(signing.time_ms + lasts // timedelta(milliseconds=1))}
-    written = address("holds", signing.transfer_id, signing.account)
-    hold = _order(signing, terms, (signing.transfer_id, "holds"), arguments, written)
+@dataclass(frozen=True)
+class _Form:
+    """An order of `dec`: the name and group of its record, its fields, and what it writes besides its account."""
+
+    subject: tuple[str, str]
+    fields: Mapping[str, object]
+    written: Sequence[str] = ()
+    to: str | None = None
+
+
+def sign_order(signing: Signing, terms: Terms) -> Transaction:
+    if terms.order.verb in TRADES:
+        return _sign_trade(signing, terms)
+    form = _form_of(terms.order, signing.account)
+    value = _value(signing, terms.order.verb, {**form.fields, "now": terms.now})
+    if terms.call:
+        value["call"] = dict(zip(("contract", "version", "payload"), terms.call, strict=True))
+    command = {"Name": [*form.subject, DID], "To": form.to and [[form.to, "accounts", DID]], "Value": value}
+    # It is no field of the payload, because protocols before 6 would ignore that, and pay.
+    version = "1.1" if terms.once else "1.0"
+    payload = _in_envelope({**command, "Verb": terms.order.verb})
+    return _transaction(signing, ("dec", version, payload), form.written, terms.order.token)
+
+
+def sign_call(signing: Signing, call: Call, *, for_role: bool) -> Transaction:
+    """The call that follows a hold in its batch, and expires with it."""
+    key = signing.key._user if isinstance(signing.key, Actor) and not for_role else signing.key
     nonce = f"until={signing.expires_ms}:{secrets.token_hex(16)}"
     # No simulation sees the hold, so none can tell the addresses.
-    called = Transaction.sign(signing.key, *call, inputs=[""], outputs=[""], network=signing.network, nonce=nonce)
-    return Batch.sign(signing.key, [hold, called], final=True)
+    return Transaction.sign(key, *call, inputs=[""], outputs=[""], network=signing.network, nonce=nonce)
 
 
 def sign_cancel(signing: Signing) -> Batch:
     command = {"Name": [signing.account, "accounts", DID], "Value": _value(signing, "cancel", {}), "Verb": "cancel"}
-    return Batch.sign(signing.key, [_transaction(signing, "1.0", command, [])], final=True)
+    return Batch.sign(signing.key, [_transaction(signing, ("dec", "1.0", _in_envelope(command)), [])], final=True)
 
 
-def _order(
-    signing: Signing, terms: Terms, subject: tuple[str, str], arguments: Mapping[str, object], written: str
-) -> Transaction:
-    """`subject` is a record's name and group, and `written` the address that changes besides the account's."""
-    command = {
-        "Name": [*subject, DID],
-        "To": [[terms.to, "accounts", DID]],
-        "Value": _value(signing, terms.verb, {**arguments, "now": terms.now, "val": decimal_text(terms.amount)}),
-        "Verb": terms.verb,
+def _form_of(order: Order, by: str) -> _Form:
+    fields: dict[str, object]
+    match order:
+        case Order("send", to=str(to)):
+            return _Form((by, "accounts"), {"val": order.amount}, [address("accounts", to)], to)
+        case Order("hold", to=str(to), name=str(name)):
+            fields = {"arbiter": order.arbiter, "until": _end(order), "val": order.amount}
+            return _Form((name, "holds"), fields, [address("holds", name, by)], to)
+        case Order("release" | "refund", name=str(name), payer=str(payer), payee=str(payee)):
+            written = [address("holds", name, payer), address("accounts", payer), address("accounts", payee)]
+            return _Form((name, "holds"), {"made_by": order.made_by, "payer": payer}, written, payee)
+        case Order("token_define", token=str(token)):
+            fields = {"cap": order.cap, "decimals": order.decimals, "kind": order.kind}
+            return _Form((token, "tokens"), fields, [address("tokens", token)])
+        case Order("token_mint", token=str(token), to=str(to)):
+            return _Form((token, "tokens"), _quantity(order), [address("tokens", token), *_held(order, to)], to)
+        case Order("token_transfer", token=str(token), to=str(to)):
+            return _Form((token, "tokens"), _quantity(order) | {"price": order.price}, _held(order, by, to), to)
+        case Order("token_burn", token=str(token)):
+            return _Form((token, "tokens"), _quantity(order), [address("tokens", token), *_held(order, by)])
+        case Order("burn"):
+            return _Form((_COIN, "emissions"), {"supply_total": order.amount}, [address("emissions", _COIN)])
+        case Order("opts"):
+            status = None if order.on is None else "on" if order.on else "off"
+            return _Form((by, "accounts"), {"limit": order.limit, "spend_period": order.spend_period, "status": status})
+        case Order("govern", account=str(account)):
+            fields = {"frozen": order.frozen, "limit": order.limit}
+            return _Form((account, "accounts"), fields, [address("accounts", account)])
+    raise ValueError(f"this library cannot sign that order {order.verb!r}; approve it with `dgt dec approve`")
+
+
+def _sign_trade(signing: Signing, terms: Terms) -> Transaction:
+    order = terms.order
+    if order.to is None:
+        raise ValueError("a trade needs the other party")
+    is_offer = order.verb == "offer"
+    fields = {
+        **({"buyer": order.to, "until": _end(order)} if is_offer else {"seller": order.to, "offer": order.offer}),
+        **_quantity(order),
+        **_validity(signing),
+        "by": signing.account,
+        "now": terms.now,
+        "price": order.price,
+        "tid": signing.transfer_id,
+        "token": order.token,
+        "verb": order.verb,
     }
-    # It is no field of the payload, because protocols before 6 would ignore that, and pay.
-    version = "1.1" if terms.once else "1.0"
-    return _transaction(signing, version, command, [written])
+    written = [] if is_offer else _held(order, signing.account, order.to)
+    return _transaction(signing, ("dgt_trade", "1.0", cbor2.dumps(_given(fields))), written, order.token)
+
+
+def _quantity(order: Order) -> dict[str, object]:
+    if (order.amount is None) == (order.name is None):
+        raise ValueError("give either an amount of the token, or an item")
+    return {"val": order.amount, "item": order.name}
+
+
+def _held(order: Order, *holders: str) -> list[str]:
+    """The addresses that change when these accounts give or get the order's tokens."""
+    token = order.token or ""
+    item = [] if order.name is None else [address("items", order.name, token)]
+    return [*(address("accounts", it) for it in holders), *(address("holdings", token, it) for it in holders), *item]
 
 
 def _value(signing: Signing, verb: str, arguments: Mapping[str, object]) -> dict[str, object]:
     return {
-        verb: {"by": signing.account, "tid": signing.transfer_id, **arguments},
-        "network": signing.network,
+        verb.removeprefix("token_"): _given({"by": signing.account, "tid": signing.transfer_id, **arguments}),
         # From protocol 6 on, this keeps the id out of the account's list, which takes only 1,000 a week.
         "record_only": True,
-        "timestamp": _timestamp(signing.time_ms),
-        "valid": _VALID_SECONDS,
+        **_validity(signing),
     }
 
 
-def _transaction(signing: Signing, version: str, command: Mapping[str, object], written: Sequence[str]) -> Transaction:
-    outputs = [address("accounts", signing.account), *written]
-    inputs = [*outputs, address("emissions", "_DEC_EMISSION_KEY_")]
-    payload = cbor2.dumps({"val": cbor2.dumps(command)})
-    return Transaction.sign(
-        signing.key, "dec", version, payload, inputs=inputs, outputs=outputs, network=signing.network
-    )
+def _validity(signing: Signing) -> dict[str, object]:
+    return {"network": signing.network, "timestamp": _timestamp(signing.time_ms), "valid": _VALID_SECONDS}
+
+
+def _given(fields: Mapping[str, object]) -> dict[str, object]:
+    """The fields that have a value, with amounts as text."""
+    return {name: decimal_text(it) if isinstance(it, Decimal) else it for name, it in fields.items() if it is not None}
+
+
+def _in_envelope(command: Mapping[str, object]) -> bytes:
+    return cbor2.dumps({"val": cbor2.dumps(_given(command))})
+
+
+def _transaction(signing: Signing, call: Call, written: Sequence[str], token: str | None = None) -> Transaction:
+    outputs = dict.fromkeys([address("accounts", signing.account), *written])
+    inputs = dict.fromkeys([*outputs, address("emissions", _COIN), *([address("tokens", token)] if token else [])])
+    return Transaction.sign(signing.key, *call, inputs=inputs, outputs=outputs, network=signing.network)
+
+
+def _end(order: Order) -> str | None:
+    return None if order.until is None else _timestamp((order.until - time_of(0)) // timedelta(milliseconds=1))
 
 
 def _timestamp(now_ms: int) -> str:

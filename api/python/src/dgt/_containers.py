@@ -3,6 +3,7 @@
 import base64
 import hashlib
 import json
+import math
 import secrets
 import warnings
 from collections.abc import Iterable, Iterator, Mapping, Sequence
@@ -10,16 +11,18 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 from itertools import islice
-from typing import Any, cast
+from typing import Any, Literal, cast
 
 import cbor2
 
+from ._alterations import Changes, ListChange, StoredColumn
 from ._client import Client
 from ._errors import (
     BadAnswer,
     ErasureWarning,
     NodeError,
     PrunedWarning,
+    Rejected,
     SlipWarning,
     Unsupported,
     reading_answer,
@@ -27,7 +30,7 @@ from ._errors import (
 )
 from ._keys import Key, checked_key
 from ._slips import slip_in
-from ._transactions import Batch, Transaction, checked, listed
+from ._transactions import PUBLIC_KEY, Batch, Draft, checked, listed
 from ._values import Value, from_cell, time_of, to_cell
 
 _NAME = ("[A-Za-z][A-Za-z0-9_.-]{0,62}", "a name: a letter, and up to 62 characters from A-Z a-z 0-9 _ . -")
@@ -145,6 +148,54 @@ class Container:
             fields["Private"] = private
         self._submit("create", [fields])
 
+    def alter(
+        self,
+        *,
+        rename: Mapping[str, str] | None = None,
+        add: Iterable[Column] = (),
+        index: Iterable[str] = (),
+        drop_index: Iterable[str] = (),
+        keep: timedelta | Literal["forever"] | None = None,
+        writers: Iterable[str] = (),
+        drop_writers: Iterable[str] = (),
+        owner: str | None = None,
+        holders: Iterable[str] = (),
+        drop_holders: Iterable[str] = (),
+        erase: bool = False,
+    ) -> bool:
+        """Alters the container, and returns whether that has changed it. The network needs protocol 5.
+
+        What is so already is left out, so the call is safe to repeat. `rename` maps old names to new ones, which the
+        other arguments then use. `writers` and `holders` are added, and are as for `create`. `erase` is needed if a
+        holder is lost or private values expire sooner, since nodes then erase them for good.
+        """
+        added = list(add)
+        if any(column.private for column in added):
+            raise ValueError("private columns cannot be added later; create another container")
+        changes = Changes(
+            rename=dict(rename or {}),
+            add=[StoredColumn(it.name, it.type, it.not_null, it.indexed) for it in added],
+            index=ListChange(*(frozenset(map(str.lower, listed(it))) for it in (index, drop_index))),
+            writers=ListChange(frozenset(listed(writers)), frozenset(listed(drop_writers))),
+            holders=ListChange(frozenset(listed(holders)), frozenset(listed(drop_holders))),
+            keep_ms=None if keep is None else math.inf if keep == "forever" else keep // timedelta(milliseconds=1),
+            owner=None if owner is None else checked(owner, PUBLIC_KEY),
+            erase=erase,
+        )
+        # The batch of a run that crashed may come first.
+        with suppress(Rejected):
+            return self._alter(changes)
+        return self._alter(changes)
+
+    def _alter(self, changes: Changes) -> bool:
+        definition = self._current(is_conditional=True)
+        stored, digest = self._stored(definition)
+        fields = changes.outstanding(stored)
+        if fields:
+            # Its lists would undo a change that came in between.
+            self._submit("alter", [{"Of": definition.id, "Was": digest, **fields}])
+        return bool(fields)
+
     def drop(self, *, erase: bool = False) -> None:
         """Removes the container with all its rows. Without `erase`, private values get an `ErasureWarning` first."""
         definition = self.definition()
@@ -191,6 +242,22 @@ class Container:
         gives a `SlipWarning`. Without `erase`, an `ErasureWarning` comes first if a row lacks a private column that
         has a value.
         """
+        self._submit("put", *self._encode_put(rows, publish=publish, erase=erase, if_absent=if_absent))
+
+    def prepare_put(self, rows: Iterable[Mapping[str, Value]], *, if_absent: bool = False) -> list[Draft]:
+        """The transactions of a `put`, for `Wallet.together_with`. They are valid for an hour.
+
+        The wallet's key signs them, so that must be a writer. The container must have no private columns.
+        """
+        parts, bodies, expected = self._encode_put(rows, publish=True, erase=True, if_absent=if_absent)
+        if bodies:
+            raise ValueError(f"{self.name} has private columns, so its rows need a batch of their own")
+        return self._drafts("put", parts, expected, _VALID_MS)
+
+    def _encode_put(
+        self, rows: Iterable[Mapping[str, Value]], *, publish: bool, erase: bool, if_absent: bool
+    ) -> tuple[list[dict[str, object]], list[bytes], list[list[Any]]]:
+        """The arguments of `_submit`."""
         rows = _at_most_a_batch(rows)
         definition = self._current(if_absent or any(isinstance(row, Mapping) and _VERSION in row for row in rows))
         expected: list[list[Any]] = []
@@ -243,10 +310,10 @@ class Container:
                 bodies.append(body)
             cells.append([encoded[column] for column in definition.columns])
         if warning:
-            warnings.warn(warning, SlipWarning, stacklevel=2)
+            warnings.warn(warning, SlipWarning, stacklevel=3)
         if bodies:
-            self._warn_of_erasure(self._count_losses(omitted))
-        self._submit("put", [{"Of": definition.id, "Rows": part} for part in _parts(cells)], bodies, expected)
+            self._warn_of_erasure(self._count_losses(omitted), stacklevel=4)
+        return [{"Of": definition.id, "Rows": part} for part in _parts(cells)], bodies, expected
 
     def delete(
         self,
@@ -330,13 +397,13 @@ class Container:
         if oldest:
             warnings.warn(f"the node may lack the changes up to block {oldest}", PrunedWarning, stacklevel=2)
 
-    def _warn_of_erasure(self, count: int) -> None:
+    def _warn_of_erasure(self, count: int, stacklevel: int = 3) -> None:
         rows = (
             "1 row" if count == 1 else f"more than {_COUNTED_ROWS} rows" if count > _COUNTED_ROWS else f"{count} rows"
         )
         what = f"all holders will erase the private values of {rows} of {self.name}, for good"
         if count:
-            warnings.warn(f"{what}; erase=True does so without this warning", ErasureWarning, stacklevel=3)
+            warnings.warn(f"{what}; erase=True does so without this warning", ErasureWarning, stacklevel=stacklevel)
 
     def _count_losses(self, omitted: Mapping[str, list[int]]) -> int:
         """In how many of the rows at these addresses one of these private columns has a value."""
@@ -376,10 +443,16 @@ class Container:
 
     def _rows_prefix(self, definition: Definition) -> bytes:
         """Its last byte depends on how often the name was dropped, which only the stored definition says."""
-        stored = self._client.state(self.prefix.ljust(70, "0"), head=definition.head)
+        stored, _ = self._stored(definition)
+        with reading_answer():
+            return bytes.fromhex(self.prefix) + bytes([stored["Drops"] % 255 + 1])
+
+    def _stored(self, definition: Definition) -> tuple[dict[str, Any], str]:
+        """The definition as the ledger stores it, and the hash of that."""
+        stored = self._client.state(self.prefix.ljust(70, "0"), head=definition.head) or b""
         with reading_answer():
             try:
-                return bytes.fromhex(self.prefix) + bytes([cbor2.loads(stored or b"")["Drops"] % 255 + 1])
+                return dict(cbor2.loads(stored)), hashlib.sha256(stored).hexdigest()
             except cbor2.CBORDecodeError as error:
                 raise ValueError("the stored definition is not CBOR") from error
 
@@ -394,23 +467,24 @@ class Container:
         key = self._key
         if key is None:
             raise ValueError("changing a container needs a key: Container(client, name, key)")
-        until_ms = self._client.now_ms() + (_PRIVATE_VALID_MS if bodies else _VALID_MS)
-        common = {"Verb": verb, "Name": self.name, "Until": until_ms}
-        network, prefixes = self._client.network_id(), [self.prefix]
+        drafts = self._drafts(verb, parts, expected, _PRIVATE_VALID_MS if bodies else _VALID_MS)
+        network = self._client.network_id()
+        if transactions := [draft.sign(key, network) for draft in drafts]:
+            self._client.submit(replace(Batch.sign(key, transactions, final=True), bodies=tuple(bodies)))
+
+    def _drafts(
+        self, verb: str, parts: Sequence[Mapping[str, object]], expected: Sequence[list[Any]], valid_ms: int
+    ) -> list[Draft]:
+        common = {"Verb": verb, "Name": self.name, "Until": self._client.now_ms() + valid_ms}
         conditions = (
             {"Name": self.name, "Keys": [it[0] for it in part], "Versions": [it[1] for it in part]}
             for part in _parts(list(expected))
         )
-        transactions = [
-            Transaction.sign(key, "container", "1.1", payload, inputs=prefixes, outputs=[], network=network)
-            for payload in map(cbor2.dumps, conditions)
+        prefixes = [self.prefix]
+        return [
+            *(Draft("container", "1.1", cbor2.dumps(condition), prefixes, []) for condition in conditions),
+            *(Draft("container", "1.0", cbor2.dumps({**common, **part}), prefixes, prefixes) for part in parts),
         ]
-        transactions += [
-            Transaction.sign(key, "container", "1.0", payload, inputs=prefixes, outputs=prefixes, network=network)
-            for payload in (cbor2.dumps({**common, **part}) for part in parts)
-        ]
-        if transactions:
-            self._client.submit(replace(Batch.sign(key, transactions, final=True), bodies=tuple(bodies)))
 
 
 def _is_unreadable(row: Mapping[str, Value]) -> bool:

@@ -103,7 +103,7 @@ class StillPending(Rejected):
 
 
 class WouldBeRejected(Error):
-    """A simulation was rejected, so nothing was sent. `detail` has the engine's own words, if it has any."""
+    """A simulation was rejected, or a hold is missing, so nothing was sent. `detail` has any words of the engine."""
 
     def __init__(self, reason: str, detail: str | None = None) -> None:
         super().__init__(reason, detail)
@@ -147,6 +147,24 @@ class AlreadyPaid(Error):
 
     def __str__(self) -> str:
         return f"too late to cancel: the transfer id {self.transfer.id!r} has already paid"
+
+
+class HeldWithoutCall(Error):
+    """Another owner approved at the same time, so a hold was made without its call, which was then rejected.
+
+    Anybody can make that call again, and the account can refund the hold after its end.
+    """
+
+    def __init__(self, reason: str) -> None:
+        super().__init__(reason)
+        self.reason = reason
+
+    def __str__(self) -> str:
+        return f"the coins are held, but their call was rejected: {self.reason}"
+
+
+class UserError(Error):
+    """A user's record or request does not allow an enrolment or removal, so nothing was changed."""
 
 
 class Incomplete(Error):

@@ -14,8 +14,9 @@ from ._attempts import Attempt
 from ._balance_changes import BalanceChange, balance_change_of
 from ._commands import Terms
 from ._errors import AlreadyPaid, BadAnswer, Error, NodeError, TransferIdUsed, reading_answer
-from ._outcomes import Payment, payment_of
-from ._transfers import Cancellation, Execution, Order, Transfer
+from ._orders import Order
+from ._outcomes import Done
+from ._transfers import Cancellation, Execution, Transfer
 from ._values import time_of
 from ._verdicts import Verdict, check_height
 
@@ -24,14 +25,17 @@ _SEARCHED_CHANGES = 10_000
 _TRANSFER_RECORDS = "00d003"
 
 
-def after_rejection(verdict: Verdict, terms: Terms, earlier: Iterable[Attempt]) -> Payment:
+def after_rejection(verdict: Verdict, terms: Terms, earlier: Iterable[Attempt]) -> Done:
+    order = terms.order
+    if order.verb not in ("send", "hold"):
+        raise verdict.unknown("only dgt 0.5.0 or later tells whether an earlier call has given this order")
     with verdict.asking():
         history = _History(verdict)
         first = history.recent_execution()
         if first is None and (terms.once or verdict.says_id_is_used):
             first = history.recorded_execution()
-    if first and (first.order.verb, first.order.to, first.order.amount) == (terms.verb, terms.to, terms.amount):
-        return payment_of(verdict.signing, terms, first.transaction_id, is_repeat=True)
+    if first and (first.order.verb, first.order.to, first.order.amount) == (order.verb, order.to, order.amount):
+        return Done(verdict.signing.transfer_id, first.transaction_id, is_repeat=True)
     if first:
         transfer_id = verdict.signing.transfer_id
         raise TransferIdUsed(f"the transfer id {transfer_id!r} was used for something else: {first.order.text}")

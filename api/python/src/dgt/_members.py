@@ -5,14 +5,15 @@ import json
 import re
 import time
 
+from ._accounts import account_of
 from ._client import Client
 from ._errors import NodeError, Unsupported, reading_answer
 from ._keys import Actor, Key, checked_key, key_of_role
 from ._transactions import PUBLIC_KEY, checked
 
-_ROLE = ("[a-z0-9_.-]{1,32}", "a role of 1 to 32 characters from a-z 0-9 _ . -")
-_LABEL = ("[A-Za-z0-9_.-]{1,64}", "a label of 1 to 64 characters from A-Z a-z 0-9 _ . -")
-_USERS = "00d002"
+ROLE = ("[a-z0-9_.-]{1,32}", "a role of 1 to 32 characters from a-z 0-9 _ . -")
+LABEL = ("[A-Za-z0-9_.-]{1,64}", "a label of 1 to 64 characters from A-Z a-z 0-9 _ . -")
+USERS = "00d002"
 # A key may become an admin key at any time.
 _REMEMBERED_SECONDS = 60
 
@@ -26,6 +27,20 @@ def act_as(client: Client, key: Key, member: str, role: str) -> Actor:
 def role_key(client: Client, member: str, role: str) -> str:
     """The public key that owns what a role owns. Pay its `account_of`. Nothing checks that a user has the role."""
     return key_of_role(*_role_of(client, member, role))
+
+
+def role_account(client: Client, member: str, role: str) -> str:
+    """The account of a role, which all its users can spend from unless it was opened with other owners."""
+    return account_of(role_key(client, member, role))
+
+
+def seen_as(client: Client, key: Key) -> str:
+    """The public key that families see when this one signs."""
+    return key.role_key if isinstance(key, Actor) else id_of(client, key.public)
+
+
+def user_address(public_key: str) -> str:
+    return USERS + hashlib.sha256(public_key.encode()).hexdigest()
 
 
 def id_of(client: Client, public_key: str) -> str:
@@ -44,8 +59,8 @@ def id_of(client: Client, public_key: str) -> str:
 def enrolment_request(client: Client, key: Key, member: str, label: str) -> str:
     """The text of `dgt member request`, for the member's administrator. The label stays on the ledger for ever."""
     checked_key(key)
-    label, member, network = checked(label, _LABEL), _member_id(client, member), client.network_id()
-    record = client.state(_USERS + hashlib.sha256(key.public.encode()).hexdigest())
+    label, member, network = checked(label, LABEL), member_id(client, member), client.network_id()
+    record = client.state(user_address(key.public))
     with reading_answer():
         sequence = 1 if record is None else int(json.loads(record)["sequence"]) + 1
     signature = key.sign(f"dgt-enrol:{network}:{member}:{key.public}:{sequence}".encode())
@@ -53,13 +68,13 @@ def enrolment_request(client: Client, key: Key, member: str, label: str) -> str:
 
 
 def _role_of(client: Client, member: str, role: str) -> tuple[str, str]:
-    role = checked(role, _ROLE)
+    role = checked(role, ROLE)
     # This fails before protocol 5, where an old node would simulate for the user, and nobody could spend for the role.
     client.fresh().get("/dag", {"limit": 1})
-    return _member_id(client, member), role
+    return member_id(client, member), role
 
 
-def _member_id(client: Client, member: str) -> str:
+def member_id(client: Client, member: str) -> str:
     if re.fullmatch(PUBLIC_KEY[0], member):
         return _read_id(client, member) or member
     status = client.get("/status")

@@ -1,33 +1,41 @@
-"""Payments with the network's coin, the family `dec`."""
+"""An account's coins and tokens, in the family `dec`."""
 
-import hashlib
-from collections.abc import Callable, Iterator
+import copy
+from collections.abc import Iterable, Iterator
 from contextlib import suppress
-from datetime import timedelta
+from dataclasses import replace
+from datetime import datetime, timedelta
 from decimal import Decimal
 from typing import Any
 
-from . import _history_search, _standing
-from ._accounts import ACCOUNT_NOT_FOUND, account_of, address, checked_account, checked_transfer_id
-from ._attempts import OPEN_ATTEMPTS
+from . import _history_search, _standing, _tokens
+from ._accounts import ACCOUNT_NOT_FOUND, account_of, address, checked_account, checked_token, checked_transfer_id
 from ._balance_changes import BalanceChange, balance_change_of
 from ._client import Client, _checked_payload
-from ._commands import Signing, Terms, sign_cancel, sign_hold, sign_send
-from ._errors import BadAnswer, Error, NodeError, OutcomeUnknown, Rejected, Unsupported, reading_answer
+from ._commands import Signing, Terms, sign_call, sign_cancel
+from ._errors import BadAnswer, Error, NodeError, Rejected, Unsupported, WouldBeRejected, reading_answer
+from ._giving import Giving
 from ._keys import Actor, Key, checked_key
-from ._members import id_of
-from ._outcomes import Payment, PendingApproval, outcome_of_send, payment_of
-from ._receipts import receipt_of
-from ._transactions import Batch
-from ._transfers import Transfer, read_transfer
-from ._values import decimal_of, decimal_text
+from ._members import id_of, seen_as
+from ._orders import Order, account_of_contract, hold_for_call
+from ._outcomes import Done, Outcome, Payment, PendingApproval
+from ._tokens import Holding, Offer
+from ._transactions import Draft
+from ._transfers import PendingOrder, Transfer, read_transfer
+from ._values import decimal_of, decimal_text, time_of
 from ._verdicts import Verdict
+
+# The largest payload that fits into a command of `dec` beside its hold.
+_APPROVED_CALL_BYTES = 30 * 1024
 
 
 class Wallet:
     """An account: that of `key`, or another `account` of which the key is an owner. Reading needs no key.
 
     An `Actor` has its role's account. With a later admin key, the first call changes `account` to that of the id.
+
+    An order that returns an `Outcome` counts as the key's approval, and the last one that is needed executes it. Its
+    `transfer_id`, `once`, repeats and errors are as for `pay`. A quantity of tokens is an `amount` or an `item`.
     """
 
     def __init__(self, client: Client, key: Key | None = None, *, account: str | None = None) -> None:
@@ -39,6 +47,7 @@ class Wallet:
             account = account_of(key.role_key if isinstance(key, Actor) else key.public)
         self.account = checked_account(account)
         self.address = address("accounts", self.account)
+        self._companions: tuple[Draft, ...] = ()
 
     def __repr__(self) -> str:
         return f"<Wallet {self.account}>"
@@ -49,22 +58,61 @@ class Wallet:
             self.account = account_of(id_of(self._client, self._key.public))
             self.address, self._is_identified = address("accounts", self.account), True
 
+    def together_with(self, transactions: Iterable[Draft]) -> "Wallet":
+        """A wallet whose order shares its batch with these transactions, such as those of `Container.prepare_put`.
+
+        All take effect or none, so an order that needs more approvals is rejected. The repeat of an order that has paid
+        executes none of them, also if it has paid without them.
+        """
+        self._identify()
+        wallet = copy.copy(self)
+        wallet._companions = tuple(transactions)
+        return wallet
+
     def balance(self) -> Decimal:
         """The coins in the account. One that has never received any has 0."""
         self._identify()
-        try:
-            answer = self._client.get(f"/dec/accounts/{self.account}")
-        except NodeError as error:
-            if error.code == ACCOUNT_NOT_FOUND:
-                return Decimal(0)
-            raise
+        account = self._read_account(self.account)
         with reading_answer():
-            return decimal_of(answer["data"]["balance"])
+            return Decimal(0) if account is None else decimal_of(account["balance"])
+
+    def holdings(self) -> list[Holding]:
+        """The tokens that the account has. Raises an `Error` if it has more than 1,000 tokens or holds."""
+        self._identify()
+        account = self._read_account(self.account) or {"tokens": [], "truncated": False}
+        with reading_answer():
+            if account["truncated"]:
+                raise Error("the account has more tokens or holds than a node lists; ask for a token's holders")
+            return [Holding(self.account, it["token"], decimal_of(it["amount"])) for it in account["tokens"]]
+
+    def offers(self) -> Iterator[Offer]:
+        """The open offers from and to the account."""
+        self._identify()
+        return _tokens.offers(self._client, account=self.account)
+
+    def pending(self) -> Iterator[PendingOrder]:
+        """The account's orders that await approval, also those that this key has approved."""
+        self._identify()
+        return _tokens.pending_orders(self._client, account=self.account)
+
+    def inbox(self) -> Iterator[PendingOrder]:
+        """The account's pending orders that lack this key's approval."""
+        signer = account_of(seen_as(self._client, self._signing_key()))
+        return (it for it in self.pending() if signer not in it.approved_by)
 
     def history(self, *, head: str | None = None) -> Iterator[BalanceChange]:
         """The changes of the balance, newest first. `head` is the id of a past block."""
+        return self._changes({}, head)
+
+    def token_history(self, token: str, *, head: str | None = None) -> Iterator[BalanceChange]:
+        """Like `history`, for the account's holding of a token since the vote for protocol 6."""
+        # An older node would ignore the parameter, and list the coins. It lacks this route.
+        _tokens.token(self._client, token)
+        return self._changes({"token": token}, head)
+
+    def _changes(self, query: dict[str, str], head: str | None) -> Iterator[BalanceChange]:
         self._identify()
-        query = {} if head is None else {"head": head}
+        query = query | ({} if head is None else {"head": head})
         try:
             for item in self._client.items(f"/dec/accounts/{self.account}/history", query):
                 yield balance_change_of(item)
@@ -111,25 +159,184 @@ class Wallet:
         leaves the coins in the hold, the payer can refund them once the time `lasts` is over.
         """
         contract, version, payload = call
-        to = account_of(hashlib.sha256(f"dgt.contract.{contract}".encode()).hexdigest())
-        terms = Terms("hold", to, Decimal(decimal_text(amount)), now=True, once=once)
-        payload = _checked_payload(payload)
-        signing = self._begin(transfer_id)
-        batch = sign_hold(signing, terms, lasts, (contract, version, payload))
+        to, coins, payload = account_of_contract(contract), _amount(amount), _checked_payload(payload)
+        giving = self._begin(transfer_id)
+        order = Order("hold", to=to, amount=coins, name=transfer_id, arbiter=to, until=_end(giving, lasts))
+        called = sign_call(giving.signing, (contract, version, payload), for_role=True)
+        return _paid(self._payment(to, coins, giving.give(Terms(order, now=True, once=once), called)))
 
-        def read(receipt: dict[str, Any]) -> Payment:
-            return payment_of(signing, terms, batch.transactions[0].id, is_repeat=False, receipt=receipt_of(receipt))
+    def approve_call(
+        self,
+        amount: Decimal | int,
+        call: tuple[str, str, bytes],
+        *,
+        transfer_id: str,
+        lasts: timedelta,
+        once: bool = False,
+    ) -> Outcome:
+        """Like `hold`, for an account with other owners, who approve the coins together with the call.
 
-        return _paid(self._give(signing, terms, batch, read))
+        The hold is named after the call, so no other call can take it. `lasts` must leave time for all approvals. The
+        contract must take the hold with the SDK's `dec::take_approved`.
+        """
+        if len(_checked_payload(call[2])) > _APPROVED_CALL_BYTES:
+            raise ValueError(f"a call that owners approve has at most {_APPROVED_CALL_BYTES} bytes")
+        giving = self._begin(transfer_id)
+        order = hold_for_call(call, _amount(amount), _end(giving, lasts))
+        if pending := giving.pending_like(order):
+            return giving.approve_pending(replace(pending, call=call), once=once)
+        account = self._read_account(self.account)
+        with reading_answer():
+            is_last = account is None or int(account["owners"]["needed"]) == 1
+        return giving.give_for_call(Terms(order, once=once, call=call), is_last=is_last)
+
+    def approve_pending(self, pending: PendingOrder, *, once: bool = False) -> Outcome:
+        """Approves a listed order. It signs the fields of `pending.order`, so check those, and not its `text`.
+
+        If the owners have replaced the order since, it raises `StillPending`. The last approval of a hold for a call
+        also makes that call.
+        """
+        return self._begin(pending.id).approve_pending(pending, once=once)
+
+    def hold_for(
+        self,
+        payee: str,
+        amount: Decimal | int,
+        *,
+        lasts: timedelta,
+        arbiter: str | None = None,
+        transfer_id: str,
+        once: bool = False,
+    ) -> Outcome:
+        """Sets coins aside for a payee, in a hold whose name is `transfer_id`.
+
+        The payer can release it, the payee can refund it, and an `arbiter` can do either. Once the time `lasts` is
+        over, the payer can also refund it.
+        """
+        order = Order("hold", to=checked_account(payee), amount=_amount(amount), name=transfer_id)
+        giving = self._begin(transfer_id)
+        arbiter = None if arbiter is None else checked_account(arbiter)
+        return giving.give_or_join(Terms(replace(order, arbiter=arbiter, until=_end(giving, lasts)), once=once))
+
+    def release(
+        self, payer: str, name: str, *, transfer_id: str, once: bool = False, payee: str | None = None
+    ) -> Outcome:
+        """Pays the hold with this payer and name to its payee. `transfer_id` is a new one of this account.
+
+        It looks the `payee` up, among 1,000 of the payer's holds. Raises `WouldBeRejected` if there is no such hold.
+        """
+        return self._settle(Order("release", name=name, payer=payer, payee=payee), transfer_id, once)
+
+    def refund(
+        self, payer: str, name: str, *, transfer_id: str, once: bool = False, payee: str | None = None
+    ) -> Outcome:
+        """Like `release`, but the coins return to the payer."""
+        return self._settle(Order("refund", name=name, payer=payer, payee=payee), transfer_id, once)
+
+    def define_token(
+        self,
+        token: str,
+        *,
+        decimals: int = 0,
+        unique: bool = False,
+        cap: Decimal | int | None = None,
+        transfer_id: str,
+        once: bool = False,
+    ) -> Outcome:
+        """Defines a token, which only this account can mint. A `unique` one has named items. `cap` limits supply."""
+        if unique and decimals:
+            raise ValueError("a unique token has no decimals")
+        kind, most = "unique" if unique else "fungible", None if cap is None else _amount(cap)
+        order = Order("token_define", token=checked_token(token), kind=kind, decimals=decimals, cap=most)
+        return self._begin(transfer_id).give(Terms(order, once=once))
+
+    def mint_token(
+        self,
+        token: str,
+        amount: Decimal | int | None = None,
+        *,
+        item: str | None = None,
+        to: str,
+        transfer_id: str,
+        once: bool = False,
+    ) -> Outcome:
+        """Creates tokens in the account `to`."""
+        order = _of_tokens("token_mint", token, amount, item, checked_account(to))
+        return self._begin(transfer_id).give(Terms(order, once=once))
+
+    def transfer_token(
+        self,
+        token: str,
+        amount: Decimal | int | None = None,
+        *,
+        item: str | None = None,
+        to: str,
+        transfer_id: str,
+        once: bool = False,
+    ) -> Outcome:
+        """Gives tokens away. To be paid for them, make an `offer`."""
+        order = _of_tokens("token_transfer", token, amount, item, checked_account(to))
+        return self._begin(transfer_id).give(Terms(order, once=once))
+
+    def burn_token(
+        self,
+        token: str,
+        amount: Decimal | int | None = None,
+        *,
+        item: str | None = None,
+        transfer_id: str,
+        once: bool = False,
+    ) -> Outcome:
+        """Destroys tokens of this account."""
+        return self._begin(transfer_id).give(Terms(_of_tokens("token_burn", token, amount, item, None), once=once))
+
+    def offer(
+        self,
+        buyer: str,
+        token: str,
+        amount: Decimal | int | None = None,
+        *,
+        item: str | None = None,
+        price: Decimal | int,
+        lasts: timedelta,
+        transfer_id: str,
+    ) -> Outcome:
+        """Offers tokens to one buyer, at a `price` for all of them. The network needs protocol 6.
+
+        The last approval opens the offer. That reserves nothing, and any one owner can `cancel` it until it is
+        accepted. `transfer_id` names the offer, and is used for ever. A repeat says how the offer stands.
+        """
+        order = replace(_of_tokens("offer", token, amount, item, checked_account(buyer)), price=_amount(price))
+        giving = self._begin(transfer_id)
+        return giving.give_or_join(Terms(replace(order, until=_end(giving, lasts))))
+
+    def accept(
+        self,
+        seller: str,
+        offer: str,
+        token: str,
+        amount: Decimal | int | None = None,
+        *,
+        item: str | None = None,
+        price: Decimal | int,
+        transfer_id: str,
+    ) -> Outcome:
+        """Accepts the offer that the seller has opened under its id `offer`, if it has these terms.
+
+        The last approval moves the tokens and the coins, or is rejected. `transfer_id` is the buyer's own, and is used
+        for ever.
+        """
+        order = _of_tokens("accept", token, amount, item, checked_account(seller))
+        return self._begin(transfer_id).give(Terms(replace(order, price=_amount(price), offer=offer)))
 
     def cancel(self, transfer_id: str) -> Transfer:
         """Makes certain that a transfer id has not paid, and that no earlier call with this key will.
 
         It returns only then, and is safe to repeat. If the account needs one approval, the id is void for 7 days.
         Otherwise this withdraws the key's approval, and raises `StillPending` while others' remain. Raises
-        `AlreadyPaid` if it is too late.
+        `AlreadyPaid` if it is too late. An open offer is closed for good.
         """
-        signing = self._begin(transfer_id)
+        signing = self._begin(transfer_id).signing
         batch = sign_cancel(signing)
         rejection = None
         try:
@@ -144,42 +351,69 @@ class Wallet:
     def _send(
         self, to: str, amount: Decimal | int, transfer_id: str, *, now: bool, once: bool
     ) -> Payment | PendingApproval:
-        terms = Terms("send", checked_account(to), Decimal(decimal_text(amount)), now, once)
-        signing = self._begin(transfer_id)
-        if terms.to == signing.account:
-            raise ValueError("the payee is the payer")
-        batch = sign_send(signing, terms)
-        return self._give(signing, terms, batch, lambda receipt: outcome_of_send(signing, terms, receipt))
+        to, coins = checked_account(to), _amount(amount)
+        terms = Terms(Order("send", to=to, amount=coins), now, once)
+        return self._payment(to, coins, self._begin(transfer_id).give(terms))
 
-    def _begin(self, transfer_id: str) -> Signing:
-        transfer_id = checked_transfer_id(transfer_id)
+    def _payment(self, to: str, amount: Decimal, outcome: Outcome) -> Payment | PendingApproval:
+        if isinstance(outcome, PendingApproval):
+            return outcome
+        receipt = outcome.receipt if isinstance(outcome, Done) else None
+        return Payment(
+            self.account, to, amount, outcome.transfer_id, outcome.transaction_id, outcome.is_repeat, receipt
+        )
+
+    def _settle(self, order: Order, transfer_id: str, once: bool) -> Outcome:
+        payer, giving = checked_account(order.payer or ""), self._begin(transfer_id)
+        payee = checked_account(order.payee or self._payee_of(payer, order.name, transfer_id))
+        return giving.give(Terms(replace(order, payee=payee), once=once))
+
+    def _payee_of(self, payer: str, name: str | None, transfer_id: str) -> str:
+        """A repeat finds no hold any more, but the record of its transfer id has the payee."""
+        account = self._read_account(payer) or {"holds": [], "truncated": False}
+        with reading_answer():
+            payees = {it["name"]: str(it["payee"]) for it in account["holds"]}
+            doubt = " among those that a node lists; give its payee" if account["truncated"] else ""
+        if name in payees:
+            return payees[name]
+        execution = self.transfer(transfer_id).execution
+        if execution and execution.order.payee:
+            return execution.order.payee
+        raise WouldBeRejected(f"{payer} has no hold {name!r}{doubt}")
+
+    def _read_account(self, account: str) -> Any:
+        """None if it does not exist."""
+        try:
+            answer = self._client.get(f"/dec/accounts/{account}")
+        except NodeError as error:
+            if error.code == ACCOUNT_NOT_FOUND:
+                return None
+            raise
+        with reading_answer():
+            return dict(answer["data"])
+
+    def _signing_key(self) -> Key:
         if self._key is None:
             raise ValueError("this wallet has no key")
-        self._identify()
-        return Signing(self._key, self._client.network_id(), self.account, transfer_id, self._client.now_ms())
+        return self._key
 
-    def _give(
-        self, signing: Signing, terms: Terms, batch: Batch, read: Callable[[dict[str, Any]], Payment | PendingApproval]
-    ) -> Payment | PendingApproval:
-        """Posts an order. If it is committed, `read` tells its outcome from the batch's last receipt."""
-        earlier = OPEN_ATTEMPTS.begin(signing, batch.id)
-        outcome: Payment | PendingApproval | Error
-        try:
-            outcome = self._client._commit(batch, read)
-        except OutcomeUnknown:
-            raise
-        except Error as error:
-            outcome = error
-        # After any other exception, also `KeyboardInterrupt`, the attempt stays open.
-        OPEN_ATTEMPTS.end(signing, batch.id)
-        if isinstance(outcome, Error) and not isinstance(outcome, Rejected):
-            raise outcome
-        if not isinstance(outcome, Rejected):
-            return outcome
-        verdict = Verdict(self._client, signing, batch, outcome)
-        with suppress(Unsupported):
-            return _standing.after_rejection(verdict, terms, earlier)
-        return _history_search.after_rejection(verdict, terms, earlier)
+    def _begin(self, transfer_id: str) -> Giving:
+        transfer_id, key = checked_transfer_id(transfer_id), self._signing_key()
+        self._identify()
+        signing = Signing(key, self._client.network_id(), self.account, transfer_id, self._client.now_ms())
+        return Giving(self._client, signing, self._companions)
+
+
+def _amount(value: Decimal | int) -> Decimal:
+    return Decimal(decimal_text(value))
+
+
+def _end(giving: Giving, lasts: timedelta) -> datetime:
+    return time_of(giving.signing.time_ms) + lasts
+
+
+def _of_tokens(verb: str, token: str, amount: Decimal | int | None, item: str | None, to: str | None) -> Order:
+    return Order(verb, to=to, token=checked_token(token), amount=None if amount is None else _amount(amount), name=item)
 
 
 def _paid(outcome: Payment | PendingApproval) -> Payment:

@@ -1,11 +1,12 @@
-"""What a wallet reports: the outcome of a payment, which is not that of its batch."""
+"""What a wallet reports: the outcome of an order, which is not that of its batch."""
 
 from dataclasses import dataclass, field
 from decimal import Decimal
 from typing import Any
 
-from ._commands import Signing, Terms
+from ._commands import Signing
 from ._errors import BadAnswer, reading_answer
+from ._orders import Order
 from ._receipts import Receipt
 from ._values import decimal_of
 
@@ -27,6 +28,25 @@ class Payment:
 
 
 @dataclass(frozen=True)
+class Done:
+    """Like a `Payment`, for any order. An offer is done when its buyer has accepted it."""
+
+    transfer_id: str
+    transaction_id: str
+    is_repeat: bool
+    receipt: Receipt | None = field(default=None, repr=False)
+
+
+@dataclass(frozen=True)
+class Offered:
+    """The offer is open, and has moved nothing yet. If `is_repeat`, an earlier transaction opened it."""
+
+    transfer_id: str
+    transaction_id: str
+    is_repeat: bool
+
+
+@dataclass(frozen=True)
 class PendingApproval:
     """An approval was counted, and nothing is paid yet. After a repeat, `transaction_id` had the first approval."""
 
@@ -36,13 +56,11 @@ class PendingApproval:
     transaction_id: str
 
 
-def payment_of(
-    signing: Signing, terms: Terms, transaction_id: str, *, is_repeat: bool, receipt: Receipt | None = None
-) -> Payment:
-    return Payment(signing.account, terms.to, terms.amount, signing.transfer_id, transaction_id, is_repeat, receipt)
+Outcome = Done | Offered | PendingApproval
 
 
-def outcome_of_send(signing: Signing, terms: Terms, receipt: dict[str, Any]) -> Payment | PendingApproval:
+def outcome_of(signing: Signing, order: Order, receipt: dict[str, Any]) -> Outcome:
+    """What the receipt of a committed order says."""
     transfer_id, transaction_id = signing.transfer_id, receipt["id"]
     with reading_answer():
         for event in receipt["events"]:
@@ -51,6 +69,8 @@ def outcome_of_send(signing: Signing, terms: Terms, receipt: dict[str, Any]) -> 
                 return PendingApproval(int(fields["approvals"]), int(fields["needed"]), transfer_id, transaction_id)
             if event["event_type"] == "dec/balance" and fields["account"] == signing.account:
                 paid = decimal_of(fields["change"]).copy_negate()
-                if (fields["with"], paid) == (terms.to, terms.amount):
-                    return Payment(signing.account, terms.to, paid, transfer_id, transaction_id, is_repeat=False)
-    raise BadAnswer("the receipt shows neither this payment nor an approval")
+                if (fields["with"], paid) == (order.to, order.amount):
+                    return Done(transfer_id, transaction_id, is_repeat=False)
+    if order.verb == "send":
+        raise BadAnswer("the receipt shows neither this payment nor an approval")
+    return (Offered if order.verb == "offer" else Done)(transfer_id, transaction_id, is_repeat=False)

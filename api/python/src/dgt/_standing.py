@@ -11,19 +11,21 @@ from ._accounts import account_of
 from ._attempts import Attempt
 from ._commands import Terms
 from ._errors import AlreadyPaid, StillPending, TransferIdUsed
-from ._keys import Actor
-from ._members import id_of
-from ._outcomes import Payment, PendingApproval, payment_of
-from ._transfers import Cancellation, Execution, Order, PendingOrder, Transfer, read_transfer
+from ._members import seen_as
+from ._orders import repeats
+from ._outcomes import Done, Offered, Outcome, PendingApproval
+from ._transfers import Cancellation, Execution, PendingOrder, Transfer, read_transfer
 from ._values import time_of
 from ._verdicts import Verdict, check_height
 
 
-def after_rejection(verdict: Verdict, terms: Terms, earlier: Iterable[Attempt]) -> Payment | PendingApproval:
+def after_rejection(verdict: Verdict, terms: Terms, earlier: Iterable[Attempt]) -> Outcome:
     transfer = _transfer_after(verdict)
     match _standing(verdict, transfer, once=terms.once):
-        case Execution() as first if _repeats(terms, transfer.id, first.order):
-            return payment_of(verdict.signing, terms, first.transaction_id, is_repeat=True)
+        case Execution() as first if first is transfer.execution and repeats(terms.order, first.order):
+            return Done(transfer.id, first.transaction_id, is_repeat=True)
+        case Execution() as opening if transfer.status == "offered" and repeats(terms.order, opening.order):
+            return Offered(transfer.id, opening.transaction_id, is_repeat=True)
         case Execution() | Cancellation():
             raise TransferIdUsed(f"the transfer id {transfer.id!r} {_last_use(transfer)}", transfer=transfer)
         case PendingOrder() as pending if not terms.now and _has_approved(verdict, terms, pending):
@@ -39,8 +41,13 @@ def after_cancel(verdict: Verdict) -> Transfer:
     transfer = _transfer_after(verdict)
     # Whoever cancels wants to know that the id has never paid.
     match _standing(verdict, transfer, once=True):
-        case Execution():
+        case Execution() if transfer.execution:
             raise AlreadyPaid(transfer)
+        case Execution() if verdict.rejection:
+            # The offer stands.
+            raise verdict.rejected(may_be_final=False)
+        case Execution():
+            raise verdict.unknown("other owners have opened the offer since")
         case PendingOrder():
             raise _still_pending(verdict, transfer)
         case None if verdict.rejection:
@@ -59,7 +66,10 @@ def _transfer_after(verdict: Verdict) -> Transfer:
 
 
 def _standing(verdict: Verdict, transfer: Transfer, *, once: bool) -> Execution | Cancellation | PendingOrder | None:
-    """What has the id, as far as this command is concerned. None if it is unused."""
+    """What has the id, as far as this command is concerned. None if it is unused.
+
+    An `Execution` that is not the transfer's `execution` has opened an offer, which nobody has accepted or cancelled.
+    """
     if once and transfer.execution:
         return transfer.execution
     # The id may have been in use for the command, and be free by now.
@@ -67,25 +77,16 @@ def _standing(verdict: Verdict, transfer: Transfer, *, once: bool) -> Execution 
     is_within_week = transfer.free_from is not None and earliest < transfer.free_from
     if not (transfer.once or is_within_week or verdict.says_id_is_used):
         return transfer.pending
-    if use := transfer.cancellation or transfer.execution:
+    if use := transfer.cancellation or transfer.execution or transfer.offer:
         return use
     raise verdict.unknown("this node cannot tell for what the transfer id is used; ask one with a longer history")
 
 
-def _repeats(terms: Terms, transfer_id: str, order: Order | None) -> bool:
-    """A hold's end does not count, because the caller gives it as a duration."""
-    if order is None or (order.verb, order.to, order.amount) != (terms.verb, terms.to, terms.amount):
-        return False
-    return order.verb != "hold" or (order.name == transfer_id and order.arbiter == terms.to)
-
-
 def _has_approved(verdict: Verdict, terms: Terms, pending: PendingOrder) -> bool:
-    if not _repeats(terms, verdict.signing.transfer_id, pending.order) or (terms.once and not pending.once):
+    if not repeats(terms.order, pending.order) or (terms.once and not pending.once):
         return False
-    key = verdict.signing.key
     with verdict.asking():
-        signer = key.role_key if isinstance(key, Actor) else id_of(verdict.client, key.public)
-    return account_of(signer) in pending.approved_by
+        return account_of(seen_as(verdict.client, verdict.signing.key)) in pending.approved_by
 
 
 def _still_pending(verdict: Verdict, transfer: Transfer) -> StillPending:
@@ -96,9 +97,12 @@ def _still_pending(verdict: Verdict, transfer: Transfer) -> StillPending:
 
 
 def _last_use(transfer: Transfer) -> str:
-    if transfer.execution is None:
+    if transfer.status == "expired":
+        return "was an offer, which has expired"
+    use = transfer.execution or (None if transfer.cancellation else transfer.offer)
+    if use is None:
         return "was cancelled"
-    order = transfer.execution.order
+    order = use.order
     words = f"send {order.amount:f} to {order.to}" if order.verb == "send" and order.amount else order.text
     if transfer.cancellation:
         return f"was cancelled, and earlier used to {words}"

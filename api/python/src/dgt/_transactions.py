@@ -4,7 +4,7 @@ import hashlib
 import re
 import secrets
 import warnings
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 
 from ._keys import Actor, Key
@@ -92,6 +92,22 @@ class Transaction:
     def encode(self) -> bytes:
         """The protobuf message `Transaction`."""
         return _single(1, self.header) + _single(2, self.id) + _single(3, self.payload)
+
+
+@dataclass(frozen=True)
+class Draft:
+    """A transaction that is not signed yet, for `Wallet.together_with`. The fields are as for `Transaction.sign`."""
+
+    family: str
+    version: str
+    payload: bytes = field(repr=False)
+    inputs: Sequence[str]
+    outputs: Sequence[str]
+
+    def sign(self, key: Key, network: str) -> Transaction:
+        return Transaction.sign(
+            key, self.family, self.version, self.payload, inputs=self.inputs, outputs=self.outputs, network=network
+        )
 
 
 @dataclass(frozen=True)

@@ -1,46 +1,35 @@
 """Asks a node what has become of a transfer id."""
 
+import base64
 from dataclasses import dataclass
 from datetime import datetime
-from decimal import Decimal
 from typing import Any, Literal, get_args
 
 from ._client import Client
 from ._errors import BadAnswer, NodeError, Unsupported, reading_answer
+from ._orders import Call, Order, is_for_call, order_of
 from ._transactions import ID, checked
-from ._values import decimal_of, time_of
+from ._values import time_of
 
-_Status = Literal["free", "pending", "cancelled", "done", "used"]
-
-
-@dataclass(frozen=True)
-class Order:
-    """What an account does. `text` says all of it in words.
-
-    `amount` is of `token`, or else of coins. `name` is that of a hold, or of a token's item.
-    """
-
-    verb: str
-    text: str
-    to: str | None = None
-    amount: Decimal | None = None
-    name: str | None = None
-    token: str | None = None
-    arbiter: str | None = None
+_Status = Literal["free", "pending", "offered", "expired", "cancelled", "done", "used"]
 
 
 @dataclass(frozen=True)
 class Execution:
-    """An order took effect, in the transaction that had its last approval."""
+    """An order took effect, in the transaction that had its last approval.
+
+    `approved_by` is empty for an account that belongs to its own key, and before protocol 6.
+    """
 
     order: Order
     time: datetime
     transaction_id: str
+    approved_by: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True)
 class Cancellation:
-    """The only owner whom the account needs has voided the id."""
+    """The only owner whom the account needs has voided the id, or any owner has closed its offer."""
 
     time: datetime
     transaction_id: str
@@ -48,9 +37,15 @@ class Cancellation:
 
 @dataclass(frozen=True)
 class PendingOrder:
-    """An order that awaits approval. `transaction_id` had the first one. `order` is None if the node cannot tell."""
+    """An order that awaits approval. `transaction_id` had the first one. `order` is None if the node cannot tell.
 
+    `id` is its transfer id. `call` is the contract's name, version and payload that a hold is for, checked by its hash.
+    """
+
+    account: str
+    id: str
     order: Order | None
+    call: Call | None
     approved_by: tuple[str, ...]
     needed: int
     once: bool
@@ -64,6 +59,8 @@ class Transfer:
 
     `execution` is the latest known one, even if the id has been free or cancelled since. With `once`, the id is used
     for ever. Otherwise it can be used again from `free_from` on, which is None if no use is known.
+
+    `offer` is the opening of an offer, which is "offered" until it is accepted ("done"), "cancelled" or "expired".
     """
 
     account: str
@@ -76,6 +73,7 @@ class Transfer:
     pending: PendingOrder | None = None
     execution: Execution | None = None
     cancellation: Cancellation | None = None
+    offer: Execution | None = None
 
 
 def read_transfer(client: Client, account: str, transfer_id: str) -> Transfer:
@@ -104,15 +102,23 @@ def _transfer_of(found: Any) -> Transfer:
         time=time_of(int(found["time_ms"])),
         once=found["once"] is True,
         free_from=None if found["free_ms"] is None else time_of(int(found["free_ms"])),
-        pending=None if found["pending"] is None else _pending_of(found["pending"]),
+        pending=None if found["pending"] is None else pending_of(found["pending"]),
         execution=None if found["execution"] is None else _execution_of(found["execution"]),
         cancellation=None if found["cancellation"] is None else _cancellation_of(found["cancellation"]),
+        offer=None if found["offer"] is None else _execution_of(found["offer"]),
     )
 
 
-def _pending_of(found: Any) -> PendingOrder:
+def pending_of(found: Any) -> PendingOrder:
+    order = None if found["order"] is None else order_of(found["order"])
+    shown = found["call"]
+    call = shown and (shown["contract"], shown["version"], base64.b64decode(shown["payload"], validate=True))
     return PendingOrder(
-        order=None if found["order"] is None else _order_of(found["order"]),
+        account=found["account"],
+        id=found["id"],
+        order=order,
+        # The owner reads the call, but signs only the hold.
+        call=call if order and call and is_for_call(order, call) else None,
         approved_by=tuple(found["approved_by"]),
         needed=int(found["needed"]),
         once=found["once"] is True,
@@ -122,20 +128,9 @@ def _pending_of(found: Any) -> PendingOrder:
 
 
 def _execution_of(found: Any) -> Execution:
-    return Execution(_order_of(found["order"]), time_of(int(found["time_ms"])), checked(found["transaction_id"], ID))
+    time, transaction_id = time_of(int(found["time_ms"])), checked(found["transaction_id"], ID)
+    return Execution(order_of(found["order"]), time, transaction_id, tuple(found["approved_by"]))
 
 
 def _cancellation_of(found: Any) -> Cancellation:
     return Cancellation(time_of(int(found["time_ms"])), checked(found["transaction_id"], ID))
-
-
-def _order_of(found: Any) -> Order:
-    return Order(
-        verb=found["verb"],
-        text=found["text"],
-        to=found["to"],
-        amount=None if found["amount"] is None else decimal_of(found["amount"]),
-        name=found["name"],
-        token=found["token"],
-        arbiter=found["arbiter"],
-    )

@@ -12,8 +12,8 @@ from ._commands import Signing
 from ._errors import BadAnswer, Error, OutcomeUnknown, Rejected, Unsupported, reading_answer
 from ._transactions import Batch
 
-# How an older protocol rejects an order with `once`.
-_UNKNOWN_VERSION = "family dec 1.1"
+# How an older protocol rejects an order with `once`, and a trade.
+_UNKNOWN_FAMILIES = {"family dec 1.1": "once", "family dgt_trade 1.0": "a trade"}
 
 
 @dataclass(frozen=True)
@@ -56,7 +56,8 @@ class Verdict:
         """The rejection as the caller gets it, where `is_final` is said of the payment."""
         rejection = self.rejection
         assert rejection, "only a rejected batch has a reason"
-        hint = "; once needs dgt.protocol 6" if _UNKNOWN_VERSION in rejection.reason else ""
+        unknown = (what for text, what in _UNKNOWN_FAMILIES.items() if text in rejection.reason)
+        hint = "".join(f"; {what} needs dgt.protocol 6" for what in unknown)
         return Rejected(
             rejection.reason + hint,
             rejection.batch_id,

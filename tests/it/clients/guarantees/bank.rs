@@ -9,6 +9,7 @@ use tests::membership::ADMIN;
 use tests::money::{Payer, batches, commit_everywhere, emission, payout};
 use tests::network_file::begin_with;
 use tests::node::{Node, Start};
+use tests::notes::{NOTES, deploy, module};
 use tests::pairs::close_at_every_mib;
 use tests::pruning::{KEPT_BLOCKS, PRUNE_ALL, add_blocks, base_of, close_pair};
 use tests::released::PREVIOUS;
@@ -80,6 +81,17 @@ impl Bank {
         let account = self.shop.payer.account;
         self.as_admin(std::iter::repeat_n(payout(account, 1), payments));
         self.as_admin([Order::Govern { account, limit: None, frozen: Some(true) }.into()]);
+    }
+
+    /// Deploys the contract `notes`, and makes the voter the member alpha. Its admin key becomes `later.priv`, beside the
+    /// first one, because JavaScript signs only with ed25519. No new customer gets coins afterwards.
+    pub(super) fn become_member(&self) {
+        deploy(&self.network, "notes", &module(NOTES));
+        self.network.user().ok(&format!(
+            "dgt member set alpha --no-nodes {ADMIN}
+            dgt keygen later --key-dir net/keys
+            dgt member replace-key net/keys/later.priv {ADMIN}"
+        ));
     }
 
     /// Removes all blocks with payments.

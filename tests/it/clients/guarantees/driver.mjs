@@ -4,9 +4,11 @@ import { createHash, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
+import { dirname } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import * as dgt from '../../../../api/javascript/src/index.js';
+import * as office from './office/driver.mjs';
 
 // The scripted nodes edit answers as text, so these must not be compressed.
 const send = globalThis.fetch;
@@ -130,6 +132,7 @@ function failureOfWallet(error) {
 }
 
 function answer(order) {
+  if ('do' in order) return office.perform(client, dirname(key_file), order).catch(failureOfWallet);
   if ('id' in order) return useWallet(order).catch(failureOfWallet);
   return perform(order).then(ok => ({ ok: ok ?? null }), failure);
 }

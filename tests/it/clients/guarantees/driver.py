@@ -10,8 +10,10 @@ import time
 import warnings
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
+from pathlib import Path
 
 import cbor2
+from office import driver as office
 
 import dgt
 
@@ -135,6 +137,8 @@ def perform(order, client=client):
 
 
 def use_wallet(order):
+    if "do" in order:
+        return office.perform(client, Path(options["key_file"]).parent, order)
     wallet = dgt.Wallet(client, key, account=order.get("account"))
     if order["op"] == "transfer":
         return {"ok": wallet.transfer(order["id"]).status}
@@ -177,7 +181,8 @@ def answer_about_money(order):
 
 for order in map(json.loads, sys.stdin):
     try:
-        answer = answer_about_money(order) if "id" in order else {"ok": perform(order)}
+        is_about_money = "id" in order or "do" in order
+        answer = answer_about_money(order) if is_about_money else {"ok": perform(order)}
     except dgt.Rejected as error:
         answer = {
             "error": "conflict" if error.is_conflict and error.is_final else "rejected",

@@ -19,7 +19,7 @@
 //!
 //! Otherwise the answer has an `error`: `conflict`, `rejected`, `undecided`, or `failed` with a `code`.
 //!
-//! [`wallets`] has the orders about money.
+//! [`wallets`] has the orders about payments, and [`office`](super::office) those of a back office.
 
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::process::{Child, Command, Stdio};

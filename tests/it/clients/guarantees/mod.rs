@@ -8,6 +8,7 @@ mod finality;
 mod firewall;
 mod gateway;
 mod judge;
+mod office;
 mod payments;
 mod rust_driver;
 mod scripted;

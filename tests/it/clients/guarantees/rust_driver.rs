@@ -16,7 +16,7 @@ use tests::load;
 use tests::user::User;
 
 use super::drivers::{Driver, Options};
-use super::wallets;
+use super::{office, wallets};
 
 struct Performer {
     options: Options,
@@ -29,7 +29,11 @@ pub(super) fn start(user: &User, options: &Options) -> Driver {
     let (warn, warnings) = mpsc::channel();
     let performer = Performer { options: options.clone(), key, warnings: Mutex::new(warnings) };
     let client = performer.client(|builder| builder.on_retry(move |error| _ = warn.send(error.to_string())));
+    let user = user.clone();
     Box::new(move |order| {
+        if office::is_office_work(order) {
+            return office::by_rust(&client, &user, order);
+        }
         if wallets::is_about_money(order) {
             return wallets::by_rust(&client, &performer.key, performer.options.patience(), order);
         }

@@ -23,6 +23,7 @@ use tests::user::User;
 use tests::{front, workspace};
 
 use super::drivers::{self, Kind, Options};
+use super::office;
 use super::scripted::{Scripted, play};
 use super::stage::Stage;
 
@@ -82,6 +83,8 @@ pub(super) fn run(
             nodes.iter().for_each(|node| node.lock().firewall.forget());
             continue;
         }
+        let step =
+            if office::is_office_work(&step["order"]) { office::with_values(&step, user) } else { step };
         let mut order = step["order"].clone();
         for value in order.as_object_mut().unwrap().values_mut() {
             *value = match value.as_str() {
@@ -98,6 +101,9 @@ pub(super) fn run(
         version = answer["ok"].get(1).cloned().unwrap_or(version);
         let has = |(name, value): (&String, &Value)| match (answer.get(name), value.as_str()) {
             (Some(Value::String(found)), Some(words)) => found.contains(words),
+            (Some(Value::Array(found)), _) if name == "list" => {
+                found.len() == list(value).len() && list(value).iter().all(|line| found.contains(line))
+            }
             (Some(Value::Array(found)), _) => found[0] == *value,
             (found, _) => found == Some(value),
         };

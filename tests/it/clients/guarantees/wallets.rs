@@ -20,7 +20,7 @@
 
 use std::time::Duration;
 
-use dgt_client::{Approval, Client, Error, PaymentError, Wallet};
+use dgt_client::{Approval, Client, Error, Payment, PaymentError, Wallet};
 use ledger_types::{BatchId, PrivateKey};
 use serde_json::{Value, json};
 use tests::binary::Ran;
@@ -57,16 +57,20 @@ fn perform(mut wallet: Wallet, order: &Value) -> Result<Value, PaymentError> {
         }
         _ => panic!("unknown order {order}"),
     };
-    Ok(match approval {
-        Approval::Paid(paid) => {
-            json!({"ok": "paid", "is_repeat": paid.is_repeat, "transaction": paid.transaction})
+    Ok(answer_of(approval))
+}
+
+pub(super) fn answer_of(approval: Approval) -> Value {
+    match approval {
+        Approval::Paid(Payment { is_repeat, transaction, receipt, .. }) => {
+            json!({"ok": "paid", "is_repeat": is_repeat, "transaction": transaction, "has_receipt": receipt.is_some()})
         }
         Approval::Offered(it) => json!({"ok": "offered", "is_repeat": it.is_repeat}),
         Approval::Pending(tally) => json!({"ok": "pending", "tally": in_words(tally)}),
-    })
+    }
 }
 
-fn failure(error: &PaymentError) -> Value {
+pub(super) fn failure(error: &PaymentError) -> Value {
     let mut answer = json!({"text": error.to_string()});
     let kind = match error {
         PaymentError::Rejected { is_final: true, .. } => "not paid",

@@ -1,0 +1,150 @@
+// Posts an order with all that shares its batch, and finds out what the verdict means for its transfer id.
+
+import { signBatch, signTransaction } from '../batch.js';
+import { DgtError, HeldWithoutCall, Rejected, Undecided, Unsupported } from '../errors.js';
+import { seenAs } from '../members.js';
+import { accountOf } from './accounts.js';
+import { beginAttempt, endAttempt } from './attempts.js';
+import { TRADES, signCall, signOrder } from './commands.js';
+import * as search from './search.js';
+import * as standing from './standing.js';
+import { isForCall, movesSameCoins, needsCall, repeats } from './terms.js';
+import { readTransfer } from './transfers.js';
+import { Verdict } from './verdict.js';
+
+/** @typedef {import('./commands.js').Signing} Signing */
+/** @typedef {import('./terms.js').Terms} Terms */
+
+/** How far the first signer's clock may be ahead. The ledger allows no more. */
+const CLOCK_SKEW_MS = 300_000;
+
+/** One call of a wallet. */
+export class Giving {
+  /**
+   * @param {import('../client.js').Client} client
+   * @param {Signing} signing
+   * @param {Dgt.Draft[]} companions They follow the order in its batch.
+   */
+  constructor(client, signing, companions) {
+    this.client = client;
+    this.signing = signing;
+    this.companions = companions;
+  }
+
+  /**
+   * @param {Terms} asked
+   * @param {Dgt.Transaction} [call]
+   * @returns {Promise<Dgt.Outcome>}
+   */
+  async give(asked, call) {
+    const { client, signing } = this;
+    const { signer, network, account } = signing;
+    const { order } = asked;
+    if (['send', 'token_transfer'].includes(order.verb) && order.to === account) {
+      throw new RangeError('the payee is the payer');
+    }
+    const companions = await Promise.all(this.companions.map(it => signTransaction(signer, { ...it, network })));
+    const rest = call ? [call, ...companions] : companions;
+    // The rest of the batch must not take effect after a mere approval.
+    const terms = { ...asked, now: asked.now || rest.length > 0, once: asked.once || TRADES.includes(order.verb) };
+    const batch = await signBatch(signer, [await signOrder(signing, terms), ...rest], { final: true });
+    const earlier = beginAttempt(signing, batch.id);
+    const result = await client.commit(batch).catch(error => {
+      if (error instanceof DgtError && !(error instanceof Undecided)) return error;
+      // The attempt stays open, also if the caller's own `fetch` was aborted.
+      throw error;
+    });
+    endAttempt(signing, batch.id);
+    if (result instanceof DgtError && !(result instanceof Rejected)) throw result;
+    if (!(result instanceof Rejected)) {
+      const receipt = await this.#receiptOf(batch, call ? 1 : 0, result);
+      if (!call) return outcomeOf(signing, order, batch, receipt);
+      return { status: 'paid', transactionId: batch.transactions[0].id, isRepeat: false, receipt };
+    }
+    const verdict = new Verdict(client, signing, batch, result);
+    return standing.afterRejection(verdict, terms, earlier).catch(error => {
+      if (!(error instanceof Unsupported)) throw error;
+      return search.afterRejection(verdict, terms, earlier);
+    });
+  }
+
+  /** @type {(pending: Dgt.PendingOrder, once: boolean) => Promise<Dgt.Outcome>} */
+  async approvePending(pending, once) {
+    const { order, call } = pending;
+    if (!order) throw new RangeError('this node cannot show the pending order, so give the same one yourself');
+    if (pending.account !== this.signing.account) throw new RangeError("the pending order is another account's");
+    const terms = { order, once: once || pending.once };
+    if (!call) {
+      if (needsCall(order)) throw new RangeError('the hold is for a call that this node cannot show');
+      return this.give(terms);
+    }
+    if (!isForCall(order, call)) throw new RangeError('the order is not the hold for its call');
+    const own = accountOf(await seenAs(this.client, this.signing.signer));
+    const others = pending.approvedBy.filter(it => it !== own);
+    return this.giveForCall(terms, call, { isLast: others.length + 1 >= pending.needed });
+  }
+
+  /**
+   * Gives an order whose end was asked for as a duration.
+   * @param {Terms} terms
+   */
+  async giveOrJoin(terms) {
+    const pending = await this.pendingLike(terms.order);
+    return pending ? this.approvePending(pending, !!terms.once) : this.give(terms);
+  }
+
+  /**
+   * The same order, if it awaits approval and ends no later. Co-signers must repeat the first one's end.
+   * @param {Dgt.Order} order
+   */
+  async pendingLike(order) {
+    const { pending } = await readTransfer(this.client, this.signing.account, this.signing.transferId).catch(error => {
+      if (error instanceof Unsupported) return { pending: null };
+      throw error;
+    });
+    const first = pending?.order;
+    const endsInTime = first?.until && order.until && first.until.getTime() <= order.until.getTime() + CLOCK_SKEW_MS;
+    return endsInTime && repeats(order, first) ? pending : null;
+  }
+
+  /** @type {(terms: Terms, call: Dgt.Call, options: { isLast: boolean }) => Promise<Dgt.Outcome>} */
+  async giveForCall(terms, call, { isLast }) {
+    // The contract must not care who makes the call.
+    const signed = await signCall(this.signing, call, { forRole: false });
+    if (isLast || this.companions.length) return this.give({ ...terms, call }, signed);
+    const outcome = await this.give({ ...terms, call });
+    if (outcome.status !== 'paid' || outcome.isRepeat) return outcome;
+    // Another owner's approval came in between, so this one was the last.
+    const batch = await signBatch(this.signing.signer, [signed], { final: true });
+    const receipt = await this.client.commit(batch).catch(error => {
+      if (error instanceof Rejected) throw new HeldWithoutCall(error.message);
+      throw new Undecided(batch, error, 'the coins are held for the call, but ');
+    });
+    return { ...outcome, receipt };
+  }
+
+  /** @type {(batch: Dgt.Batch, at: number, last: Dgt.Receipt) => Promise<Dgt.Receipt>} */
+  async #receiptOf(batch, at, last) {
+    if (at === batch.transactions.length - 1) return last;
+    return this.client.receipt(batch.transactions[at].id).catch(error => {
+      throw new Undecided(batch, error, 'it is committed, but reading its receipt failed: ');
+    });
+  }
+}
+
+/** @type {(signing: Signing, order: Dgt.Order, batch: Dgt.Batch, receipt: Dgt.Receipt) => Dgt.Outcome} */
+function outcomeOf(signing, order, batch, { transactionId, events }) {
+  for (const { type, attributes } of events) {
+    const { account, approvals, needed, change, with: to } = Object.fromEntries(attributes);
+    if (type === 'dec/approval') {
+      return { status: 'pending', transactionId, approvals: Number(approvals), needed: Number(needed) };
+    }
+    const isDebit = type === 'dec/balance' && account === signing.account && change?.startsWith('-');
+    if (isDebit && movesSameCoins(order, { verb: 'send', to, amount: change.slice(1) })) {
+      return { status: 'paid', transactionId, isRepeat: false };
+    }
+  }
+  if (order.verb === 'offer') return { status: 'offered', transactionId, isRepeat: false };
+  if (order.verb !== 'send') return { status: 'paid', transactionId, isRepeat: false };
+  throw new Undecided(batch, 'it is committed, but its receipt shows neither this payment nor an approval');
+}
