@@ -65,10 +65,14 @@ class Node:
         self.run("dec", "payout", "minting", amount, "--to", account, "--key", "bank.priv")
 
 
-@contextmanager
 def started(folder, *options):
+    return running(folder, ["start", "--home", "home", "--api", "127.0.0.1:0", "--admin", "127.0.0.1:0", *options])
+
+
+@contextmanager
+def running(folder, arguments):
     log = folder / "log"
-    command = [program(), "start", "--home", "home", "--api", "127.0.0.1:0", "--admin", "127.0.0.1:0", *options]
+    command = [program(), *arguments]
     with log.open("w") as output:
         process = subprocess.Popen(command, cwd=folder, env={"HOME": str(folder)}, stdout=output, stderr=output)
     try:
