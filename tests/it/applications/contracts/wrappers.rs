@@ -276,6 +276,6 @@ mod long {
             .current_dir(workspace::root().join(SDK)))
         .ok();
         assert_says(&output, "test result: ok. 2 passed");
-        assert_says(&output, "test result: ok. 4 passed");
+        assert_says(&output, "test result: ok. 5 passed");
     }
 }

@@ -293,14 +293,17 @@ pub fn take_approved(host: &mut impl Host, payer: &Account) -> Result<Amount> {
 /// Gives the coins of a hold to its payee, and returns their amount. **Compare it with the price**: the payer chose it.
 ///
 /// The transaction ends unless `payer` has a hold of this name for `payee`, and the contract is its arbiter or payer. A
-/// hold that was [approved for one call](take_approved) is refused in any other.
+/// hold for the contract that was [approved for one call](take_approved) is refused in any other.
 ///
 /// **It does not check who calls.** The payer's owners have approved the payee and the amount, but nothing that the call
 /// says. So if the call chooses what the coins pay for, get `payer` from [`payer()`]. Releasing to the contract itself
 /// would let any caller choose the terms for another's coins: use [`take`] or [`take_approved`].
 pub fn release(host: &mut impl Host, hold: &str, payer: &Account, payee: &Account) -> Result<Amount> {
-    // The ledger sees to this only from protocol 6 on.
-    ensure!(!is_call_hold_name(hold) || hold == running_call(host)?, "The hold {hold} is for another call");
+    // The ledger sees to this only from protocol 6 on. The payer chooses the name, so that must not keep another payee
+    // from its coins.
+    if is_call_hold_name(hold) && *payee == Account::of(host, &host.contract_key()) {
+        ensure!(hold == running_call(host)?, "The hold {hold} is for another call");
+    }
     settle(host, "release", hold, payer, payee)
 }
 

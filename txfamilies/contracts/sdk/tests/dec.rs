@@ -9,6 +9,7 @@ enum Call {
     Take(String),
     TakeApproved { payer: Account, terms: u8 },
     Release { hold: String, payer: Account },
+    Arbitrate { hold: String, payer: Account, payee: Account },
     Refund { hold: String, payer: Account },
     Pay(Amount),
 }
@@ -19,6 +20,7 @@ fn apply(host: &mut impl Host, call: Call) -> Result {
         Call::Take(hold) => dec::take(host, &hold)?,
         Call::TakeApproved { payer, .. } => dec::take_approved(host, &payer)?,
         Call::Release { hold, payer } => dec::release(host, &hold, &payer, &own)?,
+        Call::Arbitrate { hold, payer, payee } => dec::release(host, &hold, &payer, &payee)?,
         Call::Refund { hold, payer } => dec::refund(host, &hold, &payer, &own)?,
         Call::Pay(amount) => dec::pay(host, &Account::of(host, &host.signer()), amount)[0].amount,
     };
@@ -81,6 +83,15 @@ fn a_hold_for_a_call_can_be_refunded_and_a_similar_name_is_an_ordinary_one() {
     }
     assert_eq!(refusal(&mut host, "anybody", &Call::Refund { hold, payer: payer.clone() }), "");
     assert_eq!(host.balance(&payer), Amount::from(40));
+}
+
+#[test]
+fn a_payer_cannot_bind_an_arbiter_by_the_name_of_a_hold() {
+    let (mut host, [_, payer, payee, _]) = ledger();
+    let hold = host.call_hold_name(b"a call that nobody knows");
+    host.add_hold(&hold, &payer, &payee, "40");
+    assert_eq!(refusal(&mut host, "anybody", &Call::Arbitrate { hold, payer, payee: payee.clone() }), "");
+    assert_eq!(host.balance(&payee), Amount::from(40));
 }
 
 #[test]
