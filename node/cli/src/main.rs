@@ -16,6 +16,7 @@ mod ask;
 mod attempt;
 mod belongings;
 mod block_0;
+mod call_approval;
 mod claimed_history;
 mod client;
 mod commands;

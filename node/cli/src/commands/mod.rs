@@ -306,7 +306,7 @@ fn execute(command: Command, out: &mut dyn Write) -> Result<()> {
         Command::Bgt(bgt) => bgt.run(out),
         Command::Container(container) => container.run(out),
         Command::Private(private) => private.run(out),
-        Command::Contract(contract) => contract.run(out),
+        Command::Contract(contract) => contract.run(out, dec::call_approval::send),
         Command::Dec(dec) => dec.run(out),
         Command::Digest(digest) => digest.run(out),
         Command::Dump(dump) => dump.run(out),

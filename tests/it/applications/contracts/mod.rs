@@ -2,6 +2,7 @@
 
 mod callees;
 mod commands;
+mod escrow;
 mod examples;
 mod governance;
 mod hostile;

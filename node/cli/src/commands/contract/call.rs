@@ -12,15 +12,17 @@ use dgt_client::{Declare, Prepared};
 use ledger_types::contract::{Callee, Contract, ContractError, ContractSetting};
 use ledger_types::hash::sha256;
 use ledger_types::proto::client as proto;
-use ledger_types::{Protocol, nonce};
+use ledger_types::{BatchId, Protocol, nonce};
 use txfamilies::BatchSigner as _;
+use txfamilies::dec::ContractCall;
 
-use self::payment::Payment;
+use self::payment::{Payment, PaymentFlags};
 use super::outcome::Outcome;
 use super::payload::PayloadFlags;
 use crate::acting::Signer;
 use crate::ask::tell;
 use crate::attempt::Attempt;
+use crate::call_approval::Approver;
 use crate::families::{contract_named, require_protocol, unpermitted};
 use crate::governance::deadline_ms;
 use crate::in_flight;
@@ -38,7 +40,7 @@ pub(crate) struct Call {
     #[arg(long)]
     dry_run: bool,
     #[command(flatten)]
-    payment: Option<Payment>,
+    payment: PaymentFlags,
     /// The family version [default: the last one that the contract lists].
     #[arg(long, value_name = "VERSION")]
     family_version: Option<String>,
@@ -49,17 +51,21 @@ pub(crate) struct Call {
 }
 
 impl Call {
-    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+    pub(super) fn run(self, out: &mut dyn Write, approver: Approver) -> Result<()> {
         let payload = self.payload.read()?;
         let contract = contract_named(&self.signing.connection, &self.name)?;
         let version = self.version(&contract)?;
-        if self.payment.is_some() {
+        if self.payment.pays() {
             require_protocol(&self.signing.connection, Protocol::V5, "--pay needs")?;
             ensure!(
                 contract.calls.contains(&Callee::Dec),
                 "{} may not call dec, so it cannot be paid",
                 self.name
             );
+        }
+        if let Some(approval) = self.payment.of_owners() {
+            let call = ContractCall { contract: self.name.clone(), version: version.to_owned(), payload };
+            return self.print_approval(out, |printed| approver(printed, &self.signing, &approval, call));
         }
         let key = self.signing.signer()?;
         let request = SimulationRequest::new(&self.name, version, payload, &key.public_key());
@@ -114,7 +120,8 @@ impl Call {
         let network = connection.network_id()?;
         let SimulationRequest { family, version, payload, .. } = request;
         let signer = key.seen;
-        let paid = self.payment.as_ref().map(Payment::words).unwrap_or_default();
+        let payment = self.payment.of_signer();
+        let paid = payment.as_ref().map(Payment::words).unwrap_or_default();
         let intent =
             format!("contract {network} {signer} {family} {version:?} {}{paid}", sha256(&[&payload.0]));
         // The token has all of the nonce, so that a repeat after an interruption signs the same transaction again.
@@ -132,25 +139,56 @@ impl Call {
         let wait = Duration::from_secs(self.signing.wait);
         let statuses: &mut dyn Write =
             if format == DocumentFormat::Default { out } else { &mut std::io::sink() };
-        let call = || match &self.payment {
+        let call = || match &payment {
             Some(payment) => payment.transactions(contract, request, key, (network, until_ms, &nonce)),
             None => Ok(vec![self.transaction(contract, request, key, &nonce)?]),
         };
-        let (_, id) =
-            attempt.post(statuses, connection, &key.key, call, &format!("call {family}{paid}"), wait)?;
+        let posted =
+            attempt.post(statuses, connection, &key.key, call, &format!("call {family}{paid}"), wait);
+        let (_, id) = match payment {
+            Some(_) => posted.map_err(|error| Payment::explain(connection, key, error))?,
+            None => posted?,
+        };
         if wait.is_zero() {
             tell("nothing is done until the batch is committed");
-            return Outcome::without_receipt(&id, BatchState::Pending).print(out, format);
+        } else if let Some(payment) = payment {
+            payment.warn_if_left(connection, key, until_ms);
         }
-        self.payment.iter().for_each(|payment| payment.warn_if_left(connection, key, until_ms));
+        self.print_outcome(out, &id)
+    }
+
+    fn print_approval(
+        &self,
+        out: &mut dyn Write,
+        send: impl FnOnce(&mut dyn Write) -> Result<()>,
+    ) -> Result<()> {
+        let mut printed = Vec::new();
+        let sent = send(&mut printed);
+        let shown =
+            if self.style.format == DocumentFormat::Default { out.write_all(&printed) } else { Ok(()) };
+        sent?;
+        // The last batch has the call, if that was made.
+        let batch = String::from_utf8_lossy(&printed)
+            .split_whitespace()
+            .rev()
+            .find_map(|it| it.parse::<BatchId>().ok());
+        batch.map_or(Ok(shown?), |batch| self.print_outcome(out, &batch.to_string()))
+    }
+
+    /// Prints the receipt of a batch's last transaction, unless the command has not waited for it.
+    fn print_outcome(&self, out: &mut dyn Write, id: &str) -> Result<()> {
+        let (connection, format) = (&self.signing.connection, self.style.format);
+        if self.signing.wait == 0 {
+            return Outcome::without_receipt(id, BatchState::Pending).print(out, format);
+        }
         // An exit code of 1 would invite a second call.
-        match Outcome::committed(connection, &id) {
+        match Outcome::committed(connection, id) {
             Ok(outcome) => outcome.print(out, format),
             Err(error) => {
                 tell(format_args!(
                     "warning: batch {id} is committed, but its receipt cannot be read: {error:#}"
                 ));
-                Outcome::without_receipt(&id, BatchState::Committed).print(out, format)
+                Outcome::without_receipt(id, BatchState::Committed).print(out, format)
             }
         }
     }

@@ -18,6 +18,7 @@ use anyhow::Result;
 use clap::{Args, Subcommand};
 
 use crate::ask::confirm;
+use crate::call_approval::Approver;
 use crate::client::{Connection, UrlFlag};
 use crate::families::{Definition, Review, contract_named};
 use crate::local_node::HomeFlag;
@@ -70,11 +71,11 @@ pub(super) struct Switch {
 }
 
 impl Contracts {
-    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+    pub(super) fn run(self, out: &mut dyn Write, approver: Approver) -> Result<()> {
         match self {
             Self::Project(command) => project::run(command, out),
             Self::Deploy(deploy) => deploy.run(out),
-            Self::Call(call) => call.run(out),
+            Self::Call(call) => call.run(out, approver),
             Self::Events(events) => events.run(out),
             Self::List { connection, style } => show::list(out, &connection, style.format),
             Self::Show { name, connection, style } => show::show(out, &connection, &name, style.format),

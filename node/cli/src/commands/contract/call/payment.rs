@@ -1,28 +1,67 @@
 //! `dgt contract call --pay`: one batch has a hold whose payee and arbiter is the contract, and the call that takes it.
+//! With `--by`, that is the batch of the last [approval](CallApproval).
 
-use anyhow::Result;
+use anyhow::{Error, Result};
 use clap::Args;
 use dgt_client::api::SimulationRequest;
 use ledger_types::NetworkId;
 use ledger_types::contract::{self, ContractSetting};
 use ledger_types::proto::client as proto;
-use txfamilies::dec::{AccountId, Decimal, Label, Order, Payload, RecordName};
+use txfamilies::dec::{AccountId, Decimal, Label, Order, Payload, RecordName, Reuse};
 use txfamilies::{BatchSigner as _, UnsignedTransaction};
 
 use crate::acting::Signer;
 use crate::ask::tell;
+use crate::call_approval::CallApproval;
 use crate::client::Connection;
 use crate::families::unsimulated_call;
 use crate::governance::LIFETIME_MS;
+use crate::submit::NotCommitted;
 use dgt::clock::utc;
 
 #[derive(Debug, Args)]
+pub(super) struct PaymentFlags {
+    /// Pay the contract these coins, through a hold that it must take. If it rejects the call, nothing is paid. Give
+    /// either --hold, or --by and --tid.
+    #[arg(long, value_name = "AMOUNT", requires = "cover", conflicts_with = "dry_run")]
+    pay: Option<Decimal>,
+    /// The name of that hold, under which the contract looks for it. The signer must be able to spend alone.
+    #[arg(long, value_name = "NAME", group = "cover", requires = "pay")]
+    hold: Option<Label>,
+    /// Pay from this account, whose owners approve the coins and the call together. The last approval makes the call.
+    #[arg(long, value_name = "ACCOUNT", group = "cover", requires_all = ["pay", "tid"])]
+    by: Option<String>,
+    /// The transfer id by which the other owners approve it. It works once in 7 days, so the command is safe to repeat.
+    #[arg(long, requires = "by", conflicts_with = "hold", value_parser = dgt_client::check_transfer_id)]
+    tid: Option<Label>,
+    /// Use the transfer id for ever instead of for 7 days.
+    #[arg(long, requires = "by", conflicts_with = "hold")]
+    once: bool,
+    /// The end of that hold, as a time or a duration. The approvals must come before it, and afterwards the account can
+    /// take back coins that the contract has left [default: 7d].
+    #[arg(long, value_name = "TIME", requires = "by", conflicts_with = "hold")]
+    until: Option<String>,
+}
+
+impl PaymentFlags {
+    pub(super) fn pays(&self) -> bool {
+        self.pay.is_some()
+    }
+
+    pub(super) fn of_signer(&self) -> Option<Payment> {
+        Some(Payment { pay: self.pay?, hold: self.hold.clone()? })
+    }
+
+    pub(super) fn of_owners(&self) -> Option<CallApproval<'_>> {
+        let reuse = if self.once { Reuse::Never } else { Reuse::AfterAWeek };
+        let (amount, by, tid) = (self.pay?, self.by.as_deref()?, self.tid.as_ref()?);
+        Some(CallApproval { amount, by, tid, reuse, until: self.until.as_deref() })
+    }
+}
+
+/// A payment from the signer's own account.
 pub(super) struct Payment {
-    /// Pay the contract these coins, through a hold that it must take. If it rejects the call, nothing is paid.
-    #[arg(long, value_name = "AMOUNT", required = false, requires = "hold", conflicts_with = "dry_run")]
     pay: Decimal,
-    /// The name of that hold, under which the contract looks for it.
-    #[arg(long, value_name = "NAME", required = false, requires = "pay")]
     hold: Label,
 }
 
@@ -54,6 +93,23 @@ impl Payment {
         let sign =
             |it: UnsignedTransaction| Ok(key.sign_transaction(&it.with_nonce(nonce), &key.public_key())?);
         [hold.transaction(payer), call].map(sign).into_iter().collect()
+    }
+
+    /// Points the way if the signer's account has other owners.
+    pub(super) fn explain(connection: &Connection, key: &Signer, error: Error) -> Error {
+        let account = AccountId::of_key(&key.seen);
+        let is_shared = || {
+            let owners = connection.ask(|node| node.account(&account)).map(|it| it.owners);
+            owners.is_ok_and(|it| it.needed > 1 || !it.members.contains(&account.to_string()))
+        };
+        if NotCommitted::rejection(&error).is_none() || !is_shared() {
+            return error;
+        }
+        let advice = format!(
+            "\nthis account has other owners, who must approve the call too. One of them runs the command with \
+             `--by {account} --tid ID` in place of --hold"
+        );
+        NotCommitted::explained(&error, &advice)
     }
 
     pub(super) fn warn_if_left(&self, connection: &Connection, key: &Signer, until_ms: u64) {
