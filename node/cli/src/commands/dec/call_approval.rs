@@ -9,9 +9,10 @@ use txfamilies::dec::{
     Account, AccountId, ContractCall, Instruction, Order, PendingTransfer, RecordName, Reuse,
 };
 
+use super::deadline::Deadline;
 use super::delivery::Delivery;
 use super::lookup::Lookup;
-use super::wallet::{Deadline, Wallet};
+use super::wallet::Wallet;
 use crate::call_approval::CallApproval;
 use crate::families::require_protocol;
 use crate::signing::Signing;

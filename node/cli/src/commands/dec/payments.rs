@@ -6,9 +6,10 @@ use anyhow::{Context as _, Result, bail};
 use clap::{Args, Subcommand};
 use txfamilies::dec::{Command, Decimal, Hold, Label, Order, RecordName, Settlement};
 
+use super::deadline::Deadline;
 use super::delivery::Delivery;
 use super::standing::describe;
-use super::wallet::{AsKey, AsOwner, Deadline, Wallet, check_spelling};
+use super::wallet::{AsKey, AsOwner, Wallet, check_spelling};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Payments {

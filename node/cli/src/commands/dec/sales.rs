@@ -8,7 +8,8 @@ use txfamilies::dec::{
     AccountId, Command, Decimal, Invoice, Label, Listing, Order, Purchase, RecordName, Target,
 };
 
-use super::wallet::{AsKey, AsSigner, Deadline, Wallet};
+use super::deadline::Deadline;
+use super::wallet::{AsKey, AsSigner, Wallet};
 
 #[derive(Debug, Args)]
 pub(crate) struct Sell {

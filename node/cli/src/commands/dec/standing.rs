@@ -2,7 +2,8 @@
 
 use dgt_client::Standing;
 use txfamilies::dec::{
-    Command, Execution, Instruction, Label, Payer, Reuse, Tally, Trade, Transfer, TransferStatus,
+    AccountId, Command, Execution, Instruction, Label, Payer, Quantity, Reuse, Tally, Trade, TradeTerms,
+    Transfer, TransferStatus,
 };
 
 use super::lookup::Lookup;
@@ -24,6 +25,25 @@ pub(super) fn command_line(node: Lookup<'_>, verb: &str, payer: Payer, tid: &Lab
     match tid.as_str().starts_with('-') {
         true => format!("dgt dec {verb} {flags} -- {word}"),
         false => format!("dgt dec {verb} {word} {flags}"),
+    }
+}
+
+/// The line with which the buyer accepts an offer.
+pub(super) fn acceptance_line(
+    node: Lookup<'_>,
+    (seller, id): (AccountId, &Label),
+    buyer: AccountId,
+    TradeTerms { token, quantity, price }: &TradeTerms,
+) -> String {
+    let mut words = format!("{seller} {} {token}", shell_word(id.as_str()));
+    let mut flags = format!("--price {price} --by {buyer}{}", node.0.flag());
+    match quantity {
+        Quantity::Amount(amount) => words = format!("{words} {amount}"),
+        Quantity::Item(item) => flags = format!("--item={} {flags}", shell_word(item.as_str())),
+    }
+    match id.as_str().starts_with('-') {
+        true => format!("dgt dec trade accept {flags} -- {words}"),
+        false => format!("dgt dec trade accept {words} {flags}"),
     }
 }
 

@@ -6,17 +6,16 @@ use anyhow::{Context as _, Result, bail, ensure};
 use clap::{Args, Subcommand};
 use dgt_client::api::Offer;
 use ledger_types::Protocol;
-use txfamilies::dec::{
-    AccountId, Decimal, Instruction, Label, Quantity, Reuse, Trade, TradeTerms, TransferStatus,
-};
+use txfamilies::dec::{AccountId, Decimal, Instruction, Label, Reuse, Trade, TradeTerms, TransferStatus};
 
+use super::deadline::Deadline;
 use super::lookup::Lookup;
 use super::reports::{Listing, Source, chosen_text};
 use super::token::Lot;
-use super::wallet::{AsOwner, Deadline, Wallet};
+use super::wallet::{AsOwner, Wallet};
 use crate::client::Connection;
 use crate::families::require_protocol;
-use crate::output::{Cell, Column, Format, Row, shell_word};
+use crate::output::{Cell, Column, Format, Row};
 use dgt::clock::utc;
 
 const OFFERS: &[Column] = &[
@@ -171,25 +170,6 @@ fn check_buyer(wallet: &Wallet<'_>, seller: AccountId, id: &Label) -> Result<()>
         wallet.account()
     );
     Ok(())
-}
-
-/// The line with which the buyer accepts an offer.
-pub(super) fn acceptance_line(
-    node: Lookup<'_>,
-    (seller, id): (AccountId, &Label),
-    buyer: AccountId,
-    TradeTerms { token, quantity, price }: &TradeTerms,
-) -> String {
-    let mut words = format!("{seller} {} {token}", shell_word(id.as_str()));
-    let mut flags = format!("--price {price} --by {buyer}{}", node.0.flag());
-    match quantity {
-        Quantity::Amount(amount) => words = format!("{words} {amount}"),
-        Quantity::Item(item) => flags = format!("--item={} {flags}", shell_word(item.as_str())),
-    }
-    match id.as_str().starts_with('-') {
-        true => format!("dgt dec trade accept {flags} -- {words}"),
-        false => format!("dgt dec trade accept {words} {flags}"),
-    }
 }
 
 fn row(offer: &Offer, format: Format) -> Row {

@@ -2,38 +2,34 @@
 //! what a rejection means. This adds what a person at a shell needs: guards against slips, notes and advice.
 
 use std::io::Write;
-use std::time::{Duration, UNIX_EPOCH};
+use std::time::Duration;
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Result, ensure};
 use clap::Args;
 use dgt_client::Standing;
-use dgt_client::api::ErrorKind;
 use ledger_types::Protocol;
 use ledger_types::proto::client as proto;
 use txfamilies::BatchSigner as _;
 use txfamilies::dec::{
     Account, AccountId, ContractCall, Instruction, Label, Payer, Payload, RecordName, Reuse, Tally, Ticket,
-    Trade, Transfer, Violation,
+    Trade, Violation,
 };
 
 use super::cautions;
 use super::delivery::Delivery;
 use super::guards::{check_own, check_twin};
 use super::lookup::Lookup;
-use super::outcome::{Failure, Outcome, SignedCommand, has_price, is_payment};
+use super::outcome::{Outcome, SignedCommand, has_price, is_payment};
 use super::payers::has_records;
-use super::standing::{self, command_line};
-use super::trade::acceptance_line;
+use super::standing::{self, acceptance_line, command_line};
 use crate::acting::Signer;
 use crate::ask::{confirm, tell};
-use crate::attempt::{AlreadyDone, Attempt, Run, Token};
-use crate::client::postdated_ms;
+use crate::attempt::{Attempt, Run, Token};
 use crate::families::require_protocol;
 use crate::in_flight;
 use crate::open_orders::OpenOrders;
 use crate::signing::Signing;
-use crate::submit::{self, Fate, NotCommitted};
-use dgt::clock::utc;
+use crate::submit::{self, NotCommitted};
 
 /// How long a command keeps asking what its rejection means. That lets a balancer find a node that has the block.
 const LOOKUP_PATIENCE: Duration = Duration::from_secs(5);
@@ -374,121 +370,6 @@ impl<'a> Wallet<'a> {
         let explained = standing::explain(self.node, &transfer, standing, Some(&ticket.instruction));
         Ok(explained.unwrap_or_else(|| format!("{tid} is not pending for {payer}, and nothing was paid")))
     }
-
-    /// What has become of the transfer id of a command that has failed, unless it is free. The repeat of a payment that
-    /// was made may fail for any reason, for example because of a policy.
-    fn earlier_use(
-        &self,
-        ticket: &Ticket,
-        (payer, tid): (Payer, &Label),
-        error: &anyhow::Error,
-    ) -> Result<Option<String>> {
-        let wallet = self.of_library()?;
-        let explain = |transfer: &Transfer| {
-            let standing = dgt_client::Wallet::standing(transfer, ticket, NotCommitted::rejection(error));
-            standing::explain(self.node, transfer, standing, Some(&ticket.instruction))
-        };
-        if let Some(verdict) = NotCommitted::verdict(error) {
-            return Ok(explain(&wallet.transfer_after(payer, tid, verdict)?));
-        }
-        if self.tid.is_none() || in_flight::advice().is_some() {
-            return Ok(None);
-        }
-        if let Some(known) = explain(&self.node.transfer(payer, tid)?) {
-            return Ok(Some(known));
-        }
-        // A node that refuses batches may also be behind, for example after a restore.
-        match self.node.0.client()?.fresh().transfer(payer, tid) {
-            Err(error) if error.is(ErrorKind::FreshUnsupported) => Ok(None),
-            confirmed => Ok(explain(&confirmed?)),
-        }
-    }
-
-    /// Whether this run's order can still take effect, or that of another run with the same transfer id.
-    fn fate(&self, orders: Option<&OpenOrders>, error: &anyhow::Error) -> Fate {
-        let own = NotCommitted::fate(error);
-        let Some(orders) = orders.filter(|_| in_flight::advice().is_none()) else { return own };
-        if let Some(verdict) = NotCommitted::verdict(error) {
-            orders.remove(&verdict.id.to_string());
-        }
-        if orders.are_over(self.node.0).unwrap_or(false) { own } else { Fate::Open }
-    }
-
-    /// Adds to an error what it means for the payment.
-    fn explain(
-        &self,
-        signed: &SignedCommand,
-        orders: Option<&OpenOrders>,
-        error: anyhow::Error,
-    ) -> anyhow::Error {
-        if error.is::<AlreadyDone>() {
-            return error;
-        }
-        let Ticket { instruction: command, tid, .. } = &signed.ticket;
-        let rejection = NotCommitted::rejection(&error);
-        let is = |violation: Violation| rejection == Some(violation.to_string().as_str());
-        let transfer = Payer::of(command, signed.account).zip(tid.as_ref());
-        if let Some((orders, tid)) = orders.zip(tid.clone())
-            && is(Violation::TidUsed { tid })
-        {
-            orders.clear();
-        }
-        let fate = self.fate(orders, &error);
-        let earlier = transfer.map_or(Ok(None), |id| self.earlier_use(&signed.ticket, id, &error));
-        let words = Failure::of(command);
-        let unpaid = match (earlier, fate) {
-            (Ok(Some(used)), _) => return NotCommitted::explained(&error, &format!("\n{used}")),
-            (Err(_), _) => words.unknown,
-            (_, Fate::Never) => words.never,
-            (_, Fate::IfPostedAgain) if postdated_ms().is_none() => words.so_far,
-            _ => words.open,
-        };
-        let hint = match transfer {
-            Some((_, tid)) if rejection.is_some() && command.is_cancel() => {
-                format!("\n{tid} was not cancelled, so a payment with this id can be made until it expires")
-            }
-            Some((payer, tid)) if fate == Fate::Open && rejection.is_some() && self.tid.is_some() => format!(
-                "\n{unpaid}. Repeat it with the same id, or stop it, with the same --key and --as, by:\n  {}",
-                command_line(self.node, "cancel", payer, tid)
-            ),
-            _ if let Instruction::Trade(Trade::Accept { offer, .. }) = command
-                && unpaid != words.unknown
-                && is(Violation::OfferAccepted { id: offer.clone() }) =>
-            {
-                "\nit was paid for under another transfer id, and not paid again".to_owned()
-            }
-            _ if is(Violation::NoTid) && !has_price(command) => {
-                format!("\n{unpaid}: co-signers are needed, so choose an id with --tid")
-            }
-            Some((_, tid))
-                if rejection.is_some()
-                    && fate != Fate::Never
-                    && self.tid.is_none()
-                    && is_payment(command, signed.account) =>
-            {
-                format!("\n{unpaid}; to pay at most once, try again with --tid {tid}")
-            }
-            _ if (rejection.is_some() || in_flight::advice().is_none())
-                && is_payment(command, signed.account) =>
-            {
-                format!("\n{unpaid}")
-            }
-            // A gateway's error reads like a refusal.
-            _ if error.is::<dgt_client::Error>() && in_flight::advice().is_some() => {
-                "\nthe outcome is unknown".to_owned()
-            }
-            _ => String::new(),
-        };
-        if fate == Fate::Never {
-            return NotCommitted::explained(&error, &hint);
-        }
-        // Even a batch that was refused may have been seen.
-        let expires = utc(signed.ticket.expires_ms());
-        let validity = format!(
-            "the signed command stays valid until {expires}, and anyone who has it can post it again"
-        );
-        NotCommitted::explained(&error, &format!("{hint}\n{validity}"))
-    }
 }
 
 /// Whether a payment should get a transfer id that the user did not ask for.
@@ -516,35 +397,5 @@ fn transfer_id(text: &str) -> Result<Label, String> {
     match text.trim() == text {
         true => text.parse().map_err(|violation: Violation| violation.to_string()),
         false => Err("a transfer id cannot begin or end with a space, a tab or a line break".to_owned()),
-    }
-}
-
-/// The value of `--until`, in milliseconds.
-#[derive(Clone, Copy, Debug)]
-pub(crate) enum Deadline {
-    At(u64),
-    After(u64),
-}
-
-impl Deadline {
-    /// Parses a UTC time, or a duration from now.
-    pub(super) fn parse(text: &str) -> Result<Self, &'static str> {
-        let millis = |span: Duration| u64::try_from(span.as_millis()).ok();
-        let since_1970 = || humantime::parse_rfc3339(text).ok()?.duration_since(UNIX_EPOCH).ok();
-        let deadline = match humantime::parse_duration(text) {
-            Ok(duration) => millis(duration).map(Self::After),
-            Err(_) => since_1970().and_then(millis).map(Self::At),
-        };
-        deadline.ok_or("expected a time such as 2030-01-31T12:00:00Z, or a duration such as 14d")
-    }
-
-    /// The time since 1970.
-    pub(super) fn time_ms(self, node: Lookup<'_>) -> Result<u64> {
-        match self {
-            Self::At(time_ms) => Ok(time_ms),
-            Self::After(span_ms) => {
-                node.0.signing_ms()?.checked_add(span_ms).context("--until is too far away")
-            }
-        }
     }
 }
