@@ -74,8 +74,10 @@ impl Office<'_> {
     }
 
     fn wallet(&self) -> Result<Wallet, Error> {
-        let wallet = Wallet::new(self.signer.clone());
-        let wallet = self.optional("account").map(|account| wallet.of_account(account)).unwrap_or(wallet);
+        let mut wallet = Wallet::new(self.signer.clone());
+        if let Some(account) = self.optional("account") {
+            wallet = wallet.of_account(account);
+        }
         let Some(row) = self.order.get("book") else { return Ok(wallet) };
         let cells = ["id", "v"].map(|name| Cell::Integer(row[name].as_i64().unwrap()));
         Ok(wallet.together_with([self.client.prepare_put(self.text("container"), vec![cells.into()])?]))
