@@ -20,7 +20,7 @@ use tests::measure::{CpuTimes, calibrate, number_from_env};
 use tests::money::{Payer, batches, commit_everywhere, emission, payout};
 use tests::testnet::Testnet;
 use tests::wait::PATIENCE;
-use txfamilies::dec::{AccountId, Order, Payload};
+use txfamilies::dec::{AccountId, Order, Ticket};
 
 const INVOICES: usize = 50_000;
 /// So many payments are measured together.
@@ -82,8 +82,8 @@ fn pay_invoice(wallet: &Wallet, invoice: usize) {
 /// A wallet demands an id, so this makes its two requests: one for the chain's time, and a post that returns the receipt.
 fn pay_without_id(client: &Client, signer: &Signer, invoice: usize) {
     let order = Order::Pay { to: payee(invoice), amount: PRICE.into(), purchase: None };
-    let payload = Wallet::new(signer.clone()).payload(order.into(), None, client.now_ms().unwrap()).unwrap();
-    let batch = signer.sign([Payload { now: true, ..payload }.transaction(signer.account())]).unwrap();
+    let ticket = Wallet::new(signer.clone()).ticket(order.into(), None, client.now_ms().unwrap()).unwrap();
+    let batch = signer.sign([Ticket { now: true, ..ticket }.transaction(signer.account())]).unwrap();
     client.commit_for_receipts(&batch, PATIENCE).unwrap();
 }
 

@@ -185,15 +185,15 @@ export class AlreadyPaid extends DgtError {
 }
 
 /**
- * Another owner approved at the same time, so a hold was made without its call, which was then rejected. Anybody can
- * make that call again, and the account can refund the hold after its end.
+ * A hold for a call was made, but the contract has not taken it. That happens if two owners approve at the same time,
+ * or the last one's program is too old. Anybody can make the call, and the account can refund the hold after its end.
  */
 export class HeldWithoutCall extends DgtError {
   name = 'HeldWithoutCall';
 
   /** @param {string} reason */
   constructor(reason) {
-    super(`the coins are held, but their call was rejected: ${reason}`);
+    super(`the coins are held, but not paid: ${reason}`);
   }
 }
 

@@ -118,7 +118,10 @@ export class Wallet {
    */
   async *inbox() {
     const own = accountOf(await seenAs(this.#client, this.#requireSigner()));
-    for await (const pending of this.pending()) if (!pending.approvedBy.includes(own)) yield pending;
+    for await (const pending of this.pending()) {
+      // After the threshold was lowered, a repeated approval executes an order.
+      if (!pending.approvedBy.includes(own) || pending.approvedBy.length >= pending.needed) yield pending;
+    }
   }
 
   /**
@@ -223,7 +226,8 @@ export class Wallet {
 
   /**
    * Approves a listed order. It signs the fields of `pending.order`, so check those, and not its `text`. If the owners
-   * have replaced the order since, it throws `StillPending`. The last approval of a hold for a call also makes it.
+   * have replaced the order since, it throws `StillPending`. The last approval of a hold for a call also signs and
+   * makes that call, so check its payload.
    * @param {Dgt.PendingOrder} pending
    * @param {{ once?: boolean }} options
    */

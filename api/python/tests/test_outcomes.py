@@ -247,6 +247,12 @@ def test_a_search_is_unknown_if_the_node_may_have_pruned_an_earlier_payment(prox
     raised(dgt.OutcomeUnknown, payer.pay, PAYEE, 1, transfer_id="for ever")
 
 
+def test_a_history_that_ends_at_the_base_warns(proxy, payer):
+    hide_route(proxy, history=answering({"data": [], "paging": {"base": "7"}}))
+    with pytest.warns(dgt.PrunedWarning, match="up to block 7"):
+        assert list(payer.history()) == []
+
+
 def test_a_search_needs_the_block_of_the_rejection(proxy, payer):
     payer.pay(PAYEE, 1, transfer_id="a")
     hide_route(proxy)

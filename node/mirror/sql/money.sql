@@ -38,5 +38,11 @@ CREATE INDEX IF NOT EXISTS token_moves_by_payee ON ledger.events ({payee}, heigh
 CREATE INDEX IF NOT EXISTS token_moves_by_token ON ledger.events ({token}, height) WHERE type = 'dec/holding' AND {is_row};
 
 -- The planner takes no statistics from partial indexes. It would guess that each account has a hundredth of all events,
--- and rather read whole tables.
-CREATE STATISTICS IF NOT EXISTS ledger.movement_parties (ndistinct) ON {payer}, {payee}, {token} FROM ledger.events;
+-- and rather read whole tables. Statistics on expressions need PostgreSQL 14.
+DO $statistics$ BEGIN
+    IF current_setting('server_version_num')::int >= 140000 THEN
+        EXECUTE $sql$
+            CREATE STATISTICS IF NOT EXISTS ledger.movement_parties (ndistinct) ON {payer}, {payee}, {token} FROM ledger.events
+        $sql$;
+    END IF;
+END $statistics$;

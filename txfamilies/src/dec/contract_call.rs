@@ -39,9 +39,11 @@ impl ContractCall {
         hold_name(&contract::call_hash(&self.version, &self.payload))
     }
 
-    /// Whether the order is a hold for this call.
+    /// Whether the order is a hold for this call. The last owner signs the call, so one of a built-in family would let
+    /// the first put any transaction under that key. A wallet must also check that the contract is deployed.
     pub fn is_for(&self, order: &Order) -> bool {
-        matches!(order, Order::Hold { amount, until_ms, .. } if *order == self.hold(*amount, *until_ms))
+        ledger_types::external::check_name(&self.contract).is_ok()
+            && matches!(order, Order::Hold { amount, until_ms, .. } if *order == self.hold(*amount, *until_ms))
     }
 
     fn account(&self) -> AccountId {

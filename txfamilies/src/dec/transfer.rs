@@ -244,7 +244,7 @@ impl Transfer {
         let instruction = source.ticket(receipt.transaction)?.map(|ticket| ticket.instruction);
         match instruction.or_else(|| self.payment_in(&receipt)) {
             Some(cancel) if cancel.is_cancel() => {
-                self.cancellation = Some(Cancellation { transaction, time_ms })
+                self.cancellation = Some(Cancellation { transaction, time_ms });
             }
             Some(instruction) => {
                 self.execution =

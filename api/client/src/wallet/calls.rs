@@ -3,8 +3,9 @@
 use std::time::Duration;
 
 use dgt_api_types::ErrorKind;
+use ledger_types::contract::{Callee, ContractSetting};
 use ledger_types::proto::client::Transaction;
-use txfamilies::dec::{ContractCall, Decimal, PendingTransfer, Ticket};
+use txfamilies::dec::{ContractCall, Decimal, PendingTransfer, RecordName, Ticket};
 
 use super::giving::unknown;
 use super::{Approval, Payment, PaymentError, Wallet};
@@ -36,7 +37,7 @@ impl Wallet {
     /// last approval holds the coins and makes the call, and both take effect or neither.
     ///
     /// The hold is named after the call, so no other call can take it. `lasts` must leave time for all approvals. The
-    /// contract must take the hold with the SDK's `dec::take_approved`.
+    /// contract must take the hold with the SDK's `dec::take_approved`. The last owner's key signs the call.
     pub fn approve_call(
         &self,
         amount: Decimal,
@@ -67,6 +68,13 @@ impl Wallet {
     pub fn sign_approved_call(&self, ticket: &Ticket, call: &ContractCall) -> Result<Transaction> {
         let signer = self.signer.without_role();
         let ContractCall { contract, version, payload } = call;
+        // The first owner has chosen the name, and could otherwise have this key sign for any family.
+        let deployed = ContractSetting::find(contract, |address| self.client().state(address))?;
+        if !deployed.is_some_and(|it| it.calls.contains(&Callee::Dec)) {
+            return Err(signer
+                .client
+                .unsigned(&format_args!("{contract:?} is no contract that can take a hold")));
+        }
         signer.sign_transaction(signer.call_until(ticket.expires_ms(), (contract, version, payload.clone()))?)
     }
 
@@ -78,19 +86,29 @@ impl Wallet {
     ) -> Result<Approval, PaymentError> {
         let signed = self.sign_approved_call(&ticket, call)?;
         let ticket = Ticket { call: Some(call.clone()), ..ticket };
-        if is_last || !self.companions.is_empty() {
-            return self.give(ticket, vec![signed]);
-        }
-        match self.give(ticket, Vec::new())? {
-            // Another owner's approval came in between, so this one was the last.
-            Approval::Paid(payment) if !payment.is_repeat => {
-                self.call_late(signed, payment).map(Approval::Paid)
+        let has_call = is_last || !self.companions.is_empty();
+        match self.give(ticket, Vec::from_iter(has_call.then(|| signed.clone())))? {
+            Approval::Paid(payment) if payment.is_repeat => {
+                self.check_taken(call).map(|()| Approval::Paid(payment))
             }
+            // Another owner's approval came in between, so this one was the last.
+            Approval::Paid(payment) if !has_call => self.call_late(signed, &payment).map(Approval::Paid),
             approval => Ok(approval),
         }
     }
 
-    fn call_late(&self, call: Transaction, payment: Payment) -> Result<Payment, PaymentError> {
+    /// The transfer id stands only for the hold, which may have been made without its call.
+    fn check_taken(&self, call: &ContractCall) -> Result<(), PaymentError> {
+        let hold = RecordName::Hold(self.account(), call.hold_name()).address();
+        match self.client().state(&hold).map_err(unknown)? {
+            None => Ok(()),
+            Some(_) => Err(PaymentError::HeldWithoutCall {
+                reason: "an earlier approval has made the hold, and nothing has taken it".to_owned(),
+            }),
+        }
+    }
+
+    fn call_late(&self, call: Transaction, payment: &Payment) -> Result<Payment, PaymentError> {
         let doubt = |error: &dyn std::fmt::Display| {
             unknown(format_args!("the coins are held for the call, but {error}"))
         };
@@ -101,6 +119,6 @@ impl Wallet {
         }
         let receipts =
             self.signer.client.receipts_of(&batch, status, self.patience).map_err(|error| doubt(&error))?;
-        Ok(Payment { receipt: receipts.into_iter().next(), ..payment })
+        Ok(Payment { receipt: receipts.into_iter().next(), ..*payment })
     }
 }

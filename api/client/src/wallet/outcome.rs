@@ -48,9 +48,9 @@ pub enum PaymentError {
     /// days, the cancellation has taken effect all the same.
     #[error("the transfer id {} has already paid", .0.tid)]
     AlreadyPaid(Box<Transfer>),
-    /// Another owner approved at the same time, so the hold was made without its call, which was then rejected. Anybody
-    /// can make that call again, and the account can refund the hold after its end.
-    #[error("the coins are held, but their call was rejected: {}", escaped(reason))]
+    /// A hold for a call was made, but the contract has not taken it. That happens if two owners approve at the same time,
+    /// or the last one's program is too old. Anybody can make the call, and the account can refund the hold after its end.
+    #[error("the coins are held, but not paid: {}", escaped(reason))]
     HeldWithoutCall { reason: String },
     /// The transfer id may have paid, or may still pay. Repeat the call, or cancel the id.
     #[error("the outcome is unknown: {}", escaped(reason))]

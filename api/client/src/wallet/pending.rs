@@ -22,11 +22,15 @@ impl Wallet {
     /// The account's pending orders that lack this signer's approval.
     pub fn inbox(&self) -> impl Iterator<Item = Result<PendingTransfer>> + use<> {
         let signer = self.signer.account();
-        self.pending().filter(move |it| !it.as_ref().is_ok_and(|it| it.approved_by.contains(&signer)))
+        // After the threshold was lowered, a repeated approval executes an order.
+        let awaits_others =
+            move |it: &PendingTransfer| it.approved_by.contains(&signer) && !it.tally().is_complete();
+        self.pending().filter(move |it| !it.as_ref().is_ok_and(awaits_others))
     }
 
     /// Approves the very order that was listed. If its owners have replaced it since, that is
-    /// [`PaymentError::StillPending`]. The last approval of a hold for a call also makes that call.
+    /// [`PaymentError::StillPending`]. The last approval of a hold for a call also signs and makes that call, so
+    /// check its payload.
     pub fn approve_pending(&self, pending: &PendingTransfer) -> Result<Approval, PaymentError> {
         let refused = |reason: &str| Err(self.signer.client.unsigned(&reason).into());
         let Some(instruction) = pending.instruction.clone() else {
@@ -38,9 +42,7 @@ impl Wallet {
         let ticket = self.ticket(instruction, Some(pending.tid.clone()), self.client().now_ms()?)?;
         let ticket = Ticket { reuse: ticket.reuse.max(pending.reuse), ..ticket };
         match (&pending.call, ticket.instruction.order()) {
-            (Some(call), Some(Order::Hold { amount, until_ms, .. }))
-                if ticket.instruction == call.hold(*amount, *until_ms).into() =>
-            {
+            (Some(call), Some(hold)) if call.is_for(hold) => {
                 let others =
                     pending.approved_by.iter().filter(|owner| **owner != self.signer.account()).count();
                 self.give_for_call(ticket, call, others + 1 >= pending.needed)
@@ -49,6 +51,9 @@ impl Wallet {
             (None, Some(Order::Hold { name, .. })) if is_hold_name(name) => {
                 refused("the hold is for a call that this node cannot show")
             }
+            (None, Some(Order::TokenTransfer { price: Some(_), .. })) => refused(
+                "the order delivers tokens without payment, although it names a price; cancel it, and offer them instead",
+            ),
             (None, _) => self.give(ticket, Vec::new()),
         }
     }

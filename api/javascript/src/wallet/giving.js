@@ -1,7 +1,8 @@
 // Posts an order with all that shares its batch, and finds out what the verdict means for its transfer id.
 
 import { signBatch, signTransaction } from '../batch.js';
-import { DgtError, HeldWithoutCall, Rejected, Undecided, Unsupported } from '../errors.js';
+import { decAddress } from '../core/addresses.js';
+import { DgtError, HeldWithoutCall, Rejected, Undecided, Unsupported, reading } from '../errors.js';
 import { seenAs } from '../members.js';
 import { accountOf } from './accounts.js';
 import { beginAttempt, endAttempt } from './attempts.js';
@@ -17,6 +18,9 @@ import { Verdict } from './verdict.js';
 
 /** How far the first signer's clock may be ahead. The ledger allows no more. */
 const CLOCK_SKEW_MS = 300_000;
+/** No contract has such a name, whatever a node says. */
+const BUILT_IN = /^(bgt|container|dec|intkey|sabre|xcert|xo)$|^(dgt|sawtooth)_/;
+const UNPAID_PRICE = 'it delivers tokens without payment, although it names a price; cancel it, and offer them instead';
 
 /** One call of a wallet. */
 export class Giving {
@@ -76,6 +80,7 @@ export class Giving {
     const terms = { order, once: once || pending.once };
     if (!call) {
       if (needsCall(order)) throw new RangeError('the hold is for a call that this node cannot show');
+      if (order.verb === 'token_transfer' && order.price !== null) throw new RangeError(UNPAID_PRICE);
       return this.give(terms);
     }
     if (!isForCall(order, call)) throw new RangeError('the order is not the hold for its call');
@@ -98,10 +103,8 @@ export class Giving {
    * @param {Dgt.Order} order
    */
   async pendingLike(order) {
-    const { pending } = await readTransfer(this.client, this.signing.account, this.signing.transferId).catch(error => {
-      if (error instanceof Unsupported) return { pending: null };
-      throw error;
-    });
+    // A node of 0.4.0 cannot tell, nor later what a repeat has repeated. So this throws `Unsupported`.
+    const { pending } = await readTransfer(this.client, this.signing.account, this.signing.transferId);
     const first = pending?.order;
     const endsInTime = first?.until && order.until && first.until.getTime() <= order.until.getTime() + CLOCK_SKEW_MS;
     return endsInTime && repeats(order, first) ? pending : null;
@@ -109,11 +112,13 @@ export class Giving {
 
   /** @type {(terms: Terms, call: Dgt.Call, options: { isLast: boolean }) => Promise<Dgt.Outcome>} */
   async giveForCall(terms, call, { isLast }) {
+    await this.#checkContract(call.family);
     // The contract must not care who makes the call.
     const signed = await signCall(this.signing, call, { forRole: false });
-    if (isLast || this.companions.length) return this.give({ ...terms, call }, signed);
-    const outcome = await this.give({ ...terms, call });
-    if (outcome.status !== 'paid' || outcome.isRepeat) return outcome;
+    const hasCall = isLast || this.companions.length > 0;
+    const outcome = await this.give({ ...terms, call }, hasCall ? signed : undefined);
+    if (outcome.status === 'paid' && outcome.isRepeat) await this.#checkTaken(terms.order);
+    if (outcome.status !== 'paid' || outcome.isRepeat || hasCall) return outcome;
     // Another owner's approval came in between, so this one was the last.
     const batch = await signBatch(this.signing.signer, [signed], { final: true });
     const receipt = await this.client.commit(batch).catch(error => {
@@ -121,6 +126,28 @@ export class Giving {
       throw new Undecided(batch, error, 'the coins are held for the call, but ');
     });
     return { ...outcome, receipt };
+  }
+
+  /**
+   * The first owner has chosen the name, and could otherwise have this key sign for any family.
+   * @param {string} name
+   */
+  async #checkContract(name) {
+    /** @type {{ data: any[] }} */
+    const { data } = BUILT_IN.test(name) ? { data: [] } : await this.client.get('/tx_families');
+    if (!reading(() => data.some(it => it.name === name && it.contract?.definition.calls.includes('dec')))) {
+      throw new RangeError(`${JSON.stringify(name)} is no contract that can take a hold`);
+    }
+  }
+
+  /**
+   * The transfer id stands only for the hold, which may have been made without its call.
+   * @param {Dgt.Order} hold
+   */
+  async #checkTaken({ name }) {
+    if (await this.client.state(decAddress('holds', name ?? '', this.signing.account))) {
+      throw new HeldWithoutCall('an earlier approval has made the hold, and nothing has taken it');
+    }
   }
 
   /** @type {(batch: Dgt.Batch, at: number, last: Dgt.Receipt) => Promise<Dgt.Receipt>} */

@@ -56,7 +56,9 @@ export async function paymentsDoNotMakeTheAccountGrow(site) {
     await wallet.pay({ to, amount: 1n, transferId });
     return (await client.state(address)).length;
   };
-  equal(await sizeAfter('a'), await sizeAfter('b'));
+  // The account has the time of its last payment, which is four bytes shorter at a whole second.
+  const [a, b, c, d] = [await sizeAfter('a'), await sizeAfter('b'), await sizeAfter('c'), await sizeAfter('d')];
+  equal(Math.max(a, b), Math.max(c, d));
 }
 
 export async function onlyOnceRemembersAnIdThatIsFreeAgain(site) {

@@ -150,9 +150,10 @@ class AlreadyPaid(Error):
 
 
 class HeldWithoutCall(Error):
-    """Another owner approved at the same time, so a hold was made without its call, which was then rejected.
+    """A hold for a call was made, but the contract has not taken it.
 
-    Anybody can make that call again, and the account can refund the hold after its end.
+    That happens if two owners approve at the same time, or the last one's program is too old. Anybody can make the
+    call, and the account can refund the hold after its end.
     """
 
     def __init__(self, reason: str) -> None:
@@ -160,7 +161,7 @@ class HeldWithoutCall(Error):
         self.reason = reason
 
     def __str__(self) -> str:
-        return f"the coins are held, but their call was rejected: {self.reason}"
+        return f"the coins are held, but not paid: {self.reason}"
 
 
 class UserError(Error):

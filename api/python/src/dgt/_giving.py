@@ -1,5 +1,6 @@
 """Posts an order with all that shares its batch, and finds out what the verdict means for its transfer id."""
 
+import re
 from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
@@ -7,11 +8,11 @@ from datetime import timedelta
 from typing import Any
 
 from . import _history_search, _standing
-from ._accounts import account_of
+from ._accounts import account_of, address
 from ._attempts import OPEN_ATTEMPTS
 from ._client import Client
 from ._commands import TRADES, Signing, Terms, sign_call, sign_order
-from ._errors import Error, HeldWithoutCall, OutcomeUnknown, Rejected, Unsupported
+from ._errors import Error, HeldWithoutCall, OutcomeUnknown, Rejected, Unsupported, reading_answer
 from ._members import seen_as
 from ._orders import Order, is_for_call, needs_call, repeats
 from ._outcomes import Done, Outcome, outcome_of
@@ -22,6 +23,9 @@ from ._verdicts import Verdict
 
 # How far the first signer's clock may be ahead. The ledger allows no more.
 _CLOCK_SKEW = timedelta(minutes=5)
+# No contract has such a name, whatever a node says.
+_BUILT_IN = re.compile("bgt|container|dec|intkey|sabre|xcert|xo|dgt_.*|sawtooth_.*", re.DOTALL)
+_UNPAID_PRICE = "it delivers tokens without payment, although it names a price; cancel it, and offer them instead"
 
 
 @dataclass(frozen=True)
@@ -75,6 +79,8 @@ class Giving:
         if call is None:
             if needs_call(order):
                 raise ValueError("the hold is for a call that this node cannot show")
+            if order.verb == "token_transfer" and order.price is not None:
+                raise ValueError(_UNPAID_PRICE)
             return self.give(terms)
         if not is_for_call(order, call):
             raise ValueError("the order is not the hold for its call")
@@ -88,10 +94,8 @@ class Giving:
 
     def pending_like(self, order: Order) -> PendingOrder | None:
         """The same order, if it awaits approval and ends no later. Co-signers must repeat the first one's end."""
-        try:
-            pending = read_transfer(self.client, self.signing.account, self.signing.transfer_id).pending
-        except Unsupported:
-            return None
+        # A node of 0.4.0 cannot tell, nor later what a repeat has repeated. So it raises `Unsupported`.
+        pending = read_transfer(self.client, self.signing.account, self.signing.transfer_id).pending
         first = pending.order if pending else None
         if first and first.until and order.until and first.until <= order.until + _CLOCK_SKEW:
             return pending if repeats(order, first) else None
@@ -99,13 +103,30 @@ class Giving:
 
     def give_for_call(self, terms: Terms, *, is_last: bool) -> Outcome:
         assert terms.call, "only a hold for a call comes here"
+        self._check_contract(terms.call[0])
         # The contract must not care who makes the call.
         call = sign_call(self.signing, terms.call, for_role=False)
-        if is_last or self.companions:
-            return self.give(terms, call)
-        outcome = self.give(terms)
-        # Another owner's approval may have come in between, so that this one was the last.
-        return self._call_late(call, outcome) if isinstance(outcome, Done) and not outcome.is_repeat else outcome
+        has_call = is_last or bool(self.companions)
+        outcome = self.give(terms, call if has_call else None)
+        if isinstance(outcome, Done) and outcome.is_repeat:
+            self._check_taken(terms.order)
+        elif isinstance(outcome, Done) and not has_call:
+            # Another owner's approval came in between, so this one was the last.
+            return self._call_late(call, outcome)
+        return outcome
+
+    def _check_contract(self, name: str) -> None:
+        """The first owner has chosen the name, and could otherwise have this key sign for any family."""
+        deployed = None if _BUILT_IN.fullmatch(name) else self.client.contracts().get(name)
+        with reading_answer():
+            takes_holds = deployed is not None and "dec" in deployed["definition"]["calls"]
+        if not takes_holds:
+            raise ValueError(f"{name!r} is no contract that can take a hold")
+
+    def _check_taken(self, hold: Order) -> None:
+        """The transfer id stands only for the hold, which may have been made without its call."""
+        if self.client.state(address("holds", hold.name or "", self.signing.account)) is not None:
+            raise HeldWithoutCall("an earlier approval has made the hold, and nothing has taken it")
 
     def _call_late(self, call: Transaction, held: Done) -> Done:
         batch = Batch.sign(self.signing.key, [call], final=True)

@@ -1,6 +1,7 @@
 """An account's coins and tokens, in the family `dec`."""
 
 import copy
+import warnings
 from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from dataclasses import replace
@@ -13,7 +14,7 @@ from ._accounts import ACCOUNT_NOT_FOUND, account_of, address, checked_account, 
 from ._balance_changes import BalanceChange, balance_change_of
 from ._client import Client, _checked_payload
 from ._commands import Signing, Terms, sign_call, sign_cancel
-from ._errors import BadAnswer, Error, NodeError, Rejected, Unsupported, WouldBeRejected, reading_answer
+from ._errors import BadAnswer, Error, NodeError, PrunedWarning, Rejected, Unsupported, WouldBeRejected, reading_answer
 from ._giving import Giving
 from ._keys import Actor, Key, checked_key
 from ._members import id_of, seen_as
@@ -98,10 +99,14 @@ class Wallet:
     def inbox(self) -> Iterator[PendingOrder]:
         """The account's pending orders that lack this key's approval."""
         signer = account_of(seen_as(self._client, self._signing_key()))
-        return (it for it in self.pending() if signer not in it.approved_by)
+        # After the threshold was lowered, a repeated approval executes an order.
+        return (it for it in self.pending() if signer not in it.approved_by or len(it.approved_by) >= it.needed)
 
     def history(self, *, head: str | None = None) -> Iterator[BalanceChange]:
-        """The changes of the balance, newest first. `head` is the id of a past block."""
+        """The changes of the balance, newest first. `head` is the id of a past block.
+
+        If the node lacks older ones, a `PrunedWarning` follows the last.
+        """
         return self._changes({}, head)
 
     def token_history(self, token: str, *, head: str | None = None) -> Iterator[BalanceChange]:
@@ -113,12 +118,17 @@ class Wallet:
     def _changes(self, query: dict[str, str], head: str | None) -> Iterator[BalanceChange]:
         self._identify()
         query = query | ({} if head is None else {"head": head})
+        base = 0
         try:
-            for item in self._client.items(f"/dec/accounts/{self.account}/history", query):
-                yield balance_change_of(item)
+            for page in self._client._pages(f"/dec/accounts/{self.account}/history", query):
+                with reading_answer():
+                    base = int(page["paging"].get("base", 0))
+                yield from map(balance_change_of, page["data"])
         except NodeError as error:
             if error.code != ACCOUNT_NOT_FOUND:
                 raise
+        if base:
+            warnings.warn(f"the node lacks the changes up to block {base}", PrunedWarning, stacklevel=2)
 
     def transfer(self, transfer_id: str) -> Transfer:
         """What has become of a transfer id. Raises `Unsupported` at a node before 0.5.0."""
@@ -194,7 +204,7 @@ class Wallet:
         """Approves a listed order. It signs the fields of `pending.order`, so check those, and not its `text`.
 
         If the owners have replaced the order since, it raises `StillPending`. The last approval of a hold for a call
-        also makes that call.
+        also signs and makes that call, so check its payload.
         """
         return self._begin(pending.id).approve_pending(pending, once=once)
 

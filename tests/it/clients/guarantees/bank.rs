@@ -2,6 +2,7 @@
 
 use std::ffi::OsString;
 
+use ledger_types::contract::{Callee, Contract};
 use serde_json::{Value, json};
 use tests::client::Client;
 use tests::epochs::network_file;
@@ -9,7 +10,7 @@ use tests::membership::ADMIN;
 use tests::money::{Payer, batches, commit_everywhere, emission, payout};
 use tests::network_file::begin_with;
 use tests::node::{Node, Start};
-use tests::notes::{NOTES, deploy, module};
+use tests::notes::{NOTES, define, definition, module, store};
 use tests::pairs::close_at_every_mib;
 use tests::pruning::{KEPT_BLOCKS, PRUNE_ALL, add_blocks, base_of, close_pair};
 use tests::released::PREVIOUS;
@@ -86,7 +87,9 @@ impl Bank {
     /// Deploys the contract `notes`, and makes the voter the member alpha. Its admin key becomes `later.priv`, beside the
     /// first one, because JavaScript signs only with ed25519. No new customer gets coins afterwards.
     pub(super) fn become_member(&self) {
-        deploy(&self.network, "notes", &module(NOTES));
+        let code = module(NOTES);
+        store(&self.network, &code);
+        define(&self.network, "notes", &Contract { calls: vec![Callee::Dec], ..definition("notes", &code) });
         self.network.user().ok(&format!(
             "dgt member set alpha --no-nodes {ADMIN}
             dgt keygen later --key-dir net/keys

@@ -66,6 +66,11 @@ fn a_maker_can_show_only_the_call_that_the_hold_is_for() {
     assert_eq!(shown(ContractCall { version: "2.0".to_owned(), ..call() }), None);
     assert_eq!(shown(ContractCall { contract: "other".to_owned(), ..call() }), None);
 
+    for family in ["dec", "dgt_trade", "sawtooth_settings", "sabre"] {
+        let call = ContractCall { contract: family.to_owned(), ..call() };
+        assert!(!call.is_for(&call.hold(1.into(), 0)), "{family} is no contract");
+    }
+
     let largest = ContractCall { payload: vec![0; ContractCall::PAYLOAD_BYTES], ..call() };
     let hold = world.ticket(TREASURY, &"x".repeat(64), largest.hold(250.into(), world.site.now_ms + DAY_MS));
     assert_eq!(world.send(MAKER, Ticket { call: Some(largest), ..hold }.transaction(account(TREASURY))), OK);

@@ -170,11 +170,11 @@ impl Model {
                 let caller = self.seen(signer)?;
                 let (needed, owners) = self.owners(caller);
                 need(needed == 1 && owners.contains(&caller) && matches!(name, HoldName::Plain(_)))?;
-                next.pay_out((caller, name.clone()), beneficiary).map(|()| true)?
+                next.pay_out(&(caller, name.clone()), beneficiary).map(|()| true)?
             }
             Step::CallApproved { signer, payer, beneficiary } => {
                 self.seen(signer)?;
-                next.pay_out((payer, HoldName::ForCall(payer, beneficiary)), beneficiary).map(|()| true)?
+                next.pay_out(&(payer, HoldName::ForCall(payer, beneficiary)), beneficiary).map(|()| true)?
             }
             Step::Claim { voter, of, owners } => next.claim(self.seen(voter)?, of, owners)?,
             Step::ToggleUser(key) => {
@@ -273,7 +273,7 @@ impl Model {
                 self.debit(by, coins)?;
             }
             Wish::Settle { is_release, payer, name, payee } => {
-                self.settle(by, is_release, (payer, name), payee)?
+                self.settle(by, is_release, &(payer, name), payee)?;
             }
             Wish::Define { token } => need(self.issuers.insert(token, by).is_none())?,
             Wish::Mint { lot, to } => {
@@ -303,8 +303,8 @@ impl Model {
         Some(())
     }
 
-    fn settle(&mut self, by: Party, is_release: bool, id: (Party, HoldName), payee: Party) -> Option<()> {
-        let (hold, payer) = (self.holds.remove(&id)?, id.0);
+    fn settle(&mut self, by: Party, is_release: bool, id: &(Party, HoldName), payee: Party) -> Option<()> {
+        let (hold, payer) = (self.holds.remove(id)?, id.0);
         let is_arbiter = hold.arbiter == Some(by);
         need(hold.payee == payee)?;
         if is_release {
@@ -316,8 +316,8 @@ impl Model {
         Some(())
     }
 
-    fn pay_out(&mut self, id: (Party, HoldName), beneficiary: Party) -> Option<()> {
-        let hold = self.holds.remove(&id)?;
+    fn pay_out(&mut self, id: &(Party, HoldName), beneficiary: Party) -> Option<()> {
+        let hold = self.holds.remove(id)?;
         need(hold.payee == ESCROW && hold.arbiter == Some(ESCROW))?;
         self.account(beneficiary).coins += hold.coins;
         Some(())

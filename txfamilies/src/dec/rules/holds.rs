@@ -46,7 +46,7 @@ impl Act<'_> {
         })
     }
 
-    pub(super) fn settle(&self, book: &mut Book<'_>, how: Settlement, hold: Hold) -> Applied {
+    pub(super) fn settle(&self, book: &mut Book<'_>, how: Settlement, hold: &Hold) -> Applied {
         let is_arbiter = hold.arbiter == Some(self.account);
         let is_payer = hold.payer == self.account;
         book.delete(&RecordName::Hold(hold.payer, hold.name.clone()))?;

@@ -197,7 +197,7 @@ impl Act<'_> {
             Order::Settle { how, name, payer, payee, made_by } => {
                 let hold = holds::find(book, *payer, name)?;
                 require!(hold.payee == *payee && made_by.is_none_or(|id| id == hold.made_by), DifferentHold);
-                self.settle(book, *how, hold)
+                self.settle(book, *how, &hold)
             }
             Order::TokenDefine { token, kind, cap } => self.define_token(book, token, *kind, *cap),
             Order::TokenMint { token, to, quantity } => self.mint_token(book, token, *to, quantity),

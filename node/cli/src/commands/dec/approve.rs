@@ -77,8 +77,8 @@ impl Approve {
             (Some(call), _) => tell(call_words(call)),
             (None, Some(Order::Hold { name, .. })) if is_hold_name(name) => bail!(
                 "nothing was approved: this hold is for one call of a contract, but its first approval does not show \
-                 that call, or this node no longer has it. Its signers can cancel it, and begin again with \
-                 `dgt contract call --pay`"
+                 that call, or this node no longer has that block. Try a node with a longer history. Otherwise its \
+                 signers can cancel it, and begin again with `dgt contract call --pay`"
             ),
             (None, _) => {}
         }

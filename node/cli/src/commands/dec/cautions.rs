@@ -5,8 +5,8 @@ use anyhow::Result;
 use dgt_client::api::KeyKind;
 use ledger_types::Protocol;
 use txfamilies::dec::{
-    Account, AccountId, Hold, Holding, Instruction, Label, Order, Owners, Quantity, RecordName, Settlement,
-    Signers, TokenItem, Trade, TradeTerms, is_hold_name,
+    Account, AccountId, Command, Hold, Holding, Instruction, Label, Order, Owners, Quantity, RecordName,
+    Settlement, Signers, TokenItem, Trade, TradeTerms, TransferStatus, is_hold_name,
 };
 
 use super::claim;
@@ -14,13 +14,20 @@ use super::lookup::Lookup;
 use super::wallet::Wallet;
 use crate::ask::{confirm, tell};
 use crate::names::{self, Names};
+use crate::output::printable;
 use crate::{contract_keys, users};
 
 const GO_ON: &str = "Go on anyway?";
+/// How many of an account's pending orders, and of its offers, a warning names.
+const NAMED: u64 = 5;
 
 /// Says what is at stake in an order. Returns the question for a person, if there is one.
 pub(super) fn tell_of_order(wallet: &Wallet<'_>, instruction: &Instruction) -> Result<Option<&'static str>> {
     let (node, account) = (wallet.node, wallet.account());
+    if let Some(tid) = wallet.tid.as_ref().filter(|_| instruction.command() == Some(&Command::Cancel)) {
+        // No lookup may keep anybody from stopping a payment.
+        return Ok(of_cancel(node, account, tid).unwrap_or_default().map(warn));
+    }
     if !instruction.is_order() {
         return Ok(None);
     }
@@ -46,12 +53,47 @@ pub(super) fn tell_of_order(wallet: &Wallet<'_>, instruction: &Instruction) -> R
             of_release(node, *payer, name)?
         }
         (_, Some(Order::TokenTransfer { price: Some(price), .. })) => Some(unpaid_price(price)),
+        (_, Some(Order::Pay { to, purchase: None, .. })) => of_payment(node, *to),
         _ => None,
     };
-    Ok(warning.map(|warning| {
-        tell(format_args!("warning: {warning}"));
-        GO_ON
+    Ok(warning.map(warn))
+}
+
+fn warn(warning: impl std::fmt::Display) -> &'static str {
+    tell(format_args!("warning: {warning}"));
+    GO_ON
+}
+
+/// A cancellation succeeds with any id, so a mistyped one would pass for the end of a trade.
+fn of_cancel(node: Lookup<'_>, account: AccountId, tid: &Label) -> Result<Option<String>> {
+    let transfer = node.transfer(account.into(), tid)?;
+    if transfer.status() != TransferStatus::Free || !node.has_lists()? {
+        return Ok(None);
+    }
+    let client = node.0.client()?;
+    let mut live = Vec::new();
+    for order in client.pending_orders(Some(&account), None).at_most(NAMED) {
+        live.push(order?.id);
+    }
+    for offer in client.offers(Some(&account)).at_most(NAMED) {
+        live.extend(Some(offer?).filter(|it| it.seller == account.to_string()).map(|it| it.id));
+    }
+    Ok((!live.is_empty()).then(|| {
+        format!(
+            "{account} has no pending order and no open offer under {tid}, so this stops none of them. It has: {}",
+            printable(&live.join(", "))
+        )
     }))
+}
+
+/// A failed lookup leaves out the warning, since a payment has never depended on it.
+fn of_payment(node: Lookup<'_>, payee: AccountId) -> Option<String> {
+    contract_among(node, payee, None).unwrap_or_default().map(|contract| {
+        format!(
+            "this pays the contract {contract} without a call, so it books and delivers nothing for these coins. \
+             `dgt contract call --pay` pays within a call"
+        )
+    })
 }
 
 /// The warning for a transfer of tokens that has a price.

@@ -143,7 +143,7 @@ impl Claimable {
             Some(claim) => bail!(
                 "nothing was sent: the pending claim is for other owners, {}. To vote for those, run:\n  {}",
                 with_names(node.0, &words(&claim.owners)),
-                self.line(node, &claim.owners)
+                self.line(&claim.owners)
             ),
             None => ensure!(
                 is_claimant,
@@ -195,7 +195,7 @@ impl Claimable {
             claim.votes.len(),
             claim.needed,
             utc(claim.lapses_ms.0),
-            self.line(node, &claim.owners)
+            self.line(&claim.owners)
         ));
         if let Some(from_ms) = claim.alone_from_ms {
             tell(format_args!(
@@ -206,15 +206,15 @@ impl Claimable {
         Ok(writeln!(out, "{} of {} have voted for the claim", claim.votes.len(), claim.needed)?)
     }
 
-    /// The line that votes for these owners. It has the member's id, because names can change.
-    fn line(&self, node: Lookup<'_>, owners: &shape::Signers) -> String {
+    /// The line that votes for these owners. It has the member's id, because names can change, and no node, because each member has its own.
+    fn line(&self, owners: &shape::Signers) -> String {
         let group = Group { member: Some(self.member), role: self.role.clone() };
         let members = printable(&owners.members.join(" "));
         let owners = match members == self.account().to_string() {
             true => String::new(),
             false => format!(" --owners {} {members}", owners.needed),
         };
-        format!("dgt dec account claim {group}{owners}{}", node.0.flag())
+        format!("dgt dec account claim {group}{owners}")
     }
 }
 

@@ -1,6 +1,7 @@
 //! The call of a contract that follows a hold in its batch, so that both take effect or neither.
 
 use anyhow::{Context as _, Result, ensure};
+use dgt_client::Wallet;
 use dgt_client::api::{Base64, HeldCall};
 use ledger_types::contract::{Callee, ContractSetting};
 use ledger_types::nonce;
@@ -13,7 +14,7 @@ use txfamilies::dec::{BalanceChange, ContractCall, Order};
 
 use super::lookup::Lookup;
 use super::outcome::SignedCommand;
-use super::wallet::Wallet;
+use crate::acting::Signer;
 use crate::contract_keys;
 use crate::families::unsimulated_call;
 use crate::output::{printable, python_bytes};
@@ -58,10 +59,15 @@ impl Delivery {
         format!("call {}", printable(self.contract()))
     }
 
-    pub(super) fn sign(&self, wallet: &Wallet<'_>, hold: &proto::Transaction) -> Result<proto::Transaction> {
-        let (key, ticket) = (&wallet.key, SignedCommand::of(hold)?.ticket);
+    pub(super) fn sign(
+        &self,
+        key: &Signer,
+        wallet: &Wallet,
+        hold: &proto::Transaction,
+    ) -> Result<proto::Transaction> {
+        let ticket = SignedCommand::of(hold)?.ticket;
         let (name, contract, json) = match self {
-            Self::Approved(call) => return Ok(wallet.of_library()?.sign_approved_call(&ticket, call)?),
+            Self::Approved(call) => return Ok(wallet.sign_approved_call(&ticket, call)?),
             Self::Typed { name, contract, json } => (name, contract, json),
         };
         // The nonce comes from the hold, so that the same hold always gives the same batch. A role takes much of its room.
@@ -103,7 +109,7 @@ impl Delivery {
 pub(super) fn call_words(ContractCall { contract, version, payload }: &ContractCall) -> String {
     let (contract, version) = (printable(contract), printable(version));
     format!(
-        "the coins are for this call of the contract {contract}, version {version}:\n  {}",
+        "the coins are for this call of the contract {contract}, version {version}, which the last approver's key signs:\n  {}",
         payload_text(payload)
     )
 }

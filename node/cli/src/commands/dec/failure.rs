@@ -1,8 +1,11 @@
 //! Says what a command's error means for its payment, which may have been made before, or may still be.
 
 use anyhow::Result;
+use dgt_client::Standing;
 use dgt_client::api::ErrorKind;
-use txfamilies::dec::{Instruction, Label, Payer, Ticket, Trade, Transfer, Violation};
+use txfamilies::dec::{
+    Instruction, Label, Payer, PendingTransfer, Tally, Ticket, Trade, Transfer, Violation,
+};
 
 use super::outcome::{Failure, SignedCommand, has_price, is_payment};
 use super::standing::{self, command_line};
@@ -25,8 +28,15 @@ impl Wallet<'_> {
     ) -> Result<Option<String>> {
         let wallet = self.of_library()?;
         let explain = |transfer: &Transfer| {
-            let standing = dgt_client::Wallet::standing(transfer, ticket, NotCommitted::rejection(error));
-            standing::explain(self.node, transfer, standing, Some(&ticket.instruction))
+            let rejection = NotCommitted::rejection(error);
+            match dgt_client::Wallet::standing(transfer, ticket, rejection) {
+                Standing::Pending(pending)
+                    if rejection.is_some_and(|it| is_impossible(pending, ticket, it)) =>
+                {
+                    Some(standing::explain_impossible(self.node, transfer, pending.tally()))
+                }
+                standing => standing::explain(self.node, transfer, standing, Some(&ticket.instruction)),
+            }
         };
         if let Some(verdict) = NotCommitted::verdict(error) {
             return Ok(explain(&wallet.transfer_after(payer, tid, verdict)?));
@@ -76,8 +86,14 @@ impl Wallet<'_> {
         let fate = self.fate(orders, &error);
         let earlier = transfer.map_or(Ok(None), |id| self.earlier_use(&signed.ticket, id, &error));
         let words = Failure::of(command);
+        let check_key = match is(Violation::NotASigner) {
+            true => {
+                "\nonly an owner can approve, so check --key, --as and --by; `dgt dec account show` lists the owners"
+            }
+            false => "",
+        };
         let unpaid = match (earlier, fate) {
-            (Ok(Some(used)), _) => return NotCommitted::explained(&error, &format!("\n{used}")),
+            (Ok(Some(used)), _) => return NotCommitted::explained(&error, &format!("{check_key}\n{used}")),
             (Err(_), _) => words.unknown,
             (_, Fate::Never) => words.never,
             (_, Fate::IfPostedAgain) if postdated_ms().is_none() => words.so_far,
@@ -119,6 +135,7 @@ impl Wallet<'_> {
             }
             _ => String::new(),
         };
+        let hint = check_key.to_owned() + &hint;
         if fate == Fate::Never {
             return NotCommitted::explained(&error, &hint);
         }
@@ -129,4 +146,20 @@ impl Wallet<'_> {
         );
         NotCommitted::explained(&error, &format!("{hint}\n{validity}"))
     }
+}
+
+/// Whether the very order that is pending was rejected for what it does, and not for who approved it or how.
+fn is_impossible(pending: &PendingTransfer, ticket: &Ticket, rejection: &str) -> bool {
+    let Tally { approvals, needed } = pending.tally();
+    let of_approvals = [
+        Violation::ApprovedTwice,
+        Violation::NotASigner,
+        Violation::Cancelled,
+        Violation::NotNow { approvals, needed },
+        Violation::NotNow { approvals: approvals + 1, needed },
+    ];
+    let is_of_approval = of_approvals.iter().any(|violation| violation.to_string() == rejection);
+    pending.instruction.as_ref() == Some(&ticket.instruction)
+        && !is_of_approval
+        && !has_price(&ticket.instruction)
 }

@@ -2,8 +2,8 @@
 
 use dgt_client::Standing;
 use txfamilies::dec::{
-    AccountId, Command, Execution, Instruction, Label, Payer, Quantity, Reuse, Tally, Trade, TradeTerms,
-    Transfer, TransferStatus,
+    AccountId, Command, Execution, Hold, Instruction, Label, Order, Payer, Quantity, RecordName, Reuse,
+    Tally, Trade, TradeTerms, Transfer, TransferStatus, is_hold_name,
 };
 
 use super::lookup::Lookup;
@@ -28,15 +28,14 @@ pub(super) fn command_line(node: Lookup<'_>, verb: &str, payer: Payer, tid: &Lab
     }
 }
 
-/// The line with which the buyer accepts an offer.
+/// The line with which the buyer accepts an offer. It names no node, since the buyer has its own.
 pub(super) fn acceptance_line(
-    node: Lookup<'_>,
     (seller, id): (AccountId, &Label),
     buyer: AccountId,
     TradeTerms { token, quantity, price }: &TradeTerms,
 ) -> String {
     let mut words = format!("{seller} {} {token}", shell_word(id.as_str()));
-    let mut flags = format!("--price {price} --by {buyer}{}", node.0.flag());
+    let mut flags = format!("--price {price} --by {buyer}");
     match quantity {
         Quantity::Amount(amount) => words = format!("{words} {amount}"),
         Quantity::Item(item) => flags = format!("--item={} {flags}", shell_word(item.as_str())),
@@ -108,7 +107,9 @@ pub(super) fn explain(
                 earlier_execution(transfer, execution)
             )
         }
-        Standing::Executed(execution) => explain_execution(transfer, execution, sent),
+        Standing::Executed(execution) => {
+            explain_execution(transfer, execution, sent) + untaken(node, *payer, execution)
+        }
         Standing::Cancelled(_) if let Some(opening) = &transfer.offer => {
             explain_offer(transfer, opening, sent)
         }
@@ -128,6 +129,24 @@ pub(super) fn explain(
              Ask one with a longer history, and do not pay under another id"
         ),
     })
+}
+
+/// The transfer id of a contract's payment stands only for its hold, which may have been made without the call.
+fn untaken(node: Lookup<'_>, payer: Payer, execution: &Execution) -> &'static str {
+    let (Payer::Account(payer), Some(Order::Hold { name, .. })) = (payer, execution.instruction.order())
+    else {
+        return "";
+    };
+    if !is_hold_name(name) {
+        return "";
+    }
+    match node.record::<Hold>(&RecordName::Hold(payer, name.clone())) {
+        Ok(Some(hold)) if hold.made_by == execution.transaction => {
+            "\nbut the contract has NOT taken these coins. Make the same call without --pay, or refund the hold after its end"
+        }
+        Ok(_) => "",
+        Err(_) => "\nbut whether the contract has taken these coins is unknown",
+    }
 }
 
 /// Says how an offer stands that was not accepted.
@@ -158,6 +177,25 @@ fn closed_offer(node: Lookup<'_>, instruction: &Instruction) -> Option<&'static 
     (transfer.offer.is_some() && transfer.status() != TransferStatus::Offered).then(|| status(&transfer))
 }
 
+/// Says what to do about a pending order that cannot be executed now.
+pub(super) fn explain_impossible(node: Lookup<'_>, transfer: &Transfer, tally: Tally) -> String {
+    let first = pending(transfer).map(|request| request.instruction);
+    if first.as_ref().is_some_and(|first| closed_offer(node, first).is_some()) {
+        return explain_pending(node, transfer, tally, first.as_ref());
+    }
+    format!(
+        "{}\nthis approval was not counted. Repeat it once the cause is cured, or each signer who has approved \
+         withdraws it by:\n  {}",
+        pending_state(transfer, tally),
+        command_line(node, "cancel", transfer.payer, &transfer.tid)
+    )
+}
+
+fn pending_state(transfer: &Transfer, tally: Tally) -> String {
+    let what = pending(transfer).map(|request| format!(": {}", request.asks(None))).unwrap_or_default();
+    format!("{} is still pending, {} of {}{what}", transfer.tid, tally.approvals, tally.needed)
+}
+
 fn explain_pending(
     node: Lookup<'_>,
     transfer: &Transfer,
@@ -165,15 +203,18 @@ fn explain_pending(
     sent: Option<&Instruction>,
 ) -> String {
     let Transfer { payer, tid, .. } = transfer;
-    let request = pending(transfer);
-    let what = request.as_ref().map(|request| format!(": {}", request.asks(None))).unwrap_or_default();
-    let state = format!("{tid} is still pending, {} of {}{what}", tally.approvals, tally.needed);
+    let state = pending_state(transfer, tally);
     let line = |verb: &str| command_line(node, verb, *payer, tid);
-    let first = request.map(|request| request.instruction);
+    let first = pending(transfer).map(|request| request.instruction);
     let other = sent.filter(|sent| first.as_ref().is_some_and(|first| !sent.repeats(first)));
     match sent {
         _ if let Some(status) = first.as_ref().and_then(|first| closed_offer(node, first)) => format!(
-            "{state}\nits offer is {status}, so it can no longer pay. It lapses, or each signer withdraws it by:\n  {}",
+            "{state}\nits offer is {status}, so it can no longer pay.{} It lapses, or each signer withdraws it by:\n  {}",
+            if other.is_some() {
+                " This command differs from it, and can have another id with --tid."
+            } else {
+                ""
+            },
             line("cancel")
         ),
         Some(cancel) if cancel.is_cancel() => format!(
@@ -187,8 +228,10 @@ fn explain_pending(
             line("cancel")
         ),
         _ if other.is_some() => format!(
-            "{state}\nthis command differs from that one, and was not counted. If that one is right, approve it by:\n  {}",
-            line("approve")
+            "{state}\nthis command differs from that one, and was not counted. If that one is right, approve it by:\n  {}\n\
+             otherwise its signers first withdraw it by:\n  {}",
+            line("approve"),
+            line("cancel")
         ),
         Some(offer) if offer.is_offer() && sent != first.as_ref() => format!(
             "{state}\nthis command has another end, and was not counted. If that one is right, approve it by:\n  {}",

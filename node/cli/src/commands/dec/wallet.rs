@@ -252,8 +252,11 @@ impl<'a> Wallet<'a> {
         let what =
             Vec::from_iter(requests.chain(self.delivery.iter().filter(|_| self.now).map(Delivery::request)));
         let what = what.join("; ");
-        let call =
-            self.delivery.as_ref().map(|delivery| delivery.sign(self, &transactions[0])).transpose()?;
+        let call = self
+            .delivery
+            .as_ref()
+            .map(|delivery| delivery.sign(&self.key, &self.of_library()?, &transactions[0]))
+            .transpose()?;
         transactions.extend(call.clone().filter(|_| self.now));
         let orders = attempt.as_ref().and_then(|attempt| attempt.orders.clone());
         let posted = match attempt {
@@ -348,7 +351,7 @@ impl<'a> Wallet<'a> {
                     "the offer is open: {}\nnothing moves until the buyer accepts, with its own --key and any --as, \
                      by:\n  {}",
                     signed.request().asks(None),
-                    acceptance_line(self.node, (signed.account, tid), *buyer, terms)
+                    acceptance_line((signed.account, tid), *buyer, terms)
                 ));
             }
             (_, _, Some((payer, tid))) if command.is_cancel() => {

@@ -84,8 +84,8 @@ async function read(client, wallet, name, { token, head, owner, of, label }) {
   }
 }
 
-async function give(wallet, name, { id: transferId, call: letter, approvals, to, ...fields }) {
-  const call = letter && { family: 'notes', version: '1.0', payload: Uint8Array.of(letter.charCodeAt(0), ...NOTE) };
+async function give(wallet, name, { id: transferId, call: letter, contract = 'notes', approvals, to, ...fields }) {
+  const call = letter && { family: contract, version: '1.0', payload: Uint8Array.of(letter.charCodeAt(0), ...NOTE) };
   const party = { offer: 'buyer', accept: 'seller', holdFor: 'payee' }[name] ?? 'to';
   const order = { ...fields, transferId, ...(to && { [party]: to }) };
   if (name === 'defineToken') return wallet.defineToken({ ...order, unique: !('decimals' in order) });

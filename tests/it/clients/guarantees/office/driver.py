@@ -86,7 +86,7 @@ def give(wallet: dgt.Wallet, order: Order) -> dgt.Outcome | dgt.Payment:
     amount, price, cap = (Decimal(order[name]) if name in order else None for name in ("amount", "price", "cap"))
     to, token, item = order.get("to"), order.get("token"), order.get("item")
     lasts, named = timedelta(milliseconds=order.get("lasts_ms", 0)), {"transfer_id": order["id"]}
-    call = order.get("call") and ("notes", "1.0", order["call"].encode() + NOTE)
+    call = order.get("call") and (order.get("contract", "notes"), "1.0", order["call"].encode() + NOTE)
     match order["do"]:
         case "pay" | "approve" as name:
             return getattr(wallet, name)(to, amount, **named)

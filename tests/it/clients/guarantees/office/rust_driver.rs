@@ -127,7 +127,8 @@ impl Office<'_> {
     fn call(&self) -> ContractCall {
         let payload =
             [self.text("call").as_bytes(), &tests::processors::address("notes", "office").0[..]].concat();
-        ContractCall { contract: "notes".to_owned(), version: "1.0".to_owned(), payload }
+        let contract = self.order["contract"].as_str().unwrap_or("notes").to_owned();
+        ContractCall { contract, version: "1.0".to_owned(), payload }
     }
 
     fn enrolment(&self) -> Enrolment {
