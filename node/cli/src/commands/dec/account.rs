@@ -9,7 +9,6 @@ use ledger_types::acting::Actor;
 use serde_json::Value;
 use txfamilies::dec::{AccountOptions, Command, Decimal, Order};
 
-use super::cautions::warn_of_plain_keys;
 use super::claim;
 use super::lookup::Lookup;
 use super::reports::{Listing, Source, Whose};
@@ -95,7 +94,7 @@ impl Accounts {
                 let owners = wallet.node.signers(&owners)?;
                 if let Some(owners) = &owners
                     && is_of_company(&wallet)?
-                    && warn_of_plain_keys(wallet.node, owners)?
+                    && claim::warn_of_plain_keys(wallet.node, owners)?
                 {
                     confirm("Open it anyway?")?;
                 }

@@ -2,29 +2,32 @@
 //! person is asked as well.
 
 use anyhow::Result;
-use dgt_client::api::KeyKind;
 use ledger_types::Protocol;
 use txfamilies::dec::{
-    Account, AccountId, Command, Hold, Holding, Instruction, Label, Order, Owners, Quantity, RecordName,
-    Settlement, Signers, TokenItem, Trade, TradeTerms, TransferStatus, is_hold_name,
+    Account, AccountId, Command, ContractCall, Hold, Holding, Instruction, Label, Order, Owners, Quantity,
+    RecordName, Settlement, TokenItem, Trade, TradeTerms, TransferStatus, is_hold_name,
 };
 
 use super::claim;
 use super::lookup::Lookup;
-use super::wallet::Wallet;
 use crate::ask::{confirm, tell};
-use crate::names::{self, Names};
+use crate::contract_keys;
+use crate::names::Names;
 use crate::output::printable;
-use crate::{contract_keys, users};
 
 const GO_ON: &str = "Go on anyway?";
 /// How many of an account's pending orders, and of its offers, a warning names.
 const NAMED: u64 = 5;
 
-/// Says what is at stake in an order. Returns the question for a person, if there is one.
-pub(super) fn tell_of_order(wallet: &Wallet<'_>, instruction: &Instruction) -> Result<Option<&'static str>> {
-    let (node, account) = (wallet.node, wallet.account());
-    if let Some(tid) = wallet.tid.as_ref().filter(|_| instruction.command() == Some(&Command::Cancel)) {
+/// Says what is at stake in an order. Returns the question for a person, if there is one. `call` is the one that the
+/// signer has seen with a hold.
+pub(super) fn tell_of_order(
+    node: Lookup<'_>,
+    (account, tid): (AccountId, Option<&Label>),
+    instruction: &Instruction,
+    call: Option<&ContractCall>,
+) -> Result<Option<&'static str>> {
+    if let Some(tid) = tid.filter(|_| instruction.command() == Some(&Command::Cancel)) {
         // No lookup may keep anybody from stopping a payment.
         return Ok(of_cancel(node, account, tid).unwrap_or_default().map(warn));
     }
@@ -40,9 +43,9 @@ pub(super) fn tell_of_order(wallet: &Wallet<'_>, instruction: &Instruction) -> R
             return Ok(Some("Is that the issuer that you expect?"));
         }
         (Instruction::Trade(Trade::Offer { terms, .. }), _) => {
-            of_offer(node, account, wallet.tid.as_ref(), terms)?
+            of_offer(node, account, tid, terms)?
         }
-        (_, Some(Order::Hold { name, .. })) if is_hold_name(name) => wallet.approved_call().is_none().then(|| {
+        (_, Some(Order::Hold { name, .. })) if is_hold_name(name) => call.is_none().then(|| {
             format!(
                 "{name} is the name of a hold for one call of a contract, and this command does not show that call. \
                  `dgt dec approve` does"
@@ -185,25 +188,4 @@ pub(super) fn check_exchange(node: Lookup<'_>, parties: [AccountId; 2]) -> Resul
         confirm(GO_ON)?;
     }
     Ok(())
-}
-
-/// Warns of the owners of a company's account that are no role, member or contract. Returns whether there are any.
-pub(super) fn warn_of_plain_keys(node: Lookup<'_>, owners: &Signers) -> Result<bool> {
-    let members = Vec::from_iter(users::members(node.0)?.0.iter().map(AccountId::of_key));
-    // A node of 0.2.0 knows no names.
-    let known = names::of_accounts(node.0, &owners.members).unwrap_or_default();
-    let is_lasting = |owner: &AccountId| {
-        let kind = known.iter().find(|it| it.key == owner.to_string()).map(|it| it.kind);
-        members.contains(owner) || matches!(kind, Some(KeyKind::Role | KeyKind::Contract))
-    };
-    let plain = Vec::from_iter(owners.members.iter().filter(|it| !is_lasting(it)).map(AccountId::to_string));
-    if !plain.is_empty() {
-        let names = Names::of(node.0, &plain);
-        tell(format_args!(
-            "warning: these owners are plain keys: {}. If such a key is lost, or its holder leaves, the company may \
-             need the other members' votes to regain its account. Name roles instead, as in member:NAME:ROLE",
-            Vec::from_iter(plain.iter().map(|owner| names.beside(owner))).join(", ")
-        ));
-    }
-    Ok(!plain.is_empty())
 }

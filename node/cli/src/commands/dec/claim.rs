@@ -12,11 +12,10 @@ use ledger_types::user::Group;
 use ledger_types::{Protocol, PublicKey};
 use txfamilies::dec::{AccountId, ClaimPayload, ClaimVerb, PendingClaim, SideRecord, Signers};
 
-use super::cautions::warn_of_plain_keys;
 use super::lookup::Lookup;
 use crate::ask::{confirm, tell};
 use crate::families::require_protocol;
-use crate::names::{self, with_names};
+use crate::names::{self, Names, with_names};
 use crate::output::printable;
 use crate::pages::{Window, read_values};
 use crate::signing::Signing;
@@ -268,4 +267,25 @@ pub(super) fn claimed_accounts(node: Lookup<'_>) -> Result<Vec<AccountId>> {
         tell(format_args!("note: only {SHOWN_CLAIMS} claims were looked at; --by names an account"));
     }
     Ok(accounts)
+}
+
+/// Warns of the owners of a company's account that are no role, member or contract. Returns whether there are any.
+pub(super) fn warn_of_plain_keys(node: Lookup<'_>, owners: &Signers) -> Result<bool> {
+    let members = Vec::from_iter(users::members(node.0)?.0.iter().map(AccountId::of_key));
+    // A node of 0.2.0 knows no names.
+    let known = names::of_accounts(node.0, &owners.members).unwrap_or_default();
+    let is_lasting = |owner: &AccountId| {
+        let kind = known.iter().find(|it| it.key == owner.to_string()).map(|it| it.kind);
+        members.contains(owner) || matches!(kind, Some(KeyKind::Role | KeyKind::Contract))
+    };
+    let plain = Vec::from_iter(owners.members.iter().filter(|it| !is_lasting(it)).map(AccountId::to_string));
+    if !plain.is_empty() {
+        let names = Names::of(node.0, &plain);
+        tell(format_args!(
+            "warning: these owners are plain keys: {}. If such a key is lost, or its holder leaves, the company may \
+             need the other members' votes to regain its account. Name roles instead, as in member:NAME:ROLE",
+            Vec::from_iter(plain.iter().map(|owner| names.beside(owner))).join(", ")
+        ));
+    }
+    Ok(!plain.is_empty())
 }

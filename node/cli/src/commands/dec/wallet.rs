@@ -162,7 +162,12 @@ impl<'a> Wallet<'a> {
         {
             check_own(self.node, &self.key, tid, &command, self.reuse)?;
         }
-        let caution = cautions::tell_of_order(self, &command)?;
+        let caution = cautions::tell_of_order(
+            self.node,
+            (self.account(), self.tid.as_ref()),
+            &command,
+            self.approved_call(),
+        )?;
         self.question.or(caution).map_or(Ok(()), confirm)?;
         // Only now, because a person may have taken longer than a signed command is valid.
         let mut ticket = self.ticket(command)?;
