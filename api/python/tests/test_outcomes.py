@@ -247,6 +247,21 @@ def test_a_search_is_unknown_if_the_node_may_have_pruned_an_earlier_payment(prox
     raised(dgt.OutcomeUnknown, payer.pay, PAYEE, 1, transfer_id="for ever")
 
 
+def test_a_checker_does_not_approve_a_price_that_nobody_has_to_pay(owners):
+    maker, checker = owners
+    maker.approve(PAYEE, 40, transfer_id="sale")
+    [pending] = checker.inbox()
+    priced = replace(pending.order, verb="token_transfer", token="BOND", price=pending.order.amount)
+    with pytest.raises(ValueError, match="without payment"):
+        checker.approve_pending(replace(pending, order=priced))
+
+
+def test_a_hold_that_co_signers_could_not_join_is_not_begun_at_an_old_node(proxy, owners):
+    hide_route(proxy)
+    raised(dgt.Unsupported, owners[0].hold_for, PAYEE, 1, lasts=timedelta(days=1), transfer_id="goods")
+    assert list(owners[0].pending()) == []
+
+
 def test_a_history_that_ends_at_the_base_warns(proxy, payer):
     hide_route(proxy, history=answering({"data": [], "paging": {"base": "7"}}))
     with pytest.warns(dgt.PrunedWarning, match="up to block 7"):
