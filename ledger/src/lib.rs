@@ -17,6 +17,7 @@ pub mod permissions;
 mod place;
 pub mod pool;
 pub mod private;
+mod progress;
 pub mod reader;
 pub mod roots;
 pub mod snapshot;

@@ -22,7 +22,7 @@ use parking_lot::RwLock;
 
 use crate::ids::{IdChunk, IdKey, IdPlace, IdStore};
 use crate::index::{ChainPosition, Id, Recent};
-use crate::state::Top;
+use crate::state::{Gaps, Top};
 use crate::store::{Base, File, FileLock, NumberedStore, StoreError, header_of, schema};
 
 pub use crate::index::IdPrefix;
@@ -52,6 +52,8 @@ pub(crate) struct CommittedStores {
     pub(crate) recent: Recent,
     /// A cache of the top levels of the state tree at the head.
     pub(crate) top: Top,
+    /// A cache of the ranges of deleted addresses.
+    pub(crate) gaps: Gaps,
     // Declared last, so that the data directory is unlocked only after the files are closed.
     pub(crate) _lock: FileLock,
 }

@@ -1,13 +1,14 @@
 //! Scans large files in the background to detect corruption and keep the id filters up to date.
 
+use std::cell::Cell;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{self, Receiver, RecvTimeoutError, Sender};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result};
 use ledger::Ledger;
-use ledger::store::StoreError;
+use ledger::store::{File, PageCheck, StoreError};
 
 use crate::fault::Fault;
 use crate::thread::Joined;
@@ -16,6 +17,12 @@ use crate::thread::Joined;
 const INTERVAL: Duration = Duration::from_secs(1);
 /// The pause after a failure to store a filter. It is long because each attempt reads the whole file.
 const RETRY: Duration = Duration::from_secs(600);
+/// The pause after a check has given up because its file was swelling. A burst of writes may be over by then.
+const SWELLING_RETRY: Duration = Duration::from_secs(60);
+/// The check of a closed file pauses whenever it has worked this long.
+const TURN: Duration = Duration::from_millis(100);
+/// Its pauses are so many times as long as its turns, which leaves three quarters of the disk to the others.
+const PAUSE_PER_TURN: u32 = 3;
 
 /// How often the thread `ids` looks for work.
 const IDS_INTERVAL: Duration = Duration::from_millis(250);
@@ -102,25 +109,63 @@ fn scan(
     go_on: &dyn Fn() -> bool,
     ended: &Receiver<()>,
 ) -> Result<(), StoreError> {
-    let mut unchecked = ledger.unchecked_closed_files(check_bytes).into_iter();
-    // Check the pages first, because LMDB blindly follows the pointers in a corrupt page.
-    ledger.check_large_files(check_bytes, go_on)?;
+    let mut closed = ledger.unchecked_closed_files(check_bytes).into_iter();
+    let mut open = ledger.unchecked_open_files(check_bytes);
+    // Until the filters are loaded, every new id is searched in the files.
     ledger.load_ids(go_on)?;
+    let mut attempt_at = Instant::now();
     loop {
+        if !open.is_empty() && attempt_at <= Instant::now() {
+            open = check_open_files(open, go_on)?;
+            attempt_at = Instant::now() + SWELLING_RETRY;
+        }
         let pause = match ledger.store_filters(go_on) {
             Err(error @ StoreError::NoFilter { .. }) => {
                 tracing::warn!(%error, "looking up ids may be slow until the next attempt");
                 RETRY
             }
-            stored => stored.map(|()| if unchecked.len() > 0 { Duration::ZERO } else { INTERVAL })?,
+            stored => stored.map(|()| if closed.len() > 0 { Duration::ZERO } else { INTERVAL })?,
         };
         if ended.recv_timeout(pause) != Err(RecvTimeoutError::Timeout) {
             return Ok(());
         }
         // Check one file per iteration: checking all of them may take hours, and storing filters is more urgent.
-        if let Some(file) = unchecked.next() {
-            let found = file.check_pages(go_on)?;
-            tracing::info!(file = file.name(), pages = found.all, "checked the file's pages");
+        if let Some(file) = closed.next() {
+            check_closed_file(file, go_on, ended)?;
         }
     }
+}
+
+/// Checks files that are being written, as fast as it can, since they swell meanwhile. Returns the checks that gave up.
+fn check_open_files<'a>(
+    checks: Vec<PageCheck<'a>>,
+    go_on: &dyn Fn() -> bool,
+) -> Result<Vec<PageCheck<'a>>, StoreError> {
+    let mut unfinished = Vec::new();
+    for mut check in checks {
+        match check.attempt(go_on)? {
+            Some(found) => tracing::info!(file = check.name(), pages = found.all, "checked the file's pages"),
+            None => {
+                tracing::info!(file = check.name(), "the file swells during its check, which is put off");
+                unfinished.push(check);
+            }
+        }
+    }
+    Ok(unfinished)
+}
+
+fn check_closed_file(file: &File, go_on: &dyn Fn() -> bool, ended: &Receiver<()>) -> Result<(), StoreError> {
+    let turn_began = Cell::new(Instant::now());
+    let paced = || {
+        let worked = turn_began.get().elapsed();
+        if worked >= TURN {
+            // This returns early when the node stops.
+            let _ = ended.recv_timeout(worked * PAUSE_PER_TURN);
+            turn_began.set(Instant::now());
+        }
+        go_on()
+    };
+    let found = file.check_pages(&paced)?;
+    tracing::info!(file = file.name(), pages = found.all, "checked the file's pages");
+    Ok(())
 }

@@ -5,8 +5,9 @@
 //! - Every test: [`user`] types commands, [`client`] calls the REST interface, [`load`] signs batches, [`wait`] waits for
 //!   a state, [`page`] runs the manual's commands, and [`front`] is a mock HTTP server.
 //! - Running nodes: [`binary`] finds `dgt`, [`node`] runs it in its own folder, [`stopped`] provides a stopped node
-//!   with data, [`testnet`] runs a plain network and [`full_site`] one with every feature. [`docker`] runs a network
-//!   in Docker, [`kubernetes`] starts a cluster for the chart, and [`released`] provides the binaries of releases.
+//!   with data, [`aged`] the ledger of many years, [`testnet`] runs a plain network and [`full_site`] one with every
+//!   feature. [`docker`] runs a network in Docker,
+//!   [`kubernetes`] starts a cluster for the chart, and [`released`] provides the binaries of releases.
 //! - Nodes with one feature: [`admin`], [`epochs`], [`governance`], [`login`], [`membership`], [`pruning`], [`replicas`]
 //!   and [`tls`]. [`sites`] reads what `dgt deploy` writes.
 //! - Fault injection: [`control_group`] limits nodes' resources, [`namespaces`] cuts their network, [`lab`] slows it,
@@ -23,6 +24,7 @@
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test harness fails by panicking")]
 
 pub mod admin;
+pub mod aged;
 pub mod binary;
 pub mod chromium;
 pub mod client;

@@ -1,6 +1,7 @@
 //! Creates signed batches of intkey transactions. Both signature curves are supported.
 
 use std::ops::Range;
+use std::path::Path;
 
 use ledger_types::PrivateKey;
 use ledger_types::hash::sha256;
@@ -15,6 +16,14 @@ use crate::random::Random;
 pub fn key(curve: Curve, name: &str) -> PrivateKey {
     PrivateKey::from_bytes(curve, sha256(&[name.as_bytes()]).0)
         .expect("the hash of the name should be a valid key")
+}
+
+/// Reads a `.priv` file that has only hex digits.
+pub fn key_in(curve: Curve, file: &Path) -> PrivateKey {
+    let hex = std::fs::read_to_string(file).unwrap_or_else(|error| panic!("{}: {error}", file.display()));
+    let secret = data_encoding::HEXLOWER.decode(hex.trim().as_bytes()).expect("the key should be valid hex");
+    PrivateKey::from_bytes(curve, secret.try_into().expect("the key should have 32 bytes"))
+        .expect("the key file should contain a valid key")
 }
 
 /// The key that signs wherever the signer does not matter.

@@ -1,5 +1,7 @@
 //! Payment workloads for tests and benchmarks.
 
+use std::path::Path;
+
 use ledger_types::proto::client as proto;
 use ledger_types::signature::Curve;
 use ledger_types::{PrivateKey, PublicKey};
@@ -7,7 +9,7 @@ use txfamilies::dec::{AccountId, Charter, CoinDetails, CoinPool, Command, Decima
 use txfamilies::{UnsignedTransaction, batch_of};
 
 use crate::client::Client;
-use crate::load::key;
+use crate::load::{key, key_in};
 use crate::testnet::Testnet;
 use crate::wait::{now_ms, wait};
 
@@ -61,17 +63,12 @@ impl Payer {
 
     /// The admin of a test network. The admin is the network's only authorized voter.
     pub fn voter_of(net: &Testnet) -> Self {
-        let hex =
-            std::fs::read_to_string(net.path().join("keys/admin.priv")).expect("cannot read admin.priv");
-        let secret =
-            data_encoding::HEXLOWER.decode(hex.trim().as_bytes()).expect("the key should be valid hex");
-        Self::of(
-            PrivateKey::from_bytes(
-                Curve::Secp256k1,
-                secret.try_into().expect("the key should have 32 bytes"),
-            )
-            .expect("the key file should contain a valid key"),
-        )
+        Self::voter_in(&net.path())
+    }
+
+    /// Like [`Self::voter_of`], for a test network's folder.
+    pub fn voter_in(network: &Path) -> Self {
+        Self::of(key_in(Curve::Secp256k1, &network.join("keys/admin.priv")))
     }
 
     /// Builds the transaction for a command, timestamped with the current time.

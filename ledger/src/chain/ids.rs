@@ -5,6 +5,7 @@ use std::sync::atomic::Ordering;
 use super::Ledger;
 use crate::ids::{IdStore, SPARE_BYTES};
 use crate::index::SLICES;
+use crate::progress::ProgressLog;
 use crate::store::StoreError;
 
 impl Ledger {
@@ -46,7 +47,11 @@ impl Ledger {
         if blocks.next_height()? > self.ids().len() + SLICES {
             tracing::warn!(from = self.ids().len(), "the next block must wait until the id log is computed");
         }
+        let first = self.ids().len();
+        let mut progress =
+            ProgressLog::begin("computing the id log", blocks.next_height()?.saturating_sub(first));
         while !self.ids().extend(blocks)? {
+            progress.reach(self.ids().len() - first);
             if self.is_stopping.load(Ordering::Relaxed) {
                 return Err(StoreError::Abandoned);
             }

@@ -84,8 +84,8 @@ impl Ledger {
         &self.consensus
     }
 
-    /// Loads the id filters into memory, so that looking up a new id rarely reads a file. Loading reads the index of
-    /// the newest pair, so the caller must check the pages of that pair first. Blocks may be committed meanwhile.
+    /// Loads the id filters into memory, so that looking up a new id rarely reads a file. Loading checks the pages
+    /// that it reads. Blocks may be committed meanwhile.
     /// `go_on` is called for every id; if it returns `false`, loading stops with an `Interrupted` error.
     pub fn load_ids(&self, go_on: &dyn Fn() -> bool) -> Result<(), StoreError> {
         self.ids().preload(go_on);

@@ -1,6 +1,7 @@
 //! Opening a ledger: locks, files, genesis, and recovery after a crash.
 
 use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -9,10 +10,12 @@ use parking_lot::Mutex;
 
 use super::checks::{check_presence_except, first_to_replay};
 use super::stores::open_stores;
+use super::write::WriteGroup;
 use super::{GenesisBlock, Ledger, LedgerError, OpenOptions, init};
-use crate::execute::{BlockTemplate, Executor, ParentView, PendingBatch};
+use crate::execute::{BlockTemplate, Executed, Executor, ParentView, PendingBatch};
 use crate::index::SLICES;
 use crate::place::Head;
+use crate::progress::ProgressLog;
 use crate::reader::CommittedStores;
 use crate::snapshot::Marker;
 use crate::store::{FileKind, FileLock, StoreError};
@@ -111,9 +114,14 @@ impl Ledger {
             tracing::info!(from = behind, to = blocks.height, "re-executing blocks");
         }
         self.align_receipts()?;
-        for height in behind..=blocks.height {
-            self.replay_stored(height)?;
+        let mut progress = ProgressLog::begin("still re-executing blocks", blocks.height + 1 - behind);
+        let mut next = behind;
+        while next <= blocks.height {
+            // A write of receipts must not reach beyond their pair.
+            let last = block.get(block.index_at(next)).head()?.height;
+            next += self.replay_group(next..=last)?;
             self.align_receipts()?;
+            progress.reach(next - behind);
         }
         *head.write() = Some(blocks);
         Ok(())
@@ -123,13 +131,26 @@ impl Ledger {
         Ok(Head::of_header(&self.committed.block.header(height)?))
     }
 
-    fn replay_stored(&self, height: u64) -> Result<(), LedgerError> {
-        let block = self.committed.block.read_block(height)?;
-        // Move the head back to the parent. State is read at the parent's height, so any newer versions that the file
-        // already contains are ignored.
-        *self.committed.head.write() = height.checked_sub(1).map(|below| self.head_at(below)).transpose()?;
-        let parent = ParentView::new(self.reader(), height.checked_sub(1), Vec::new());
-        let executed = self.executor.replay(&parent, &block)?;
-        self.write_derived(&[Arc::new(executed)])
+    /// Executes the first of these stored blocks, as many as share a write, and returns how many.
+    fn replay_group(&self, heights: RangeInclusive<u64>) -> Result<u64, LedgerError> {
+        // Move the head back to the first block's parent. State is read at that height, so any newer versions that the
+        // file already contains are ignored.
+        let base = heights.start().checked_sub(1);
+        *self.committed.head.write() = base.map(|base| self.head_at(base)).transpose()?;
+        let mut write = WriteGroup::default();
+        let mut group: Vec<Arc<Executed>> = Vec::new();
+        for height in heights {
+            let block = self.committed.block.read_block(height)?;
+            let parent = ParentView::new(self.reader(), base, group.iter().rev().cloned().collect());
+            let executed = self.executor.replay(&parent, &block)?;
+            // Block 0 stays alone, because the others need a committed ancestor.
+            let is_last = write.is_full_with(&executed) || height == 0;
+            group.push(Arc::new(executed));
+            if is_last {
+                break;
+            }
+        }
+        self.write_derived(&group)?;
+        Ok(group.len() as u64)
     }
 }

@@ -30,7 +30,7 @@ pub struct OpenOptions {
     /// Rebuilds state and receipts from the blocks.
     pub rebuild: bool,
     /// Stores of up to this many bytes are checked before they are opened ([`crate::store::pages`]). Larger stores are
-    /// checked later by [`crate::Ledger::check_large_files`]. The vote store is always checked before it is opened.
+    /// checked later by [`crate::Ledger::unchecked_open_files`]. The vote store is always checked before it is opened.
     pub check_bytes: u64,
     pub genesis: GenesisBlock,
     pub registry: Arc<dyn FamilyRegistry>,

@@ -5,43 +5,51 @@ use std::path::Path;
 
 use super::Ledger;
 use crate::reader::CommittedStores;
-use crate::store::{File, FileKind, FileName, StoreError, existing_files, pages};
+use crate::store::{File, FileKind, FileName, PageCheck, StoreError, existing_files, pages};
 
-/// Checks the files of a store if their total size is at most `check_bytes`. The vote store is checked whatever its
-/// size, since it determines whether this node may vote. Its record checksums (seals) are not checked here: a damaged
-/// vote must prevent the node from voting, but not from starting.
+/// Checks the files of a store if their total size is at most `check_bytes`, and the vote store in any case.
 pub(crate) fn check_before_opening(
     directory: &Path,
     kind: FileKind,
     check_bytes: u64,
 ) -> Result<(), StoreError> {
-    let size = |name: FileName| std::fs::metadata(name.path_in(directory)).map_or(0, |found| found.len());
-    let names = existing_files(directory, kind)?;
-    let is_small = names.iter().copied().map(size).sum::<u64>() <= check_bytes;
-    for name in names {
-        let path = name.path_in(directory);
-        match size(name) {
-            // An empty file counts as damaged unless the block store is empty too. If both are empty, the node's first
-            // start was interrupted.
-            0 if size(FileName::first(FileKind::Block)) == 0 && !FileName::has_later_pairs(directory) => {}
-            _ if kind == FileKind::Consensus => _ = pages::check_structure(&path)?,
-            bytes if is_small || bytes == 0 => _ = pages::check(&path, &mut |_| {})?,
-            _ => {}
-        }
+    if kind == FileKind::Consensus {
+        return check_vote_store(directory).map(drop);
+    }
+    let names = written_files(directory, kind)?;
+    let is_small = names.iter().map(|name| size(directory, *name)).sum::<u64>() <= check_bytes;
+    for name in names.into_iter().filter(|name| is_small || size(directory, *name) == 0) {
+        pages::check(&name.path_in(directory), &mut |_| {})?;
     }
     Ok(())
 }
 
+/// Checks the pages of the vote store whatever its size, since it determines whether this node may vote. A stale page
+/// that lacks a vote may show only in the count of all records. Returns the keys whose checksums (seals) are broken: a
+/// damaged vote must prevent the node from voting, but not from starting.
+pub(super) fn check_vote_store(directory: &Path) -> Result<Vec<Vec<u8>>, StoreError> {
+    let name = written_files(directory, FileKind::Consensus)?.pop();
+    name.map_or(Ok(Vec::new()), |name| pages::broken_seals(&name.path_in(directory)))
+}
+
+/// An empty file counts as damaged unless the block store is empty too. If both are empty, the node's first start was
+/// interrupted, and the file is left out.
+fn written_files(directory: &Path, kind: FileKind) -> Result<Vec<FileName>, StoreError> {
+    let is_new =
+        size(directory, FileName::first(FileKind::Block)) == 0 && !FileName::has_later_pairs(directory);
+    let mut names = existing_files(directory, kind)?;
+    names.retain(|name| !is_new || size(directory, *name) > 0);
+    Ok(names)
+}
+
+fn size(directory: &Path, name: FileName) -> u64 {
+    std::fs::metadata(name.path_in(directory)).map_or(0, |found| found.len())
+}
+
 impl Ledger {
-    /// Some stores are too large to be checked before they are opened. This checks the newest file of each such store.
-    /// Blocks may be committed during the check, but no freed page is reused until the check ends. `go_on` is called
-    /// for every record; if it returns `false`, the check stops with an `Interrupted` error.
-    pub fn check_large_files(&self, check_bytes: u64, go_on: &dyn Fn() -> bool) -> Result<(), StoreError> {
-        for file in self.large_stores(check_bytes).filter_map(|mut files| files.pop()) {
-            let found = file.check_pages(go_on)?;
-            tracing::info!(file = file.name(), pages = found.all, "checked the file's pages");
-        }
-        Ok(())
+    /// The checks for the newest file of each store that was too large to be checked before the ledger was opened.
+    pub fn unchecked_open_files(&self, check_bytes: u64) -> Vec<PageCheck<'_>> {
+        self.large_stores(check_bytes).filter_map(|mut files| files.pop()).map(PageCheck::of).collect()
     }
 
     /// The closed files of every store that was too large to be checked before the ledger was opened.

@@ -12,7 +12,7 @@ use crate::index::Recent;
 use crate::place::Head;
 use crate::reader::{CommittedStores, Reader};
 use crate::snapshot::Marker;
-use crate::state::Top;
+use crate::state::{Gaps, Top};
 use crate::store::{File, FileKind, FileLock, NumberedStore, StoreError, pages, schema};
 
 impl Reader {
@@ -70,6 +70,7 @@ impl Reader {
             epoch: RwLock::default(),
             recent,
             top: Top::default(),
+            gaps: Gaps::default(),
             _lock: lock,
         };
         let reader = Self(Arc::new(committed));

@@ -10,7 +10,8 @@ use crate::memory;
 use crate::reader::CommittedStores;
 use crate::state::Top;
 use crate::store::{
-    Base, ConsensusFile, Durability, File, FileKind, FileLock, FileName, NumberedStore, StoreError, schema,
+    Access, Base, ConsensusFile, Durability, File, FileKind, FileLock, FileName, NumberedStore, StoreError,
+    schema,
 };
 
 /// Opens the stores and checks that they belong to the network. A rebuild needs the block store, so the old state
@@ -36,9 +37,9 @@ pub(super) fn open_stores(
             .map_err(|source| LedgerError::Directory { path: directory.to_owned(), source })?;
         open_first(FileKind::Receipts)?;
     }
-    [FileKind::Merkle, FileKind::Receipts, FileKind::Consensus, FileKind::Ids]
-        .into_iter()
-        .try_for_each(check)?;
+    [FileKind::Merkle, FileKind::Receipts].into_iter().try_for_each(check)?;
+    let broken_seals = pages::check_vote_store(directory)?;
+    check(FileKind::Ids)?;
     let FoundStores { lineage, mut block, mut receipts, merkle, consensus } =
         FoundStores::open(directory, expected, &open)?;
     // Everything from here on can delete something, so it must be known that the files belong together.
@@ -50,9 +51,11 @@ pub(super) fn open_stores(
     if directory.join(PRUNING).exists() {
         end_pruning(directory)?;
     }
-    let (head, epoch, recent) = Default::default();
+    let (head, epoch, recent, gaps) = Default::default();
     let top = Top::within(memory::limit_bytes());
-    Ok((CommittedStores { block, receipts, merkle, ids, head, epoch, recent, top, _lock: lock }, consensus))
+    let committed =
+        CommittedStores { block, receipts, merkle, ids, head, epoch, recent, top, gaps, _lock: lock };
+    Ok((committed, consensus.with_broken_seals(broken_seals)))
 }
 
 /// Opens the id log of a stopped node, if it has one. The caller must have checked its pages.
@@ -78,7 +81,9 @@ fn open_file(path: &Path, kind: FileKind, map_bytes: usize) -> Result<File, Stor
         FileKind::Consensus | FileKind::Block => Durability::EveryCommit,
         FileKind::Merkle | FileKind::Receipts | FileKind::Ids => Durability::UntilSync,
     };
-    File::open_growing(path, durability, map_bytes)
+    // A key's hash decides its way through the state's tree, so the neighbours of a page are of no use.
+    let access = if kind == FileKind::Merkle { Access::Random } else { Access::Sequential };
+    File::open_growing_for(path, durability, map_bytes, access)
 }
 
 /// Removes the files that can be rebuilt from the blocks. They may be damaged, so they are not even opened. The state

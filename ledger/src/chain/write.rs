@@ -100,6 +100,7 @@ impl Ledger {
         let heights = indexed.last().map(|last| first.header().height..=last.header().height);
         let recent = &self.committed.recent;
         indexed.iter().for_each(|executed| recent.add(executed.block()));
+        self.prefetch_id_pages(blocks)?;
         self.committed.block.change(|writer| {
             records::for_each_block_record(blocks, |key, value| writer.put(key, value))?;
             if let Some(heights) = heights.clone() {
@@ -115,6 +116,14 @@ impl Ledger {
         let lists: Vec<_> = blocks.iter().map(|executed| executed.ids()).collect();
         self.ids().append(first.header().height, &lists)?;
         self.write_derived(blocks)
+    }
+
+    /// Blocks are read in their order, so their file has the system's read-ahead. But a block's id goes into a random
+    /// page, for which the system would then read hundreds.
+    fn prefetch_id_pages(&self, blocks: &[Arc<Executed>]) -> Result<(), StoreError> {
+        let view = self.committed.block.newest().read()?;
+        blocks.iter().for_each(|executed| view.prefetch(&schema::height_by_block(&executed.id())));
+        Ok(())
     }
 
     /// Writes receipts and state, which can be recomputed from the blocks.
@@ -135,7 +144,7 @@ impl Ledger {
         }
     }
 
-    /// Writes the blocks' state changes, prunes old versions, and caches the new top levels of the state tree.
+    /// Writes the blocks' state changes, prunes old versions, and updates the caches.
     fn write_state(&self, blocks: &[Arc<Executed>]) -> Result<(), LedgerError> {
         self.committed.merkle.change(|writer| {
             for executed in blocks {
@@ -146,21 +155,39 @@ impl Ledger {
             }
             put_head(writer, blocks)
         })?;
-        blocks.iter().for_each(|executed| self.committed.top.commit(executed.tree()));
+        for tree in blocks.iter().map(|executed| executed.tree()) {
+            self.committed.top.commit(tree);
+            let added = tree.presence.iter().filter(|(_, is_present)| *is_present);
+            self.committed.gaps.commit(added.map(|(address, _)| *address));
+        }
         Ok(())
     }
 }
 
 /// How many of `blocks` to include in the next write. Always at least one.
 fn blocks_of_next_write(blocks: &[Arc<Executed>]) -> usize {
-    let mut transactions = 0;
-    let mut bytes = 0;
-    let is_full = blocks.iter().take(BLOCKS_PER_WRITE).position(|executed| {
-        transactions += u64::from(executed.header().receipt_count);
-        bytes += executed.stored_bytes();
-        transactions >= TRANSACTIONS_PER_WRITE || bytes >= BYTES_PER_WRITE
-    });
-    is_full.map_or(blocks.len().min(BLOCKS_PER_WRITE), |last| last + 1)
+    let mut write = WriteGroup::default();
+    blocks.iter().position(|executed| write.is_full_with(executed)).map_or(blocks.len(), |last| last + 1)
+}
+
+/// The size of the blocks that share a write.
+#[derive(Default)]
+pub(super) struct WriteGroup {
+    blocks: usize,
+    transactions: u64,
+    bytes: usize,
+}
+
+impl WriteGroup {
+    /// Adds a block, and returns whether it must be the last.
+    pub(super) fn is_full_with(&mut self, executed: &Executed) -> bool {
+        self.blocks += 1;
+        self.transactions += u64::from(executed.header().receipt_count);
+        self.bytes += executed.stored_bytes();
+        self.blocks >= BLOCKS_PER_WRITE
+            || self.transactions >= TRANSACTIONS_PER_WRITE
+            || self.bytes >= BYTES_PER_WRITE
+    }
 }
 
 /// Returns those of `blocks` that are above the file's head. After a power loss, the receipt store and the state store

@@ -4,7 +4,7 @@ use bytes::Bytes;
 use ledger_types::Address;
 
 use super::{ReadError, Reader};
-use crate::state::{StateError, StateProof, StateQuery, presence, tree};
+use crate::state::{Gaps, RangeScan, StateError, StateProof, StateQuery, tree};
 use crate::state_file::{self, StateView};
 use crate::store::StoreError;
 
@@ -51,21 +51,31 @@ impl Reader {
 
     /// Returns the addresses and values that match a range query, in the order that the query requests.
     pub fn state_range(&self, query: &StateQuery) -> Result<Vec<(Address, Bytes)>, ReadError> {
-        self.look_at_state(|view| {
-            // Read the root first, so that the query fails if the height is pruned. The presence records alone do not
-            // reveal pruning.
-            tree::root(view, query.height)?;
-            let addresses = presence::range(view, query)?.into_iter();
-            let value = |address| {
-                let value = view.value(&address, query.height)?;
-                let value = value.ok_or_else(|| StateError::DamagedRecord {
-                    record: format!("presence of {address}"),
-                    reason: format!("the state tree of height {} has no value for it", query.height),
-                })?;
-                Ok((address, value))
-            };
-            addresses.map(value).collect()
-        })
+        // The shared cache learns of a block only just before it becomes readable.
+        let unshared = Gaps::default();
+        let gaps = if self.is_committed(query.height) { &self.0.gaps } else { &unshared };
+        let mut scan = RangeScan::new(query, gaps);
+        let mut values = Vec::new();
+        loop {
+            let stamp = gaps.stamp();
+            self.look_at_state(|view| {
+                // Read the root first, so that the query fails if the height is pruned. The presence records alone do
+                // not reveal pruning.
+                tree::root(view, query.height)?;
+                for address in scan.step(view, stamp)? {
+                    let value = view.value(&address, query.height)?;
+                    let value = value.ok_or_else(|| StateError::DamagedRecord {
+                        record: format!("presence of {address}"),
+                        reason: format!("the state tree of height {} has no value for it", query.height),
+                    })?;
+                    values.push((address, value));
+                }
+                Ok(())
+            })?;
+            if scan.is_done() {
+                return Ok(values);
+            }
+        }
     }
 
     /// Proves the value of an address, or its absence, under the state root of a committed block. The proof does not

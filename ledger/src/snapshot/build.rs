@@ -97,7 +97,7 @@ impl ChunkWriter<'_> {
         Ok(fan)
     }
 
-    fn change(&self, (key, value): Record) -> Result<(Address, Option<Bytes>), SnapshotError> {
+    pub(super) fn change(&self, (key, value): Record) -> Result<(Address, Option<Bytes>), SnapshotError> {
         self.check()?;
         let address = key.try_into().map_err(|_| std::io::ErrorKind::InvalidData.into());
         Ok((Address(address.map_err(SnapshotError::io(self.folder))?), value))

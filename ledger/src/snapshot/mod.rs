@@ -17,6 +17,7 @@ mod scan;
 mod sorter;
 mod spill;
 mod state_store;
+mod sweep;
 #[cfg(test)]
 mod tests;
 

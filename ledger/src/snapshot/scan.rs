@@ -3,6 +3,9 @@
 //! The tree cannot be exported, because its leaves have no addresses, and no version can be pinned, because pruning
 //! follows from the chain. So each page of addresses is read at the head of its moment. The receipts from the beginning
 //! of the scan on then bring all pages to one block.
+//!
+//! That costs random reads for each address. Unless the file has far more history than state, it is faster to
+//! [sweep](super::sweep) all of it.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -13,15 +16,29 @@ use ledger_types::{Address, BlockHeader, block_info};
 
 use super::build::{ChunkWriter, Fan};
 use super::spill::require_room;
+use super::sweep::Census;
 use super::{ChunkPath, SnapshotError, StateChunk, StateManifest};
+use crate::progress::ProgressLog;
 use crate::reader::Reader;
 use crate::state::{PresenceCursor as _, StateError, presence, tree};
 use crate::state_file::StateView;
-use crate::store::StoreError;
+use crate::store::{StoreError, free_bytes};
 
 /// A page ends after so many addresses or bytes, which keeps its LMDB snapshot short.
 const PAGE_ADDRESSES: usize = 512;
 const PAGE_BYTES: usize = 1 << 20;
+/// A cloud disk transfers about twice as much in the time of one address's random reads.
+const SWEPT_BYTES_PER_ADDRESS: u64 = 64 << 10;
+/// A sweep also spills replaced values. It may fill this part of the free space, or else the addresses are looked up.
+const FREE_SPACE_PARTS: u64 = 4;
+
+/// When the state store is swept.
+#[derive(Clone, Copy)]
+pub(super) struct SweepLimits {
+    /// The most bytes in the file for each address that has a value.
+    pub(super) bytes_per_address: u64,
+    pub(super) spilled_bytes: u64,
+}
 
 /// A copy of the state whose parts are of different heights. [`StateScan::finish`] makes chunks of it.
 pub struct StateScan<'a> {
@@ -41,26 +58,29 @@ impl<'a> StateScan<'a> {
         folder: &'a Path,
         go_on: &'a dyn Fn() -> bool,
     ) -> Result<Self, SnapshotError> {
-        Self::run_with(reader, ChunkWriter { folder, go_on, chunk_bytes: StateChunk::MAX_BYTES })
+        let spilled_bytes = free_bytes(folder).map_err(SnapshotError::io(folder))? / FREE_SPACE_PARTS;
+        let limits = SweepLimits { bytes_per_address: SWEPT_BYTES_PER_ADDRESS, spilled_bytes };
+        Self::run_with(reader, ChunkWriter { folder, go_on, chunk_bytes: StateChunk::MAX_BYTES }, limits)
     }
 
-    pub(super) fn run_with(reader: &'a Reader, writer: ChunkWriter<'a>) -> Result<Self, SnapshotError> {
+    pub(super) fn run_with(
+        reader: &'a Reader,
+        writer: ChunkWriter<'a>,
+        limits: SweepLimits,
+    ) -> Result<Self, SnapshotError> {
         require_room(writer.folder, 0)?;
-        let mut fan = Fan::create(writer.folder, ChunkPath::root())?;
+        let state = &reader.committed().merkle;
         let begin = reader.head().height;
-        let mut next = Some(Vec::new());
-        while let Some(from) = &next {
-            writer.check()?;
-            let height = reader.head().height;
-            let page = match Page::read(reader, from, height) {
-                // Concurrent commits have pruned the state at `height`.
-                Err(StoreError::NoState { .. }) if reader.head().height > height => continue,
-                page => page?,
-            };
-            let mut values = page.values.iter().filter(|(address, _)| !block_info::covers(address));
-            values.try_for_each(|(address, value)| fan.push(address, Some(value)))?;
-            next = page.next;
+        let census = Census::take(state, begin, &writer)?;
+        if state.bytes() <= census.present.saturating_mul(limits.bytes_per_address) {
+            let mut fan = Fan::create(writer.folder, ChunkPath::root())?;
+            match census.sweep(state, &writer, &mut fan, limits.spilled_bytes) {
+                Ok(()) => return Ok(Self { reader, writer, fan, begin, end: reader.head().height }),
+                Err(SnapshotError::TooLarge | SnapshotError::NoRoom { .. }) => {}
+                Err(error) => return Err(error),
+            }
         }
+        let fan = look_up_all(reader, &writer, census.present)?;
         Ok(Self { reader, writer, fan, begin, end: reader.head().height })
     }
 
@@ -103,6 +123,29 @@ impl<'a> StateScan<'a> {
             false => Err(SnapshotError::TooLarge),
         }
     }
+}
+
+/// Reads the value of each address, of which there are about `count`.
+fn look_up_all(reader: &Reader, writer: &ChunkWriter<'_>, count: u64) -> Result<Fan, SnapshotError> {
+    let mut fan = Fan::create(writer.folder, ChunkPath::root())?;
+    let mut progress = ProgressLog::begin("reading the state for a snapshot", count);
+    let mut done = 0;
+    let mut next = Some(Vec::new());
+    while let Some(from) = &next {
+        writer.check()?;
+        let height = reader.head().height;
+        let page = match Page::read(reader, from, height) {
+            // Concurrent commits have pruned the state at `height`.
+            Err(StoreError::NoState { .. }) if reader.head().height > height => continue,
+            page => page?,
+        };
+        let mut values = page.values.iter().filter(|(address, _)| !block_info::covers(address));
+        values.try_for_each(|(address, value)| fan.push(address, Some(value)))?;
+        done += page.values.len() as u64;
+        progress.reach(done);
+        next = page.next;
+    }
+    Ok(fan)
 }
 
 /// The values of consecutive addresses at one height.

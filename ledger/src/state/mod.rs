@@ -14,6 +14,7 @@
 
 mod branch;
 mod error;
+mod gaps;
 mod hashing;
 mod key;
 mod node;
@@ -33,11 +34,13 @@ mod tests;
 
 pub(crate) use branch::{Branch, Leaf};
 pub use error::StateError;
+pub(crate) use gaps::Gaps;
 pub use hashing::EMPTY_ROOT;
 pub(crate) use hashing::{key_hash, value_hash};
 pub use key::NodeKey;
 pub use presence::PresenceCursor;
 pub use proof::{ProofEnd, ProofError, StateProof};
+pub(crate) use range::RangeScan;
 pub use range::StateQuery;
 pub use source::{LayeredSource, LoadedBranch, NodeSource};
 pub(crate) use subtree::{OnBranch, Placed, Subtree};

@@ -78,6 +78,13 @@ pub fn is_present(cursor: &dyn PresenceCursor, address: &Address, version: u64) 
     decode(found, record)
 }
 
+/// The version that deleted the address's value, if no later one has set it again.
+pub(super) fn deleted_at(cursor: &dyn PresenceCursor, address: &Address) -> Result<Option<u64>, StateError> {
+    let Some((found, record)) = cursor.at_or_after(&key(address, u64::MAX))? else { return Ok(None) };
+    let (of, version) = parse_key(found)?;
+    Ok((of == *address && !decode(found, record)?).then_some(version))
+}
+
 /// The newest version at or before `version` at which the address gained or lost its value.
 pub fn changed_at(
     cursor: &dyn PresenceCursor,

@@ -1,10 +1,17 @@
 //! Range queries over addresses. A query seeks directly from one address to the next, skipping the versions in between.
-//! A scan therefore costs the same whether an address changed once or a million times.
+//! A scan therefore costs the same whether an address changed once or a million times. Deleted addresses are
+//! crossed one by one only once: see [`Gaps`].
 
 use ledger_types::{Address, AddressPrefix, block_info};
 
 use super::error::StateError;
+use super::gaps::{Gap, Gaps, Stamp};
 use super::presence::{self, KEY_BYTES, PresenceCursor};
+
+/// A step of a scan looks at so many addresses, whether they are deleted or not. That keeps its snapshot short.
+const ADDRESSES_PER_STEP: usize = if cfg!(test) { 16 } else { 4_096 };
+/// Crossing fewer deleted addresses is no slower than jumping over them.
+const LEAST_TOMBSTONES: u64 = if cfg!(test) { 3 } else { 8 };
 
 /// Selects a range of the state at a height.
 #[derive(Clone, Debug)]
@@ -22,21 +29,103 @@ pub struct StateQuery {
 
 /// Returns the addresses that match a query and have a value, in the order that the query requests.
 pub fn range(cursor: &dyn PresenceCursor, query: &StateQuery) -> Result<Vec<Address>, StateError> {
-    let (low, high) = bounds(query);
+    let gaps = Gaps::default();
+    let mut scan = RangeScan::new(query, &gaps);
     let mut found = Vec::new();
-    let mut next = if low > high { None } else { first(cursor, query, &low, &high)? };
-    while let Some(address) = next {
-        if found.len() >= query.limit || address < low || address > high {
-            break;
-        }
-        if presence::is_present(cursor, &address, query.height)? {
-            found.push(address);
-        }
-        // Each block deletes a record of `block_info`. Crossing them one by one would take longer with every block.
-        let (from, to) = block_info::gap(&address, query.height).unwrap_or(address..=address).into_inner();
-        next = beyond(cursor, if query.reverse { &from } else { &to }, query.reverse)?;
+    while !scan.is_done() {
+        found.extend(scan.step(cursor, gaps.stamp())?);
     }
     Ok(found)
+}
+
+/// A range query that is answered in steps, each from a snapshot of its own.
+pub(crate) struct RangeScan<'a> {
+    query: &'a StateQuery,
+    gaps: &'a Gaps,
+    /// The lowest and the highest address that are left, or `None` at the end.
+    rest: Option<(Address, Address)>,
+    missing: usize,
+}
+
+/// Consecutive deleted addresses that a step has crossed.
+struct Run {
+    gap: Gap,
+    /// How many of them it had to look at.
+    visited: u64,
+}
+
+impl<'a> RangeScan<'a> {
+    /// `gaps` must know of all blocks up to the query's height.
+    pub(crate) fn new(query: &'a StateQuery, gaps: &'a Gaps) -> Self {
+        let rest = Some(bounds(query)).filter(|(low, high)| low <= high);
+        Self { query, gaps, rest, missing: query.limit }
+    }
+
+    pub(crate) fn is_done(&self) -> bool {
+        self.rest.is_none() || self.missing == 0
+    }
+
+    /// Returns the next addresses that have a value. `stamp` must be from before the cursor's snapshot.
+    pub(crate) fn step(
+        &mut self,
+        cursor: &dyn PresenceCursor,
+        stamp: Stamp,
+    ) -> Result<Vec<Address>, StateError> {
+        let StateQuery { height, reverse, .. } = *self.query;
+        let Some((low, high)) = self.rest else { return Ok(Vec::new()) };
+        let is_within = |address: &Address| (low..=high).contains(address);
+        let mut found = Vec::new();
+        let mut run: Option<Run> = None;
+        let mut next = first(cursor, reverse, if reverse { &high } else { &low })?.filter(is_within);
+        for _ in 0..ADDRESSES_PER_STEP {
+            let Some(address) = next.filter(|_| found.len() < self.missing) else { break };
+            // Each block deletes a record of `block_info`, and which ones is known without the cache.
+            next = if let Some(records) = block_info::gap(&address, height) {
+                self.learn(run.take(), stamp);
+                found.extend(presence::is_present(cursor, &address, height)?.then_some(address));
+                beyond(cursor, if reverse { records.start() } else { records.end() }, reverse)?
+            } else if let Some(since) =
+                presence::deleted_at(cursor, &address)?.filter(|since| *since <= height)
+            {
+                self.cross(cursor, Gap { low: address, high: address, since, tombstones: 1 }, &mut run)?
+            } else {
+                self.learn(run.take(), stamp);
+                found.extend(presence::is_present(cursor, &address, height)?.then_some(address));
+                beyond(cursor, &address, reverse)?
+            }
+            .filter(is_within);
+        }
+        self.learn(run, stamp);
+        self.missing -= found.len();
+        self.rest = next.map(|next| if reverse { (low, next) } else { (next, high) });
+        Ok(found)
+    }
+
+    /// Adds a deleted address to the run, with the gap around it if one is known. Returns the next address to look at.
+    fn cross(
+        &self,
+        cursor: &dyn PresenceCursor,
+        tombstone: Gap,
+        run: &mut Option<Run>,
+    ) -> Result<Option<Address>, StateError> {
+        let StateQuery { height, reverse, .. } = *self.query;
+        let known = self.gaps.around(&tombstone.low, height);
+        let crossed = known.unwrap_or(tombstone);
+        *run = Some(match run.take() {
+            Some(Run { gap, visited }) => Run { gap: gap.joined(crossed), visited: visited + 1 },
+            None => Run { gap: crossed, visited: 1 },
+        });
+        match known {
+            Some(gap) => first(cursor, reverse, if reverse { &gap.low } else { &gap.high }),
+            None => beyond(cursor, &tombstone.low, reverse),
+        }
+    }
+
+    fn learn(&self, run: Option<Run>, stamp: Stamp) {
+        if let Some(Run { gap, .. }) = run.filter(|run| run.visited >= LEAST_TOMBSTONES) {
+            self.gaps.learn(gap, stamp);
+        }
+    }
 }
 
 /// The lowest and the highest address that a query may return, both inclusive.
@@ -56,16 +145,20 @@ fn bounds(query: &StateQuery) -> (Address, Address) {
     }
 }
 
+/// Returns the first address that has presence records, from `address` on in the query's direction.
 fn first(
     cursor: &dyn PresenceCursor,
-    query: &StateQuery,
-    low: &Address,
-    high: &Address,
+    reverse: bool,
+    address: &Address,
 ) -> Result<Option<Address>, StateError> {
-    if query.reverse {
-        address_of(cursor.before(&behind(high))?)
-    } else {
-        address_of(cursor.at_or_after(&presence::key(low, u64::MAX))?)
+    let from = presence::key(address, u64::MAX);
+    let found =
+        address_of(if reverse { cursor.before(&behind(address))? } else { cursor.at_or_after(&from)? })?;
+    match found {
+        Some(found) if found != *address && (found < *address) != reverse => {
+            Err(presence::damaged(&from, "the records are out of order"))
+        }
+        found => Ok(found),
     }
 }
 

@@ -20,6 +20,8 @@ pub struct Records {
 
 pub struct ConsensusFile {
     file: File,
+    /// The keys whose seals were broken when the file's pages were checked. `None` if nobody has looked.
+    broken_seals: Option<Vec<Vec<u8>>>,
 }
 
 impl ConsensusFile {
@@ -27,7 +29,12 @@ impl ConsensusFile {
     /// the store and whether the file was empty.
     pub fn new(file: File, network_id: NetworkId) -> Result<(Self, bool), StoreError> {
         let was_empty = schema::check_meta(&file, FileKind::Consensus, network_id)?;
-        Ok((Self { file }, was_empty))
+        Ok((Self { file, broken_seals: None }, was_empty))
+    }
+
+    /// Saves [`Self::records_below`] a second pass over the file.
+    pub(crate) fn with_broken_seals(self, keys: Vec<Vec<u8>>) -> Self {
+        Self { broken_seals: Some(keys), ..self }
     }
 
     /// Writes changes in one synced transaction.
@@ -56,8 +63,18 @@ impl ConsensusFile {
     /// All intact records whose tag (the first byte of the key) is less than `tag`, in key order. Damaged records are
     /// listed regardless of their tag, since the tag itself may be damaged.
     pub fn records_below(&self, tag: u8) -> Result<Records, StoreError> {
-        let mut records = Records::default();
-        self.collect(&[], tag, &mut records)?;
+        let Some(broken) = &self.broken_seals else {
+            let mut records = Records::default();
+            return self.collect(&[], tag, &mut records).map(|()| records);
+        };
+        let mut records = self.only_records_below(tag)?;
+        // Some may have been discarded or replaced since.
+        for key in broken.iter().filter(|key| key[0] >= tag) {
+            match self.file.read()?.get(key) {
+                Err(StoreError::Damaged { .. }) => records.damaged.push(key.clone()),
+                found => _ = found?,
+            }
+        }
         Ok(records)
     }
 

@@ -30,6 +30,24 @@ pub enum Durability {
     OnlySync,
 }
 
+/// How a file is read through its memory map.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Access {
+    /// For each missing page, the system also reads its neighbours: 128 KiB or more.
+    Sequential,
+    /// Only the missing page is read. Long ranges are read with [`File::scan`].
+    Random,
+}
+
+impl Access {
+    fn flags(self) -> EnvFlags {
+        match self {
+            Self::Sequential => EnvFlags::empty(),
+            Self::Random => EnvFlags::NO_READ_AHEAD,
+        }
+    }
+}
+
 #[derive(Clone, Copy, Debug)]
 pub struct FileOptions {
     pub durability: Durability,
@@ -52,6 +70,7 @@ pub struct File {
     name: String,
     path: PathBuf,
     pub(super) durability: Durability,
+    pub(super) access: Access,
     pub(super) page_bytes: usize,
     map_bytes: AtomicUsize,
     /// The size up to which the map grows automatically; `None` if it never does.
@@ -70,14 +89,23 @@ impl File {
     /// Opens or creates a file. If a stock LMDB tool has the file open, waits a few seconds for the tool to close it.
     /// On a read-only file system, the file is opened read-only if `must_exist` is set.
     pub fn open(path: &Path, options: FileOptions) -> Result<Self, StoreError> {
-        Self::open_with(path, options, EnvFlags::empty())
+        Self::open_for(path, options, Access::Sequential)
+    }
+
+    pub(super) fn open_for(path: &Path, options: FileOptions, access: Access) -> Result<Self, StoreError> {
+        Ok(Self { access, ..Self::open_with(path, options, access.flags())? })
     }
 
     /// Opens a file for a caller that only reads. If this user may not write to it, it is opened read-only.
     pub fn open_existing(path: &Path) -> Result<Self, StoreError> {
-        match Self::open(path, FileOptions::EXISTING) {
+        Self::open_existing_for(path, Access::Sequential)
+    }
+
+    pub(crate) fn open_existing_for(path: &Path, access: Access) -> Result<Self, StoreError> {
+        match Self::open_for(path, FileOptions::EXISTING, access) {
             Err(error) if error.is_denied() => {
-                Self::open_with(path, FileOptions::EXISTING, EnvFlags::READ_ONLY)
+                let flags = EnvFlags::READ_ONLY | access.flags();
+                Ok(Self { access, ..Self::open_with(path, FileOptions::EXISTING, flags)? })
             }
             opened => opened,
         }
@@ -133,6 +161,7 @@ impl File {
             turn: Mutex::default(),
             has_failed: AtomicBool::new(false),
             durability: options.durability,
+            access: Access::Sequential,
             reader_table,
         })
     }
@@ -292,9 +321,9 @@ fn open_patiently(
             Err(heed::Error::Io(error))
                 if error.kind() == ErrorKind::ReadOnlyFilesystem
                     && options.must_exist
-                    && access.is_empty() =>
+                    && !access.contains(EnvFlags::READ_ONLY) =>
             {
-                access = EnvFlags::READ_ONLY;
+                access |= EnvFlags::READ_ONLY;
             }
             Err(source) => {
                 return Err(StoreError::Failed { file: name.to_owned(), operation: "opening", source });

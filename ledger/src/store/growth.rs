@@ -10,7 +10,7 @@ use std::path::Path;
 
 use heed::RoTxn;
 
-use super::{Durability, File, FileOptions, StoreError, Writer};
+use super::{Access, Durability, File, FileOptions, StoreError, Writer};
 
 /// The map size of a new file.
 const FIRST_MAP_BYTES: usize = 16 << 20;
@@ -29,10 +29,20 @@ impl File {
         durability: Durability,
         most_map_bytes: usize,
     ) -> Result<Self, StoreError> {
+        Self::open_growing_for(path, durability, most_map_bytes, Access::Sequential)
+    }
+
+    pub(crate) fn open_growing_for(
+        path: &Path,
+        durability: Durability,
+        most_map_bytes: usize,
+        access: Access,
+    ) -> Result<Self, StoreError> {
         let most = if most_map_bytes == 0 { usize::MAX } else { most_map_bytes };
         let is_new = std::fs::metadata(path).map_or(0, |found| found.len()) == 0;
         let map_bytes = if is_new { FIRST_MAP_BYTES.min(most) } else { 0 };
-        Self::open(path, FileOptions { durability, map_bytes, must_exist: false })?.growing_up_to(most)
+        Self::open_for(path, FileOptions { durability, map_bytes, must_exist: false }, access)?
+            .growing_up_to(most)
     }
 
     /// Lets the map grow from its present size.

@@ -315,6 +315,12 @@ pub(crate) fn state_value(height: u64, address: &Address) -> StoreKey {
     StoreKey::new(&[&[STATE_VERSION], &height.to_be_bytes(), &[VERSION_VALUE], &address.0])
 }
 
+/// The address in a key of [`state_value`]. `None` for any other key of the state store.
+pub(crate) fn address_of_value(key: &[u8]) -> Option<Address> {
+    let (_height, rest) = key.strip_prefix(&[STATE_VERSION])?.split_first_chunk::<8>()?;
+    rest.strip_prefix(&[VERSION_VALUE])?.try_into().ok().map(Address)
+}
+
 /// The key prefix of the values written at `height`.
 pub(crate) fn state_values(height: u64) -> StoreKey {
     StoreKey::new(&[&[STATE_VERSION], &height.to_be_bytes(), &[VERSION_VALUE]])

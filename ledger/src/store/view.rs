@@ -6,7 +6,11 @@ use bytes::Bytes;
 use heed::{RoTxn, WithoutTls};
 
 use super::gate::Pass;
-use super::{File, StoreError};
+use super::{Access, File, StoreError};
+
+/// Without the system's read-ahead, a value costs one request for each of its pages. From this size on, that is slower
+/// than finding it a second time.
+const LARGE_VALUE_BYTES: usize = 64 << 10;
 
 /// A key and its value, both borrowed from the memory map.
 pub type KeyValue<'a> = (&'a [u8], &'a [u8]);
@@ -39,6 +43,9 @@ impl Snapshot<'_> {
     pub fn get(&self, key: &[u8]) -> Result<Option<&[u8]>, StoreError> {
         let stored = self.file.records.get(&self.transaction, key);
         let stored = stored.map_err(|source| self.file.error("reading", source))?;
+        if self.file.access == Access::Random && stored.is_some_and(|it| it.len() >= LARGE_VALUE_BYTES) {
+            self.prefetch(key);
+        }
         stored.map(|stored| self.open(key, stored)).transpose()
     }
 

@@ -1,8 +1,8 @@
 //! The commit thread: writes final blocks, publishes the new head, and syncs the files from time to time.
 //!
-//! Under load, several blocks share a transaction in each file. The block store is synced at every commit. The other
-//! files can be computed from it, so they are synced only every 32 blocks, and 0.2 s after the last one. Only then does
-//! the vote store drop its copies of these blocks.
+//! Under load, several blocks share a transaction in each file. The block store is durable at every commit. The other
+//! files can be computed from it, so their last transaction is made durable only every 32 blocks, and 5 s after the
+//! last one. Only then does the vote store drop its copies of these blocks.
 //!
 //! A slow disk must not fill the memory. Execution waits while 128 final blocks, or 128 MiB of them, are not written
 //! yet.
@@ -28,8 +28,11 @@ use crate::progress::Watch;
 
 /// The number of blocks between syncs. The vote store keeps a block's body until the block is synced.
 const BLOCKS_PER_SYNC: u64 = 32;
-/// The idle time after which the files are synced.
-const QUIET: Duration = Duration::from_millis(200);
+/// The idle time after which the files are synced. It is longer than the pauses of a light, steady load, which would
+/// otherwise pay six more syncs for each block.
+const QUIET: Duration = Duration::from_secs(5);
+/// How often an idle thread lets the pool's batches expire.
+const TICK: Duration = Duration::from_millis(200);
 
 /// A block whose finalization is durable.
 pub(super) struct Decided {
@@ -60,13 +63,17 @@ impl Committer {
         // At first, assume that no block is synced, because the previous process may not have synced its last blocks.
         // The vote store still has those blocks.
         let mut synced = 0;
+        let mut committed_at = Instant::now();
         let mut watch = Watch::default();
         loop {
-            let step = match decided.recv_timeout(QUIET) {
+            let step = match decided.recv_timeout(TICK) {
                 Ok(first) => {
                     let queued: Vec<Decided> = std::iter::once(first).chain(decided.try_iter()).collect();
-                    self.commit(&queued).and_then(|()| self.sync_after(&mut synced, BLOCKS_PER_SYNC))
+                    let committed = self.commit(&queued);
+                    committed_at = Instant::now();
+                    committed.and_then(|()| self.sync_after(&mut synced, BLOCKS_PER_SYNC))
                 }
+                Err(RecvTimeoutError::Timeout) if committed_at.elapsed() < QUIET => Ok(()),
                 Err(RecvTimeoutError::Timeout) => self.sync_after(&mut synced, 1),
                 Err(RecvTimeoutError::Disconnected) => break,
             };

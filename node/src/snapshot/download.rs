@@ -26,8 +26,9 @@ use crate::runs::ChainSource;
 
 /// How often each source may offer a snapshot. It may have dropped the last one in the middle of the download.
 const ROUNDS: usize = 3;
-/// How long a source may take to build a snapshot.
-const BUILDING: Duration = Duration::from_secs(3600);
+/// How long a source may take to build a snapshot. A large state on a slow disk takes hours, and the other sources are
+/// asked meanwhile.
+const BUILDING: Duration = Duration::from_secs(24 * 3600);
 /// The shortest and the longest pause between two requests to a source that is building.
 const PAUSES: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(2));
 
@@ -193,7 +194,7 @@ impl Download<'_, '_> {
                     }
                 }
                 Ok(None) if since.is_some_and(|since| since.elapsed() > BUILDING) => {
-                    let error = anyhow!("it is still building a snapshot after an hour");
+                    let error = anyhow!("it is still building a snapshot after a day");
                     self.turns.blame(source, &error.context(Part::Manifest));
                 }
                 Ok(None) => {

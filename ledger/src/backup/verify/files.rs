@@ -37,7 +37,7 @@ impl Files {
             FoundStores::open(directory, expected, &|path, _| open_filled(path))?;
         let head = RwLock::new(Head::of(block.newest())?);
         let ids = open_id_log(directory, &block)?;
-        let (recent, top) = Default::default();
+        let (recent, top, gaps) = Default::default();
         let committed = Arc::new(CommittedStores {
             ids: None,
             epoch: RwLock::default(),
@@ -47,6 +47,7 @@ impl Files {
             head,
             recent,
             top,
+            gaps,
             _lock: lock,
         });
         Ok(Self { lineage, consensus, ids, committed })

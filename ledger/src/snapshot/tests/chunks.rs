@@ -146,7 +146,7 @@ fn a_scan_is_brought_to_one_block_while_values_change_and_old_states_are_pruned(
         true
     };
     let writer = ChunkWriter { folder: folder.path(), go_on: &go_on, chunk_bytes: 500 };
-    let scan = StateScan::run_with(&reader, writer).unwrap();
+    let scan = StateScan::run_with(&reader, writer, super::LOOKING_UP).unwrap();
     assert!(reader.oldest_state().unwrap() > begin);
     let height = scan.end() + 3;
     go_on();

@@ -11,11 +11,16 @@ use tempfile::TempDir;
 
 use super::build::ChunkWriter;
 use super::chunk::Values;
+use super::scan::SweepLimits;
 use super::{StateChunk, StateManifest, StateScan};
 use crate::testing::{address, batch_with_nonce, commit, keep_versions, options, protocol_3};
 use crate::{Ledger, Reader};
 
 type State = BTreeMap<Address, Bytes>;
+
+const SWEEPING: SweepLimits = SweepLimits { bytes_per_address: u64::MAX, spilled_bytes: u64::MAX };
+const LOOKING_UP: SweepLimits = SweepLimits { bytes_per_address: 0, ..SWEEPING };
+const SWEEPING_IN_VAIN: SweepLimits = SweepLimits { spilled_bytes: 1_000, ..SWEEPING };
 
 /// A ledger of protocol 3 that keeps 64 versions of its state.
 fn ledger_in(folder: &Path) -> Ledger {
@@ -50,7 +55,7 @@ impl Taken {
     fn of(reader: &Reader, chunk_bytes: usize) -> Self {
         let folder = tempfile::tempdir().unwrap();
         let writer = ChunkWriter { folder: folder.path(), go_on: &|| true, chunk_bytes };
-        let scan = StateScan::run_with(reader, writer).unwrap();
+        let scan = StateScan::run_with(reader, writer, SWEEPING).unwrap();
         let block = reader.header(scan.end()).unwrap().unwrap();
         let manifest = scan.finish(&block).unwrap();
         Self { folder, block, manifest }

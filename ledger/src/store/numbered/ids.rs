@@ -138,16 +138,11 @@ impl NumberedStore {
 
 impl NumberedFile {
     fn for_each_id(&self, go_on: &dyn Fn() -> bool, mut visit: impl FnMut(&[u8])) -> Result<(), StoreError> {
-        for tag in self.name.kind.id_tags() {
-            // Use a separate snapshot for each key range, because a long-lived snapshot prevents freed pages from being
-            // reused.
-            for first in 0..=u8::MAX {
-                self.file.read()?.for_each(&[*tag, first], |key, _| {
-                    visit(key);
-                    self.file.unless_stopped(go_on)
-                })?;
-            }
-        }
-        Ok(())
+        self.name.kind.id_tags().iter().try_for_each(|tag| {
+            self.file.scan(&[*tag][..]..&[*tag + 1], |key, _| {
+                visit(key);
+                self.file.unless_stopped(go_on)
+            })
+        })
     }
 }

@@ -1,8 +1,11 @@
 //! Reads the pages of a file and tracks which of them are in use.
 
+use std::cell::RefCell;
+use std::collections::BTreeMap;
 use std::io;
 
 use super::page::{META_PAGES, RawPage};
+use super::read_ahead::requests;
 use crate::store::StoreError;
 
 /// Anything that can be read like a file.
@@ -46,13 +49,23 @@ pub(super) struct Image<'a> {
     source: &'a dyn PageSource,
     bytes: u64,
     page_size: usize,
+    /// The pages that were read ahead, until they are asked for.
+    ahead: RefCell<BTreeMap<u64, RawPage>>,
 }
 
 impl<'a> Image<'a> {
     /// Creates an image with a page size of 0. The real size is unknown until the first meta page has been read.
     pub(super) fn new(name: &'a str, source: &'a dyn PageSource) -> Result<Self, StoreError> {
         let bytes = source.len().map_err(|error| unreadable(name, error))?;
-        Ok(Self { name, source, bytes, page_size: 0 })
+        Ok(Self { name, source, bytes, page_size: 0, ahead: RefCell::default() })
+    }
+
+    pub(super) fn with_pages_of(
+        name: &'a str,
+        source: &'a dyn PageSource,
+        page_size: usize,
+    ) -> Result<Self, StoreError> {
+        Ok(Self { page_size, ..Self::new(name, source)? })
     }
 
     pub(super) fn set_page_size(&mut self, page_size: usize) {
@@ -87,13 +100,43 @@ impl<'a> Image<'a> {
         if number >= self.pages() {
             return Err(self.damaged(number, "it extends past the end of the file"));
         }
-        let page = RawPage::new(self.bytes(number, number * self.page_size as u64, self.page_size)?);
+        let page = match self.ahead.borrow_mut().remove(&number) {
+            Some(page) => page,
+            None => RawPage::new(self.bytes(number, number * self.page_size as u64, self.page_size)?),
+        };
         if page.number() != number {
             return Err(
                 self.damaged(number, format!("its header has the wrong page number, {}", page.number()))
             );
         }
         Ok(page)
+    }
+
+    /// Reads pages that will soon be asked for, in few requests, and forgets those that were read ahead before.
+    pub(super) fn read_ahead(&self, pages: &[u64]) {
+        let mut ahead = self.ahead.borrow_mut();
+        ahead.clear();
+        self.read_coalesced(pages, |number, page| _ = ahead.insert(number, RawPage::new(page.to_vec())));
+    }
+
+    /// Like [`Self::read_ahead`], but leaves it to the system to keep the pages.
+    pub(super) fn warm(&self, pages: &[u64]) {
+        self.read_coalesced(pages, |_, _| {});
+    }
+
+    /// A request that fails is ignored. The cause may be a page that nobody needs, and each of the others is read again.
+    fn read_coalesced(&self, pages: &[u64], mut found: impl FnMut(u64, &[u8])) {
+        let mut pages: Vec<u64> = pages.iter().copied().filter(|page| *page < self.pages()).collect();
+        pages.sort_unstable();
+        let mut buffer = Vec::new();
+        for request in requests(&pages, self.page_size) {
+            buffer.resize((request.end - request.start) as usize * self.page_size, 0);
+            if self.source.read_exact_at(&mut buffer, request.start * self.page_size as u64).is_ok() {
+                let read = request.zip(buffer.chunks_exact(self.page_size));
+                let wanted = read.filter(|(number, _)| pages.binary_search(number).is_ok());
+                wanted.for_each(|(number, page)| found(number, page));
+            }
+        }
     }
 
     pub(super) fn damaged(&self, page: u64, reason: impl std::fmt::Display) -> StoreError {

@@ -8,11 +8,14 @@ use super::{PageCount, Pages, check_seals};
 use crate::store::env::PageHold;
 use crate::store::{File, FileStats, StoreError};
 
+/// A thread with a low priority may miss its meta page several times in a row, and must not take that for damage.
+const HOLD_ATTEMPTS: usize = 16;
+
 /// A consistent view of a file, for long reads. Unlike a snapshot, it does not use the memory map, so it does not stop
 /// the map from growing. Freed pages are not reused while the view exists.
 pub struct HeldFile<'a> {
     file: &'a File,
-    state: FileState,
+    pub(super) state: FileState,
     stats: FileStats,
     _hold: PageHold<'a>,
 }
@@ -29,7 +32,7 @@ impl File {
             let stats = FileStats { entries: state.meta.records.entries as usize, ..self.read()?.stats()? };
             Ok::<_, StoreError>(HeldFile { file: self, state, stats, _hold: hold })
         };
-        attempt().or_else(|_| attempt()).or_else(|_| attempt())
+        (1..HOLD_ATTEMPTS).find_map(|_| attempt().ok()).map_or_else(attempt, Ok)
     }
 
     /// Checks the pages and record checksums of the file's latest contents. Calls `go_on` for each record, and stops
@@ -38,7 +41,7 @@ impl File {
         self.hold()?.for_each_stored(|_, _| self.unless_stopped(go_on))
     }
 
-    pub(in crate::store) fn unless_stopped(&self, go_on: &dyn Fn() -> bool) -> Result<(), StoreError> {
+    pub(crate) fn unless_stopped(&self, go_on: &dyn Fn() -> bool) -> Result<(), StoreError> {
         if go_on() { Ok(()) } else { Err(self.interrupted()) }
     }
 
@@ -69,8 +72,7 @@ impl HeldFile<'_> {
         mut visit: impl FnMut(&[u8], &[u8]) -> Result<(), E>,
     ) -> Result<PageCount, E> {
         let source = self.file.source()?;
-        let mut image = Image::new(self.name(), &source)?;
-        image.set_page_size(self.file.page_bytes);
+        let image = Image::with_pages_of(self.name(), &source, self.file.page_bytes)?;
         let mut check_seal = check_seals(self.name());
         let mut visitor_error = None;
         let walked = Pages { image, snapshot: self.state }.walk(&mut |page, key, stored| {

@@ -15,16 +15,21 @@
 //!
 //! The format is that of LMDB 0.9 (data version 1) on 64-bit little-endian machines.
 
+mod allowance;
 mod image;
+mod leaves;
 mod live;
 mod meta;
 mod page;
+mod read_ahead;
+mod scan;
 #[cfg(test)]
 mod tests;
 mod tree;
 
 use std::path::Path;
 
+pub use self::allowance::PageCheck;
 pub use self::image::PageSource;
 use self::image::{Image, Used};
 pub use self::live::HeldFile;
@@ -33,6 +38,7 @@ pub use self::tree::Visit;
 use self::tree::{KeyOrder, Tree};
 use super::schema;
 use super::{FileKind, StoreError, existing_files, seal};
+use crate::progress::ProgressLog;
 
 /// The page counts of an intact file. Every page except the meta pages is counted in exactly one of `records`,
 /// `free_list` and `free`.
@@ -64,6 +70,23 @@ pub fn check(path: &Path, progress: &mut dyn FnMut(u64)) -> Result<PageCount, St
 pub fn check_structure(path: &Path) -> Result<PageCount, StoreError> {
     let (name, file) = open(path)?;
     Pages::of(&name, &file, None)?.walk(&mut |_, _, _| Ok(()))
+}
+
+/// Like [`check_structure`], and in the same pass finds the keys of the records whose seals are broken.
+pub(crate) fn broken_seals(path: &Path) -> Result<Vec<Vec<u8>>, StoreError> {
+    let (name, file) = open(path)?;
+    let pages = Pages::of(&name, &file, None)?;
+    let mut progress = ProgressLog::begin("checking the vote store", pages.snapshot.meta.records.entries);
+    let (mut broken, mut records) = (Vec::new(), 0u64);
+    pages.walk(&mut |_, key, stored| {
+        if seal::open(key, stored).is_none() {
+            broken.push(key.to_vec());
+        }
+        records += 1;
+        progress.reach(records);
+        Ok(())
+    })?;
+    Ok(broken)
 }
 
 /// Checks that a file is not truncated: reading a mapped page beyond its end would kill the process.
@@ -168,12 +191,19 @@ fn check_seals(name: &str) -> impl FnMut(u64, &[u8], &[u8]) -> Result<(), StoreE
     move |page, key, stored| {
         if key == schema::META {
             is_sealed = schema::is_of_this_format(stored);
-        } else if is_sealed && seal::open(key, stored).is_none() {
-            let record = data_encoding::HEXLOWER.encode(key);
-            return Err(StoreError::damaged(&name, record, format!("{} (page {page})", seal::BROKEN)));
+        } else if is_sealed {
+            unsealed(&name, page, key, stored)?;
         }
         Ok(())
     }
+}
+
+/// Checks the seal of a record in a page, and returns the value without it.
+fn unsealed<'v>(file: &str, page: u64, key: &[u8], stored: &'v [u8]) -> Result<&'v [u8], StoreError> {
+    seal::open(key, stored).ok_or_else(|| {
+        let record = data_encoding::HEXLOWER.encode(key);
+        StoreError::damaged(file, record, format!("{} (page {page})", seal::BROKEN))
+    })
 }
 
 /// The free list in one version of the file. It maps each LMDB transaction to the pages that the transaction freed.
