@@ -235,7 +235,14 @@ export interface ReadOptions extends PrivateOptions {
   /** Adds `_version`, with which `put` takes the row back only if nobody has changed it. */
   version?: boolean;
 }
-export interface RangeOptions extends ReadOptions {
+export interface PageOptions {
+  /**
+   * Lets a list that outlives the state of its block go on at the newest one, instead of failing with error 113. It is
+   * called whenever that happens. What exists throughout comes exactly once, but the list is then no snapshot.
+   */
+  onNewer?: () => void;
+}
+export interface RangeOptions extends ReadOptions, PageOptions {
   /** Inclusive bounds of the key's first column. */
   from?: Value;
   to?: Value;

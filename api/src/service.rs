@@ -55,7 +55,7 @@ pub struct PageChoice {
 
 impl PageChoice {
     fn request(&self, limits: &ApiLimits) -> PageRequest {
-        PageRequest { start: self.start.clone(), limit: None, items: self.items, bytes: limits.page_bytes }
+        PageRequest { items: self.items, ..PageRequest::new(self.start.clone(), None, limits) }
     }
 
     fn order(&self) -> SortOrder {

@@ -2,7 +2,7 @@
 
 use std::fmt::Display;
 
-use dgt_api_types::{Paging, Query, U64};
+use dgt_api_types::{ErrorKind, Paging, Query, U64};
 use ledger_types::BlockId;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
@@ -16,9 +16,11 @@ use crate::request::Request;
 const PAGE: u64 = 100;
 /// How many pages in a row may be empty. Before a node sends one, it examines 10,000 rows, or searches for a while.
 const EMPTY_PAGES: u64 = 10_000;
+/// How often one page is tried at the newest block, whose state may again be deleted before the node has read it.
+const NEWER_ATTEMPTS: usize = 3;
 
 /// An iterator over a list, which fetches pages as they are needed. All are read as of the same block as the first one,
-/// so nothing moves between them. It ends after an error.
+/// so nothing moves between them, unless you [allow newer ones](Items::allow_newer). It ends after an error.
 ///
 /// It is an error if a node's pages lead in a circle, or if 10,000 in a row are empty. Only [`Items::at_most`] bounds
 /// the items that a node can make up.
@@ -31,6 +33,8 @@ pub struct Items<T> {
     left: u64,
     trail: Trail,
     is_over: bool,
+    allows_newer: bool,
+    is_snapshot: bool,
     unread: std::vec::IntoIter<T>,
     is_unreadable: fn(&T) -> bool,
     /// What the list is called, if released nodes lack its route.
@@ -41,7 +45,7 @@ pub struct Items<T> {
 #[derive(Clone, Debug)]
 pub struct Page<T> {
     pub items: Vec<T>,
-    /// The block at which the list was read.
+    /// The block at which the page was read.
     pub head: BlockId,
     /// Where the rest of the list begins, for [`Items::starting_at`].
     pub next: Option<String>,
@@ -98,6 +102,8 @@ impl Client {
             left: u64::MAX,
             trail: Trail::default(),
             is_over: false,
+            allows_newer: false,
+            is_snapshot: true,
             unread,
             is_unreadable: |_| false,
             feature: None,
@@ -130,6 +136,21 @@ impl<T> Items<T> {
         Self { left: count, ..self }
     }
 
+    /// Goes on at the newest block if the network deletes the state that the list is read from, instead of failing with
+    /// [`ErrorKind::StateNotKept`]. An item that exists throughout still comes exactly once, but the list is then no
+    /// [snapshot](Self::is_snapshot), and later rows have the columns that were added meanwhile.
+    ///
+    /// A node of 0.4.0 or older may refuse with [`ErrorKind::PagingInvalid`] if the items at that place have changed.
+    pub fn allow_newer(self) -> Self {
+        Self { request: self.request.query("resumable", true), allows_newer: true, ..self }
+    }
+
+    /// Whether all items so far are as of the block at which the list began.
+    #[must_use]
+    pub fn is_snapshot(&self) -> bool {
+        self.is_snapshot
+    }
+
     /// Adds the route's other parameters, such as `signer` or `from`. A `limit` is the size of a page.
     pub fn matching(self, query: &Query) -> Self {
         let request = query.pairs().into_iter().fold(self.request, |it, (name, value)| it.query(name, value));
@@ -143,7 +164,15 @@ impl<T: DeserializeOwned> Items<T> {
         if self.is_over {
             return None;
         }
-        let page = self.fetch();
+        let mut page = self.fetch();
+        for _ in 0..NEWER_ATTEMPTS {
+            if !(self.allows_newer && page.as_ref().is_err_and(|error| error.is(ErrorKind::StateNotKept))) {
+                break;
+            }
+            // The first page of a list that names no block just begins again.
+            self.is_snapshot &= self.request.query.remove("head").is_none();
+            page = self.fetch();
+        }
         self.is_over = self.left == 0 || !page.as_ref().is_ok_and(|page| page.next.is_some());
         Some(page)
     }

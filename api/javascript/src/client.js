@@ -37,7 +37,11 @@ import { toParameter } from './values.js';
 
 /** @typedef {{ inputs: string[], outputs: string[], timeMs: number }} Declared */
 
-const [HEAD_NOT_FOUND, BATCH_NOT_FOUND, STATE_NOT_FOUND] = [50, 71, 75];
+const [HEAD_NOT_FOUND, BATCH_NOT_FOUND, STATE_NOT_FOUND, STATE_NOT_KEPT] = [50, 71, 75, 113];
+// The newest block's state may be deleted, too, before the node has read a page of it.
+const NEWER_ATTEMPTS = 3;
+// A node that searches or sorts takes at least this long for an empty page, and may need many.
+const [SEARCH_MS, EMPTY_PAGES] = [100, 10_000];
 const SIGNER_NOT_PERMITTED = 10;
 const DAY_MS = 86_400_000;
 /** A payment that is postdated by this much expires while its transfer id still protects it. */
@@ -276,23 +280,45 @@ export class Client {
    * The pages of any list, as of one block. Each has its items in `data`.
    * @param {string} path
    * @param {Dgt.Query} [query]
+   * @param {Dgt.PageOptions} [options]
    * @returns {AsyncGenerator<{ data: any[], [field: string]: any }, void>}
    */
-  async *pages(path, query = {}) {
+  async *pages(path, query = {}, options = {}) {
+    const { onNewer } = checkedOptions(options, 'onNewer');
+    if (onNewer != null && typeof onNewer !== 'function') throw new TypeError('onNewer must be a function');
+    if (onNewer) query = { ...query, resumable: 'true' };
     const starts = new Set([undefined, query.start]);
-    for (let lastItemAt = performance.now(); ; ) {
+    for (let emptyPages = 0, wastedMs = 0; ; ) {
+      const began = performance.now();
       /** @type {any} */
-      const page = await this.get(path, query);
+      const page = await (onNewer ? this.#pageOrNewer(path, query, onNewer) : this.get(path, query));
+      const tookMs = performance.now() - began;
       const [link, count] = reading(() => [page.paging?.next, listOf(page.data, it => it).length]);
       yield page;
       if (!link) return;
-      if (count) lastItemAt = performance.now();
+      emptyPages = count ? 0 : emptyPages + 1;
+      wastedMs = count ? 0 : wastedMs + (tookMs < SEARCH_MS ? tookMs : 0);
       // Only the link's query is used. Its host may be wrong behind a proxy, or down by now.
       query = reading(() => Object.fromEntries(new URLSearchParams(link.slice(link.indexOf('?')))));
-      const isStuck = starts.has(query.start) || performance.now() - lastItemAt > this.#nodes.timeoutMs;
+      const isStuck = starts.has(query.start) || emptyPages >= EMPTY_PAGES || wastedMs > this.#nodes.timeoutMs;
       if (isStuck) throw new BadAnswer(`the pages of ${path} do not advance`);
       starts.add(query.start);
     }
+  }
+
+  /** @type {(path: string, query: Dgt.Query, onNewer: () => void) => Promise<unknown>} */
+  async #pageOrNewer(path, query, onNewer) {
+    for (let attempt = 0; attempt < NEWER_ATTEMPTS; attempt++) {
+      try {
+        return await this.get(path, query);
+      } catch (error) {
+        if (!hasCode(error, STATE_NOT_KEPT)) throw error;
+      }
+      const { head, ...unpinned } = query;
+      if (head) onNewer();
+      query = unpinned;
+    }
+    return this.get(path, query);
   }
 
   /**

@@ -190,7 +190,8 @@ export class Container {
    * @returns {AsyncGenerator<Dgt.FoundRow, void>}
    */
   async *rows(options = {}) {
-    const { head } = checkedOptions(options, 'from', 'to', 'reverse', 'head', 'private', 'complete', 'version');
+    const names = /** @type {const} */ (['from', 'to', 'reverse', 'head', 'private', 'complete', 'version', 'onNewer']);
+    const { head } = checkedOptions(options, ...names);
     const definition = await this.definition({ head });
     const [from, to] = [options.from, options.to].map(it => (it == null ? null : toKeyText(definition.key[0], it)));
     yield* this.#read(definition, { from, to, limit: 1000, reverse: options.reverse ? '' : null }, options);
@@ -220,12 +221,15 @@ export class Container {
   }
 
   /**
-   * @type {(definition: Dgt.Definition, query: Dgt.Query, options: Dgt.ReadOptions) => AsyncGenerator<Dgt.FoundRow>}
+   * @type {(definition: Dgt.Definition, query: Dgt.Query, options: Dgt.RangeOptions) => AsyncGenerator<Dgt.FoundRow>}
    */
   async *#read({ head, columns, privateColumns }, query, options) {
     const all = options.private ? [...columns, ...privateColumns, STATUS] : columns;
     const path = `/containers/${this.name}/rows`;
-    for await (const { data } of this.#client.pages(path, { ...query, ...privateQuery(options), head })) {
+    const { onNewer } = options;
+    for await (const { data } of this.#client.pages(path, { ...query, ...privateQuery(options), head }, { onNewer })) {
+      // Columns that were added meanwhile follow the other public ones.
+      if (onNewer) reading(() => data.forEach(it => it.values.splice(columns.length, it.values.length - all.length)));
       if (options.version && data.some(it => !it?.version)) {
         throw new BadAnswer('the versions of rows need dgt 0.4.0 or later on the node');
       }

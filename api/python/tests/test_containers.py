@@ -3,6 +3,7 @@ from decimal import Decimal
 from zoneinfo import ZoneInfo
 
 import pytest
+from conftest import started
 
 import dgt
 
@@ -142,3 +143,23 @@ def test_a_history_has_typed_rows_also_after_a_deletion(client, key, name):
     assert {change.signer for change in changes} == {key.public}
     assert changes[0].height > changes[1].height
     assert list(table.history(at, "other")) == []
+
+
+def test_rows_can_outlive_the_state_of_their_block(tmp_path, key):
+    with started(tmp_path) as node:
+        node.run("proposal", "create", "dgt.state.keep_versions=64", "--key", "home/keys/admin.priv")
+        table = dgt.Container(dgt.Client(node.url), "orders", key)
+        table.create([dgt.Column("id", "STRING")], ["id"])
+        rows = [{"id": f"{number:09}"} for number in range(1010)]
+        table.put(rows)
+        strict, allowing = table.rows("000000005"), table.rows("000000005", allow_newer=True)
+        assert next(strict) == next(allowing) == rows[5]
+        # The second page begins with this row.
+        table.delete([rows.pop(1005)["id"]])
+        table.alter(add=[dgt.Column("later", "LONG")])
+        for number in range(66):
+            table.put([rows[0] | {"later": number}])
+        with pytest.raises(dgt.NodeError, match="113"):
+            list(strict)
+        with pytest.warns(dgt.NoSnapshotWarning):
+            assert list(allowing) == rows[6:]

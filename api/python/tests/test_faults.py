@@ -162,6 +162,15 @@ def test_pages_that_lead_nowhere_end_with_an_error(proxy):
             list(dgt.Client(proxy.url, timeout=1).items("/state"))
 
 
+def test_a_long_search_with_empty_pages_goes_on(proxy):
+    def searching(start):
+        # As a node does, it searches for a while before it answers.
+        return lambda it: (time.sleep(0.1), answering({"data": [], "paging": {"next": f"/?start={start}"}})(it))
+
+    proxy.faults["/state"] = iter([*map(searching, range(12)), answering({"data": [7]})])
+    assert list(dgt.Client(proxy.url, timeout=1).items("/state")) == [7]
+
+
 def test_a_chunk_of_negative_size_is_bounded(proxy):
     sent = []
 

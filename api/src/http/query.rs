@@ -33,12 +33,20 @@ pub(crate) struct PageRequest {
     pub(crate) items: usize,
     /// The maximum total size of the items on the page.
     pub(crate) bytes: usize,
+    /// Whether the list may go on at another block, where the item at which this page begins may no longer exist.
+    pub(crate) is_resumable: bool,
 }
 
 impl PageRequest {
     pub(crate) fn new(start: Option<String>, limit: Option<u64>, limits: &ApiLimits) -> Self {
         let wanted = limit.map_or(limits.page_default, |limit| usize::try_from(limit).unwrap_or(usize::MAX));
-        Self { start, limit, items: wanted.min(limits.page_max), bytes: limits.page_bytes }
+        Self {
+            start,
+            limit,
+            items: wanted.min(limits.page_max),
+            bytes: limits.page_bytes,
+            is_resumable: false,
+        }
     }
 
     /// Applies a route's own default and maximum page size, both counted in items.
@@ -91,7 +99,10 @@ impl Query {
         let limit = self.get("limit").map(|text| text.trim().parse::<u64>()).transpose();
         match limit {
             Ok(Some(0)) | Err(_) => Err(ErrorKind::CountInvalid.into()),
-            Ok(limit) => Ok(PageRequest::new(self.get("start").map(str::to_owned), limit, limits)),
+            Ok(limit) => Ok(PageRequest {
+                is_resumable: self.asks_for("resumable"),
+                ..PageRequest::new(self.get("start").map(str::to_owned), limit, limits)
+            }),
         }
     }
 

@@ -11,6 +11,7 @@ use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::ops::{Range, RangeInclusive};
 use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
 
 use ledger::reader::ValueWalk;
 use ledger::store::{RESERVE_BYTES, free_bytes};
@@ -25,6 +26,9 @@ use crate::http::error::{ApiError, ApiResult, ErrorKind};
 
 /// How many values one call adds. Other readers of large groups wait meanwhile.
 const STEPS: usize = 5_000;
+/// A call adds fewer if they take longer than this, as they do on a cold disk.
+const PORTION_TIME: Duration = Duration::from_millis(500);
+const STEPS_BETWEEN_CLOCK_READINGS: usize = 250;
 const GROUPS: usize = 1_024;
 /// The free disk space that the index must leave. The private store takes nothing below 1 GiB.
 const FREE_BYTES: u64 = (1 << 30) + 8 * RESERVE_BYTES;
@@ -155,11 +159,17 @@ impl Index {
             return Err(unwritable(format_args!("less than {} MiB are free on its disk", FREE_BYTES >> 20)));
         }
         let mut found = Vec::new();
-        group.walk.advance(reader, height, STEPS, |address, value| {
-            // After 255 drops, containers of one name share addresses.
-            let row = StoredRow::decode(value).ok().filter(|row| row.drops == container.drops);
-            row.map(|row| found.push((sort_key(container, &row.values), address))).is_some()
-        })?;
+        let began = Instant::now();
+        for _ in 0..STEPS / STEPS_BETWEEN_CLOCK_READINGS {
+            group.walk.advance(reader, height, STEPS_BETWEEN_CLOCK_READINGS, |address, value| {
+                // After 255 drops, containers of one name share addresses.
+                let row = StoredRow::decode(value).ok().filter(|row| row.drops == container.drops);
+                row.map(|row| found.push((sort_key(container, &row.values), address))).is_some()
+            })?;
+            if group.walk.covers(height) || began.elapsed() >= PORTION_TIME {
+                break;
+            }
+        }
         found.sort_unstable();
         let mut insert =
             self.db.prepare_cached("INSERT OR IGNORE INTO keys VALUES (?, ?, ?)").map_err(unwritable)?;

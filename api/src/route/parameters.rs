@@ -18,6 +18,7 @@ pub(crate) enum Parameter {
     TransferId,
     Head,
     Start,
+    Resumable,
     Limit,
     /// A `limit` parameter with a route-specific default and maximum. The string is its description, which must state
     /// both values.
@@ -91,6 +92,12 @@ impl Parameter {
                 json!({"type": "string"}),
                 "The position of the first item, inclusive.",
             ),
+            Resumable => {
+                let schema = json!({"type": "string", "enum": ["true", "false"]});
+                let description = "Give and take positions that also hold at newer blocks, even if their item is deleted. \
+                                   After error 113, the list can then go on without `head`.";
+                ("query", "resumable", false, schema, description)
+            }
             Limit => {
                 let schema = json!({"type": "integer", "minimum": 1, "maximum": u64::MAX});
                 (

@@ -28,8 +28,9 @@ use crate::reading::shared::{ApiContext, Pin};
 use crate::routes::proofs::{final_block, proven_value};
 use range::{Progress, RowRange};
 
-/// How long a request works on the index of its rows before it answers with an empty page.
-const SORTING: Duration = Duration::from_secs(10);
+/// How long a request works on the index of its rows before it answers with an empty page. Clients take a
+/// connection for dead after 10 s of silence.
+const SORTING: Duration = Duration::from_secs(3);
 
 /// `GET /containers`.
 pub(crate) async fn list(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {

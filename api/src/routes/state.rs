@@ -54,7 +54,7 @@ pub(super) fn page_under(
 }
 
 /// # Errors
-/// `PagingInvalid` if the page starts at an address that is not in the list.
+/// `PagingInvalid` if the page starts at an address that is not in the list, unless the list is resumable.
 pub(crate) fn page_of_values(
     shared: &ApiContext,
     all: &StateQuery,
@@ -66,7 +66,7 @@ pub(crate) fn page_of_values(
     let start = text.parse::<Address>().ok().filter(|start| all.prefix.covers(start));
     if let Some(start) = start {
         let mut values = Values::of(shared, StateQuery { start: Some(start), ..all.clone() }).peekable();
-        if matches!(values.peek(), Some(Ok((address, _))) if *address == start) {
+        if request.is_resumable || matches!(values.peek(), Some(Ok((address, _))) if *address == start) {
             return Ok(Page::collect(values, request)?);
         }
     }

@@ -136,7 +136,10 @@ async fn a_route_reads_the_parameters_that_are_described_and_no_others() {
                 assert!(described.split("; ").any(|it| it.starts_with(&code)), "{path} {name}: {code}");
             }
             // Any value of these is valid, every read accepts `after`, and every route `seen`.
-            if is_described && answer == usual && !["wait", "verdict", "receipts"].contains(&name) {
+            if is_described
+                && answer == usual
+                && !["wait", "verdict", "receipts", "resumable"].contains(&name)
+            {
                 exceptions.push(format!("{path} ignores {name}"));
             } else if !is_described && is_refused && !["after", "seen"].contains(&name) {
                 exceptions.push(format!("{path} refuses {name}"));

@@ -94,6 +94,11 @@ impl Connection {
         Self { client: Some(client.clone()), ..Self::new(client.url().to_owned()) }
     }
 
+    /// A connection whose requests share one client, and so its sockets.
+    pub(super) fn kept(&self) -> Result<Self> {
+        Ok(Self { client: Some(self.client()?), ..self.clone() })
+    }
+
     /// A connection for probing a port of the node in `home`. It sends no token but the one that this node has made, so
     /// it can accept any certificate from a node that has not published its own.
     pub(super) fn local(home: &Home, url: String) -> Self {

@@ -87,6 +87,7 @@ impl HistoryOptions {
         columns: &'static [Column],
         details: impl Fn(Written) -> Result<[Cell; 2]>,
     ) -> Result<()> {
+        let connection = &connection.kept()?;
         let row = |(revision, id): (&Revision, Option<&TransactionId>)| -> Result<Row> {
             let written = match id {
                 Some(id) => Written::read(connection, id, address)?,

@@ -1,16 +1,31 @@
 //! Reads lists from the REST interface, page by page.
 
-use anyhow::{Result, bail};
+use anyhow::{Result, anyhow, bail};
 use clap::Args;
-use dgt_client::api::StateValue;
-use dgt_client::{Items, Page};
+use dgt_client::api::{ErrorKind, Query, StateValue};
+use dgt_client::{Error, Items, Page};
 use serde::de::DeserializeOwned;
 
+use super::ask::tell;
 use super::client::{Connection, request};
 use super::output::{Format, List, printable, terminal_width};
 
 /// How many items are shown by default when the output is a terminal.
 const SHOWN: u64 = 20;
+/// The items in each request of an export: the most that a node gives.
+const EXPORT_PAGE: u64 = 1_000;
+
+/// What a command does when its list outlives the state of its block. By default it fails, and names no flag.
+#[derive(Clone, Copy, Debug, Default, Args)]
+pub(super) struct Outliving {
+    /// If the network deletes the state that is being read (dgt.state.keep_versions), continue after the last item at
+    /// the newest block instead of failing. The result is then no snapshot of one block.
+    #[arg(long)]
+    allow_newer: bool,
+    /// Whether the command has that flag. A sum of balances, for example, is worthless unless it is of one block.
+    #[arg(skip = true)]
+    is_offered: bool,
+}
 
 /// The part of a list to read.
 #[derive(Clone, Debug, Default, Args)]
@@ -27,6 +42,10 @@ pub(super) struct Window {
     /// Read as of this block instead of the newest one.
     #[arg(long, value_name = "BLOCK_ID")]
     pub(super) head: Option<String>,
+    #[command(flatten)]
+    outliving: Outliving,
+    #[arg(skip)]
+    page_size: Option<u64>,
 }
 
 impl Window {
@@ -39,7 +58,7 @@ impl Window {
 
     /// At most `limit` items starting at `start`, in reverse order, as of the block `head`.
     pub(super) fn reversed(start: Option<String>, limit: Option<u64>, head: String) -> Self {
-        Self { start, limit, reverse: true, head: Some(head) }
+        Self { start, limit, reverse: true, head: Some(head), ..Self::default() }
     }
 
     pub(super) fn starting(start: Option<String>, limit: Option<u64>) -> Self {
@@ -50,15 +69,23 @@ impl Window {
         Self { limit: Some(limit), ..Self::default() }
     }
 
-    /// A window that covers all items, as of the block `head`.
-    pub(super) fn at(head: String) -> Self {
-        Self { head: Some(head), ..Self::default() }
+    /// All items as of the block `head`, in few requests.
+    pub(super) fn exported(head: String, outliving: Outliving) -> Self {
+        Self { head: Some(head), outliving, page_size: Some(EXPORT_PAGE), ..Self::default() }
+    }
+
+    /// All items.
+    pub(super) fn whole(outliving: Outliving) -> Self {
+        Self { outliving, ..Self::default() }
     }
 }
 
+#[derive(Default)]
 pub(super) struct End {
     /// The id of the block at which the list was read.
     pub(super) head: Option<String>,
+    /// Whether the list went on at a newer block than it began at.
+    has_moved_on: bool,
     /// The value to pass as `--start` to get the rest of the list.
     next: Option<String>,
     /// For a history query, the height below which the state was pruned.
@@ -70,7 +97,8 @@ pub(super) struct End {
 impl End {
     /// Ends the printed list, and tells the user how to continue if there are more items.
     pub(super) fn finish(self, list: List<'_>) -> Result<()> {
-        list.finish(self.head.as_deref())?;
+        list.finish(self.head.as_deref().filter(|_| !self.has_moved_on))?;
+        self.warn_unless_snapshot();
         if let Some(next) = &self.next {
             eprintln!("more items: use --start {}", printable(next));
         } else if let Some(base) = self.base.filter(|base| Some(*base) >= self.oldest_state) {
@@ -80,9 +108,19 @@ impl End {
         }
         Ok(())
     }
+
+    pub(super) fn warn_unless_snapshot(&self) {
+        if self.has_moved_on {
+            tell(
+                "warning: this is no snapshot: the state of its first block was deleted, so it went on at newer \
+                 blocks. What existed throughout is listed once",
+            );
+        }
+    }
 }
 
-/// Reads a list and passes the items of each page to `take`. All pages are read as of the same block as the first page.
+/// Reads a list and passes the items of each page to `take`. All pages are read as of the same block as the first page,
+/// unless the window allows newer ones.
 pub(super) fn read_list<T: DeserializeOwned>(
     connection: &Connection,
     path: &str,
@@ -95,28 +133,61 @@ pub(super) fn read_list<T: DeserializeOwned>(
     query.extend(window.head.as_deref().map(|head| ("head", head)));
     query.extend(window.start.as_deref().map(|start| ("start", start)));
     let pages = connection.client()?.list(request(path, &query));
-    read_pages(connection, pages.at_most(window.limit.unwrap_or(u64::MAX)), take)
+    let pages = pages.matching(&Query { limit: window.page_size, ..Query::default() });
+    window.outliving.read_pages(connection, pages.at_most(window.limit.unwrap_or(u64::MAX)), take)
 }
 
 /// Like [`read_list`], for a list of the client library.
 pub(super) fn read_pages<T: DeserializeOwned>(
     connection: &Connection,
-    mut pages: Items<T>,
-    mut take: impl FnMut(Vec<T>) -> Result<()>,
+    pages: Items<T>,
+    take: impl FnMut(Vec<T>) -> Result<()>,
 ) -> Result<End> {
-    let mut end = End { head: None, next: None, oldest_state: None, base: None };
-    while let Some(Page { items, head, next, oldest_state, base }) =
-        connection.ask(|_| pages.next_page().transpose())?
-    {
-        take(items)?;
-        end = End {
-            head: Some(head.to_string()),
-            next,
-            oldest_state: oldest_state.filter(|height| *height > 0),
-            base,
-        };
+    Outliving::default().read_pages(connection, pages, take)
+}
+
+impl Outliving {
+    pub(super) fn read_pages<T: DeserializeOwned>(
+        self,
+        connection: &Connection,
+        pages: Items<T>,
+        mut take: impl FnMut(Vec<T>) -> Result<()>,
+    ) -> Result<End> {
+        let mut pages = if self.allow_newer { pages.allow_newer() } else { pages };
+        let connection = connection.kept()?;
+        let mut end = End::default();
+        loop {
+            let page = match connection.ask(|_| pages.next_page().transpose()) {
+                Ok(Some(page)) => page,
+                Ok(None) => return Ok(end),
+                Err(error) if end.head.is_some() => return Err(self.explained(error, pages.is_snapshot())),
+                Err(error) => return Err(error),
+            };
+            let Page { items, head, next, oldest_state, base } = page;
+            take(items)?;
+            end = End {
+                head: Some(head.to_string()),
+                has_moved_on: !pages.is_snapshot(),
+                next,
+                oldest_state: oldest_state.filter(|height| *height > 0),
+                base,
+            };
+        }
     }
-    Ok(end)
+
+    /// Adds what the user can do about a list that has failed after its first page.
+    fn explained(self, error: anyhow::Error, is_snapshot: bool) -> anyhow::Error {
+        let is = |kind| error.downcast_ref().is_some_and(|error: &Error| error.is(kind));
+        let hint = if is(ErrorKind::StateNotKept) && self.is_offered && !self.allow_newer {
+            "the list has outlived its block. With --allow-newer it continues at a newer one, but is then no snapshot"
+        } else if is(ErrorKind::PagingInvalid) && !is_snapshot {
+            "the list cannot continue at a newer block: its container was replaced, or the node has version 0.4.0 or \
+             older"
+        } else {
+            return error;
+        };
+        anyhow!("{error:#}\nhint: {hint}")
+    }
 }
 
 /// Like [`read_list`], for the state values under a prefix.

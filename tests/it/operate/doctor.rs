@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use serde_json::Value;
+use tests::aged::{Age, AgedNetwork};
 use tests::binary::{self, Ran, run};
 use tests::faults::mount::Mount;
 use tests::governance::{governed_under, keygen};
@@ -623,4 +624,35 @@ fn a_restored_backup_is_reported_before_the_next_start() {
     node.user().ok("dgt bgt inc alice 1");
     node.stop();
     examine(&home).assert_no_findings();
+}
+
+#[test]
+#[ignore = "needs root"]
+fn the_growth_and_the_kept_states_are_told_as_times() {
+    let scratch = Home::new();
+    let network = AgedNetwork::at(&scratch.scratch("aged"), Age { blocks: 2_000, rows: 100, validators: 1 });
+    network.generate(&mut |_| {}).unwrap();
+    let home = network.homes().remove(0);
+    // At a block each second, this disk lasts for some hours.
+    let (data, copy) = (home.data(), scratch.scratch("copy"));
+    run(Command::new("cp").arg("-a").arg(&data).arg(&copy)).ok();
+    let _disk = Mount::over(&data, &["-t", "tmpfs", "-o", "size=256m,mode=755", "dgt-test"]);
+    run(Command::new("cp").arg("-aT").arg(&copy).arg(&data)).ok();
+    let full = ["the disk is full in about", " hours: ", "blocks a second over"];
+    let stopped = examine(&home);
+    assert_says(&stopped.one("growth", "warning", &full).fix, "docs/operate/sizing.md");
+    assert_eq!(stopped.code, 0);
+
+    let node = home.start();
+    let key = network.folder().join("keys/admin.priv");
+    let proposed =
+        node.user().run(&format!("dgt proposal create dgt.state.keep_versions=36000 --key {key:?}"));
+    let coverage =
+        ["36000 states cover about 1", " hours at the recent rate", "histories and past states end there"];
+    assert_says_all(&proposed.stderr, &coverage);
+    assert_eq!(proposed.ok(), "applied dgt.state.keep_versions = 36000\n");
+    doctor(&home, "").one("growth", "warning", &full);
+    assert_says_all(&home.on_folder("doctor").ok(), &coverage);
+    node.stop();
+    assert_says_all(&home.on_folder(&format!("doctor {ANY_PORTS}")).ok(), &coverage);
 }

@@ -358,3 +358,19 @@ fn show_has_the_notes_of_a_vote() {
         assert_says(&shown.ok(), created.stdout.split("proposed ").next().unwrap());
     }
 }
+
+#[test]
+fn those_who_vote_on_kept_states_learn_what_time_they_cover() {
+    let home = Home::new();
+    let keys = ["a", "b"].map(|name| keygen(&home, name, "ed25519"));
+    let node = governed(&home, &[&keys[0], &keys[1]], "2");
+    let note = ["1000 states cover 17 minutes at one block a second (too few recent blocks", "--allow-newer"];
+    let created = by(&node, "a", "create dgt.state.keep_versions=1000");
+    assert_says_all(&created.stderr, &note);
+    let listed = proposal(&node, "list");
+    assert_says_all(&listed.stderr, &note);
+    let id = listed.stdout.lines().nth(1).unwrap().split(' ').next().unwrap();
+    assert_says_all(&proposal(&node, &format!("show {id}")).ok(), &note);
+    assert_says_all(&by(&node, "b", &format!("vote {id} accept")).stderr, &note);
+    assert_eq!(setting(&node, "dgt.state.keep_versions").as_deref(), Some("1000"));
+}

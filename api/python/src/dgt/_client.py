@@ -7,16 +7,18 @@ import math
 import secrets
 import ssl
 import time
+import warnings
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, TypeVar
 from urllib.parse import parse_qsl, urlsplit
 
-from ._deadline import Deadline, Limit
+from ._deadline import Limit
 from ._errors import (
     BadAnswer,
     Error,
     NodeError,
+    NoSnapshotWarning,
     OutcomeUnknown,
     Unsupported,
     WouldBeRejected,
@@ -43,7 +45,11 @@ from ._values import Value, to_parameter, to_query
 T = TypeVar("T")
 C = TypeVar("C", bound="Client")
 
-_HEAD_NOT_FOUND, _BATCH_NOT_FOUND, _STATE_NOT_FOUND = 50, 71, 75
+_HEAD_NOT_FOUND, _BATCH_NOT_FOUND, _STATE_NOT_FOUND, _STATE_NOT_KEPT = 50, 71, 75, 113
+# The newest block's state may be deleted, too, before the node has read a page of it.
+_NEWER_ATTEMPTS = 3
+# A node that searches or sorts takes at least this long for an empty page, and may need many.
+_SEARCH_SECONDS, _EMPTY_PAGES = 0.1, 10_000
 _TIMEOUT = 60.0
 # Unless its rejection is final, anyone can post a call again until it expires.
 _CALL_VALID_SECONDS = 300
@@ -223,16 +229,25 @@ class Client:
         body = ("application/json", json.dumps(question).encode())
         return self._nodes.run(lambda node, deadline: node.ask(deadline, path, {}, body))
 
-    def items(self, path: str, query: Mapping[str, str | int] | None = None) -> Iterator[Any]:
-        """The items of any list, as of one block, such as `items("/transactions", {"reverse": ""})`."""
-        for page in self._pages(path, query):
+    def items(
+        self, path: str, query: Mapping[str, str | int] | None = None, *, allow_newer: bool = False
+    ) -> Iterator[Any]:
+        """The items of any list, as of one block, such as `items("/transactions", {"reverse": ""})`.
+
+        The network may delete that block's state meanwhile. With `allow_newer`, the list then goes on at the newest
+        block with a `NoSnapshotWarning`, instead of raising error 113. What exists throughout comes exactly once.
+        """
+        for page in self._pages(path, query, allow_newer):
             yield from page["data"]
 
-    def _pages(self, path: str, query: Mapping[str, str | int] | None) -> Iterator[Any]:
-        starts = {(query or {}).get("start")}
-        patience = Deadline(self._nodes.timeout)
+    def _pages(self, path: str, query: Mapping[str, str | int] | None, allow_newer: bool = False) -> Iterator[Any]:
+        query = dict(query or {}) | ({"resumable": "true"} if allow_newer else {})
+        starts = {query.get("start")}
+        empty_pages, wasted_seconds = 0, 0.0
         while True:
-            page = self.get(path, query)
+            began = time.monotonic()
+            page = self._page_or_newer(path, query) if allow_newer else self.get(path, query)
+            seconds = time.monotonic() - began
             with reading_answer():
                 items, link = page["data"], page.get("paging", {}).get("next")
                 if not isinstance(items, list):
@@ -243,11 +258,27 @@ class Client:
             if not link:
                 return
             if items:
-                patience.reset(self._nodes.timeout)
-            if "start" not in following or following["start"] in starts or patience.is_over():
+                empty_pages, wasted_seconds = 0, 0.0
+            else:
+                empty_pages += 1
+                wasted_seconds += seconds if seconds < _SEARCH_SECONDS else 0
+            is_stuck = empty_pages >= _EMPTY_PAGES or wasted_seconds > self._nodes.timeout
+            if "start" not in following or following["start"] in starts or is_stuck:
                 raise BadAnswer(f"the pages of {path} do not advance")
             starts.add(following["start"])
             query = following
+
+    def _page_or_newer(self, path: str, query: Mapping[str, str | int]) -> Any:
+        for _ in range(_NEWER_ATTEMPTS):
+            try:
+                return self.get(path, query)
+            except NodeError as error:
+                if error.code != _STATE_NOT_KEPT:
+                    raise
+            if "head" in query:
+                warnings.warn(f"{path} goes on at a newer block, so it is no snapshot", NoSnapshotWarning, stacklevel=4)
+            query = {name: it for name, it in query.items() if name != "head"}
+        return self.get(path, query)
 
     def state(self, address: str, *, head: str | None = None) -> bytes | None:
         """The value at an address, or None. `head` is the id of a past block."""
@@ -260,10 +291,10 @@ class Client:
         with reading_answer():
             return base64.b64decode(answer["data"], validate=True)
 
-    def states(self, prefix: str, *, head: str | None = None) -> Iterator[tuple[str, bytes]]:
-        """The addresses that begin with `prefix` and their values, in order."""
+    def states(self, prefix: str, *, head: str | None = None, allow_newer: bool = False) -> Iterator[tuple[str, bytes]]:
+        """The addresses that begin with `prefix` and their values, in order. `allow_newer` is as for `items`."""
         query = {"address": checked(prefix, PREFIX), "limit": "1000"} | ({} if head is None else {"head": head})
-        for item in self.items("/state", query):
+        for item in self.items("/state", query, allow_newer=allow_newer):
             with reading_answer():
                 entry = item["address"], base64.b64decode(item["data"], validate=True)
             yield entry

@@ -360,18 +360,20 @@ class Container:
         private: bool = False,
         complete: bool = False,
         version: bool = False,
+        allow_newer: bool = False,
     ) -> Iterator[dict[str, Value]]:
         """The rows in key order, as of one block. `first` and `last` are inclusive bounds of the key's first column.
 
         `private` adds the private columns, and `_private`: "ok", or else "missing" or "invalid", and they are None.
         The first such row comes with an `IncompleteWarning`. With `complete`, it raises `Incomplete`.
         `version` adds `_version`, with which `put` takes the row back only if nobody has changed it.
+        `allow_newer` lets a list that outlives its block's state go on at a newer one, with a `NoSnapshotWarning`.
         """
         definition = self.definition(head=head)
         bounds = {"from": first, "to": last}
         query = {name: _text(definition.primary_key[0], bound) for name, bound in bounds.items() if bound is not None}
         query |= {"limit": "1000"} | ({"reverse": ""} if reverse else {})
-        return _reporting_unreadable(self._read(definition, query, private, version), complete)
+        return _reporting_unreadable(self._read(definition, query, private, version, allow_newer), complete)
 
     def history(self, *key: Value, head: str | None = None) -> Iterator[RowChange]:
         """The changes to the row with this key, newest first, also if it is deleted. They have no private values.
@@ -426,13 +428,18 @@ class Container:
         return (Container(self._client.fresh(), self.name) if is_conditional else self).definition()
 
     def _read(
-        self, definition: Definition, query: dict[str, str], private: bool, version: bool
+        self, definition: Definition, query: dict[str, str], private: bool, version: bool, allow_newer: bool = False
     ) -> Iterator[dict[str, Value]]:
         columns = definition.columns
         if private:
             columns, query = (*columns, *definition.private_columns, _STATUS), query | {"private": "true"}
-        for item in self._client.items(f"/containers/{self.name}/rows", query | {"head": definition.head}):
+        path = f"/containers/{self.name}/rows"
+        for item in self._client.items(path, query | {"head": definition.head}, allow_newer=allow_newer):
             with reading_answer():
+                if allow_newer:
+                    # Columns that were added meanwhile follow the other public ones.
+                    public, added = len(definition.columns), len(item["values"]) - len(columns)
+                    del item["values"][public : public + max(added, 0)]
                 pairs = zip(columns, item["values"], strict=True)
                 row = {column.name: from_cell(column.type, cell) for column, cell in pairs}
             if version and "version" not in item:

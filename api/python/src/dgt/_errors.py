@@ -188,6 +188,10 @@ class PrunedWarning(UserWarning):
     """A history may lack its oldest changes, because the node no longer has their blocks or their state."""
 
 
+class NoSnapshotWarning(UserWarning):
+    """A list has outlived the state of its block, and goes on at a newer one."""
+
+
 class BehindWarning(UserWarning):
     """A subscription waits at a node that lacks its last block. The node may have been restored from a backup."""
 

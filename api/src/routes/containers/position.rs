@@ -20,8 +20,8 @@ pub(super) enum Within {
     Start,
     /// `GROUP-ROW`, in a small group.
     Row(Address),
-    /// `GROUP:KEY:WORK`, in a large group. The sort key limits the rest of the range. Clients take a
-    /// position that recurs for a circle, so it also says how far the node has come with its index.
+    /// `GROUP:KEY:WORK`, in a large group or a resumable list. The sort key limits the rest of the range. Clients take
+    /// a position that recurs for a circle, so it also says how far the node has come with its index.
     Key(Vec<u8>, u64),
 }
 

@@ -5,6 +5,7 @@
 
 use std::iter::Peekable;
 use std::ops::{Range, RangeInclusive};
+use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use dgt_api_types::Row;
@@ -29,6 +30,8 @@ use crate::reading::scan::{
 const SMALL_GROUP: Budget = Budget { values: 1_000, bytes: 4 << 20 };
 /// A group with fewer rows is not worth asking whether it has an index.
 const FEW_ROWS: usize = 8;
+/// A page ends after this time. On a cold disk its budget could take so long that clients give the request up.
+const PAGE_TIME: Duration = Duration::from_secs(3);
 
 type Scan<'a> = Peekable<Box<dyn Iterator<Item = ScannedValue> + 'a>>;
 
@@ -56,9 +59,20 @@ struct Filling<'a> {
     /// The sort keys of the rows that may still come.
     keys: Range<Vec<u8>>,
     budget: Budget,
+    deadline: Instant,
     /// Whether the current group began at a [`Within::Row`].
     began_at_row: bool,
     is_sorting: bool,
+}
+
+impl Filling<'_> {
+    /// Counts a value that was read. The time is checked only here, so that every page gets past at least one.
+    fn spend(&mut self, bytes: usize) {
+        self.budget.spend(bytes);
+        if Instant::now() >= self.deadline {
+            self.budget.values = 0;
+        }
+    }
 }
 
 impl<'a> RowRange<'a> {
@@ -67,6 +81,7 @@ impl<'a> RowRange<'a> {
             page: PageBuilder::new(bounds),
             keys: sort_keys_between(self.from.as_ref(), self.to.as_ref()),
             budget: Budget { values: EXAMINED_VALUES, bytes: 16 << 20 },
+            deadline: Instant::now() + PAGE_TIME,
             began_at_row: false,
             is_sorting: false,
         };
@@ -75,7 +90,9 @@ impl<'a> RowRange<'a> {
             if !self.definition.rows_prefix().covers(&group) {
                 return Err(ErrorKind::PagingInvalid.into());
             }
-            addresses = self.onward(&addresses, group);
+            // At another block, the group may begin with other rows. A key says by itself which of them remain.
+            let is_by_key = bounds.is_resumable && matches!(within, Within::Key(..));
+            addresses = self.onward(&addresses, if is_by_key { self.edge_of(&group) } else { group });
             filling.began_at_row = matches!(within, Within::Row(_));
             match within {
                 Within::Start => {}
@@ -83,7 +100,11 @@ impl<'a> RowRange<'a> {
                 Within::Key(limit, _) => self.resume(&mut filling.keys, limit),
             }
         }
-        let next = self.fill(&addresses, &mut filling, bounds)?.map(|position| position.to_string());
+        let mut next = self.fill(&addresses, &mut filling, bounds)?;
+        if bounds.is_resumable {
+            next = next.map(|position| self.by_key(position, &filling.keys)).transpose()?;
+        }
+        let next = next.map(|position| position.to_string());
         Ok(match filling.is_sorting && filling.page.is_empty() {
             true => Progress::Sorting(filling.page.finish(next)),
             false => Progress::Done(filling.page.finish(next)),
@@ -103,6 +124,27 @@ impl<'a> RowRange<'a> {
     fn onward(&self, addresses: &RangeInclusive<Address>, next: Address) -> RangeInclusive<Address> {
         let (low, high) = (*addresses.start(), *addresses.end());
         if self.reverse { low..=high.min(next) } else { low.max(next)..=high }
+    }
+
+    /// The address at which a scan in the page's direction enters the group of this row.
+    fn edge_of(&self, row: &Address) -> Address {
+        let group = row_group(row);
+        if self.reverse { *group.end() } else { *group.start() }
+    }
+
+    /// The same position in the form that needs no row to exist. `keys` are those that may still come.
+    fn by_key(&self, Position { group, within }: Position, keys: &Range<Vec<u8>>) -> ApiResult<Position> {
+        let within = match within {
+            Within::Start => Within::Key(self.limit_of(keys), 0),
+            Within::Row(row) => Within::Key(self.limit_at(&group, &row)?, 0),
+            key @ Within::Key(..) => key,
+        };
+        Ok(Position { group, within })
+    }
+
+    /// The limit of the keys at the end where the page begins.
+    fn limit_of(&self, keys: &Range<Vec<u8>>) -> Vec<u8> {
+        if self.reverse { keys.end.clone() } else { keys.start.clone() }
     }
 
     /// Narrows the keys at the end where the page begins.
@@ -187,7 +229,7 @@ impl<'a> RowRange<'a> {
             }
             let Some((address, stored)) = values.next().transpose()? else { break };
             left.spend(stored.len());
-            filling.budget.spend(stored.len());
+            filling.spend(stored.len());
             let key = self.values(&stored)?.map(|row| sort_key(self.definition, &row));
             rows.extend(key.filter(|key| filling.keys.contains(key)).map(|key| (key, address, stored)));
         }
@@ -206,9 +248,7 @@ impl<'a> RowRange<'a> {
         bounds: &PageRequest,
     ) -> ApiResult<Option<Within>> {
         let count = bounds.items.clamp(100, 1_000) + 1;
-        let rest = |keys: &Range<Vec<u8>>, work| {
-            Ok(Some(Within::Key(if self.reverse { keys.end.clone() } else { keys.start.clone() }, work)))
-        };
+        let rest = |keys: &Range<Vec<u8>>, work| Ok(Some(Within::Key(self.limit_of(keys), work)));
         loop {
             let wanted = (&filling.keys, self.reverse, count);
             let found = match self.order.keys(self.state, self.definition, group, wanted)? {
@@ -227,7 +267,7 @@ impl<'a> RowRange<'a> {
                 }
                 key.extend((!self.reverse).then_some(0));
                 self.resume(&mut filling.keys, key);
-                filling.budget.spend(stored.map_or(0, |stored| stored.len()));
+                filling.spend(stored.map_or(0, |stored| stored.len()));
                 if filling.budget.is_spent() {
                     return rest(&filling.keys, 0);
                 }

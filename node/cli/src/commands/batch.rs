@@ -34,6 +34,7 @@ pub(super) struct Batch {
 #[derive(Debug, Subcommand)]
 enum Command {
     /// List committed batches, newest first.
+    #[command(mut_arg("allow_newer", |needless| needless.hide(true)))]
     List {
         #[command(flatten)]
         window: Window,

@@ -44,6 +44,7 @@ pub(super) struct Block {
 #[derive(Debug, Subcommand)]
 enum Command {
     /// List blocks, newest first.
+    #[command(mut_arg("allow_newer", |needless| needless.hide(true)))]
     List {
         #[command(flatten)]
         window: Window,

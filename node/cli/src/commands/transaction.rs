@@ -35,6 +35,7 @@ pub(super) struct Transaction {
 #[derive(Debug, Subcommand)]
 enum Command {
     /// List committed transactions, newest first.
+    #[command(mut_arg("allow_newer", |needless| needless.hide(true)))]
     List {
         /// List only transactions signed by this public key, or by a member or user such as alpha/teller-7.
         #[arg(long, value_name = "KEY")]

@@ -5,15 +5,17 @@ use std::io::Write;
 use anyhow::{Result, ensure};
 use clap::Args;
 use ledger_types::{Protocol, contract, setting};
-use txfamilies::settings::OPEN_PROPOSALS;
+use txfamilies::settings::{OPEN_PROPOSALS, check_value};
 
 use super::open::{self, OpenProposal};
 use super::topology::{self, change_in};
 use super::voter::Voters;
 use super::{admin_keys, replacement, versions};
 use crate::ask::confirm;
+use crate::block_rate::BlockTimes;
 use crate::client::Connection;
 use crate::families::Review;
+use crate::kept_states::{CONSEQUENCE, KeptStates};
 use crate::output::printable;
 use crate::setting_slips::slip;
 
@@ -135,12 +137,25 @@ pub(crate) fn print_notes(
     Ok(())
 }
 
+/// What a voter should know about a proposed value.
+pub(crate) fn review_of(connection: &Connection, key: &str, value: &str) -> Result<Review> {
+    let is_limit = key == setting::KEEP_VERSIONS && check_value(key, value, Protocol::NEWEST).is_ok();
+    let Some(kept) = KeptStates::parse(value).filter(|_| is_limit) else {
+        return Review::of_setting(connection, key, value);
+    };
+    let coverage =
+        BlockTimes::of_node(connection).and_then(|times| kept.coverage(&times, times.recent_rate()?));
+    // An estimate must not keep anybody from voting.
+    let coverage = coverage.unwrap_or_else(|error| kept.assumed_coverage(&format!("{error:#}")));
+    Ok(Review { facts: vec![("keeps", coverage), ("effect", CONSEQUENCE.to_owned())], ..Review::default() })
+}
+
 /// Prints what a setting changes and what speaks against it. Returns whether anything does.
 fn describe(out: &mut dyn Write, connection: &Connection, key: &str, value: &str) -> Result<bool> {
     let voids = key == setting::AUTHORIZED_KEYS && admin_keys::describe(connection, value)?;
     let voids = voids || replacement::describe(connection, key, value);
     let protocol = connection.protocol()?;
-    let mut review = Review::of_setting(connection, key, value)?;
+    let mut review = review_of(connection, key, value)?;
     // Any other value is rejected, or has no effect.
     let next = protocol.number() + 1;
     if key == setting::PROTOCOL && value == next.to_string() {

@@ -11,7 +11,7 @@ mod versions;
 mod voter;
 mod voting;
 
-pub(super) use checks::{VoteChecks, print_notes};
+pub(super) use checks::{VoteChecks, print_notes, review_of};
 pub(super) use first_call::set_up_tables;
 pub(super) use open::open_changes;
 pub(super) use topology::change_in;

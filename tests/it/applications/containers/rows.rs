@@ -2,6 +2,7 @@
 
 mod history;
 mod node;
+mod outliving;
 mod proofs;
 mod reading;
 mod sweeping;

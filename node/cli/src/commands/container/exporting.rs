@@ -9,8 +9,9 @@ use import::WorkbookWriter;
 
 use super::read::{ChosenRows, Gaps, RowView};
 use crate::files::write_new;
-use crate::output::{Cell, Format};
-use crate::pages::Window;
+use crate::output::{Cell, Format, Row};
+use crate::pages::{End, Outliving, Window};
+use crate::progress::Progress;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum RowsFormat {
@@ -27,6 +28,8 @@ pub(crate) struct ExportRows {
     /// Export the rows as of this block instead of the newest one.
     #[arg(long, value_name = "BLOCK_ID")]
     head: Option<String>,
+    #[command(flatten)]
+    outliving: Outliving,
     /// Output format [default: xlsx if the name of the file ends in .xlsx, otherwise csv].
     #[arg(short = 'F', long, value_enum)]
     format: Option<RowsFormat>,
@@ -52,11 +55,41 @@ impl ExportRows {
 
     fn export(&self, out: &mut dyn Write, format: RowsFormat) -> Result<()> {
         let (container, head) = self.chosen.container(self.head.as_deref())?;
-        let view = self.chosen.view(&container, Gaps::Impossible)?;
+        let mut view = self.chosen.view(&container, Gaps::Impossible)?;
+        let window = Window::exported(head, self.outliving);
         match format {
-            RowsFormat::Csv => self.chosen.print(out, Format::Csv, view, &Window::at(head)),
-            RowsFormat::Xlsx => self.write_workbook(out, &container.name, view, &Window::at(head)),
+            RowsFormat::Csv => {
+                let mut list = view.list(out, Format::Csv);
+                self.read(&mut view, &window, |rows| list.print(rows))?.finish(list)
+            }
+            RowsFormat::Xlsx => self.write_workbook(out, &container.name, view, &window),
         }
+    }
+
+    /// Shows the progress without a total, because the ledger does not count a container's rows.
+    fn read(
+        &self,
+        view: &mut RowView,
+        window: &Window,
+        mut each: impl FnMut(&[Row]) -> Result<()>,
+    ) -> Result<End> {
+        let rows_are_shown = self.output.is_none() && io::stdout().is_terminal();
+        let (mut progress, mut done) = (Progress::default(), 0);
+        let end = self.chosen.read(view, window, |rows| {
+            done += rows.len() as u64;
+            if !rows_are_shown {
+                // The node answers with empty pages while it sorts the keys of a large container.
+                progress.show(
+                    if done == 0 { "the node sorts the keys:" } else { "export" },
+                    "rows",
+                    done,
+                    None,
+                );
+            }
+            each(rows)
+        });
+        progress.clear();
+        end
     }
 
     fn write_workbook(
@@ -69,7 +102,7 @@ impl ExportRows {
         let columns = view.columns.iter().map(|column| Ok((column.name.clone(), column.kind.parse()?)));
         let columns = columns.collect::<Result<_, String>>().map_err(Error::msg)?;
         let mut workbook = WorkbookWriter::new(name, columns).map_err(Error::msg)?;
-        self.chosen.read(&mut view, window, |rows| {
+        let end = self.read(&mut view, window, |rows| {
             let mut rows = rows.iter().map(|row| Vec::from_iter(row.iter().map(Cell::nullable_text)));
             rows.try_for_each(|row| workbook.add(&row)).map_err(Error::msg)
         })?;
@@ -78,6 +111,7 @@ impl ExportRows {
         let as_text = workbook.finish(&mut file).map_err(Error::msg)?;
         file.rewind()?;
         io::copy(&mut file, out)?;
+        end.warn_unless_snapshot();
         if as_text > 0 {
             eprintln!(
                 "note: numbers and times that a spreadsheet would change are text, which its sums leave out: {as_text}"

@@ -142,8 +142,17 @@ impl ChosenRows {
     /// The columns that a command shows.
     pub(super) fn view(&self, container: &Container, gaps: Gaps) -> Result<RowView> {
         let mut columns = container.columns.clone();
+        let public = RowView {
+            columns: columns.clone(),
+            public_values: columns.len(),
+            private_values: 0,
+            commitment: None,
+            gaps,
+            unreadable: 0,
+            has_versions: false,
+        };
         if !self.private {
-            return Ok(RowView { columns, commitment: None, gaps, unreadable: 0, has_versions: false });
+            return Ok(public);
         }
         let private =
             container.private.as_ref().with_context(|| format!("{} has no private columns", self.name))?;
@@ -157,7 +166,7 @@ impl ChosenRows {
             kind: "STRING".to_owned(),
         };
         columns.extend((gaps != Gaps::Impossible).then_some(status));
-        Ok(RowView { columns, commitment, gaps, unreadable: 0, has_versions: false })
+        Ok(RowView { columns, private_values: private.columns.len() + 1, commitment, ..public })
     }
 
     fn query(&self) -> Vec<(&str, &str)> {
@@ -178,13 +187,7 @@ impl ChosenRows {
         })
     }
 
-    pub(super) fn print(
-        &self,
-        out: &mut dyn Write,
-        format: Format,
-        mut view: RowView,
-        window: &Window,
-    ) -> Result<()> {
+    fn print(&self, out: &mut dyn Write, format: Format, mut view: RowView, window: &Window) -> Result<()> {
         let mut list = view.list(out, format);
         self.read(&mut view, window, |rows| list.print(rows))?.finish(list)?;
         warn_of_unreadable(view.unreadable);
@@ -204,6 +207,9 @@ pub(super) enum Gaps {
 
 pub(super) struct RowView {
     pub(super) columns: Vec<api::Column>,
+    /// How many values a row has at the block at which the list began. The private ones end with their status.
+    public_values: usize,
+    private_values: usize,
     /// If private values are shown: the position of the commitment, which is not.
     commitment: Option<usize>,
     gaps: Gaps,
@@ -212,12 +218,17 @@ pub(super) struct RowView {
 }
 
 impl RowView {
-    fn list<'a>(&self, out: &'a mut dyn Write, format: Format) -> List<'a> {
+    pub(super) fn list<'a>(&self, out: &'a mut dyn Write, format: Format) -> List<'a> {
         let names = self.columns.iter().map(|column| column.name.clone());
         List::named(out, format, names.chain(self.has_versions.then(|| "_version".to_owned())).collect())
     }
 
     fn values(&mut self, api::Row { address, mut values, .. }: api::Row) -> Result<Vec<Value>> {
+        // A list that has gone on at a newer block keeps the columns of its heading.
+        let added = self.public_values..values.len().saturating_sub(self.private_values);
+        if !added.is_empty() {
+            values.drain(added);
+        }
         let Some(commitment) = self.commitment.filter(|at| *at < values.len()) else { return Ok(values) };
         values.remove(commitment);
         let is_readable = values.last().is_some_and(|status| status == BodyStatus::Ok.name());

@@ -21,7 +21,7 @@ use super::reports::Whose;
 use crate::ask::tell;
 use crate::names;
 use crate::output::{DocumentStyle, print_document, printable};
-use crate::pages::{Window, read_pages};
+use crate::pages::{Outliving, Window};
 use crate::readable::{order_document, order_shape};
 use dgt::clock::utc;
 
@@ -43,6 +43,8 @@ pub(crate) struct ShowApprovals {
     #[command(flatten)]
     owner: Whose,
     #[command(flatten)]
+    outliving: Outliving,
+    #[command(flatten)]
     style: DocumentStyle,
 }
 
@@ -54,6 +56,7 @@ struct Search<'a> {
     tid: Option<Label>,
     account: Option<AccountId>,
     owner: Option<AccountId>,
+    outliving: Outliving,
 }
 
 impl ShowApprovals {
@@ -66,6 +69,7 @@ impl ShowApprovals {
             tid: self.tid,
             account: node.optional_account(self.by.as_deref())?,
             owner: (self.mine || self.owner.is_given()).then(|| self.owner.id()).transpose()?,
+            outliving: self.outliving,
         };
         let mut documents: Vec<Value> =
             search.commands()?.iter().map(|pending| document(node, pending)).collect::<Result<_>>()?;
@@ -84,10 +88,11 @@ impl Search<'_> {
         }
         if self.node.has_lists()? {
             let pages = self.node.0.client()?.pending_orders(self.account.as_ref(), self.owner.as_ref());
-            read_pages(self.node.0, pages, |orders| {
+            let end = self.outliving.read_pages(self.node.0, pages, |orders| {
                 found.extend(orders.into_iter().filter(|it| self.wants(&it.id, &it.approved_by, it.needed)));
                 Ok(())
             })?;
+            end.warn_unless_snapshot();
         } else {
             let one = self.account.map(|account| RecordName::Account(account).address().into());
             self.scan(one.unwrap_or_else(|| RecordGroup::Accounts.prefix()), &mut found)?;
@@ -105,7 +110,7 @@ impl Search<'_> {
     /// Reads the payers' records themselves. No route lists the pools' payouts, and released nodes list nothing.
     fn scan(&self, prefix: AddressPrefix, found: &mut Vec<PendingOrder>) -> Result<()> {
         let collect = |records: &[DecRecord]| records.iter().try_for_each(|it| self.collect(it, found));
-        self.node.scan(prefix, &Window::default(), collect).map(drop)
+        self.node.scan(prefix, &Window::whole(self.outliving), collect).map(|end| end.warn_unless_snapshot())
     }
 
     fn collect(&self, record: &DecRecord, found: &mut Vec<PendingOrder>) -> Result<()> {

@@ -11,6 +11,7 @@ use ledger::store::{LockError, StoreError, pages};
 use ledger_types::{Lineage, Rollback, setting};
 use txfamilies::topology::Membership;
 
+use super::forecast::Chain;
 use super::machine::chain_ahead;
 use super::report::Finding;
 use crate::place::next_start;
@@ -22,13 +23,24 @@ use dgt_client::api::time_ahead_ms;
 
 const FOLLOW_THE_MESSAGE: &str = "do what the message says, then run `dgt doctor` again";
 
-/// Checks that a stopped node's files are complete and readable, and that they belong to its network. Also returns the
-/// committee recorded in the node's newest state, if it can be read.
-pub(super) fn files(
-    home: &Home,
-    settings: &Settings,
-    genesis: &Genesis,
-) -> (Vec<Finding>, Option<Membership>) {
+/// What a stopped node's files tell.
+#[derive(Default)]
+pub(super) struct Files {
+    pub(super) findings: Vec<Finding>,
+    /// The committee in the node's newest state, if it can be read.
+    pub(super) membership: Option<Membership>,
+    /// `None` unless the files have a state.
+    pub(super) chain: Option<anyhow::Result<Chain>>,
+}
+
+impl Files {
+    fn with(findings: impl IntoIterator<Item = Finding>) -> Self {
+        Self { findings: findings.into_iter().collect(), ..Self::default() }
+    }
+}
+
+/// Checks that a stopped node's files are complete and readable, and that they belong to its network.
+pub(super) fn files(home: &Home, settings: &Settings, genesis: &Genesis) -> Files {
     let data = home.data();
     match check_start(&data, &genesis.lineage) {
         Ok(Some(reader)) => {
@@ -38,28 +50,30 @@ pub(super) fn files(
             let other_block = settings.checkpoint.and_then(|it| it.above(&reader, &genesis.lineage).err());
             let other_block = other_block.map(|error| Finding::error(reason(&error), FOLLOW_THE_MESSAGE));
             let private = unreadable_private_store(&data);
+            let chain = Some(Chain::of_files(&reader));
             drop(reader);
             let clock = time_ahead_ms(wall_ms(), time_ms).map(chain_ahead);
             let findings = clock.into_iter().chain(votes(&data, genesis)).chain(private_dump(&data));
-            (
-                findings.chain(private).chain(other_block).collect(),
-                value.and_then(|value| Membership::decode(&value)),
-            )
+            Files {
+                findings: findings.chain(private).chain(other_block).collect(),
+                membership: value.and_then(|value| Membership::decode(&value)),
+                chain,
+            }
         }
         // The next start completes the rebuild that was interrupted.
-        Ok(None) => (votes(&data, genesis).into_iter().collect(), None),
-        Err(LedgerError::NoLedger(_)) => (Vec::new(), None),
+        Ok(None) => Files::with(votes(&data, genesis)),
+        Err(LedgerError::NoLedger(_)) => Files::default(),
         // Missing permissions are already reported by `folder::folder`.
-        Err(LedgerError::Lock(LockError::Io { .. })) => (Vec::new(), None),
+        Err(LedgerError::Lock(LockError::Io { .. })) => Files::default(),
         Err(LedgerError::Store(error)) if error.is_denied() => {
             let fix = home.fix_for_access(&Error::from(ErrorKind::PermissionDenied).into());
-            (Vec::from_iter(fix.map(|fix| Finding::error(error.to_string(), fix))), None)
+            Files::with(fix.map(|fix| Finding::error(error.to_string(), fix)))
         }
         Err(error) => {
             let missed = missed_rollback(&error, &genesis.lineage)
                 .map(|rollback| LedgerError::NotRolledBack { rollback });
             let error = missed.unwrap_or(error);
-            (vec![Finding::error(error.to_string(), fix_of(&error))], None)
+            Files::with([Finding::error(error.to_string(), fix_of(&error))])
         }
     }
 }

@@ -9,10 +9,12 @@ mod control;
 mod families;
 mod files;
 mod folder;
+mod forecast;
 mod limits;
 mod machine;
 mod network;
 mod provider;
+mod reading;
 mod report;
 mod running;
 
@@ -30,6 +32,8 @@ use ledger::store::FileName;
 use ledger_types::Topology;
 use ledger_types::topology::NetKey;
 
+use self::files::Files;
+use self::forecast::Chain;
 use self::report::{Finding, Report};
 use crate::client::Connection;
 use crate::local_node::Port;
@@ -165,7 +169,7 @@ impl Doctor {
                 let open = open_ports(&home).map(|ports| ports.api.address);
                 settings.api = self.node.api.or(open).unwrap_or(settings.api);
                 examine_running(&mut report, &home, &settings, &genesis, pid);
-                examine_families(&mut report, &home, &settings, pid);
+                examine_ledger(&mut report, &home, &settings, pid);
             }
             None => examine_stopped(&mut report, &home, &settings, &genesis, seat.as_ref()),
         }
@@ -197,14 +201,17 @@ fn examine_running(report: &mut Report, home: &Home, settings: &Settings, genesi
     report.add("node", url, findings);
 }
 
-/// Checks the processors and contracts of a running node, and the settings that Sawtooth's applications expect to be obeyed.
-fn examine_families(report: &mut Report, home: &Home, settings: &Settings, process: Pid) {
+/// Checks what a running node's ledger tells: its growth, its processors and contracts, and the settings that Sawtooth's
+/// applications expect to be obeyed.
+fn examine_ledger(report: &mut Report, home: &Home, settings: &Settings, process: Pid) {
     if settings.api.port() == 0 || is_of_another_process(settings.api.port(), process) {
         return;
     }
     let connection = Connection::local(home, Port::Rest.url(settings));
     // `examine_running` reports a node that does not answer.
     let Ok(status) = connection.probe(running::PATIENCE, Client::status) else { return };
+    let chain = connection.probe(running::PATIENCE, |client| Ok(Connection::of(client)));
+    forecast::examine(report, &home.data(), chain.and_then(|node| Chain::of_node(&node)));
     let mut findings = families::findings(&status.node);
     findings.extend(running::settings_without_effect(&connection));
     findings.extend(running::invalid_settings(&connection));
@@ -233,8 +240,12 @@ fn examine_stopped(
     seat: Option<&Seat>,
 ) {
     let has_begun = FileName::pairs_in(&home.data()) > 0;
-    let (findings, membership) = files::files(home, settings, genesis);
+    let Files { findings, membership, chain } =
+        reading::with_progress(&home.data(), || files::files(home, settings, genesis));
     report.add("files", home.data().display().to_string(), findings);
+    if let Some(chain) = chain {
+        forecast::examine(report, &home.data(), chain);
+    }
     let Some(seat) = seat else { return };
     let (committee, declared) = match (membership, seat.own) {
         (Some(membership), _) => (membership.committee, membership.addresses),

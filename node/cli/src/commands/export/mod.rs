@@ -22,6 +22,7 @@ use crate::client::{Connection, typed};
 use crate::files::write_output;
 use crate::local_node::Port;
 use crate::own_node::{Naming, OwnNode};
+use crate::pages::Outliving;
 use crate::place::Place;
 use crate::process::may_be_held;
 use crate::progress::Progress;
@@ -50,6 +51,8 @@ pub(super) struct Export {
     /// Height of the last block to export [default: the newest]. State is exported as of this block.
     #[arg(long, value_name = "HEIGHT")]
     to: Option<u64>,
+    #[command(flatten)]
+    outliving: Outliving,
     /// The output file [default: standard output]. The file appears only once it is complete.
     #[arg(short, long, value_name = "FILE")]
     output: Option<PathBuf>,
@@ -95,7 +98,7 @@ impl Export {
         let from = if self.what == What::State { to } else { self.first_block(source.base(), to)? };
         let mut sink = Sink::new(out, self.format, rows::columns(self.what));
         let written = match self.what {
-            What::State => state(source, to, &mut sink),
+            What::State => state(source, to, self.outliving, &mut sink),
             what => blocks(source, what, from, to, &mut sink),
         };
         written.and_then(|()| sink.finish())
@@ -117,10 +120,10 @@ impl Export {
     }
 }
 
-fn state(source: &dyn Source, height: u64, sink: &mut Sink<'_>) -> Result<()> {
+fn state(source: &dyn Source, height: u64, outliving: Outliving, sink: &mut Sink<'_>) -> Result<()> {
     let mut progress = Progress::default();
     let mut done = 0;
-    let written = source.state(height, &mut |mut value| {
+    let written = source.state(height, outliving, &mut |mut value| {
         done += 1;
         progress.show("state", "values", done, None);
         let StateValue { address, data } = typed(&value)?;
@@ -130,7 +133,7 @@ fn state(source: &dyn Source, height: u64, sink: &mut Sink<'_>) -> Result<()> {
         sink.put(&value, || rows::state(&value))
     });
     progress.clear();
-    written
+    written.map(|end| end.warn_unless_snapshot())
 }
 
 /// Exports blocks or their contents, oldest block first.

@@ -9,7 +9,7 @@ use ledger_types::AddressPrefix;
 use serde_json::Value;
 
 use crate::client::Connection;
-use crate::pages::{Window, read_list};
+use crate::pages::{End, Outliving, Window, read_list};
 use crate::place::{Place, read_network};
 use crate::readable::ReceiptSource;
 use dgt::home::unused::has_ledger;
@@ -27,7 +27,7 @@ pub(super) trait Source: ReceiptSource {
     /// Reads the blocks in an inclusive range of heights.
     fn blocks(&self, from: u64, to: u64, take: Take<'_>) -> Result<()>;
     /// Reads all state values as of the block at `height`.
-    fn state(&self, height: u64, take: Take<'_>) -> Result<()>;
+    fn state(&self, height: u64, outliving: Outliving, take: Take<'_>) -> Result<End>;
 }
 
 /// The files of a stopped node.
@@ -88,7 +88,7 @@ impl Source for Stopped {
         Ok(())
     }
 
-    fn state(&self, height: u64, take: Take<'_>) -> Result<()> {
+    fn state(&self, height: u64, _: Outliving, take: Take<'_>) -> Result<End> {
         // Read one extra value: its address is the start of the next page.
         let limit = VALUES + 1;
         let mut query = StateQuery { prefix: AddressPrefix::ALL, height, start: None, reverse: false, limit };
@@ -97,7 +97,7 @@ impl Source for Stopped {
             query.start = if values.len() == limit { values.pop().map(|(address, _)| address) } else { None };
             values.into_iter().try_for_each(|(address, value)| take(api::render::state(address, value)))?;
             if query.start.is_none() {
-                return Ok(());
+                return Ok(End::default());
             }
         }
     }
@@ -113,6 +113,8 @@ pub(super) struct Running {
 
 impl Running {
     pub(super) fn new(connection: Connection) -> Result<Self> {
+        // Receipts take a request for each batch, which must not each open a socket.
+        let connection = connection.kept()?;
         let newest = connection.ask(Client::head)?;
         let base = connection.node_state()?.base.map(|base| base.0);
         Ok(Self { connection, newest: newest.block_num.0, base, head: newest.id.to_string() })
@@ -152,11 +154,10 @@ impl Source for Running {
         Ok(())
     }
 
-    fn state(&self, height: u64, take: Take<'_>) -> Result<()> {
-        let window = Window::at(self.id_at(height)?);
+    fn state(&self, height: u64, outliving: Outliving, take: Take<'_>) -> Result<End> {
+        let window = Window::exported(self.id_at(height)?, outliving);
         read_list(&self.connection, "/state", &[], &window, |values| {
             values.into_iter().try_for_each(&mut *take)
-        })?;
-        Ok(())
+        })
     }
 }

@@ -6,12 +6,12 @@ use anyhow::Result;
 use ledger_types::proto::families::setting_vote::Vote;
 
 use crate::client::Connection;
-use crate::families::{Review, print_facts};
+use crate::families::print_facts;
 use crate::membership::words;
 use crate::names::Names;
 use crate::output::{Cell, Column, Format, List, ListStyle, Row, printable, terminal_width};
 use crate::proposals::open::{self, OpenProposal};
-use crate::proposals::{Voters, change_in, print_notes};
+use crate::proposals::{Voters, change_in, print_notes, review_of};
 
 const COLUMNS: &[Column] = &[
     Column { key: "proposal_id", heading: "PROPOSAL_ID" },
@@ -44,7 +44,7 @@ pub(super) fn run(
     rows.iter_mut().for_each(|row| row.truncate(width));
     List::new(out, style.format, &COLUMNS[..width]).print_all(&rows)?;
     for proposal in open.iter().filter(|_| style.format == Format::Default) {
-        let review = Review::of_setting(connection, proposal.key(), proposal.value())?;
+        let review = review_of(connection, proposal.key(), proposal.value())?;
         if is_narrow {
             print_voters(out, proposal, &voters_of(connection, proposal))?;
             review.print(out)?;
