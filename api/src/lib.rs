@@ -24,8 +24,8 @@ pub mod service;
 mod table;
 
 pub use admin::{
-    AdminError, AdminServices, Authentication, BackupStore, CreatedBackup, LogLevels, OperatorStore,
-    admin_router,
+    AdminError, AdminServices, Authentication, BackupOptions, BackupStore, CreatedBackup, LogLevels,
+    OperatorStore, admin_router,
 };
 pub use dgt_api_types::{
     Abstention, Backlog, BackupProgress, BackupRequest, BackupSummary, Base64, BodyCounts, CatchingUp,

@@ -77,6 +77,13 @@ backup:
   schedule: "0 3 * * *"
   # How many sets stay.
   keep: 7
+  # Whether a set links the previous one's files without reading them, and adds only the newer blocks. Each set still
+  # restores on its own, whichever others are deleted.
+  incremental: false
+  # With `incremental`, the time after which a set is a full one again, such as 7d or 36h.
+  fullEvery: 30d
+  # A backup that takes longer is ended, because one that hangs would forbid all later ones. The default is 20 hours.
+  deadlineSeconds: 72000
 
 # Stops the node, and keeps everything else.
 stopped: false

@@ -5,6 +5,7 @@
 //! voting under its own. That also protects a node that is restored with `mdb_load`.
 
 pub mod configuration;
+mod incremental;
 mod seal;
 
 use std::num::NonZeroUsize;
@@ -12,22 +13,19 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::{Context as _, Result, anyhow, bail, ensure};
-use api::{AdminError, BackupSummary, CreatedBackup};
+use anyhow::{Context as _, Result, anyhow, ensure};
+use api::{BackupSummary, CreatedBackup};
 use consensus::guard::Incarnation;
 use consensus::{Change, Record, RecordKey};
 use dgt_client::Credentials;
 use genesis::Genesis;
 use ledger::Ledger;
-use ledger::backup::{
-    CreatedSet, IncrementalSet, Manifest, NewSet, OnProgress, SetError, SetProgress, StoredSet,
-};
-use ledger::reader::Head;
-use ledger_types::Lineage;
+use ledger::backup::{CreatedSet, Manifest, NewSet, OnProgress, SetProgress, StoredSet};
 
+pub(crate) use self::incremental::create_continuation;
+pub use self::incremental::{create_incremental, or_full, previous_set};
 use crate::follower::CertificateWriter;
-use crate::runs::{ChainSource, Cursor, RunReader, RunVerifier, export_runs};
-use crate::votes::finalization;
+use crate::runs::{ChainSource, Cursor, RunReader, RunVerifier};
 
 /// Creates a full backup set from a running node.
 pub(crate) fn create_live(
@@ -46,54 +44,6 @@ pub(crate) fn create_live(
         _ => None,
     };
     Ok(new.of_running(ledger, value.as_deref().map(|value| (&key[..], value)), progress)?)
-}
-
-/// Creates an incremental set from the set `base` and the blocks committed since.
-pub fn create_incremental(
-    new: &NewSet<'_>,
-    base: &Path,
-    ledger: &Ledger,
-    lineage: &Lineage,
-    progress: &mut OnProgress<'_>,
-) -> Result<CreatedSet> {
-    let first = base_height(base, ledger, lineage)?;
-    let mut set = IncrementalSet::begin(new, base, progress)?;
-    let target = ledger.head().height;
-    set.add_private(new, progress)?;
-    let mut height = first;
-    while height < target {
-        progress(blocks("writing", height - first, target - first))?;
-        let Some((file, last)) = export_runs(ledger, lineage, set.folder(), height, target)? else {
-            // The newest blocks may be final only through a descendant that is not committed yet. Leave them for the
-            // next backup set.
-            let is_pending = finalization(ledger.consensus(), height + 1)?.is_some();
-            ensure!(is_pending, "the node has no certificate for block {}; create a full set", height + 1);
-            break;
-        };
-        height = last;
-        let header = ledger.reader().header(height)?.context("a committed block has no header")?;
-        set.add_runs(file, Head { height, id: header.id(), state_root: header.state_root }, progress)?;
-    }
-    Ok(set.publish()?)
-}
-
-/// Returns the height of the backup set in `base`, after checking that its newest block is on this node's chain.
-fn base_height(base: &Path, ledger: &Ledger, lineage: &Lineage) -> Result<u64> {
-    let Manifest { network_id: found, height, block_id, .. } = Manifest::read(base)?;
-    let expected = lineage.current();
-    ensure!(found == expected, SetError::OtherNetwork { path: base.to_owned(), found, expected });
-    ensure!(
-        ledger.reader().height_of(&block_id)? == Some(height),
-        AdminError::Conflict(format!("{}: block {height} is not on this node's chain", base.display()))
-    );
-    if let Some(pruned) = ledger.reader().base().filter(|pruned| *pruned > height) {
-        bail!(AdminError::Conflict(format!(
-            "{}: this node no longer has the blocks {} to {pruned}, which follow that set; create a full set",
-            base.display(),
-            height + 1
-        )));
-    }
-    Ok(height)
 }
 
 /// Verifies the runs of an incremental set and executes them on `ledger`, which was loaded from the set's dumps.
@@ -137,7 +87,8 @@ fn blocks(action: &'static str, done: u64, total: u64) -> SetProgress<'static> {
 
 /// Deletes this network's older sets in excess of `keep`, and returns a report on the new backup.
 pub fn finish(
-    CreatedSet { set, linked_bytes }: CreatedSet,
+    CreatedSet { set, linked_bytes, is_incremental }: CreatedSet,
+    why_full: Option<String>,
     keep: Option<NonZeroUsize>,
     skipped: Vec<String>,
     omitted: Vec<String>,
@@ -150,8 +101,10 @@ pub fn finish(
         deleted: deleted.iter().flatten().map(|folder| folder.display().to_string()).collect(),
         folder,
         has_configuration: set.has_configuration(),
+        is_incremental,
         linked_bytes,
         omitted,
+        why_full,
         written_bytes: set.bytes().saturating_sub(linked_bytes),
         manifest: set.manifest,
         skipped,

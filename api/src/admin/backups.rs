@@ -8,6 +8,7 @@ use serde::Deserialize;
 use tokio::sync::oneshot;
 
 use super::context::{AdminContext, invalid};
+use super::services::BackupOptions;
 use crate::http::audit::AuditNote;
 use crate::http::envelope;
 use crate::http::error::{ApiError, ApiResult, ErrorKind};
@@ -34,7 +35,9 @@ pub(super) async fn progress(State(admin): State<AdminContext>) -> Response {
 /// `POST /backups`. Responds only when the backup has finished, so that the HTTP status shows whether it succeeded.
 pub(super) async fn create(State(admin): State<AdminContext>, request: Request) -> ApiResult {
     let note = AuditNote::of(request.extensions());
+    let Query(options) = Query::try_from_uri(request.uri()).map_err(invalid)?;
     let request: BackupRequest = admin.read_json(request).await?;
+    check_options(&request, &options)?;
     let keep = request.keep.map(|keep| format!(", keep {keep}")).unwrap_or_default();
     let since = request.since.as_ref().map(|base| format!(", since {base}")).unwrap_or_default();
     let detail = format!("{}{since}{keep}", request.name);
@@ -42,10 +45,25 @@ pub(super) async fn create(State(admin): State<AdminContext>, request: Request) 
     // If the client disconnects or the node stops, this future is dropped. That closes the channel, which cancels the
     // backup.
     let (client, _waiting) = oneshot::channel::<()>();
-    let created = admin.call(move |node| node.backups.create(&request, &|| client.is_closed())).await?;
+    let created =
+        admin.call(move |node| node.backups.create(&request, options, &|| client.is_closed())).await?;
     let deleted = created.deleted.iter().filter_map(|folder| folder.rsplit('/').next());
     note.detail(&deleted.fold(detail, |detail, name| format!("{detail}, deleted {name}")));
     Ok(envelope::data(created, None))
+}
+
+fn check_options(request: &BackupRequest, options: &BackupOptions) -> ApiResult<()> {
+    let bases = [request.since.is_some(), options.after.is_some(), options.full_every.is_some()];
+    if bases.into_iter().filter(|is_given| *is_given).count() > 1 {
+        return Err(invalid("only one of `since`, `after` and `full_every` may be given"));
+    }
+    if options.after.is_some() != options.network.is_some() {
+        return Err(invalid("`after` and `network` must be given together"));
+    }
+    if options.after.is_some() && request.keep.is_some() {
+        return Err(invalid("`keep` cannot be given with `after`, which leaves no whole set on the node"));
+    }
+    Ok(())
 }
 
 /// `GET /backups/{name}/{file}`.

@@ -10,7 +10,8 @@ mod services;
 mod sql;
 
 pub use services::{
-    AdminError, AdminServices, Authentication, BackupStore, CreatedBackup, LogLevels, OperatorStore,
+    AdminError, AdminServices, Authentication, BackupOptions, BackupStore, CreatedBackup, LogLevels,
+    OperatorStore,
 };
 
 use std::sync::Arc;

@@ -4,10 +4,41 @@ use std::sync::Arc;
 
 use dgt_api_types::{BackupProgress, BackupRequest, BackupSummary, OperatorAccount, SafeName};
 use ledger::backup::Manifest;
+use ledger_types::{BlockId, NetworkId};
+use serde::Deserialize;
 use thiserror::Error;
 
 /// A new backup set, with the ledger's manifest.
 pub type CreatedBackup = dgt_api_types::CreatedBackup<Manifest>;
+
+/// The parameters of `POST /backups`. They only save work. So they are not in the body, where an older node would
+/// refuse them: it ignores them, and makes a full set.
+#[derive(Clone, Copy, Debug, Default, Deserialize)]
+#[serde(default)]
+pub struct BackupOptions {
+    /// The newest block of a set that the client has. If it can, the node writes only a continuation of that set.
+    pub after: Option<BlockId>,
+    /// The network of that set.
+    pub network: Option<NetworkId>,
+    /// Continue the node's newest set, unless its dumps are so many seconds old.
+    pub full_every: Option<u64>,
+    /// Link files without reading them.
+    pub trust_linked: bool,
+}
+
+impl BackupOptions {
+    /// The options as a query string, with its question mark. Empty for the defaults.
+    pub fn query(&self) -> String {
+        let parameters = [
+            self.after.map(|block| format!("after={block}")),
+            self.network.map(|network| format!("network={network}")),
+            self.full_every.map(|seconds| format!("full_every={seconds}")),
+            self.trust_linked.then(|| "trust_linked=true".to_owned()),
+        ];
+        let query = Vec::from_iter(parameters.into_iter().flatten()).join("&");
+        if query.is_empty() { query } else { format!("?{query}") }
+    }
+}
 
 /// The services that the node provides through the admin port. Cheap to clone.
 #[derive(Clone)]
@@ -67,6 +98,7 @@ pub trait BackupStore: Send + Sync + 'static {
     fn create(
         &self,
         request: &BackupRequest,
+        options: BackupOptions,
         is_cancelled: &(dyn Fn() -> bool + Sync),
     ) -> Result<CreatedBackup, AdminError>;
 

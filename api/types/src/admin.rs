@@ -71,6 +71,9 @@ pub struct CreatedBackup<M = Value> {
     /// Whether the set has the file `configuration.sealed`, which the manifest does not list.
     #[serde(default)]
     pub has_configuration: bool,
+    /// Whether the set continues an earlier one. Older nodes do not say.
+    #[serde(default)]
+    pub is_incremental: bool,
     /// The size of the files shared with an earlier set.
     pub linked_bytes: u64,
     pub manifest: M,
@@ -80,6 +83,9 @@ pub struct CreatedBackup<M = Value> {
     /// The `.lmdb` files in the data folder that are not the node's, and so are not in the set.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub skipped: Vec<String>,
+    /// Why the set is a full one, if the node was to make an incremental one where possible.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub why_full: Option<String>,
     pub written_bytes: u64,
 }
 

@@ -12,8 +12,8 @@ spec:
   jobTemplate:
     spec:
       backoffLimit: 2
-      # 20 hours. A Job that hangs would otherwise forbid all later ones.
-      activeDeadlineSeconds: 72000
+      # A Job that hangs would otherwise forbid all later ones.
+      activeDeadlineSeconds: {{ int (.Values.backup.deadlineSeconds | default 72000) }}
       template:
         metadata:
           labels:
@@ -34,6 +34,11 @@ spec:
                 - --compress
                 - --fetch=/backups
                 - --keep={{ int .Values.backup.keep }}
+                {{- if .Values.backup.incremental }}
+                - --incremental
+                - --full-every={{ .Values.backup.fullEvery | default "30d" }}
+                - --trust-linked
+                {{- end }}
               resources:
                 requests: {cpu: 100m, memory: 64Mi}
                 limits: {memory: 1Gi}

@@ -2,13 +2,19 @@
 
 use std::fs::File;
 use std::io::{Read as _, Seek as _, SeekFrom};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::time::Duration;
 
 use anyhow::{Context as _, Result};
-use api::{AdminError, BackupProgress, BackupRequest, BackupStore, BackupSummary, CreatedBackup, SafeName};
+use api::{
+    AdminError, BackupOptions, BackupProgress, BackupRequest, BackupStore, BackupSummary, CreatedBackup,
+    SafeName,
+};
 use ledger::Ledger;
-use ledger::backup::{NewSet, OnProgress, SetError, SetProgress, StoredSet, unknown_files};
+use ledger::backup::{
+    CreatedSet, NewSet, OnProgress, SetError, SetProgress, Sharing, StoredSet, unknown_files,
+};
 use ledger::private::PrivateFile;
 use ledger::store::free_bytes;
 use ledger_types::Lineage;
@@ -22,6 +28,9 @@ use crate::{backup, clock, thread};
 /// A backup is aborted if free space on the node's disk falls below this limit. The limit is well above the level at
 /// which the node stops voting.
 const MIN_FREE_MIB: u64 = 256;
+/// A client fetches its continuation at once. One that is still here after this time has been abandoned, and the next
+/// night's backup removes it.
+const ABANDONED_AFTER_MS: u64 = 20 * 3_600_000;
 
 pub(crate) struct LiveBackups {
     home: Home,
@@ -47,25 +56,64 @@ impl LiveBackups {
         self.home.backup().join(name.as_str())
     }
 
-    fn write(&self, request: &BackupRequest, progress: &mut OnProgress<'_>) -> Result<CreatedBackup> {
+    fn write(
+        &self,
+        request: &BackupRequest,
+        options: BackupOptions,
+        progress: &mut OnProgress<'_>,
+    ) -> Result<CreatedBackup> {
         let folder = self.folder(&request.name);
+        if let Err(error) = self.delete_abandoned(&folder) {
+            tracing::warn!(%error, "cannot delete what an interrupted backup has left");
+        }
         let private = (!request.no_private).then(|| self.private.backing_up());
         let time = clock::utc(clock::wall_ms());
         let Sealed { bytes, omitted } = Sealed::of(&self.home);
         let (private, configuration) = (private.as_ref(), bytes.as_deref());
-        let new = NewSet { folder: &folder, compress: request.compress, time, private, configuration };
+        let sharing = Sharing::trusted_if(options.trust_linked);
+        let new =
+            NewSet { folder: &folder, compress: request.compress, sharing, time, private, configuration };
         let skipped = unknown_files(&self.home.data()).context("listing the data folder")?;
-        let created = match &request.since {
-            Some(base) => {
-                backup::create_incremental(&new, &self.folder(base), &self.ledger, &self.lineage, progress)?
-            }
-            None => backup::create_live(&new, &self.ledger, progress)?,
-        };
+        let (created, why_full) = self.write_set(&new, request.since.as_ref(), options, progress)?;
         skipped
             .iter()
             .for_each(|file| tracing::warn!(?file, "the backup set lacks a file that is not the node's"));
         omitted.iter().for_each(|what| tracing::warn!(?what, "the backup set lacks configuration"));
-        backup::finish(created, request.keep, skipped, omitted)
+        backup::finish(created, why_full, request.keep, skipped, omitted)
+    }
+
+    /// Also returns why the set is a full one, if the options ask for an incremental one.
+    fn write_set(
+        &self,
+        new: &NewSet<'_>,
+        since: Option<&SafeName>,
+        options: BackupOptions,
+        progress: &mut OnProgress<'_>,
+    ) -> Result<(CreatedSet, Option<String>)> {
+        let (ledger, lineage) = (&*self.ledger, &self.lineage);
+        let attempt = if let Some(base) = since {
+            let base = StoredSet::open(&self.folder(base))?;
+            return Ok((backup::create_incremental(new, &base, ledger, lineage, progress)?, None));
+        } else if let Some(base) = options.network.zip(options.after) {
+            backup::create_continuation(new, base, ledger, lineage, progress)
+        } else if let Some(seconds) = options.full_every {
+            backup::previous_set(new.folder, Duration::from_secs(seconds))
+                .and_then(|base| backup::create_incremental(new, &base, ledger, lineage, progress))
+        } else {
+            return Ok((backup::create_live(new, ledger, progress)?, None));
+        };
+        backup::or_full(attempt, new, |new| backup::create_live(new, ledger, progress))
+    }
+
+    /// Deletes the continuations of interrupted clients. They are of no use, and may have private values. One with the
+    /// name of the new set is from the attempt that is now repeated.
+    fn delete_abandoned(&self, new: &Path) -> Result<(), SetError> {
+        let abandoned = clock::utc(clock::wall_ms().saturating_sub(ABANDONED_AFTER_MS));
+        let mut sets = StoredSet::all_in(&self.home.backup())?;
+        sets.retain(|set| {
+            set.manifest.is_continuation() && (set.folder == new || set.manifest.time < abandoned)
+        });
+        sets.into_iter().try_for_each(StoredSet::delete)
     }
 
     /// Publishes the progress. Aborts the backup if it was cancelled or the disk is nearly full.
@@ -97,15 +145,17 @@ impl BackupStore for LiveBackups {
     fn create(
         &self,
         request: &BackupRequest,
+        options: BackupOptions,
         is_cancelled: &(dyn Fn() -> bool + Sync),
     ) -> Result<CreatedBackup, AdminError> {
         let _changing = self.lock()?;
-        let write = || self.write(request, &mut |progress| self.report(progress, is_cancelled()));
+        let write = || self.write(request, options, &mut |progress| self.report(progress, is_cancelled()));
         let created = thread::at_low_priority("backup", write).flatten().map_err(admin_error);
         *self.progress.lock() = None;
         match &created {
             Ok(created) => {
-                tracing::info!(set = %request.name, height = created.manifest.height, "backup created");
+                let (height, why_full) = (created.manifest.height, created.why_full.as_deref());
+                tracing::info!(set = %request.name, height, why_full, "backup created");
             }
             Err(error) => tracing::warn!(set = %request.name, %error, "backup failed"),
         }

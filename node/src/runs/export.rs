@@ -17,13 +17,15 @@ use crate::votes::finalization;
 const FILE_BYTES: usize = 64 << 20;
 
 /// Writes the blocks above `after` to one file, until the file is full or contains block `target`. Returns the file's
-/// name and the height of its last block. Returns `None` if no block above `after` is proven final yet.
+/// name and the height of its last block. Returns `None` if no block above `after` is proven final yet. `reached`
+/// gets the height after each run, and can cancel the export.
 pub(crate) fn export_runs(
     ledger: &Ledger,
     lineage: &Lineage,
     folder: &Path,
     after: u64,
     target: u64,
+    reached: &mut dyn FnMut(u64) -> Result<()>,
 ) -> Result<Option<(String, u64)>> {
     let name = RunFileName { rollbacks: lineage.rollbacks().len(), first_height: after + 1 }.to_string();
     let path = folder.join(&name);
@@ -35,6 +37,7 @@ pub(crate) fn export_runs(
         file.write_all(&run).with_context(writing)?;
         height = *RunPrefix::read(&mut &run[..])?.heights.end();
         bytes += run.len();
+        reached(height)?;
         // Stop only at a block that has its own finalization. Otherwise the run's certificate would be for a later
         // block, and a restored node would learn of final blocks that it does not have.
         if (height >= target || bytes >= FILE_BYTES) && has_own_finalization(ledger, height)? {

@@ -10,7 +10,7 @@ use super::error::SetError;
 use super::manifest::Manifest;
 use crate::durable::unless_missing;
 
-/// A backup set on disk. Only its manifest has been read.
+/// A backup set or a continuation on disk. Only its manifest has been read.
 #[derive(Clone, Debug)]
 pub struct StoredSet {
     pub folder: PathBuf,
@@ -19,7 +19,7 @@ pub struct StoredSet {
 
 impl StoredSet {
     pub fn open(folder: &Path) -> Result<Self, SetError> {
-        Ok(Self { folder: folder.to_owned(), manifest: Manifest::read(folder)? })
+        Ok(Self { folder: folder.to_owned(), manifest: Manifest::read_any(folder)? })
     }
 
     /// The finished sets in a folder, oldest first. Skips unreadable sets. Also skips symbolic links such as `latest`,
@@ -45,11 +45,12 @@ impl StoredSet {
         folder.extension().is_some_and(|extension| extension == "tmp")
     }
 
-    /// The other sets in the parent of `folder`, newest first.
-    pub(super) fn beside(folder: &Path) -> Result<Vec<Self>, SetError> {
+    /// The other sets in the parent of `folder`, newest first, without continuations.
+    pub fn beside(folder: &Path) -> Result<Vec<Self>, SetError> {
         let parent = folder.parent().filter(|parent| !parent.as_os_str().is_empty());
         let all = Self::all_in(parent.unwrap_or(Path::new(".")))?;
-        Ok(all.into_iter().rev().filter(|set| set.folder.file_name() != folder.file_name()).collect())
+        let others = all.into_iter().rev().filter(|set| set.folder.file_name() != folder.file_name());
+        Ok(others.filter(|set| !set.manifest.is_continuation()).collect())
     }
 
     /// The names of the files that the set may have, except the manifest.

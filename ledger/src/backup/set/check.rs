@@ -8,7 +8,7 @@ use sha2::{Digest as _, Sha256};
 
 use super::catalog::StoredSet;
 use super::error::SetError;
-use super::manifest::{Manifest, SetFile, SetPrivate};
+use super::manifest::{Manifest, SetFile, SetPrivate, SetRunFile};
 use super::progress::{OnProgress, SetProgress};
 use crate::backup::FileDigest;
 use crate::backup::dump::{DATA_END, open_dump, push_hex_line};
@@ -23,7 +23,8 @@ pub fn check_set(folder: &Path, progress: &mut OnProgress<'_>) -> Result<Manifes
     check_files(folder, manifest, progress)
 }
 
-pub(super) fn check_files(
+/// Checks the files that a manifest lists.
+pub fn check_files(
     folder: &Path,
     manifest: Manifest,
     progress: &mut OnProgress<'_>,
@@ -36,11 +37,20 @@ pub(super) fn check_files(
     }
     check_private(folder, &manifest, progress)?;
     for runs in manifest.runs() {
-        if hash_of_file(folder, &runs.file, progress)? != runs.sha256 {
-            return Err(SetError::RunsDiffer { path: folder.join(&runs.file) });
-        }
+        check_runs(folder, runs, progress)?;
     }
     Ok(manifest)
+}
+
+pub(super) fn check_runs(
+    folder: &Path,
+    runs: &SetRunFile,
+    progress: &mut OnProgress<'_>,
+) -> Result<(), SetError> {
+    if hash_of_file(folder, &runs.file, progress)? != runs.sha256 {
+        return Err(SetError::RunsDiffer { path: folder.join(&runs.file) });
+    }
+    Ok(())
 }
 
 pub(super) fn check_private(

@@ -10,12 +10,13 @@ use std::path::Path;
 use ledger_types::Hash;
 
 use super::catalog::StoredSet;
-use super::check::{check_dump, digest_of_dump};
+use super::check::digest_of_dump;
 use super::draft::{CreatedSet, SetDraft};
 use super::error::SetError;
 use super::manifest::{FORMAT, Manifest, SetFile, SetPrivate};
 use super::moment;
 use super::progress::{OnProgress, SetProgress};
+use super::sharing::Sharing;
 use crate::backup::FileDigest;
 use crate::backup::dump::{Encoding, write_held_dump};
 use crate::backup::verify::{Files, check_presence};
@@ -29,6 +30,7 @@ pub struct NewSet<'a> {
     /// The folder to write the backup set to. It must be empty or not exist yet.
     pub folder: &'a Path,
     pub compress: bool,
+    pub sharing: Sharing,
     /// The time of the backup in UTC, in RFC 3339 format.
     pub time: String,
     /// `None` leaves the private store out.
@@ -121,12 +123,12 @@ impl SetWriter<'_, '_> {
     }
 
     fn save_all(&mut self, mut held: Vec<MomentFile<'_>>) -> Result<Vec<SetFile>, SetError> {
-        // A file grows while its snapshot is held, because LMDB cannot reuse freed pages. So start with the files in
-        // which pages are freed fastest, and read the dumps back only after all snapshots are released.
-        let order =
-            [FileKind::Consensus, FileKind::Merkle, FileKind::Block, FileKind::Receipts, FileKind::Ids];
+        // A file grows while its snapshot is held, because LMDB cannot reuse freed pages. Each is released when its dump
+        // ends, so the smallest goes first: then only the largest grows for long. Closed files do not grow at all, and
+        // the dumps are read back only after all snapshots are released.
         held.sort_by_key(|file| {
-            (file.closed.is_some(), order.iter().position(|kind| *kind == file.name.kind))
+            let stats = file.records.stats();
+            (file.closed.is_some(), stats.leaf_pages + stats.overflow_pages)
         });
         let earlier = StoredSet::beside(self.new.folder).unwrap_or_default();
         let mut saved = Vec::new();
@@ -147,19 +149,25 @@ impl SetWriter<'_, '_> {
         Ok(saved)
     }
 
-    /// Reuses the dump of a closed file by hard-linking it from the newest set that contains it. The dump is checked
-    /// first, so that damage cannot spread to all later sets. Returns `None` if the file must be dumped.
+    /// Reuses the dump of a closed file by hard-linking it from the newest set that contains it. Returns `None` if
+    /// the file must be dumped.
     fn link(&mut self, file: &MomentFile<'_>, earlier: &[StoredSet]) -> Result<Option<SetFile>, SetError> {
+        if self.new.sharing == Sharing::Nothing {
+            return Ok(None);
+        }
         let dump = self.new.dump_name(file.name);
         let records = file.records.stats().entries as u64;
         let is_same = |old: &&SetFile| {
             file.closed.is_some() && old.closed == file.closed && old.dump == dump && old.records == records
         };
-        let found =
-            earlier.iter().find_map(|set| Some((&set.folder, set.manifest.files.iter().find(is_same)?)));
-        let Some((folder, old)) = found else { return Ok(None) };
-        match check_dump(folder, old, self.progress) {
-            Ok(()) => Ok(self.draft.link(folder, &dump).is_ok().then(|| old.clone())),
+        let found = earlier.iter().find_map(|set| Some((set, set.manifest.files.iter().find(is_same)?)));
+        let Some((set, old)) = found else { return Ok(None) };
+        match set.share_dump(old, self.draft.path(), self.new.sharing, self.progress) {
+            Ok(bytes) => {
+                self.draft.linked_bytes += bytes;
+                Ok(Some(old.clone()))
+            }
+            Err(SetError::NoLink { .. }) => Ok(None),
             Err(aborted @ SetError::Aborted(_)) => Err(aborted),
             Err(error) => {
                 tracing::warn!(%error, "an earlier backup set is damaged");
@@ -209,7 +217,7 @@ fn write_dump(
 ) -> Result<u64, SetError> {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     let encoding = if new.compress { Encoding::Gzip } else { Encoding::Hex };
-    let latest = Cell::new(SetProgress::records("writing", &name, 0, 0));
+    let latest = Cell::new(SetProgress::records("writing", &name, 0, records.stats().entries as u64));
     let mut count = |done, total| latest.set(SetProgress { done, total, ..latest.get() });
     let mut output = DumpOutput { file, unsynced_bytes: 0, report: || progress(latest.get()) };
     let records = write_held_dump(records, replaced, encoding, &mut output, &mut count)?;

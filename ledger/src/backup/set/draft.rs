@@ -14,13 +14,16 @@ pub struct CreatedSet {
     pub set: StoredSet,
     /// The total size of the files that this set shares with earlier sets.
     pub linked_bytes: u64,
+    /// Whether it continues an earlier set, even if no block was new.
+    pub is_incremental: bool,
 }
 
 /// A set that is being written to `FOLDER.tmp`. The folder is removed on drop, so an error leaves no partial set.
 pub(super) struct SetDraft {
     folder: TempFolder,
     target: PathBuf,
-    linked_bytes: u64,
+    /// The size of the files that were linked into the folder so far.
+    pub(super) linked_bytes: u64,
 }
 
 impl SetDraft {
@@ -48,21 +51,11 @@ impl SetDraft {
         self.folder.path()
     }
 
-    /// Adds a file to this set by hard-linking it from another set.
-    pub(super) fn link(&mut self, set: &Path, name: &str) -> io::Result<()> {
-        // Resolve symbolic links first. Otherwise the new set would contain a symbolic link and depend on a file
-        // outside the set.
-        let original = set.join(name).canonicalize()?;
-        let bytes = original.metadata()?.len();
-        fs::hard_link(original, self.path().join(name))?;
-        self.linked_bytes += bytes;
-        Ok(())
-    }
-
     /// Writes the manifest and gives the folder its final name. The set's other files must already be synced.
     pub(super) fn publish(self, manifest: Manifest) -> Result<CreatedSet, SetError> {
         manifest.write(self.path())?;
         self.folder.publish(&self.target).map_err(SetError::io(&self.target, "moving the set into place"))?;
-        Ok(CreatedSet { set: StoredSet { folder: self.target, manifest }, linked_bytes: self.linked_bytes })
+        let set = StoredSet { folder: self.target, manifest };
+        Ok(CreatedSet { set, linked_bytes: self.linked_bytes, is_incremental: false })
     }
 }

@@ -23,6 +23,8 @@ pub enum SetError {
     NoSet { path: PathBuf },
     #[error("{}: {reason}", path.display())]
     Manifest { path: PathBuf, reason: String },
+    #[error("{}: not a whole set, but the newest blocks that an interrupted --fetch left behind", path.display())]
+    Continuation { path: PathBuf },
     #[error("{}: missing; the set is incomplete", path.display())]
     Partial { path: PathBuf },
     #[error(

@@ -1,15 +1,19 @@
 //! Creates incremental backup sets. Such a set consists of hard links to the files of an earlier set, plus runs that
-//! contain the newer blocks.
+//! contain the newer blocks. Without the links, it is a continuation.
 
 use std::path::Path;
 
-use super::check::{check_files, hash_of_file};
+use ledger_types::NetworkId;
+
+use super::catalog::StoredSet;
+use super::check::hash_of_file;
 use super::create::{NewSet, save_private};
 use super::draft::{CreatedSet, SetDraft};
 use super::error::SetError;
-use super::manifest::{Increment, Manifest, SetRunFile};
+use super::manifest::{CONTINUATION_FORMAT, Increment, Manifest, SetRunFile};
 use super::progress::OnProgress;
 use crate::place::Head;
+use crate::store::schema;
 
 /// An unfinished incremental set. The caller writes the runs, because this crate does not know their format.
 pub struct IncrementalSet {
@@ -18,15 +22,38 @@ pub struct IncrementalSet {
 }
 
 impl IncrementalSet {
-    /// Checks the set `base` and hard-links its files into the new set.
-    pub fn begin(new: &NewSet<'_>, base: &Path, progress: &mut OnProgress<'_>) -> Result<Self, SetError> {
+    /// Hard-links the files of `base` into the new set.
+    pub fn begin(
+        new: &NewSet<'_>,
+        base: &StoredSet,
+        progress: &mut OnProgress<'_>,
+    ) -> Result<Self, SetError> {
         let mut draft = SetDraft::begin(new.folder, new.configuration)?;
-        let shared = Manifest { time: new.time.clone(), private: None, ..Manifest::read(base)? };
-        let manifest = check_files(base, shared, progress)?;
-        for name in manifest.names() {
-            draft.link(base, name).map_err(|source| SetError::NoLink { path: base.join(name), source })?;
-        }
+        draft.linked_bytes = base.share_ledger(draft.path(), new.sharing, progress)?;
+        let manifest = Manifest { time: new.time.clone(), private: None, ..base.manifest.clone() };
         Ok(Self { draft, manifest })
+    }
+
+    /// Begins the continuation of a set that ends at `base`.
+    pub fn begin_continuation(new: &NewSet<'_>, network_id: NetworkId, base: Head) -> Result<Self, SetError> {
+        let manifest = Manifest {
+            format: CONTINUATION_FORMAT.to_owned(),
+            time: new.time.clone(),
+            network_id,
+            height: base.height,
+            block_id: base.id,
+            state_root: base.state_root,
+            record_format: schema::FORMAT_VERSION,
+            files: Vec::new(),
+            increment: None,
+            private: None,
+        };
+        Ok(Self { draft: SetDraft::begin(new.folder, new.configuration)?, manifest })
+    }
+
+    /// The height of the set's newest block so far.
+    pub fn height(&self) -> u64 {
+        self.manifest.height
     }
 
     /// Dumps the private store. Call it right after choosing the set's newest block, so that the two match.
@@ -58,6 +85,6 @@ impl IncrementalSet {
     }
 
     pub fn publish(self) -> Result<CreatedSet, SetError> {
-        self.draft.publish(self.manifest)
+        Ok(CreatedSet { is_incremental: true, ..self.draft.publish(self.manifest)? })
     }
 }

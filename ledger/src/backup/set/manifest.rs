@@ -13,6 +13,8 @@ use crate::store::{FileKind, FileName, schema};
 
 const NAME: &str = "manifest.json";
 pub(super) const FORMAT: &str = "dgt-backup-1";
+/// A continuation has a format of its own, so that no release takes it for a set.
+pub(super) const CONTINUATION_FORMAT: &str = "dgt-continuation-1";
 /// The size limit for a manifest, enough for 100,000 files.
 const MAX_BYTES: u64 = 16 << 20;
 
@@ -92,6 +94,12 @@ impl SetFile {
 impl Manifest {
     /// Reads the manifest of a set. Does not check the set's other files.
     pub fn read(folder: &Path) -> Result<Self, SetError> {
+        let manifest = Self::read_any(folder)?;
+        manifest.require_whole(folder).map(|()| manifest)
+    }
+
+    /// Like [`Self::read`], but also accepts a continuation.
+    pub(super) fn read_any(folder: &Path) -> Result<Self, SetError> {
         let path = Self::path(folder);
         let invalid = |reason: String| SetError::Manifest { path: path.clone(), reason };
         match std::fs::metadata(&path) {
@@ -108,8 +116,10 @@ impl Manifest {
         Ok(manifest)
     }
 
-    pub(super) fn write(&self, folder: &Path) -> Result<(), SetError> {
+    /// Completes a set. Its other files must be written and synced by now.
+    pub fn write(&self, folder: &Path) -> Result<(), SetError> {
         let path = Self::path(folder);
+        self.check().map_err(|reason| SetError::Manifest { path: path.clone(), reason })?;
         let write = || {
             let mut file = std::fs::File::create_new(&path)?;
             writeln!(file, "{}", serde_json::to_string_pretty(self)?)?;
@@ -120,6 +130,35 @@ impl Manifest {
 
     pub(super) fn path(folder: &Path) -> PathBuf {
         folder.join(NAME)
+    }
+
+    /// Whether this describes only what an incremental set adds to a base that is elsewhere.
+    pub fn is_continuation(&self) -> bool {
+        self.format == CONTINUATION_FORMAT
+    }
+
+    pub(super) fn require_whole(&self, folder: &Path) -> Result<(), SetError> {
+        if self.is_continuation() {
+            return Err(SetError::Continuation { path: folder.to_owned() });
+        }
+        Ok(())
+    }
+
+    /// The manifest of this set's dumps and runs together with a continuation's files. `None` if the continuation does
+    /// not begin at this set's newest block.
+    pub fn continued_by(&self, continuation: &Self) -> Option<Self> {
+        let fits = continuation.is_continuation()
+            && continuation.network_id == self.network_id
+            && continuation.dumped_head() == (self.height, self.block_id);
+        let (base_height, base_block_id) = self.dumped_head();
+        let runs = [self.runs(), continuation.runs()].concat();
+        fits.then(|| Self {
+            format: self.format.clone(),
+            record_format: self.record_format,
+            files: self.files.clone(),
+            increment: (!runs.is_empty()).then_some(Increment { base_height, base_block_id, runs }),
+            ..continuation.clone()
+        })
     }
 
     /// The height and id of the newest block in the dumps.
@@ -139,7 +178,7 @@ impl Manifest {
     }
 
     fn check(&self) -> Result<(), String> {
-        if self.format != FORMAT {
+        if self.format != FORMAT && !self.is_continuation() {
             return Err(format!("format {:?} is not supported; this dgt supports {FORMAT:?}", self.format));
         }
         if !schema::is_known_format(self.record_format) {
@@ -148,6 +187,9 @@ impl Manifest {
         // All files are in the set's folder, so a name must not point outside it.
         if let Some(name) = self.names().find(|name| Path::new(name).file_name() != Some(name.as_ref())) {
             return Err(format!("{name:?} is not a plain file name"));
+        }
+        if self.is_continuation() {
+            return Ok(());
         }
         let listed: BTreeSet<FileName> = self.files.iter().map(|entry| entry.file).collect();
         if listed.len() != self.files.len() {

@@ -8,6 +8,10 @@
 //!
 //! Sets share unchanged files through hard links. No set refers to another, so each can be copied or deleted
 //! independently.
+//!
+//! A *continuation* is what an incremental set adds to its base: runs, the private dump and the configuration. A node
+//! writes one for a client that has the base, and deletes it once the client has joined the two. It can be listed,
+//! read and deleted like a set, but not restored.
 
 mod catalog;
 mod check;
@@ -21,9 +25,10 @@ mod manifest;
 mod moment;
 mod progress;
 mod restore;
+mod sharing;
 
 pub use catalog::StoredSet;
-pub use check::check_set;
+pub use check::{check_files, check_set};
 pub use create::{NewSet, unknown_files};
 pub use draft::CreatedSet;
 pub use error::SetError;
@@ -31,3 +36,4 @@ pub use incremental::IncrementalSet;
 pub use manifest::{Increment, Manifest, SetFile, SetPrivate, SetRunFile};
 pub use progress::{OnProgress, SetProgress};
 pub use restore::{Restoring, Staged};
+pub use sharing::Sharing;

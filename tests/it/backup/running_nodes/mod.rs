@@ -3,5 +3,6 @@
 mod common;
 mod fetch;
 mod live;
+mod nightly;
 mod numbered;
 mod pages;

@@ -1,20 +1,28 @@
 //! What Helm makes of the chart, without a cluster.
 
 use serde_json::{Value, json};
+use tests::admin::Administered;
 use tests::binary::{Ran, run};
 use tests::kubernetes::helm;
-use tests::node::Home;
+use tests::node::{Home, names};
 use tests::user::assert_says;
-use tests::workspace;
+use tests::{stopped, workspace};
+
+use super::pages;
 
 /// Runs `helm WORDS CHART` with the required values, and with `values`.
 fn helm_with(words: &str, values: &Value) -> Ran {
+    helm_with_text(words, &values.to_string())
+}
+
+/// Like [`helm_with`], for values in YAML.
+fn helm_with_text(words: &str, values: &str) -> Ran {
     let home = Home::new();
     let required = json!({"member": "alpha", "advertise": "dgt.alpha.example:30101", "network": "text"});
     let mut helm = helm();
     helm.args(words.split(' ')).arg(workspace::root().join("docker/chart")).env("HOME", home.scratch(""));
-    for (name, values) in [("required.json", &required), ("own.json", values)] {
-        std::fs::write(home.scratch(name), values.to_string()).unwrap();
+    for (name, values) in [("required.json", required.to_string().as_str()), ("own.yaml", values)] {
+        std::fs::write(home.scratch(name), values).unwrap();
         helm.arg("--values").arg(home.scratch(name));
     }
     run(&mut helm)
@@ -70,6 +78,7 @@ fn mistakes_in_the_values_are_named() {
         (json!({"stoped": true}), "stoped"),
         (json!({"stopped": "false"}), "stopped"),
         (json!({"backup": {"keep": 0}}), "keep"),
+        (json!({"backup": {"fullEvery": "monthly"}}), "fullEvery"),
         (json!({"job": {"args": ["verify"]}}), "needs `stopped=true`"),
         (json!({"api": {"login": true}}), "needs `api.tlsSecret`"),
         (json!({"api": {"jwt": {"issuer": "i"}}}), "needs `api.login`"),
@@ -99,4 +108,35 @@ fn text_reaches_the_node_unchanged() {
     let shown = dgt::config::file_values(&home.scratch("dgt.toml")).unwrap();
     let names = ["log.audit", "api.limits.body_bytes", "api.dashboard", "network.advertise"];
     assert_eq!(names.map(|name| &shown[name]), [text, "20000000", "false", "dgt.alpha.example:30101"]);
+}
+
+#[test]
+#[ignore = "needs Helm"]
+fn the_cronjob_makes_incremental_sets_only_if_the_values_say_so() {
+    let cronjob = |values: &str| helm_with_text("template a1 -s templates/backup.yaml", values).ok();
+    let arguments = |cronjob: &str| {
+        let lines = cronjob.lines().map(str::trim).skip_while(|line| *line != "args:").skip(1);
+        Vec::from_iter(lines.map_while(|line| line.strip_prefix("- "))).join(" ")
+    };
+    // With --reuse-values, a release has none of the values that were added since.
+    for values in ["{}", "backup: {incremental: null, fullEvery: null, deadlineSeconds: null}"] {
+        let cronjob = cronjob(values);
+        assert!(arguments(&cronjob).ends_with("--compress --fetch=/backups --keep=7"), "{cronjob}");
+        assert_says(&cronjob, "activeDeadlineSeconds: 72000\n");
+    }
+    assert_says(&cronjob("backup: {deadlineSeconds: 2000000}"), "activeDeadlineSeconds: 2000000\n");
+
+    let site = Administered::start();
+    site.home.user().save("token", site.add("cron", "backup"));
+    let command = arguments(&cronjob(&format!("{}\n  keep: 1", pages::kubernetes("incremental").trim_end())))
+        .replace("https://a1:8115", &site.admin)
+        .replace("/etc/dgt/backup/backup.token", "token")
+        .replace("/backups", "sets");
+    assert_says(&command, "--trust-linked");
+    let night = |pod: &str| site.home.user().ok(&format!("dgt {}", command.replace("$(POD)", pod)));
+    night("monday");
+    stopped::fill(&site.node, "");
+    assert_says(&night("tuesday"), "later blocks are in runs");
+    assert_eq!(names(&site.home.scratch("sets")), ["tuesday"]);
+    site.home.user().ok("dgt backup verify sets/tuesday");
 }

@@ -3,18 +3,20 @@
 use std::io::Write;
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use anyhow::{Context as _, Error, Result, anyhow, ensure};
-use api::BackupRequest;
+use api::{BackupOptions, BackupRequest};
 use clap::{ArgGroup, Args};
 use genesis::Genesis;
-use ledger::Ledger;
-use ledger::backup::{CreatedSet, NewSet, OnProgress, SetError, unknown_files};
+use ledger::backup::{CreatedSet, NewSet, OnProgress, SetError, Sharing, StoredSet, unknown_files};
 use ledger::private::PrivateFile;
 use ledger::store::{FileName, LockError};
+use ledger::{Ledger, OpenOptions};
 
+use super::fetch::Fetch;
+use super::remote;
 use super::report::{print_configuration, print_manifest, with_progress};
-use super::{fetch, remote};
 use crate::admin_client::{AdminClient, OptionalAdmin};
 use crate::output::printable;
 use crate::place::{Place, read_network};
@@ -41,6 +43,18 @@ pub(crate) struct Create {
     /// Create an incremental set: hard-link the files of this earlier set, and write only the newer blocks.
     #[arg(long, value_name = "SET")]
     since: Option<PathBuf>,
+    /// Like --since, with the newest set in the new set's folder, or with --fetch in DIR. If that set cannot be
+    /// continued, or there is none, create a full set.
+    #[arg(long, conflicts_with = "since")]
+    incremental: bool,
+    /// With --incremental, create a full set once the last one is this old.
+    #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration)]
+    #[arg(default_value = "30d", requires = "incremental")]
+    full_every: Duration,
+    /// Link the files of earlier sets without reading them again, so damage to them goes unnoticed. The full sets of
+    /// --incremental then link nothing.
+    #[arg(long)]
+    trust_linked: bool,
     /// After the backup, delete all but the newest N of this network's backup sets from the folder that contains the
     /// new set.
     #[arg(long, value_name = "N")]
@@ -53,15 +67,26 @@ pub(crate) struct Create {
 impl Create {
     pub(super) fn run(mut self, out: &mut dyn Write) -> Result<()> {
         let created = match (self.client()?, &self.fetch) {
-            (Some(client), Some(folder)) => fetch::create(&client, self.request()?, folder)?,
-            (Some(client), None) => remote::create(&client, &self.request()?)?,
+            (Some(client), Some(folder)) => {
+                let fetch =
+                    Fetch { client: &client, folder, full_every: self.period(), sharing: self.sharing() };
+                fetch.run(self.request()?)?
+            }
+            (Some(client), None) => {
+                let options = BackupOptions {
+                    full_every: self.period().map(|period| period.as_secs()),
+                    trust_linked: self.trust_linked,
+                    ..BackupOptions::default()
+                };
+                remote::create(&client, &self.request()?, options)?
+            }
             (None, _) => {
                 let home = home_around(&self.place.data()?);
                 let Sealed { bytes, omitted } = home.as_ref().map(Sealed::of).unwrap_or_default();
                 let created = with_progress(|progress| self.of_stopped(bytes.as_deref(), progress));
-                let created = created.map_err(|error| with_advice(error, home.as_ref()))?;
+                let (created, why_full) = created.map_err(|error| with_advice(error, home.as_ref()))?;
                 let skipped = unknown_files(&self.place.data()?).context("listing the data folder")?;
-                backup::finish(created, self.keep, skipped, omitted)?
+                backup::finish(created, why_full, self.keep, skipped, omitted)?
             }
         };
         for file in &created.skipped {
@@ -71,11 +96,26 @@ impl Create {
             );
         }
         created.omitted.iter().for_each(|what| eprintln!("warning: the set lacks {}", printable(what)));
+        if self.incremental && remote::is_from_older_node(&created) {
+            eprintln!("warning: the set is a full one, because the node is too old for --incremental");
+        }
         writeln!(out, "{}: created", printable(&created.folder))?;
+        if let Some(reason) = &created.why_full {
+            writeln!(out, "  full     {}", printable(reason))?;
+        }
         print_manifest(out, &created.manifest)?;
         print_configuration(out, created.has_configuration)?;
         writeln!(out, "  bytes    {} written, {} linked", created.written_bytes, created.linked_bytes)?;
         created.deleted.iter().try_for_each(|folder| Ok(writeln!(out, "{}: deleted", printable(folder))?))
+    }
+
+    /// The time between full sets, if the others are to be incremental.
+    fn period(&self) -> Option<Duration> {
+        self.incremental.then_some(self.full_every)
+    }
+
+    fn sharing(&self) -> Sharing {
+        Sharing::trusted_if(self.trust_linked)
     }
 
     /// A client for --url, or for the node that runs in the folder, if the set is one that it can write. The paths
@@ -109,16 +149,41 @@ impl Create {
         })
     }
 
-    fn of_stopped(&self, configuration: Option<&[u8]>, progress: &mut OnProgress<'_>) -> Result<CreatedSet> {
+    /// Also returns why the set is a full one in spite of --incremental.
+    fn of_stopped(
+        &self,
+        configuration: Option<&[u8]>,
+        progress: &mut OnProgress<'_>,
+    ) -> Result<(CreatedSet, Option<String>)> {
         let data = self.place.data()?;
         let (time, store) = (clock::utc(clock::wall_ms()), PrivateFile::in_folder(&data));
         let private = (!self.no_private).then(|| store.backing_up());
         let private = private.as_ref();
-        let new = NewSet { folder: &self.set, compress: self.compress, time, private, configuration };
-        let Some(base) = &self.since else { return Ok(new.of_stopped(&data, progress)?) };
-        let genesis =
-            read_network(&self.place.network_file()?.context("--since needs the node's etc/network.toml")?)?;
-        backup::create_incremental(&new, base, &open_existing(&data, &genesis)?, &genesis.lineage, progress)
+        let (compress, sharing) = (self.compress, self.sharing());
+        let new = NewSet { folder: &self.set, compress, sharing, time, private, configuration };
+        if let Some(base) = &self.since {
+            return Ok((self.continue_set(&new, &StoredSet::open(base)?, progress)?, None));
+        }
+        let Some(period) = self.period() else { return Ok((new.of_stopped(&data, progress)?, None)) };
+        let attempt =
+            backup::previous_set(&self.set, period).and_then(|base| self.continue_set(&new, &base, progress));
+        backup::or_full(attempt, &new, |new| Ok(new.of_stopped(&data, progress)?))
+    }
+
+    fn continue_set(
+        &self,
+        new: &NewSet<'_>,
+        base: &StoredSet,
+        progress: &mut OnProgress<'_>,
+    ) -> Result<CreatedSet> {
+        let file = self.place.network_file()?;
+        let genesis = read_network(&file.context("an incremental set needs the node's etc/network.toml")?)?;
+        let mut options = dgt::ledger_options(&self.place.data()?, &genesis);
+        if self.trust_linked {
+            // Checking all pages would read more than the linked files have. A node opens large stores this way, too.
+            options.check_bytes = 0;
+        }
+        backup::create_incremental(new, base, &open_with(&options)?, &genesis.lineage, progress)
     }
 }
 
@@ -140,6 +205,11 @@ pub(super) fn home_around(data: &Path) -> Option<Home> {
 
 /// Opens a ledger as a starting node would, but never creates one.
 pub(super) fn open_existing(data: &Path, genesis: &Genesis) -> Result<Ledger> {
+    open_with(&dgt::ledger_options(data, genesis))
+}
+
+fn open_with(options: &OpenOptions) -> Result<Ledger> {
+    let data = &options.directory;
     ensure!(FileName::pairs_in(data) > 0, "there is no ledger in {}", data.display());
-    Ok(Ledger::open(&dgt::ledger_options(data, genesis))?)
+    Ok(Ledger::open(options)?)
 }

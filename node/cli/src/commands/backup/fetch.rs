@@ -1,13 +1,19 @@
 //! Moves a new backup set from a running node into a folder of this machine.
+//!
+//! For an incremental set, the previous set's files are linked here, and the node writes only a continuation. The links
+//! come first, so that the node can still be asked for a full set if they fail.
 
 use std::fs::{self, File};
 use std::io::Write as _;
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::Path;
+use std::time::Duration;
 
 use anyhow::{Context as _, Result, anyhow, ensure};
-use api::{BackupRequest, CreatedBackup, SafeName};
-use ledger::backup::{CreatedSet, Manifest, OnProgress, SetFile, SetProgress, StoredSet, check_set};
+use api::{BackupOptions, BackupRequest, CreatedBackup, SafeName};
+use ledger::backup::{
+    CreatedSet, Manifest, OnProgress, SetError, SetFile, SetProgress, Sharing, StoredSet, check_files,
+};
 use ledger::durable::TempFolder;
 use ledger::private::mode_of_copy;
 
@@ -17,35 +23,147 @@ use crate::admin_client::AdminClient;
 use dgt::backup;
 use dgt::reason::reason;
 
-const MANIFEST: &str = "manifest.json";
-/// More than any manifest has. The size that the node reports for a set does not include it.
-const MANIFEST_BYTES: u64 = 16 << 20;
 /// All downloads use the same name, so that each removes what a killed one has left.
 const UNFINISHED: &str = "fetch.tmp";
 
-/// Creates a set on the node, and moves it into `parent`. The request's `keep` applies to that folder.
-pub(super) fn create(client: &AdminClient, request: BackupRequest, parent: &Path) -> Result<CreatedBackup> {
-    let (name, keep) = (request.name.clone(), request.keep);
-    let target = parent.join(name.as_str());
-    let _lock = lock(parent)?;
-    ensure!(target.symlink_metadata().is_err(), "{}: already exists; choose a new name", target.display());
-    let draft = TempFolder::create(&parent.join(UNFINISHED))
-        .with_context(|| format!("writing to {}", parent.display()))?;
+pub(super) struct Fetch<'a> {
+    pub(super) client: &'a AdminClient,
+    /// The folder of this machine's sets.
+    pub(super) folder: &'a Path,
+    /// The time between full sets. `None` if the previous set is never continued.
+    pub(super) full_every: Option<Duration>,
+    pub(super) sharing: Sharing,
+}
 
-    let created = remote::create(client, &BackupRequest { keep: None, ..request })?;
-    let bytes = created.written_bytes.saturating_add(created.linked_bytes);
-    let mut download = Download { client, set: &name, folder: draft.path(), bytes, done: 0 };
-    let fetched = with_progress(|progress| download.all(&created, parent, progress));
-    let fetched = fetched.and_then(|linked_bytes| {
-        draft.publish(&target).with_context(|| format!("creating {}", target.display()))?;
-        Ok(CreatedSet { set: StoredSet { folder: target, manifest: created.manifest }, linked_bytes })
-    });
-    // Also after a failure: a schedule that fails every night must not fill the node's disk.
-    if let Err(error) = client.delete(&format!("/backups/{name}")) {
-        eprintln!("warning: the node still has the set {name}; use `dgt backup delete`: {}", reason(&error));
+/// The unfinished set.
+struct Draft {
+    folder: TempFolder,
+    /// The manifest of the previous set, if its dumps and runs are linked into the folder.
+    base: Option<Manifest>,
+    linked_bytes: u64,
+}
+
+impl Fetch<'_> {
+    /// Creates a set on the node, and moves it here. The request's `keep` applies to this machine's folder.
+    pub(super) fn run(&self, request: BackupRequest) -> Result<CreatedBackup> {
+        let (name, keep) = (request.name.clone(), request.keep);
+        let target = self.folder.join(name.as_str());
+        let _lock = lock(self.folder)?;
+        ensure!(
+            target.symlink_metadata().is_err(),
+            "{}: already exists; choose a new name",
+            target.display()
+        );
+        let (draft, why_full) = match self.full_every.map(|period| self.link_previous(&target, period)) {
+            Some(Ok(draft)) => (draft, None),
+            Some(Err(error)) => (self.empty_draft()?, Some(reason(&error))),
+            None => (self.empty_draft()?, None),
+        };
+        let sharing = if why_full.is_some() { self.sharing.for_new_series() } else { self.sharing };
+        let options = BackupOptions {
+            after: draft.base.as_ref().map(|base| base.block_id),
+            network: draft.base.as_ref().map(|base| base.network_id),
+            full_every: None,
+            trust_linked: sharing == Sharing::Trusted,
+        };
+
+        let mut created = remote::create(self.client, &BackupRequest { keep: None, ..request }, options)?;
+        created.why_full = created.why_full.or(why_full);
+        let fetched = with_progress(|progress| self.receive(draft, &created, &name, progress));
+        // Also after a failure: a schedule that fails every night must not fill the node's disk.
+        if let Err(error) = self.client.delete(&format!("/backups/{name}")) {
+            eprintln!(
+                "warning: the node still has the set {name}; use `dgt backup delete`: {}",
+                reason(&error)
+            );
+        }
+        let fetched = fetched.with_context(|| format!("fetching the set {name}"))?;
+        backup::finish(fetched, created.why_full, keep, created.skipped, created.omitted)
     }
-    let fetched = fetched.with_context(|| format!("fetching the set {name}"))?;
-    backup::finish(fetched, keep, created.skipped, created.omitted)
+
+    fn empty_draft(&self) -> Result<Draft> {
+        let folder = TempFolder::create(&self.folder.join(UNFINISHED))
+            .with_context(|| format!("writing to {}", self.folder.display()))?;
+        Ok(Draft { folder, base: None, linked_bytes: 0 })
+    }
+
+    fn link_previous(&self, target: &Path, full_every: Duration) -> Result<Draft> {
+        let base = backup::previous_set(target, full_every)?;
+        let folder = self.empty_draft()?.folder;
+        let linked_bytes =
+            with_progress(|progress| base.share_ledger(folder.path(), self.sharing, progress))?;
+        Ok(Draft { folder, base: Some(base.manifest), linked_bytes })
+    }
+
+    /// Completes the draft with what the node has created, and publishes it.
+    fn receive(
+        &self,
+        mut draft: Draft,
+        created: &CreatedBackup,
+        name: &SafeName,
+        progress: &mut OnProgress<'_>,
+    ) -> Result<CreatedSet> {
+        let mut missing = created.manifest.clone();
+        let mut bytes = created.written_bytes.saturating_add(created.linked_bytes);
+        let manifest = if missing.is_continuation() {
+            let joined = draft.base.as_ref().and_then(|base| base.continued_by(&missing));
+            joined.context("the node's blocks do not continue the previous set")?
+        } else {
+            if draft.base.is_some() {
+                // The old folder must be gone before the new one takes its name.
+                drop(draft);
+                draft = self.empty_draft()?;
+            }
+            missing.files = self.link_closed(&mut draft, created, progress)?;
+            bytes = bytes.saturating_sub(draft.linked_bytes);
+            created.manifest.clone()
+        };
+
+        let folder = draft.folder.path();
+        let mut download = Download { client: self.client, set: name, folder, bytes, done: 0 };
+        let most_bytes = bytes.saturating_add(draft.linked_bytes);
+        let configuration = created.has_configuration.then_some(StoredSet::CONFIGURATION);
+        for file in missing.names().map(String::as_str).chain(configuration) {
+            download.file(file, most_bytes, progress)?;
+        }
+        check_files(folder, missing, progress)?;
+        StoredSet::configuration_in(folder)?;
+        manifest.write(folder)?;
+
+        let target = self.folder.join(name.as_str());
+        draft.folder.publish(&target).with_context(|| format!("creating {}", target.display()))?;
+        let set = StoredSet { folder: target, manifest };
+        Ok(CreatedSet { set, linked_bytes: draft.linked_bytes, is_incremental: created.is_incremental })
+    }
+
+    /// Shares each dump of a closed file with the newest set that has it. Returns the other dumps.
+    fn link_closed(
+        &self,
+        draft: &mut Draft,
+        created: &CreatedBackup,
+        progress: &mut OnProgress<'_>,
+    ) -> Result<Vec<SetFile>> {
+        let sharing = match self.full_every {
+            None => self.sharing,
+            // Such a node makes a full set every night. Each would take the whole ledger's space if it shared nothing.
+            Some(_) if remote::is_from_older_node(created) => Sharing::Checked,
+            Some(_) => self.sharing.for_new_series(),
+        };
+        let earlier = if sharing == Sharing::Nothing { Vec::new() } else { StoredSet::all_in(self.folder)? };
+        let mut others = Vec::new();
+        for file in &created.manifest.files {
+            let set = earlier.iter().rfind(|set| file.closed.is_some() && set.manifest.files.contains(file));
+            match set.map(|set| set.share_dump(file, draft.folder.path(), sharing, progress)) {
+                Some(Ok(bytes)) => draft.linked_bytes += bytes,
+                None | Some(Err(SetError::NoLink { .. })) => others.push(file.clone()),
+                Some(Err(error)) => {
+                    eprintln!("warning: an earlier set may be damaged, so its file is not shared: {error}");
+                    others.push(file.clone());
+                }
+            }
+        }
+        Ok(others)
+    }
 }
 
 fn lock(parent: &Path) -> Result<File> {
@@ -64,55 +182,15 @@ struct Download<'a> {
     client: &'a AdminClient,
     set: &'a SafeName,
     folder: &'a Path,
-    /// The size of the set, according to the node.
+    /// The size of all files to fetch, if the linked ones are as large as the node's.
     bytes: u64,
     done: u64,
 }
 
 impl Download<'_> {
-    /// Fills the folder and checks it. Returns the size of the files that are linked from other sets in `parent`.
-    fn all(&mut self, set: &CreatedBackup, parent: &Path, progress: &mut OnProgress<'_>) -> Result<u64> {
-        let manifest = &set.manifest;
-        self.file(MANIFEST, progress)?;
-        // Reading it also makes sure that no name leads out of the folder.
-        ensure!(Manifest::read(self.folder)? == *manifest, "the set on the node was replaced meanwhile");
-        let earlier = StoredSet::all_in(parent)?;
-        let mut linked = Vec::new();
-        for file in &manifest.files {
-            match self.link(file, &earlier) {
-                Some(bytes) => linked.push((&file.dump, bytes)),
-                None => self.file(&file.dump, progress)?,
-            }
-        }
-        manifest.private.iter().try_for_each(|private| self.file(&private.dump, progress))?;
-        manifest.runs().iter().try_for_each(|runs| self.file(&runs.file, progress))?;
-        if set.has_configuration {
-            self.file(StoredSet::CONFIGURATION, progress)?;
-        }
-        match check_set(self.folder, progress) {
-            Ok(_) => return Ok(linked.iter().map(|(_, bytes)| bytes).sum()),
-            Err(error) if linked.is_empty() => return Err(error.into()),
-            Err(error) => eprintln!("warning: an earlier set may be damaged, so none is shared: {error}"),
-        }
-        for (name, _) in linked {
-            let path = self.folder.join(name);
-            fs::remove_file(&path).with_context(|| format!("removing {}", path.display()))?;
-            self.file(name, progress)?;
-        }
-        check_set(self.folder, progress)?;
-        Ok(0)
-    }
-
-    /// Shares the dump of a closed file with the newest set that has it, and returns its size.
-    fn link(&self, file: &SetFile, earlier: &[StoredSet]) -> Option<u64> {
-        file.closed?;
-        let set = earlier.iter().rev().find(|set| set.manifest.files.contains(file))?;
-        let original = set.folder.join(&file.dump).canonicalize().ok()?;
-        let bytes = original.metadata().ok()?.len();
-        fs::hard_link(original, self.folder.join(&file.dump)).ok().map(|()| bytes)
-    }
-
-    fn file(&mut self, name: &str, progress: &mut OnProgress<'_>) -> Result<()> {
+    /// Fails if the files so far have more than `most_bytes`.
+    fn file(&mut self, name: &str, most_bytes: u64, progress: &mut OnProgress<'_>) -> Result<()> {
+        // This also makes sure that the name does not lead out of the folder.
         let name: SafeName =
             name.parse().map_err(|rule| anyhow!("the set has a file {name:?}, but {rule}"))?;
         let path = self.folder.join(name.as_str());
@@ -128,14 +206,17 @@ impl Download<'_> {
             }
             offset += part.len() as u64;
             self.done += part.len() as u64;
-            let (done, total) = (self.done, self.bytes);
-            ensure!(
-                done <= total.saturating_add(MANIFEST_BYTES),
-                "the node sends more than the set contains"
-            );
+            ensure!(self.done <= most_bytes, "the node sends more than the set contains");
             file.write_all(&part).with_context(writing)?;
-            let done = done.min(total);
-            progress(SetProgress { action: "fetching", file: name.as_str(), unit: "bytes", done, total })?;
+            // All files are one task, so that its rate tells the time left.
+            let (done, total) = (self.done.min(self.bytes), self.bytes);
+            progress(SetProgress {
+                action: "fetching",
+                file: self.set.as_str(),
+                unit: "bytes",
+                done,
+                total,
+            })?;
         }
     }
 }

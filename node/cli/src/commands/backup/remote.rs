@@ -6,7 +6,7 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::time::Duration;
 
 use anyhow::{Result, anyhow};
-use api::{BackupProgress, BackupRequest, CreatedBackup, SafeName};
+use api::{BackupOptions, BackupProgress, BackupRequest, CreatedBackup, SafeName};
 
 use crate::admin_client::AdminClient;
 use crate::output::printable;
@@ -21,14 +21,23 @@ pub(super) fn name_of(set: &Path) -> Result<SafeName> {
     })
 }
 
-pub(super) fn create(client: &AdminClient, request: &BackupRequest) -> Result<CreatedBackup> {
+pub(super) fn create(
+    client: &AdminClient,
+    request: &BackupRequest,
+    options: BackupOptions,
+) -> Result<CreatedBackup> {
     std::thread::scope(|scope| {
         let (_running, finished) = channel();
         if std::io::stderr().is_terminal() {
             scope.spawn(move || show_progress(client, &finished));
         }
-        client.post("/backups", request)
+        client.post(&format!("/backups{}", options.query()), request)
     })
+}
+
+/// Whether the node made a full set because it does not know the request for an incremental one.
+pub(super) fn is_from_older_node(created: &CreatedBackup) -> bool {
+    !created.is_incremental && created.why_full.is_none()
 }
 
 fn show_progress(client: &AdminClient, finished: &Receiver<()>) {

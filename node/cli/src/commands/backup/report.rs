@@ -13,7 +13,12 @@ use crate::progress::Progress;
 pub(super) fn with_progress<T>(work: impl FnOnce(&mut OnProgress<'_>) -> T) -> T {
     let mut bar = Progress::default();
     let result = work(&mut |progress| {
-        bar.show(&progress.task(), progress.unit, progress.done, Some(progress.total));
+        bar.show(
+            &progress.task(),
+            progress.unit,
+            progress.done,
+            Some(progress.total).filter(|total| *total > 0),
+        );
         Ok(())
     });
     bar.clear();

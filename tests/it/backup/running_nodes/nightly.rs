@@ -1,0 +1,270 @@
+//! `dgt backup create --incremental` and `--trust-linked`: a night reads and writes only what is new.
+
+use std::fs::{self, File, FileTimes};
+use std::io::Write as _;
+use std::os::unix::fs::MetadataExt as _;
+use std::path::{Path, PathBuf};
+use std::time::{Duration, SystemTime};
+
+use tests::admin::{Administered, set_in};
+use tests::faults::mount::Mount;
+use tests::load::batch;
+use tests::node::{Home, Start, names};
+use tests::released::PREVIOUS;
+use tests::testnet::free_ports;
+use tests::user::assert_says;
+use tests::{pairs, stopped};
+
+use super::common::{elsewhere, restore};
+
+const NIGHTLY: &str = "--incremental --trust-linked";
+const INCREMENTAL: &str = "later blocks are in runs";
+
+/// The dumps and runs of a set, overwritten as by a failing disk: their times show nothing.
+struct Rotten(Vec<(PathBuf, Vec<u8>)>);
+
+impl Rotten {
+    fn in_set(set: &Path) -> Self {
+        let shared = names(set).into_iter().filter(|name| name.contains(".dump") || name.ends_with(".run"));
+        let files = Vec::from_iter(shared.map(|name| (set.join(&name), fs::read(set.join(name)).unwrap())));
+        files.iter().for_each(|(path, content)| overwrite(path, &vec![0; content.len()]));
+        Self(files)
+    }
+
+    /// Also repairs the sets that have linked the files. Fails if the file system has recorded a read.
+    fn repair_unread(self) {
+        for (path, content) in self.0 {
+            assert_eq!(path.metadata().unwrap().atime(), 0, "{} was read", path.display());
+            overwrite(&path, &content);
+        }
+    }
+}
+
+fn overwrite(path: &Path, content: &[u8]) {
+    let mut file = File::options().write(true).open(path).unwrap();
+    let modified = file.metadata().unwrap().modified().unwrap();
+    file.write_all(content).unwrap();
+    file.set_times(FileTimes::new().set_modified(modified).set_accessed(SystemTime::UNIX_EPOCH)).unwrap();
+}
+
+fn set_modified(path: &Path, time: SystemTime) {
+    File::options().write(true).open(path).unwrap().set_modified(time).unwrap();
+}
+
+fn manifest_of(set: &Path) -> serde_json::Value {
+    serde_json::from_slice(&fs::read(set.join("manifest.json")).unwrap()).unwrap()
+}
+
+fn fetch(site: &Administered, name: &str) -> String {
+    site.dgt("", &format!("backup create {name} --fetch sets {NIGHTLY}")).ok()
+}
+
+fn with_a_closed_pair() -> Administered {
+    let site = Administered::start_in(Home::new(), &["store.file_mib=1"]);
+    site.node.client().commit(&pairs::filling("large"));
+    site.node.client().commit(&batch("in the next pair"));
+    assert_eq!(pairs::count(&site.home), 2);
+    site
+}
+
+/// The digests of blocks, state and receipts.
+fn digests(home: &Home) -> Vec<String> {
+    let printed = home.on_folder("digest").ok();
+    let shared = printed.lines().filter(|line| !line.contains("consensus") && !line.contains("private"));
+    shared.map(|line| line.split(' ').next().unwrap().to_owned()).collect()
+}
+
+fn assert_restores_to(set: &Path, home: &Home) {
+    let other = elsewhere(home);
+    restore(set, &other).ok();
+    assert_eq!(digests(&other), digests(home), "{}", set.display());
+}
+
+/// Invariant N5.
+#[test]
+fn a_night_reads_no_old_dump_and_restores_to_the_same_digests() {
+    let site = Administered::start();
+    let folders = [site.home.scratch("sets"), set_in(&site.home, ""), site.home.scratch("cold")];
+    let night = |name: &str| {
+        stopped::fill(&site.node, name);
+        [fetch(&site, name), site.dgt("", &format!("backup create {name} {NIGHTLY}")).ok()]
+    };
+    night("monday").iter().for_each(|printed| assert_says(printed, "there is no earlier set"));
+    night("tuesday");
+    site.home.user().ok("mkdir cold; cp -a sets/tuesday cold");
+    let rotten = folders.each_ref().map(|folder| Rotten::in_set(&folder.join("tuesday")));
+    night("last").iter().for_each(|printed| assert_says(printed, INCREMENTAL));
+    site.node.stop();
+    let home = site.home;
+    assert_says(&home.on_folder(&format!("backup create cold/last {NIGHTLY}")).ok(), INCREMENTAL);
+    rotten.into_iter().for_each(Rotten::repair_unread);
+
+    for folder in folders {
+        fs::remove_dir_all(folder.join("tuesday")).unwrap();
+        assert_restores_to(&folder.join("last"), &home);
+    }
+}
+
+#[test]
+fn closed_files_are_linked_unread_but_a_new_series_shares_nothing() {
+    let site = with_a_closed_pair();
+    for (folder, flags) in [(site.home.scratch("sets"), "--fetch sets"), (set_in(&site.home, ""), "")] {
+        let create = |words: &str| site.dgt("", &format!("backup create {words} {flags}")).ok();
+        let links = |set: &str| folder.join(set).join("block-01.lmdb.dump").metadata().unwrap().nlink();
+        create("first");
+        let rotten = Rotten::in_set(&folder.join("first"));
+        create("second --trust-linked");
+        let month_ago = SystemTime::now() - Duration::from_hours(31 * 24);
+        set_modified(&folder.join("second/merkle-01.lmdb.dump"), month_ago);
+        create(&format!("third {NIGHTLY} --full-every 32d"));
+        assert_says(&create(&format!("fourth {NIGHTLY}")), "due for renewal");
+        assert_eq!([links("third"), links("fourth")], [3, 1]);
+        rotten.repair_unread();
+    }
+}
+
+#[test]
+fn a_set_that_cannot_be_continued_is_followed_by_a_full_one() {
+    let site = Administered::start();
+    let path = |name: &str| site.home.scratch("sets").join(name);
+    let is_full_because = |printed: String, reason: &str| {
+        assert_says(&printed, reason);
+        assert_says(&printed, " 0 linked");
+    };
+    stopped::node().0.on_folder(&format!("backup create {}", path("foreign").display())).ok();
+    is_full_because(fetch(&site, "a"), "belongs to another network");
+    fs::remove_file(path("a/block-01.lmdb.dump")).unwrap();
+    is_full_because(fetch(&site, "b"), "the set is incomplete");
+    fs::write(path("b/block-01.lmdb.dump"), "cut short").unwrap();
+    set_modified(&path("b/block-01.lmdb.dump"), SystemTime::now() + Duration::from_secs(1));
+    is_full_because(fetch(&site, "c"), "b/block-01.lmdb.dump");
+    Rotten::in_set(&path("c"));
+    let checked = site.dgt("", "backup create d --fetch sets --incremental").ok();
+    is_full_because(checked, "c/block-01.lmdb.dump");
+
+    stopped::fill(&site.node, "");
+    assert_says(&fetch(&site, "ahead"), INCREMENTAL);
+    site.node.stop();
+    restore(&path("d"), &site.home).ok();
+    let admin = format!("127.0.0.1:{}", free_ports(1));
+    let start = |home: &Home| Start::new(home).arg("--admin").arg(&admin).arg("--trust-vote-store").serve();
+    let site =
+        Administered { node: start(&site.home), home: site.home.clone(), admin: format!("http://{admin}") };
+    is_full_because(fetch(&site, "e"), "not on this node's chain");
+
+    site.node.client().commit(&batch("kept"));
+    let agreed = site.node.client().head();
+    site.node.stop();
+    site.home.on_folder(&agreed.rollback()).ok();
+    let site = Administered { node: start(&site.home), ..site };
+    is_full_because(fetch(&site, "f"), "from before a rollback");
+    site.home.user().ok("dgt backup verify sets/f");
+    assert!(names(&set_in(&site.home, "")).is_empty());
+}
+
+#[test]
+#[ignore = "needs root"]
+fn a_set_that_cannot_be_linked_is_followed_by_a_full_one() {
+    let site = Administered::start();
+    site.dgt("", "backup create first --fetch far").ok();
+    let _other_file_system = Mount::small_disk(&site.home.scratch("sets/first"));
+    site.home.user().ok("cp -a far/first/. sets/first");
+    assert_says(&fetch(&site, "second"), "must support hard links");
+    site.home.user().ok("dgt backup verify sets/second");
+}
+
+#[test]
+fn what_an_interrupted_fetch_leaves_on_the_node_is_no_set_and_is_removed() {
+    let site = Administered::start();
+    fetch(&site, "first");
+    let manifest = manifest_of(&site.home.scratch("sets/first"));
+    let [block, network] = ["block_id", "network_id"].map(|field| manifest[field].as_str().unwrap());
+    let after = format!("after={block}&network={network}");
+    let post = |query: &str, body: &str| site.send(&format!("POST /backups?{query}"), &[], body).status;
+    stopped::fill(&site.node, "");
+    for name in ["again", "abandoned", "in-use"] {
+        assert_eq!(post(&after, &format!(r#"{{"name": "{name}"}}"#)), 200);
+    }
+    let left = set_in(&site.home, "abandoned");
+    assert_eq!(names(&left), ["000000000001.run", "configuration.sealed", "manifest.json"]);
+    assert_says(&restore(&left, &elsewhere(&site.home)).failed(1), "not a whole set");
+    assert_says(&site.dgt("", "backup create x --since abandoned").failed(1), "not a whole set");
+
+    let mut dated = manifest_of(&left);
+    dated["time"] = "2020-01-01T00:00:00Z".into();
+    fs::write(left.join("manifest.json"), dated.to_string()).unwrap();
+    assert_says(&fetch(&site, "again"), INCREMENTAL);
+    assert_says(&site.dgt("", &format!("backup create own --keep 1 {NIGHTLY}")).ok(), "no earlier set");
+    assert_eq!(names(&set_in(&site.home, "")), ["in-use", "own"]);
+
+    let refused = [
+        post(&after, r#"{"name": "x", "keep": 1}"#),
+        post(&after, r#"{"name": "x", "since": "own"}"#),
+        post(&format!("after={block}"), r#"{"name": "x"}"#),
+        post("full_every=soon", r#"{"name": "x"}"#),
+    ];
+    assert_eq!(refused, [400; 4]);
+    site.dgt("", "backup create x --full-every 1d").failed(2);
+}
+
+#[test]
+fn each_fetched_set_has_the_private_values_of_its_own_night() {
+    let home = Home::new();
+    home.user().ok("dgt keygen m --key-dir .");
+    let member = format!("private.member={}", home.user().read("m.pub").trim());
+    let site = Administered::start_in(home, &[&member]);
+    let (user, token) = (site.node.operator(), site.add("cron", "backup"));
+    let night = |words: &str| site.dgt(&token, &format!("backup create {words} --fetch sets {NIGHTLY}")).ok();
+    user.ok("dgt member set m --key m.priv --node c1-1
+             dgt container create deals 'id LONG PRIMARY KEY, note STRING PRIVATE' --key m.priv");
+    night("monday");
+    user.ok("dgt container put deals id=1 note=on-tuesday --key m.priv");
+    assert_says(&night("tuesday"), INCREMENTAL);
+    assert!(!night("public --no-private").contains("private-01"));
+    assert_eq!(user.ok("stat -c '%a %h' sets/*/private*"), "600 1\n600 1\n");
+
+    let other = elsewhere(&site.home);
+    other
+        .on_folder(&format!("backup restore --private set {}", site.home.scratch("sets/tuesday").display()))
+        .ok();
+    other.user().ok("grep -q on-tuesday c1/dgt1/data/private-01.lmdb");
+}
+
+#[test]
+#[ignore = "needs the previous release"]
+fn the_previous_release_makes_full_sets_instead_and_restores_incremental_ones() {
+    let (home, admin) = (Home::new(), format!("127.0.0.1:{}", free_ports(1)));
+    let node = Start::under(&home, &PREVIOUS.instead()).arg("--admin").arg(&admin).serve();
+    let site = Administered { node, home, admin: format!("http://{admin}") };
+    fetch(&site, "monday");
+    stopped::fill(&site.node, "a");
+    let ran = site.dgt("", &format!("backup create tuesday --fetch sets {NIGHTLY}"));
+    assert_says(&ran.stderr, "too old for --incremental");
+    ran.ok();
+    site.node.stop();
+
+    let site = Administered::start_in(site.home, &[]);
+    for name in ["wednesday", "thursday"] {
+        stopped::fill(&site.node, name);
+        assert_says(&fetch(&site, name), INCREMENTAL);
+    }
+    let released = site.home.user().using(&PREVIOUS.dgt());
+    released.ok(&format!("dgt backup create by-the-release --fetch far --url {}", site.admin));
+    site.node.stop();
+    let other = elsewhere(&site.home);
+    released.ok(&format!("dgt backup restore sets/thursday --home {}", other.path().display()));
+    assert_eq!(digests(&other), digests(&site.home));
+}
+
+#[test]
+fn the_largest_open_file_is_dumped_last() {
+    let site = Administered::start();
+    site.node.client().commit(&pairs::filling("first"));
+    site.node.client().commit(&pairs::filling("second"));
+    site.dgt("", "backup create set").ok();
+    let set = set_in(&site.home, "set");
+    let dumps = names(&set).into_iter().filter(|name| name.ends_with(".dump"));
+    let dumps = Vec::from_iter(dumps.map(|name| set.join(name).metadata().unwrap()));
+    let largest = dumps.iter().max_by_key(|dump| dump.len()).unwrap();
+    assert!(dumps.iter().all(|dump| dump.modified().unwrap() <= largest.modified().unwrap()));
+}
