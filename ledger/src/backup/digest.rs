@@ -1,16 +1,22 @@
 //! The digest of a file's records. It equals the output of `mdb_dump -n FILE | sed '1,/HEADER=END/d' | sha256sum`. A
 //! store has the same digest whether it is kept in one file or split across several.
 
-use std::path::Path;
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
 
 use ledger_types::{AddressPrefix, Hash};
 use sha2::{Digest as _, Sha256};
 
 use super::dump::{DATA_END, push_hex_line};
+use super::page_walk;
+use super::progress::{Advance, OnAdvance};
+use super::read_ahead::{ReadAhead, for_each_merged};
+use super::state_record::StateRecord;
+use crate::memory;
 use crate::place::Head;
-use crate::state::{StateQuery, presence};
+use crate::state::{NodeCache, StateQuery, Top, presence, tree};
 use crate::state_file::StateView;
-use crate::store::{File, FileKind, FileName, KeyValue, NumberedStore, StoreError, pages, schema};
+use crate::store::{Access, File, FileKind, FileName, KeyValue, NumberedStore, StoreError, schema, seal};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct FileDigest {
@@ -19,26 +25,24 @@ pub struct FileDigest {
     pub records: u64,
 }
 
-/// Computes the digest of a file's records. The only file written is LMDB's lock file, which is removed afterwards.
+/// [`Digester::file`] without progress.
 pub fn digest(path: &Path) -> Result<FileDigest, StoreError> {
-    // Check the pages first, because reading a damaged one could crash LMDB.
-    pages::check_structure(path)?;
-    let mut hasher = RecordHasher::default();
-    File::open_existing(path)?.read()?.for_each_stored(&[], |key, stored| {
-        hasher.add((key, stored));
-        Ok::<_, StoreError>(())
-    })?;
-    Ok(hasher.finish())
+    Digester::new(&mut |_| {}).file(path)
 }
 
-/// Computes the digest of a store, across all its files. The caller must hold the directory's lock.
+/// [`Digester::store`] without progress.
 pub fn digest_store(directory: &Path, kind: FileKind) -> Result<FileDigest, StoreError> {
-    if !(kind.is_numbered() && FileName::has_later_pairs(directory)) {
-        return digest(&FileName::first(kind).path_in(directory));
-    }
-    let mut hasher = RecordHasher::default();
-    open_numbered(directory, kind)?.for_each_merged(&[], |record| hasher.add(record), |_, _| Ok(()))?;
-    Ok(hasher.finish())
+    Digester::new(&mut |_| {}).store(directory, kind)
+}
+
+/// [`Digester::store_from`] without progress.
+pub fn digest_from(directory: &Path, kind: FileKind, from: u64) -> Result<FileDigest, StoreError> {
+    Digester::new(&mut |_| {}).store_from(directory, kind, from)
+}
+
+/// [`Digester::state`] without progress.
+pub fn digest_state(directory: &Path) -> Result<FileDigest, StoreError> {
+    Digester::new(&mut |_| {}).state(directory)
 }
 
 /// Whether the folder has an id store that is equal on all nodes. Before protocol 3, a node may still be computing it.
@@ -51,68 +55,154 @@ pub fn has_settled_ids(directory: &Path) -> Result<bool, StoreError> {
         && schema::format_of(&File::open_existing(&blocks)?.read()?)? >= schema::IDS_FORMAT_VERSION)
 }
 
-/// The digest of the blocks, or of their receipts, from a height on. It is equal on all nodes that have these blocks,
-/// whatever their bases. The caller must hold the directory's lock.
-pub fn digest_from(directory: &Path, kind: FileKind, from: u64) -> Result<FileDigest, StoreError> {
-    let store = open_numbered(directory, kind)?;
-    if let Some(base) = store.base_over(from) {
-        return Err(base.pruned(from));
+/// Computes digests. Its user must hold the lock of each folder from the first digest to the last. The only files
+/// written are LMDB's lock files, which are removed afterwards.
+pub struct Digester<'a> {
+    progress: &'a mut OnAdvance<'a>,
+    /// The folders whose block stores have had their pages checked. The receipts cannot be opened without them.
+    checked_blocks: BTreeSet<PathBuf>,
+}
+
+impl<'a> Digester<'a> {
+    pub fn new(progress: &'a mut OnAdvance<'a>) -> Self {
+        Self { progress, checked_blocks: BTreeSet::new() }
     }
-    let mut hasher = RecordHasher::default();
-    for height in from..store.next_height()? {
-        let prefix = if kind == FileKind::Block {
-            schema::block_by_height(height)
-        } else {
-            schema::receipts_of(height)
-        };
-        store.at(height).read()?.for_each_stored(&prefix, |key, stored| {
+
+    /// The digest of a file's records.
+    pub fn file(&mut self, path: &Path) -> Result<FileDigest, StoreError> {
+        let mut hasher = RecordHasher::default();
+        page_walk::for_each_stored(path, "hashing", self.progress, |key, stored| {
             hasher.add((key, stored));
             Ok::<_, StoreError>(())
         })?;
+        Ok(hasher.finish())
     }
-    Ok(hasher.finish())
+
+    /// The digest of a store, across all its files.
+    pub fn store(&mut self, directory: &Path, kind: FileKind) -> Result<FileDigest, StoreError> {
+        if !(kind.is_numbered() && FileName::has_later_pairs(directory)) {
+            return self.file(&FileName::first(kind).path_in(directory));
+        }
+        let store = self.open_numbered(directory, kind)?;
+        let total = store.iter().map(|it| it.file.read()?.len()).sum::<Result<u64, StoreError>>()?;
+        let task = hashing(kind);
+        let mut hasher = RecordHasher::default();
+        let add = |record: KeyValue<'_>| {
+            hasher.add(record);
+            (self.progress)(Advance { task, unit: "records", done: hasher.records, total });
+        };
+        for_each_merged(&store, &[], add, |_, _| Ok(()))?;
+        Ok(hasher.finish())
+    }
+
+    /// The digest of the blocks, or of their receipts, from a height on. It is equal on all nodes that have these
+    /// blocks, whatever their bases.
+    pub fn store_from(
+        &mut self,
+        directory: &Path,
+        kind: FileKind,
+        from: u64,
+    ) -> Result<FileDigest, StoreError> {
+        let store = self.open_numbered(directory, kind)?;
+        if let Some(base) = store.base_over(from) {
+            return Err(base.pruned(from));
+        }
+        let mut hasher = RecordHasher::default();
+        let (task, end) = (hashing(kind), store.next_height()?);
+        for height in from..end {
+            let prefix = if kind == FileKind::Block {
+                schema::block_by_height(height)
+            } else {
+                schema::receipts_of(height)
+            };
+            store.at(height).read()?.for_each_stored(&prefix, |key, stored| {
+                hasher.add((key, stored));
+                Ok::<_, StoreError>(())
+            })?;
+            (self.progress)(Advance { task, unit: "blocks", done: height + 1 - from, total: end - from });
+        }
+        Ok(hasher.finish())
+    }
+
+    /// The digest of the newest state's addresses and values. It is equal on all nodes at that height, even if their
+    /// state stores differ.
+    pub fn state(&mut self, directory: &Path) -> Result<FileDigest, StoreError> {
+        const PAGE: usize = 1_000;
+        let path = FileName::first(FileKind::Merkle).path_in(directory);
+        let nodes = NodeCache::within(memory::limit_bytes());
+        let total = self.check_state(&path, &nodes)?;
+        let file = File::open_existing_for(&path, Access::Random)?;
+        let head = Head::of(&file)?.ok_or_else(|| StoreError::damaged(file.name(), "head", "missing"))?;
+        let view = file.read()?;
+        // The fewest levels, because the memory is of more use to `nodes`.
+        let top = Top::within(Some(0));
+        let state = StateView::with_top(&view, &top);
+        let source = nodes.over(&state);
+        let mut ahead = ReadAhead::of(&file);
+        let mut hasher = RecordHasher::default();
+        let mut query = StateQuery {
+            prefix: AddressPrefix::ALL,
+            height: head.height,
+            start: None,
+            reverse: false,
+            limit: PAGE + 1,
+        };
+        loop {
+            let addresses = presence::range(&state, &query).map_err(|error| state.fault(error))?;
+            for address in addresses.iter().take(PAGE) {
+                ahead.reach(&schema::state_presence(&presence::key(address, 0)));
+                let leaf = tree::leaf(&source, head.height, address).map_err(|error| state.fault(error))?;
+                let missing = || StoreError::damaged(file.name(), format!("value at {address}"), "missing");
+                let value = state.value_of(address, &leaf.ok_or_else(missing)?);
+                hasher.add((&address.0, &value.map_err(|error| state.fault(error))?));
+            }
+            (self.progress)(Advance {
+                task: "hashing the state",
+                unit: "values",
+                done: hasher.records,
+                total,
+            });
+            query.start = addresses.get(PAGE).copied();
+            if query.start.is_none() {
+                return Ok(hasher.finish());
+            }
+        }
+    }
+
+    /// Checks the pages of the state store. The same pass brings the newest tree into `nodes`, and counts the addresses
+    /// that have a value.
+    fn check_state(&mut self, path: &Path, nodes: &NodeCache) -> Result<u64, StoreError> {
+        let (mut gained, mut lost) = (0u64, 0u64);
+        page_walk::for_each_stored(path, "checking", self.progress, |key, stored| {
+            if key.starts_with(&[schema::STATE_PRESENCE]) {
+                gained += u64::from(stored.starts_with(&presence::encode(true)));
+                lost += u64::from(stored.starts_with(&presence::encode(false)));
+            } else if let Some(StateRecord::Node(node)) = StateRecord::of(key)
+                && let Some(record) = seal::open(key, stored)
+            {
+                nodes.put(&node, record);
+            }
+            Ok::<_, StoreError>(())
+        })?;
+        Ok(gained.saturating_sub(lost))
+    }
+
+    fn open_numbered(&mut self, directory: &Path, kind: FileKind) -> Result<NumberedStore, StoreError> {
+        if !self.checked_blocks.contains(directory) {
+            page_walk::check_store(directory, FileKind::Block, self.progress)?;
+            self.checked_blocks.insert(directory.to_owned());
+        }
+        let mut store = NumberedStore::open_blocks(directory, &File::open_existing)?;
+        if kind == FileKind::Receipts {
+            page_walk::check_store(directory, kind, self.progress)?;
+            store = NumberedStore::open_receipts(&store, &File::open_existing)?;
+        }
+        Ok(store)
+    }
 }
 
-/// The digest of the newest state's addresses and values. It is equal on all nodes at that height, even if their state
-/// stores differ. The caller must hold the directory's lock.
-pub fn digest_state(directory: &Path) -> Result<FileDigest, StoreError> {
-    const PAGE: usize = 1_000;
-    let path = FileName::first(FileKind::Merkle).path_in(directory);
-    pages::check_structure(&path)?;
-    let file = File::open_existing(&path)?;
-    let head = Head::of(&file)?.ok_or_else(|| StoreError::damaged(file.name(), "head", "missing"))?;
-    let view = file.read()?;
-    let state = StateView::new(&view);
-    let mut hasher = RecordHasher::default();
-    let mut query = StateQuery {
-        prefix: AddressPrefix::ALL,
-        height: head.height,
-        start: None,
-        reverse: false,
-        limit: PAGE + 1,
-    };
-    loop {
-        let addresses = presence::range(&state, &query).map_err(|error| state.fault(error))?;
-        for address in addresses.iter().take(PAGE) {
-            let value = state.value(address, head.height).map_err(|error| state.fault(error))?;
-            let missing = || StoreError::damaged(file.name(), format!("value at {address}"), "missing");
-            hasher.add((&address.0, &value.ok_or_else(missing)?));
-        }
-        query.start = addresses.get(PAGE).copied();
-        if query.start.is_none() {
-            return Ok(hasher.finish());
-        }
-    }
-}
-
-fn open_numbered(directory: &Path, kind: FileKind) -> Result<NumberedStore, StoreError> {
-    pages::check_stores(directory, &[FileKind::Block])?;
-    let mut store = NumberedStore::open_blocks(directory, &File::open_existing)?;
-    if kind == FileKind::Receipts {
-        pages::check_stores(directory, &[kind])?;
-        store = NumberedStore::open_receipts(&store, &File::open_existing)?;
-    }
-    Ok(store)
+fn hashing(kind: FileKind) -> &'static str {
+    if kind == FileKind::Block { "hashing the blocks" } else { "hashing the receipts" }
 }
 
 #[derive(Default)]

@@ -9,11 +9,12 @@ use parking_lot::RwLock;
 use super::{LedgerError, open_id_log};
 use crate::ids::IdStore;
 use crate::index::Recent;
+use crate::memory;
 use crate::place::Head;
 use crate::reader::{CommittedStores, Reader};
 use crate::snapshot::Marker;
 use crate::state::{Gaps, Top};
-use crate::store::{File, FileKind, FileLock, NumberedStore, StoreError, pages, schema};
+use crate::store::{Access, File, FileKind, FileLock, NumberedStore, StoreError, pages, schema};
 
 impl Reader {
     /// Opens the data directory of a stopped node. Writes nothing and performs no crash recovery, so it fails if the
@@ -28,7 +29,7 @@ impl Reader {
         )?;
         let block = NumberedStore::open_blocks(directory, &File::open_existing)?;
         let receipts = NumberedStore::open_receipts(&block, &File::open_existing)?;
-        let merkle = File::open_existing(&directory.join(FileKind::Merkle.file_name()))?;
+        let merkle = File::open_existing_for(&directory.join(FileKind::Merkle.file_name()), Access::Random)?;
         for (file, kind) in [
             (block.newest(), FileKind::Block),
             (receipts.newest(), FileKind::Receipts),
@@ -69,7 +70,7 @@ impl Reader {
             head: RwLock::new(Some(head)),
             epoch: RwLock::default(),
             recent,
-            top: Top::default(),
+            top: Top::within(memory::limit_bytes()),
             gaps: Gaps::default(),
             _lock: lock,
         };

@@ -208,6 +208,36 @@ pub(crate) fn whole(source: &dyn NodeSource, version: u64) -> Result<Whole, Stat
     Ok(found)
 }
 
+/// What a tree node refers to.
+pub(crate) enum Link {
+    Leaf(Leaf),
+    /// The key of a child branch, and the hash that it must have.
+    Branch(NodeKey, Hash),
+}
+
+/// Checks a record against its key, visits what it refers to, and returns its hash. With this, a tree can be checked
+/// in the order in which its nodes are stored.
+pub(crate) fn for_each_link(
+    key: &NodeKey,
+    record: &[u8],
+    mut visit: impl FnMut(Link),
+) -> Result<Hash, StateError> {
+    let node = TreeNode::decode(key, record)?;
+    match &node {
+        TreeNode::Empty => {}
+        TreeNode::Leaf(leaf) => visit(Link::Leaf(*leaf)),
+        TreeNode::Branch(branch) => {
+            for (nibble, child) in branch.iter() {
+                visit(match child {
+                    Child::Leaf(leaf, _) => Link::Leaf(leaf),
+                    Child::Branch(version, hash) => Link::Branch(key.child(version, nibble), hash),
+                });
+            }
+        }
+    }
+    Ok(node.hash())
+}
+
 #[cfg(test)]
 mod tests {
     use std::collections::{BTreeMap, BTreeSet};

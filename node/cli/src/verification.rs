@@ -35,8 +35,12 @@ pub(super) fn verify_files(
     let mut progress = Progress::default();
     let checked = verify(&options, &mut |step, done, all| match step {
         VerifyStep::Pages => progress.show("pages", "MiB", done >> 20, Some(all >> 20)),
+        VerifyStep::OldestState => progress.show("oldest state", "records", done, Some(all)),
         VerifyStep::Records => progress.show("records", "blocks", done, Some(all)),
+        VerifyStep::Index => progress.show("index", "records", done, Some(all)),
+        VerifyStep::Presence => progress.show("addresses", "records", done, Some(all)),
         VerifyStep::Ids => progress.show("ids", "blocks", done, Some(all)),
+        VerifyStep::Votes => progress.show("votes", "records", done, Some(all)),
         VerifyStep::Execution => progress.show("execution", "blocks", done, Some(all)),
     });
     progress.clear();

@@ -29,6 +29,6 @@ pub use merge::{Existing, merge};
 pub use open::open_dump;
 pub use read::{DumpReader, MAX_VALUE_BYTES};
 pub use text::Encoding;
-pub use write::{dump, write_held_dump};
+pub use write::{dump, dump_with_progress, write_held_dump};
 
 pub(super) use text::{DATA_END, push_hex_line};

@@ -8,7 +8,9 @@ use flate2::write::GzEncoder;
 
 use super::DumpError;
 use super::text::{DATA_END, Encoding, HEADER_END};
-use crate::store::{File, FileStats, HeldFile, KeyValue, pages, seal};
+use crate::backup::page_walk;
+use crate::backup::progress::{Advance, OnAdvance};
+use crate::store::{File, FileStats, HeldFile, KeyValue, seal};
 
 const BUFFER_BYTES: usize = 256 << 10;
 
@@ -21,20 +23,35 @@ pub fn dump(
     out: &mut dyn Write,
     progress: &mut dyn FnMut(u64, u64),
 ) -> Result<u64, DumpError> {
-    // Check the pages first, because reading a damaged one could crash LMDB.
-    pages::check_structure(path)?;
-    write_dump(&File::open_existing(path)?, encoding, out, progress)
+    page_walk::check(path, &mut |_| {})?;
+    dump_checked(path, encoding, out, progress)
 }
 
-/// Like [`dump`], for an open file.
-fn write_dump(
-    file: &File,
+/// Like [`dump`], but also reports the check of the pages that precedes the output.
+pub fn dump_with_progress(
+    path: &Path,
+    encoding: Encoding,
+    out: &mut dyn Write,
+    progress: &mut OnAdvance<'_>,
+) -> Result<u64, DumpError> {
+    page_walk::check(path, progress)?;
+    dump_checked(path, encoding, out, &mut |done, total| {
+        progress(Advance { task: "dump", unit: "records", done, total });
+    })
+}
+
+/// The pages must have been checked in a pass of their own. A dump that broke off at a damaged page would be loaded by
+/// `mdb_load` as if it were whole.
+fn dump_checked(
+    path: &Path,
     encoding: Encoding,
     out: &mut dyn Write,
     progress: &mut dyn FnMut(u64, u64),
 ) -> Result<u64, DumpError> {
+    let file = File::open_existing(path)?;
+    // While this snapshot is open, a stock tool that writes to the file overwrites none of the pages.
     let view = file.read()?;
-    let for_each = &|visit: VisitRecord<'_>| view.for_each_stored(&[], visit);
+    let for_each = &|visit: VisitRecord<'_>| page_walk::for_each_stored(path, "dumping", &mut |_| {}, visit);
     encode(&DumpSource { name: file.name(), stats: view.stats()?, for_each }, encoding, out, progress)
 }
 

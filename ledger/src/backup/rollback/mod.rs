@@ -22,6 +22,8 @@ use std::path::Path;
 use bytes::Bytes;
 use ledger_types::{BlockHeader, Epoch, Lineage, NetworkId, PublicKey, Rollback};
 
+use super::page_walk;
+use super::progress::OnAdvance;
 use crate::chain::{LedgerError, open_id_log};
 use crate::ids::IdLog;
 use crate::place::Head;
@@ -29,7 +31,7 @@ use crate::snapshot::Marker;
 use crate::state_file;
 use crate::store::{
     ConsensusFile, Durability, File, FileKind, FileLock, FileOptions, NumberedStore, StoreError, Writer,
-    epochs, lineage, pages, schema,
+    epochs, lineage, schema,
 };
 
 const PAST_ALL_HORIZONS: &str = "If there is no such node, a replica of the archive takes its place \
@@ -82,10 +84,20 @@ impl Rollbacks {
     /// Opens the files of a data directory, with memory maps of `map_bytes`. `network` is the lineage in the network
     /// file.
     pub fn open(directory: &Path, map_bytes: usize, network: &Lineage) -> Result<Self, LedgerError> {
+        Self::open_with_progress(directory, map_bytes, network, &mut |_| {})
+    }
+
+    /// Like [`Self::open`], and reports the check of the files' pages.
+    pub fn open_with_progress(
+        directory: &Path,
+        map_bytes: usize,
+        network: &Lineage,
+        progress: &mut OnAdvance<'_>,
+    ) -> Result<Self, LedgerError> {
         let lock = FileLock::take(&directory.join("node.lock"))?;
         Marker::refuse(directory)?;
         // Check the pages first, because reading a damaged one could crash LMDB.
-        pages::check_stores(directory, &FileKind::ALL)?;
+        FileKind::ALL.into_iter().try_for_each(|kind| page_walk::check_store(directory, kind, progress))?;
         let options = FileOptions { durability: Durability::EveryCommit, map_bytes, must_exist: true };
         let open = |path: &Path| File::open(path, options);
         let block = NumberedStore::open_blocks(directory, &open)?;

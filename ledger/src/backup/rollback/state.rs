@@ -63,7 +63,8 @@ pub(super) fn truncate(file: &File, to: &Head, network_id: NetworkId) -> Result<
         return writer.commit();
     }
     delete_table_from(&view, &mut writer, &schema::state_version(to.height.saturating_add(1)))?;
-    view.for_each(&[schema::STATE_PRESENCE], |key, _| {
+    // The scan sees the records as they were before this transaction.
+    file.scan(&[schema::STATE_PRESENCE][..]..&[schema::STATE_VERSION], |key, _| {
         let parsed = presence::parse_key(&key[1..]);
         let (_, version) = parsed.map_err(|error| state_file::store_error(file.name(), &error))?;
         if version > to.height { writer.delete(key).map(drop) } else { Ok(()) }

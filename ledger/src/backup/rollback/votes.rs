@@ -4,6 +4,7 @@
 use ledger_types::BlockHeader;
 
 use super::Votes;
+use crate::backup::read_ahead::ReadAhead;
 use crate::store::{ConsensusFile, RecordChange, StoreError, schema};
 
 /// Returns the records to delete and the initial records to write. Damaged records are deleted too: a damaged proof is
@@ -14,7 +15,9 @@ pub(super) fn changes(
     votes: &dyn Votes,
 ) -> Result<Vec<RecordChange>, StoreError> {
     let mut changes = Vec::new();
+    let mut ahead = ReadAhead::of(file.file());
     file.file().read()?.for_each_stored(&[], |key, _| {
+        ahead.reach(key);
         let outlives = || match file.get(key) {
             Ok(record) => Ok(record.is_some_and(|record| votes.outlives(key, record, last))),
             Err(StoreError::Damaged { .. }) => Ok(false),

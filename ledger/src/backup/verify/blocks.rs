@@ -3,8 +3,9 @@
 use data_encoding::HEXLOWER;
 use ledger_types::{Block, BlockHeader, BlockId, Entry, Epoch, Lineage};
 
-use super::audit::Audit;
+use super::audit::{Audit, Scattered};
 use super::epochs::EpochCheck;
+use crate::backup::read_ahead::for_each_merged;
 use crate::chain::GenesisBlock;
 use crate::index::{ChainPosition as _, Id, written_at};
 use crate::place::{BatchPlace, Head, TransactionPlace};
@@ -26,9 +27,13 @@ pub(super) struct BlockCheck<'a> {
 }
 
 impl<'a> BlockCheck<'a> {
-    pub(super) fn new(store: &'a NumberedStore, lineage: &'a Lineage) -> Result<Self, StoreError> {
+    pub(super) fn new(
+        store: &'a NumberedStore,
+        lineage: &'a Lineage,
+        scattered: Scattered,
+    ) -> Result<Self, StoreError> {
         let audits = store.iter().map(|numbered| audit_with_rollbacks(&numbered.file, lineage));
-        let audits = audits.collect::<Result<_, _>>()?;
+        let audits = audits.map(|audit| audit.map(|it| it.with(scattered))).collect::<Result<_, _>>()?;
         let head = store.last().head()?;
         let indexed = first_with_ids_hash(store, head.height)?;
         let mut check = Self {
@@ -116,7 +121,7 @@ impl<'a> BlockCheck<'a> {
         let height = block.header.height;
         let key = schema::height_by_block(id);
         self.audits[self.store.index_at(height)]
-            .expect(&key, &height.to_be_bytes(), || format!("height of block {id}"))?;
+            .expect_scattered(&key, &height.to_be_bytes(), || format!("height of block {id}"))?;
         for (place, batch) in BatchPlace::all(block) {
             let name = || format!("position of batch {}", batch.id);
             self.expect_place(&batch.id, &place, name)?;
@@ -142,7 +147,7 @@ impl<'a> BlockCheck<'a> {
         if written >= self.indexed {
             return Ok(());
         }
-        self.audits[self.store.index_at(written)].expect(&id.key(), place.stored().as_ref(), name)
+        self.audits[self.store.index_at(written)].expect_scattered(&id.key(), place.stored().as_ref(), name)
     }
 
     /// Checks that block 0 was created from `genesis`. The block's state root and receipts root are checked only when
@@ -161,6 +166,26 @@ impl<'a> BlockCheck<'a> {
         } else {
             Err(self.audits[0].damaged("block 0".to_owned(), "not created from this network's genesis"))
         }
+    }
+
+    /// Whether the stored index has the sum of the one that the blocks produce. Call it after checking the head block.
+    /// `progress` gets the number of records that were read, and the expected total.
+    pub(super) fn settle_index(&mut self, progress: &mut dyn FnMut(u64, u64)) -> Result<bool, StoreError> {
+        let tags = FileKind::Block.id_tags();
+        let all: u64 = self.audits.iter().flat_map(|audit| tags.iter().map(|tag| audit.counted(*tag))).sum();
+        let mut done = 0;
+        for audit in &mut self.audits {
+            let file = audit.file();
+            for tag in tags {
+                file.scan(&[*tag][..]..&[*tag + 1], |key, value| {
+                    audit.settle(key, value);
+                    done += 1;
+                    progress(done, all);
+                    Ok::<_, StoreError>(())
+                })?;
+            }
+        }
+        Ok(self.audits.iter().all(Audit::is_settled))
     }
 
     /// Completes the check and returns all epochs except epoch 0. Call it after checking the head block.
@@ -200,7 +225,7 @@ fn first_with_ids_hash(store: &NumberedStore, head: u64) -> Result<u64, StoreErr
 
 /// Checks that no id is indexed in two files. Other checks catch an id that was committed twice within one file,
 /// because its index record is wrong for one of the two occurrences. Across two files, however, each file could have a
-/// correct record.
+/// correct record. A block's id cannot occur twice, because it covers the block's height.
 fn check_ids_are_unique(store: &NumberedStore) -> Result<(), StoreError> {
     if store.count() == 1 {
         return Ok(());
@@ -208,7 +233,8 @@ fn check_ids_are_unique(store: &NumberedStore) -> Result<(), StoreError> {
     let twice = |key: &[u8], file: &File| {
         Err(StoreError::damaged(file.name(), HEXLOWER.encode(key), "this id also appears in a later file"))
     };
-    FileKind::Block.id_tags().iter().try_for_each(|tag| store.for_each_merged(&[*tag], |_| {}, twice))
+    let tags = [schema::BATCH_PLACE, schema::TRANSACTION_PLACE, schema::CONTENT_PLACE];
+    tags.iter().try_for_each(|tag| for_each_merged(store, &[*tag], |_| {}, twice))
 }
 
 fn entries_root(entries: &[Entry]) -> ledger_types::Hash {

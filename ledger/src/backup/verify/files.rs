@@ -12,10 +12,15 @@ use crate::chain::{
 use crate::execute::{ParentView, protocol_after};
 use crate::ids::{IdLog, IdStore};
 use crate::index::Recent;
+use crate::memory;
 use crate::place::Head;
 use crate::reader::{CommittedStores, Reader};
 use crate::snapshot::Marker;
-use crate::store::{ConsensusFile, File, FileKind, FileLock, StoreError, pages};
+use crate::state::Top;
+use crate::store::{Access, ConsensusFile, File, FileKind, FileLock, StoreError, pages};
+
+/// Without a pool and clients, all cached levels of the state's tree fit into far less memory than a node needs.
+const MEMORY_FOR_ALL_LEVELS_BYTES: u64 = 400 << 20;
 
 pub(in crate::backup) struct Files {
     pub(in crate::backup) lineage: Lineage,
@@ -34,10 +39,11 @@ impl Files {
         expected: Option<&Lineage>,
     ) -> Result<Self, LedgerError> {
         let FoundStores { lineage, block, receipts, merkle, consensus } =
-            FoundStores::open(directory, expected, &|path, _| open_filled(path))?;
+            FoundStores::open(directory, expected, &open_filled)?;
         let head = RwLock::new(Head::of(block.newest())?);
         let ids = open_id_log(directory, &block)?;
-        let (recent, top, gaps) = Default::default();
+        let (recent, gaps) = Default::default();
+        let top = Top::within(memory::limit_bytes().filter(|bytes| *bytes < MEMORY_FOR_ALL_LEVELS_BYTES));
         let committed = Arc::new(CommittedStores {
             ids: None,
             epoch: RwLock::default(),
@@ -114,9 +120,11 @@ pub(super) fn lock_ledger(directory: &Path) -> Result<FileLock, LedgerError> {
 }
 
 /// Refuses an empty file, which would be mistaken for a new one and written to.
-fn open_filled(path: &Path) -> Result<File, StoreError> {
+fn open_filled(path: &Path, kind: FileKind) -> Result<File, StoreError> {
     pages::check_length(path)?;
-    let file = File::open_existing(path)?;
+    // Heights are read ahead by their keys. The old nodes and values that they refer to have no useful neighbours.
+    let access = if kind == FileKind::Merkle { Access::Random } else { Access::Sequential };
+    let file = File::open_existing_for(path, access)?;
     if file.read()?.is_empty()? {
         return Err(StoreError::damaged(file.name(), "meta", "the file has no records"));
     }

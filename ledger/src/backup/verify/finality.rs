@@ -4,6 +4,7 @@ use bytes::Bytes;
 use ledger_types::{BlockId, Epoch};
 
 use super::files::Files;
+use crate::backup::read_ahead::ReadAhead;
 use crate::reader::Reader;
 use crate::store::{StoreError, schema};
 
@@ -55,10 +56,12 @@ pub(super) struct FinalityCheck {
 }
 
 /// Checks every record of the vote store. Without a [`CertificateCheck`], checks only the records' checksums (seals).
+/// Calls `progress` with the number of records that are done, and the total.
 pub(super) fn check(
     files: &Files,
     chain: &CheckedChain,
     certificates: Option<&dyn CertificateCheck>,
+    progress: &mut dyn FnMut(u64, u64),
 ) -> Result<FinalityCheck, StoreError> {
     let Files { consensus, committed, lineage, .. } = files;
     let head = chain.height;
@@ -71,7 +74,13 @@ pub(super) fn check(
     let agreed = lineage.origin().map(|origin| origin.height).filter(|height| *height <= head);
     let mut unproven = chain.epochs.iter().skip_while(|epoch| Some(epoch.height) <= agreed).peekable();
     let mut finality = FinalityCheck::default();
-    file.read()?.for_each(&[], |key, _| {
+    let view = file.read()?;
+    let (mut done, all) = (0, view.len()?);
+    let mut ahead = ReadAhead::of(file);
+    view.for_each(&[], |key, _| {
+        ahead.reach(key);
+        done += 1;
+        progress(done, all);
         if key == schema::META {
             return Ok(());
         }
@@ -84,7 +93,7 @@ pub(super) fn check(
             return Err(damaged(format!("it finalizes only height {}", found.block_height)));
         }
         // Blocks above the head are not in the block store yet: the node writes them at its next start.
-        if found.block_height <= head && reader.height_of(&found.block)? != Some(found.block_height) {
+        if found.block_height <= head && !is_in_chain(&reader, &found)? {
             return Err(damaged(format!(
                 "it finalizes a block other than the one stored at height {}",
                 found.block_height
@@ -106,4 +115,13 @@ pub(super) fn check(
         Ok::<_, StoreError>(())
     })?;
     Ok(finality)
+}
+
+/// Finalizations ascend, so reading the blocks by height is sequential, unlike looking up their ids. Below a base, only
+/// the id log knows a block.
+fn is_in_chain(reader: &Reader, found: &Finalized) -> Result<bool, StoreError> {
+    match Some(found.block_height) <= reader.base() {
+        true => Ok(reader.height_of(&found.block)? == Some(found.block_height)),
+        false => Ok(reader.block_id(found.block_height)? == Some(found.block)),
+    }
 }

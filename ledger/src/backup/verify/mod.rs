@@ -10,18 +10,24 @@
 //! Before these checks, the pages of the files and the checksums (seals) of all records are verified. That step does
 //! not use LMDB, because a damaged page could crash it ([`crate::store::pages`]).
 //!
+//! The files may be far larger than memory, so they are read in the order of their keys. Records whose keys are ids or
+//! addresses are therefore not looked up, but compared as a whole with a multiset hash. That cannot name a wrong record.
+//! If the hashes differ, the check is repeated with a lookup for each.
+//!
 //! Up to a base, there are no blocks. The base's header proves the id log, and the log proves the other kept headers.
 //!
 //! After a crash, some records may be missing until the node writes them at its next start. This is not corruption: the
 //! receipt store and the state store may lag behind the blocks, and finalizations may be ahead of the blocks.
 
 mod audit;
+mod balance;
 mod blocks;
 mod epochs;
 mod files;
 mod finality;
 mod ids;
 mod merged;
+mod oldest;
 mod pages;
 mod receipts;
 mod replay;

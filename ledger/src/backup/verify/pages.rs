@@ -19,8 +19,12 @@ pub(super) fn check(directory: &Path, progress: &mut dyn FnMut(u64, u64)) -> Res
     for (path, size) in paths.iter().zip(sizes) {
         let mut done = before;
         let report = &mut |record: u64| {
+            // There are millions of small records, so the caller hears only of each MiB.
+            let is_next_mib = (done + record) >> 20 > done >> 20;
             done += record;
-            progress(done.min(all), all);
+            if is_next_mib {
+                progress(done.min(all), all);
+            }
         };
         found += pages::check(path, report)?.all;
         before += size;

@@ -12,6 +12,7 @@ use ledger_types::family::FamilyRegistry;
 use rayon::prelude::*;
 
 use super::files::Files;
+use crate::backup::read_ahead::ReadAhead;
 use crate::chain::for_each_receipt_record;
 use crate::execute::{CheckError, Executed, Executor, ParentView};
 use crate::place::Head;
@@ -41,12 +42,20 @@ pub(super) fn check(
     let oldest = state_file::oldest(&files.committed.merkle.read()?)?;
     let first = if oldest > 0 { oldest.saturating_add(1) } else { 0 };
     let mut next = first.max(files.committed.block.first_height());
+    let mut ahead = ReadAhead::of(&files.committed.merkle);
     // Blocks up to the state store's head are replayed in parallel. Later blocks are replayed one by one, each on top
     // of the previous result in memory.
     while next < heights.min(stored) {
         let end = heights.min(stored).min(next + BLOCKS_AT_ONCE);
-        let results: Vec<_> = (next..end).into_par_iter().map(|height| replay.on_parent(height)).collect();
-        results.into_iter().collect::<Result<(), _>>()?;
+        // The threads take the heights in order, so that they share the read-ahead and the newest tree's cache.
+        let in_order = (next..end).inspect(|height| {
+            ahead.cover(&*schema::state_version(*height)..&*schema::state_version(height + 1));
+        });
+        let errors =
+            in_order.par_bridge().filter_map(|height| Some((height, replay.on_parent(height).err()?)));
+        if let Some((_, error)) = errors.min_by_key(|(height, _)| *height) {
+            return Err(error);
+        }
         next = end;
         progress(next, heights);
     }
@@ -67,7 +76,10 @@ struct Replay<'a> {
 
 impl Replay<'_> {
     fn on_parent(&self, height: u64) -> Result<(), StoreError> {
-        self.block(height, height.checked_sub(1), Vec::new()).map(drop)
+        let executed = self.block(height, height.checked_sub(1), Vec::new())?;
+        // Its nodes have just proved equal to the stored ones, so later blocks need not read them.
+        self.committed.top.commit(executed.tree());
+        Ok(())
     }
 
     /// Executes a block and compares the results with the stored records.
@@ -95,7 +107,11 @@ impl Replay<'_> {
         if let Some(view) = reaching(merkle, height)? {
             let changes = executed.changes();
             let tree = executed.tree();
-            state_file::for_each_record(changes, tree, |key, value| compare(&view, key, value))?;
+            state_file::for_each_record(changes, tree, |key, value| match key[0] {
+                // These would cost a random read each. The preceding step has shown that they follow from the nodes.
+                schema::STATE_PRESENCE => Ok(()),
+                _ => compare(&view, key, value),
+            })?;
         }
         Ok(executed)
     }

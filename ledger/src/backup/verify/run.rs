@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use ledger_types::family::FamilyRegistry;
 
+use super::audit::Scattered;
 use super::blocks::BlockCheck;
 use super::files::{self, Files};
 use super::finality::{self, CertificateCheck, CheckedChain};
@@ -34,10 +35,18 @@ pub struct VerifyOptions<'a> {
 pub enum VerifyStep {
     /// Checks the pages of the files and the checksums (seals) of their records. Progress is counted in bytes.
     Pages,
+    /// Checks the oldest kept state, if earlier ones were pruned. Progress is counted in records.
+    OldestState,
     /// Compares every record with the value derived from the blocks. Progress is counted in blocks.
     Records,
+    /// Checks the block store's index. Progress is counted in records.
+    Index,
+    /// Checks which addresses are marked as present. Progress is counted in records.
+    Presence,
     /// Looks up every id. Progress is counted in blocks.
     Ids,
+    /// Checks the vote store. Progress is counted in records.
+    Votes,
     /// Replays every block. Progress is counted in blocks.
     Execution,
 }
@@ -90,7 +99,9 @@ pub fn verify(
     files.check_start()?;
     files.load_ids(&options.directory)?;
     ids::check_lookups(&files.committed, &mut |done, all| progress(VerifyStep::Ids, done, all))?;
-    let finality = finality::check(&files, &chain, options.certificates)?;
+    let finality = finality::check(&files, &chain, options.certificates, &mut |done, all| {
+        progress(VerifyStep::Votes, done, all)
+    })?;
     summary.epoch = chain.epochs.len() as u64;
     summary.pages = pages;
     summary.finalizations = options.certificates.map(|_| finality.committed);
@@ -102,16 +113,31 @@ pub fn verify(
     Ok(summary)
 }
 
-/// Walks the blocks once and checks the receipts and the state of each.
 fn check_chain(
     files: &Files,
     genesis: Option<&GenesisBlock>,
     progress: &mut dyn FnMut(VerifyStep, u64, u64),
 ) -> Result<(Summary, CheckedChain), LedgerError> {
+    if let Some(checked) = walk_chain(files, genesis, Scattered::Summed, progress)? {
+        return Ok(checked);
+    }
+    let checked = walk_chain(files, genesis, Scattered::LookedUp, progress)?;
+    Ok(checked.expect("invariant: only sums can differ without naming a record"))
+}
+
+/// Walks the blocks once and checks the receipts and the state of each. Returns `None` if a sum shows that some
+/// scattered record is wrong.
+pub(super) fn walk_chain(
+    files: &Files,
+    genesis: Option<&GenesisBlock>,
+    scattered: Scattered,
+    progress: &mut dyn FnMut(VerifyStep, u64, u64),
+) -> Result<Option<(Summary, CheckedChain)>, LedgerError> {
+    let is_summed = scattered == Scattered::Summed;
     let CommittedStores { block, receipts, merkle, .. } = &*files.committed;
-    let mut blocks = BlockCheck::new(block, &files.lineage)?;
+    let mut blocks = BlockCheck::new(block, &files.lineage, scattered)?;
     let mut receipts = ReceiptCheck::new(receipts)?;
-    let mut state = StateCheck::new(merkle)?;
+    let mut state = StateCheck::new(merkle, scattered)?;
     let head = blocks.head();
     check_heads(block, [files.of(FileKind::Receipts), merkle])?;
     let mut summary = Summary {
@@ -131,9 +157,14 @@ fn check_chain(
         executed_height: None,
     };
     let mut ids = LogCheck::new(files)?;
+    if is_summed && !state.sweep_oldest(&mut |done, all| progress(VerifyStep::OldestState, done, all))? {
+        return Ok(None);
+    }
+    let heights = head.height.saturating_add(1);
     if let Some(base) = block.base() {
         genesis.map(|genesis| blocks.check_genesis(base.kept(0)?, genesis)).transpose()?;
-        state.check_up_to(&Head::of_header(base.header()))?;
+        let report = &mut |done| progress(VerifyStep::Records, done, heights);
+        state.check_up_to(&Head::of_header(base.header()), report)?;
     }
     for height in block.first_height()..=head.height {
         let block = blocks.check(height)?;
@@ -147,11 +178,17 @@ fn check_chain(
         summary.batches += block.batches().count() as u64;
         summary.transactions += u64::from(block.header.receipt_count);
         summary.rejections += block.rejections().count() as u64;
-        progress(VerifyStep::Records, height + 1, head.height.saturating_add(1));
+        progress(VerifyStep::Records, height + 1, heights);
+    }
+    if is_summed
+        && !(blocks.settle_index(&mut |done, all| progress(VerifyStep::Index, done, all))?
+            && state.settle_presence(&mut |done, all| progress(VerifyStep::Presence, done, all))?)
+    {
+        return Ok(None);
     }
     let epochs = blocks.finish()?;
     receipts.finish()?;
     ids.finish()?;
-    summary.state_values = state.finish()?;
-    Ok((summary, CheckedChain { height: head.height, epochs }))
+    summary.state_values = state.finish(&mut |done, all| progress(VerifyStep::Presence, done, all))?;
+    Ok(Some((summary, CheckedChain { height: head.height, epochs })))
 }

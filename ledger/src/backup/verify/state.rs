@@ -8,10 +8,16 @@ use std::collections::BTreeMap;
 
 use ledger_types::{Address, BlockId, Hash, block_info};
 
-use super::audit::Audit;
+use super::audit::{Audit, Scattered};
+use super::oldest::OldestState;
 use super::receipts::BlockChanges;
+use crate::backup::read_ahead::ReadAhead;
+use crate::memory;
 use crate::place::Head;
-use crate::state::{Leaf, StateError, compare_with_previous, key_hash, presence, tree, value_hash, whole};
+use crate::state::{
+    Leaf, NodeCache, NodeSource, StateError, Top, compare_with_previous, key_hash, presence, tree,
+    value_hash, whole,
+};
 use crate::state_file::{self, Stale, StateView};
 use crate::store::{File, StoreError, schema};
 
@@ -24,11 +30,18 @@ pub(super) struct StateCheck<'a> {
     leaves: u64,
     /// The number of values found so far that are reachable from the tree at `oldest`.
     old_values: u64,
+    scattered: Scattered,
+    /// The state at `oldest`, if it was checked as a whole.
+    swept: Option<OldestState>,
+    ahead: ReadAhead<'a>,
+    /// A height is compared with nodes that any earlier one may have written. These two caches have them.
+    top: Top,
+    nodes: NodeCache,
 }
 
 impl<'a> StateCheck<'a> {
-    pub(super) fn new(file: &'a File) -> Result<Self, StoreError> {
-        let mut audit = Audit::new(file)?;
+    pub(super) fn new(file: &'a File, scattered: Scattered) -> Result<Self, StoreError> {
+        let mut audit = Audit::new(file)?.with(scattered);
         let oldest = state_file::oldest(audit.view())?;
         if oldest > 0 {
             audit.count(schema::STATE_OLDEST[0], 1);
@@ -36,7 +49,30 @@ impl<'a> StateCheck<'a> {
         if audit.head().is_none_or(|head| head.height < oldest) && oldest > 0 {
             return Err(audit.damaged("oldest version".to_owned(), "it is above the store's head"));
         }
-        Ok(Self { audit, oldest, leaves: 0, old_values: 0 })
+        Ok(Self {
+            audit,
+            oldest,
+            leaves: 0,
+            old_values: 0,
+            scattered,
+            swept: None,
+            ahead: ReadAhead::of(file),
+            // The fewest levels, because the memory is of more use to `nodes`.
+            top: Top::within(Some(0)),
+            nodes: NodeCache::within(memory::limit_bytes()),
+        })
+    }
+
+    /// Checks the oldest kept state as a whole, so that its values need not be looked up in its tree. Returns whether
+    /// it is sound. `progress` gets the number of records that were read, and the most that there can be.
+    pub(super) fn sweep_oldest(&mut self, progress: &mut dyn FnMut(u64, u64)) -> Result<bool, StoreError> {
+        if self.oldest == 0 {
+            return Ok(true);
+        }
+        let all = self.audit.view().len()?;
+        let report = &mut |done| progress(done, all);
+        self.swept = OldestState::sweep(self.audit.file(), self.oldest, &self.nodes, report)?;
+        Ok(self.swept.is_some())
     }
 
     pub(super) fn head(&self) -> Option<Head> {
@@ -48,8 +84,15 @@ impl<'a> StateCheck<'a> {
     }
 
     /// Checks the versions up to a base. Only the base's root is in a header; an earlier one is taken from the store.
-    pub(super) fn check_up_to(&mut self, base: &Head) -> Result<(), StoreError> {
-        for height in 0..base.height {
+    /// `progress` gets the number of heights that are done.
+    pub(super) fn check_up_to(
+        &mut self,
+        base: &Head,
+        progress: &mut dyn FnMut(u64),
+    ) -> Result<(), StoreError> {
+        let first = if self.swept.is_some() { self.oldest } else { 0 };
+        for height in first..base.height {
+            progress(height);
             let root = self.audit.view().get(&schema::state_root(height))?;
             let state_root = root.and_then(|root| root.try_into().ok()).map_or(Hash::ZERO, Hash);
             self.check(&Head { height, id: BlockId::ZERO, state_root }, None)?;
@@ -65,15 +108,16 @@ impl<'a> StateCheck<'a> {
         }
         let height = head.height;
         self.audit.expect_head(head)?;
-        let values = self.values(height)?;
         if height >= self.oldest {
             let name = || format!("state root of height {height}");
             self.audit.expect(&schema::state_root(height), &head.state_root.0, name)?;
         }
         let is_compared = height > self.oldest || self.oldest == 0;
+        // These are the values of one block. At a base there are no changes, and the values may be the whole state.
+        let values = if is_compared || changes.is_some() { self.values(height)? } else { BTreeMap::new() };
         match is_compared {
             true => self.check_change(height, &head.state_root, &values)?,
-            false => self.check_old(height, &head.state_root, &values)?,
+            false => self.check_old(height, &head.state_root)?,
         }
         let Some(changes) = changes else { return Ok(()) };
         for (address, value) in changes {
@@ -93,18 +137,37 @@ impl<'a> StateCheck<'a> {
 
     /// Returns the hashes of the values written at `height`.
     fn values(&mut self, height: u64) -> Result<BTreeMap<Address, Hash>, StoreError> {
+        self.ahead.cover(&*schema::state_version(height)..&*schema::state_version(height.saturating_add(1)));
         let mut values = BTreeMap::new();
+        self.for_each_value(height, |address, hash| {
+            values.insert(address, hash);
+            Ok(())
+        })?;
+        Ok(values)
+    }
+
+    fn for_each_value(
+        &self,
+        height: u64,
+        mut visit: impl FnMut(Address, Hash) -> Result<(), StoreError>,
+    ) -> Result<(), StoreError> {
         let prefix = schema::state_values(height);
         self.audit.view().for_each(&prefix, |key, value| {
-            let address = key[prefix.len()..].try_into().map(Address);
-            let record = data_encoding::HEXLOWER.encode(key);
-            let address =
-                address.map_err(|_| self.audit.damaged(record, "the key does not end with an address"))?;
-            values.insert(address, value_hash(value));
-            Ok::<_, StoreError>(())
-        })?;
-        self.audit.count(schema::STATE_VERSION, values.len() as u64);
-        Ok(values)
+            let address = key[prefix.len()..].try_into().map(Address).map_err(|_| {
+                self.audit
+                    .damaged(data_encoding::HEXLOWER.encode(key), "the key does not end with an address")
+            })?;
+            visit(address, value_hash(value))
+        })
+    }
+
+    fn read_tree<T>(
+        &self,
+        read: impl FnOnce(&dyn NodeSource) -> Result<T, StateError>,
+    ) -> Result<T, StoreError> {
+        let stored = StateView::with_top(self.audit.view(), &self.top);
+        let source = self.nodes.over(&stored);
+        read(&source).map_err(|error| self.state_error(&error))
     }
 
     /// Checks the state at `height` by comparing it with the state at the previous height.
@@ -114,10 +177,10 @@ impl<'a> StateCheck<'a> {
         root: &Hash,
         values: &BTreeMap<Address, Hash>,
     ) -> Result<(), StoreError> {
-        let view = StateView::new(self.audit.view());
-        let change = compare_with_previous(&view, height).map_err(|error| self.state_error(&error))?;
+        let change = self.read_tree(|source| compare_with_previous(source, height))?;
+        change.stale.iter().for_each(|key| self.nodes.forget(key));
         self.check_root(height, root, &change.root)?;
-        self.audit.count(schema::STATE_VERSION, change.written);
+        self.audit.count(schema::STATE_VERSION, change.written + values.len() as u64);
         let hashes = values.iter().map(|(address, value)| (key_hash(address), *value));
         let added = change.added.iter().map(|(key, leaf)| (*key, leaf.value_hash));
         if !hashes.collect::<BTreeMap<_, _>>().into_iter().eq(added) {
@@ -145,7 +208,7 @@ impl<'a> StateCheck<'a> {
             }
             let key = schema::state_presence(&presence::key(address, height));
             let name = || format!("presence of {address} from height {height}");
-            self.audit.expect(&key, &presence::encode(is_present), name)?;
+            self.audit.expect_scattered(&key, &presence::encode(is_present), name)?;
         }
         let differing = |a: &BTreeMap<Hash, Leaf>, b: &BTreeMap<Hash, Leaf>| {
             a.keys().filter(|key| !b.contains_key(*key)).count()
@@ -161,32 +224,40 @@ impl<'a> StateCheck<'a> {
 
     /// Checks the records written at `height` that survived pruning. `height` must be at most `oldest`. If it equals
     /// `oldest`, also checks the whole tree.
-    fn check_old(
-        &mut self,
-        height: u64,
-        root: &Hash,
-        values: &BTreeMap<Address, Hash>,
-    ) -> Result<(), StoreError> {
-        let view = StateView::new(self.audit.view());
-        for (address, hash) in values {
-            let leaf = tree::leaf(&view, self.oldest, address).map_err(|error| self.state_error(&error))?;
-            if leaf.is_none_or(|leaf| (leaf.version, leaf.value_hash) != (height, *hash)) {
-                return Err(self.differs(address, height));
-            }
-        }
-        self.old_values += values.len() as u64;
+    fn check_old(&mut self, height: u64, root: &Hash) -> Result<(), StoreError> {
+        self.old_values = match &self.swept {
+            Some(swept) => swept.tree.leaves,
+            None => self.old_values + self.look_up_values(height)?,
+        };
         if height < self.oldest {
             return Ok(());
         }
-        let whole = whole(&view, height).map_err(|error| self.state_error(&error))?;
+        let whole = match &self.swept {
+            Some(swept) => swept.tree,
+            None => self.read_tree(|source| whole(source, height))?,
+        };
         self.check_root(height, root, &whole.root)?;
-        self.audit.count(schema::STATE_VERSION, whole.nodes);
+        self.audit.count(schema::STATE_VERSION, whole.nodes + self.old_values);
         self.leaves = whole.leaves;
         if self.old_values != whole.leaves {
             let reason = format!("it has {} leaves, but there are {} values", whole.leaves, self.old_values);
             return Err(self.audit.damaged(format!("state tree of height {height}"), reason));
         }
         Ok(())
+    }
+
+    /// Checks that the oldest kept tree has the values written at `height`, and counts them.
+    fn look_up_values(&self, height: u64) -> Result<u64, StoreError> {
+        let mut count = 0;
+        self.for_each_value(height, |address, hash| {
+            let leaf = self.read_tree(|source| tree::leaf(source, self.oldest, &address))?;
+            if leaf.is_none_or(|leaf| (leaf.version, leaf.value_hash) != (height, hash)) {
+                return Err(self.differs(&address, height));
+            }
+            count += 1;
+            Ok(())
+        })?;
+        Ok(count)
     }
 
     fn check_root(&self, height: u64, expected: &Hash, found: &Hash) -> Result<(), StoreError> {
@@ -218,19 +289,51 @@ impl<'a> StateCheck<'a> {
         Ok(stale)
     }
 
-    /// Completes the check by comparing the presence records with the tree, and returns the number of addresses that
-    /// have a value. Call it after checking the head block.
-    pub(super) fn finish(mut self) -> Result<u64, StoreError> {
-        let Some(head) = self.audit.head() else { return self.audit.finish().map(|()| 0) };
+    /// Whether the presence records are exactly one for each address of the oldest state, and one for each later gain or
+    /// loss of a value. They then agree with the tree of every kept height. Call it after checking the head block.
+    /// `progress` gets the number of records that were read, and the expected total.
+    pub(super) fn settle_presence(&mut self, progress: &mut dyn FnMut(u64, u64)) -> Result<bool, StoreError> {
+        let all = self.audit.counted(schema::STATE_PRESENCE) + self.old_values;
+        let (file, mut done) = (self.audit.file(), 0);
+        file.scan(&[schema::STATE_PRESENCE][..]..&[schema::STATE_VERSION], |key, record| {
+            match (&mut self.swept, presence::parse_key(&key[1..])) {
+                (Some(swept), Ok((address, version)))
+                    if version <= self.oldest && record == presence::encode(true) =>
+                {
+                    swept.settle(&address);
+                }
+                _ => self.audit.settle(key, record),
+            }
+            done += 1;
+            progress(done, all);
+            Ok::<_, StoreError>(())
+        })?;
+        Ok(self.audit.is_settled() && self.swept.as_ref().is_none_or(OldestState::is_settled))
+    }
+
+    /// Completes the check, and returns the number of addresses that have a value. Call it after checking the head
+    /// block.
+    pub(super) fn finish(mut self, progress: &mut dyn FnMut(u64, u64)) -> Result<u64, StoreError> {
+        if let Some(head) = self.audit.head().filter(|_| self.scattered == Scattered::LookedUp) {
+            self.look_up_presence(&head, progress)?;
+        }
+        self.audit.count(schema::STATE_PRESENCE, self.old_values);
+        self.audit.finish().map(|()| self.leaves)
+    }
+
+    /// Compares each presence record with the tree.
+    fn look_up_presence(&self, head: &Head, progress: &mut dyn FnMut(u64, u64)) -> Result<(), StoreError> {
+        let all = self.audit.counted(schema::STATE_PRESENCE) + self.old_values;
+        let mut done = 0;
         let mut old = 0;
         let mut present = 0;
         let mut newest: Option<Address> = None;
-        let view = StateView::new(self.audit.view());
         let in_tree = |address: &Address, height: u64| {
-            let leaf = tree::leaf(&view, height, address).map_err(|error| self.state_error(&error))?;
-            Ok::<_, StoreError>(leaf.is_some())
+            self.read_tree(|source| tree::leaf(source, height, address)).map(|leaf| leaf.is_some())
         };
-        self.audit.view().for_each(&[schema::STATE_PRESENCE], |key, record| {
+        self.audit.file().scan(&[schema::STATE_PRESENCE][..]..&[schema::STATE_VERSION], |key, record| {
+            done += 1;
+            progress(done, all);
             let (address, version) =
                 presence::parse_key(&key[1..]).map_err(|error| self.state_error(&error))?;
             let is_present = presence::decode(&key[1..], record).map_err(|error| self.state_error(&error))?;
@@ -256,15 +359,12 @@ impl<'a> StateCheck<'a> {
                 format!("it has {} leaves, but {present} addresses are marked as present", self.leaves);
             return Err(self.audit.damaged(format!("state tree of height {}", head.height), reason));
         }
-        if self.oldest > 0 {
-            if old != self.old_values {
-                let reason =
-                    format!("it has {} leaves, but {old} addresses are marked as present", self.old_values);
-                return Err(self.audit.damaged(format!("state tree of height {}", self.oldest), reason));
-            }
-            self.audit.count(schema::STATE_PRESENCE, old);
+        if old != self.old_values {
+            let reason =
+                format!("it has {} leaves, but {old} addresses are marked as present", self.old_values);
+            return Err(self.audit.damaged(format!("state tree of height {}", self.oldest), reason));
         }
-        self.audit.finish().map(|()| present)
+        Ok(())
     }
 
     fn not_lost(&self, height: u64) -> StoreError {

@@ -1,17 +1,17 @@
 //! `dgt digest`.
 
+use std::cell::RefCell;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, bail, ensure};
 use clap::Args;
-use ledger::backup::{
-    FileDigest, check_complete, digest, digest_from, digest_state, digest_store, has_settled_ids,
-};
+use ledger::backup::{Advance, Digester, FileDigest, check_complete, has_settled_ids};
 use ledger::private::PRIVATE_FILE;
 use ledger::store::{FileKind, FileLock, FileName};
 
 use crate::files::lock_to_read;
+use crate::progress::Progress;
 use dgt::home::Home;
 
 #[derive(Debug, Args)]
@@ -33,16 +33,30 @@ pub(super) struct Digest {
 
 impl Digest {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        let progress = RefCell::new(Progress::default());
+        let printed = self.print_all(out, &progress);
+        progress.borrow().clear();
+        printed
+    }
+
+    fn print_all(self, out: &mut dyn Write, progress: &RefCell<Progress>) -> Result<()> {
+        let mut print = |file: &Path, found: FileDigest| {
+            progress.borrow().clear();
+            // The format of `sha256sum`, followed by the number of records.
+            writeln!(out, "{}  {}  {} records", found.sha256, file.display(), found.records)
+        };
         let paths = match self.paths.is_empty() {
             true => vec![Home::or_default(self.home.as_deref())?.data()],
             false => self.paths,
         };
         let is_partial = self.from.is_some() || self.state;
         for path in paths {
+            let mut report = |advance: Advance<'_>| progress.borrow_mut().advance(advance);
+            let mut digester = Digester::new(&mut report);
             if path.is_file() {
                 ensure!(!is_partial, "{}: --from and --state need a data folder, not a file", path.display());
                 let _lock = lock_to_read(&path)?;
-                print(out, &path, digest(&path)?)?;
+                print(&path, digester.file(&path)?)?;
                 continue;
             }
             if !path.is_dir() {
@@ -54,29 +68,30 @@ impl Digest {
                 bail!("{}: no ledger in this folder", path.display());
             }
             // Label each store's digest with the name of the store's first file, so that all nodes print the same lines.
-            let mut show = |kind: FileKind, found| print(out, &path.join(kind.file_name()), found);
+            let mut show = |kind: FileKind, found| print(&path.join(kind.file_name()), found);
             if let Some(from) = self.from {
-                let of = |kind| digest_from(&path, kind, from).with_context(|| path.display().to_string());
+                let mut of =
+                    |kind| digester.store_from(&path, kind, from).with_context(|| path.display().to_string());
                 let blocks = of(FileKind::Block)?;
                 ensure!(blocks.records > 0, "{}: no block has height {from}", path.display());
                 show(FileKind::Block, blocks)?;
                 show(FileKind::Receipts, of(FileKind::Receipts)?)?;
             }
             if self.state {
-                show(FileKind::Merkle, digest_state(&path)?)?;
+                show(FileKind::Merkle, digester.state(&path)?)?;
             }
             if is_partial {
                 continue;
             }
             for kind in FileKind::REQUIRED.into_iter().filter(|kind| !missing.contains(kind)) {
-                show(kind, digest_store(&path, kind)?)?;
+                show(kind, digester.store(&path, kind)?)?;
             }
             if has_settled_ids(&path)? {
-                show(FileKind::Ids, digest_store(&path, FileKind::Ids)?)?;
+                show(FileKind::Ids, digester.store(&path, FileKind::Ids)?)?;
             }
             let private = path.join(PRIVATE_FILE);
             if private.exists() {
-                print(out, &private, digest(&private)?)?;
+                print(&private, digester.file(&private)?)?;
             }
             // Scripts compare folders that have only some stores. But one that saves all four may not know of the ids.
             match check_complete(&path) {
@@ -86,10 +101,4 @@ impl Digest {
         }
         Ok(())
     }
-}
-
-/// Prints a line in the format of `sha256sum`, followed by the number of records.
-fn print(out: &mut dyn Write, file: &Path, found: FileDigest) -> Result<()> {
-    writeln!(out, "{}  {}  {} records", found.sha256, file.display(), found.records)?;
-    Ok(())
 }

@@ -87,7 +87,8 @@ impl Prune {
         }
         let copy = if self.no_archive { "No archive was checked." } else { "The archive has them." };
         confirm(&format!("{horizon}\nDelete {blocks}? {copy}"))?;
-        ledger.prune(&plan).context("pruning did not finish; repeat the command")?;
+        Progress::during("checking the id log and deleting", || ledger.prune(&plan))
+            .context("pruning did not finish; repeat the command")?;
         writeln!(out, "deleted {blocks}")?;
         writeln!(out, "the base is block {}, of {}", plan.base.height, utc(plan.base.time_ms))?;
         writeln!(out, "{horizon}\n{KEEP_IDS}")?;
@@ -116,11 +117,12 @@ impl Prune {
 
 /// Opens the ledger, and finishes the last pruning.
 fn open(options: &OpenOptions) -> Result<Ledger> {
-    let ledger = match Ledger::open(options) {
+    let ledger = match Progress::during("opening the ledger", || Ledger::open(options)) {
         Err(error @ LedgerError::Lock(_)) => bail!("{error} Only a stopped node can be pruned"),
         ledger => ledger?,
     };
-    delete_old_finalizations(&ledger).context("deleting the finalizations below the base")?;
+    let task = "deleting the finalizations below the base";
+    Progress::during(task, || delete_old_finalizations(&ledger)).context(task)?;
     Ok(ledger)
 }
 

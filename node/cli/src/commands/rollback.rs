@@ -11,6 +11,7 @@ use ledger::private::PrivateFile;
 use ledger_types::{BlockId, Lineage, NetworkId, Topology};
 
 use crate::node_flags::NodeFlags;
+use crate::progress::Progress;
 use crate::void_votes::VoidVotes;
 use dgt::home::Home;
 use dgt::home::names;
@@ -55,7 +56,8 @@ impl Rollback {
         let told = network_file.lineage();
         // What is undone may be what has filled the disk.
         ledger::store::release_reserve(&home.data())?;
-        let files = Rollbacks::open(&home.data(), map_bytes, &told)?;
+        let files =
+            Progress::of(|progress| Rollbacks::open_with_progress(&home.data(), map_bytes, &told, progress))?;
         let rollback = ledger_types::Rollback { height: self.to_height, block: self.to_block };
         let step = step(files.stored(), &told, &rollback, self.from_network)?;
         if step == Step::None {
@@ -63,7 +65,7 @@ impl Rollback {
         }
         let before = files.stored().current();
         let after = files.stored().clone().then(rollback).current();
-        let undone = files.check(&rollback)?;
+        let undone = Progress::during("reading the blocks to undo", || files.check(&rollback))?;
         let committee = undone.epoch.as_ref().map_or(network_file.topology(), |epoch| &epoch.topology);
         // Also if no block is undone here: after a restore or a snapshot, the private store is ahead of the ledger.
         if PrivateFile::in_folder(&home.data()).exists() {
@@ -94,7 +96,7 @@ impl Rollback {
         if step == Step::Whole {
             tell(&network, &rollback)?;
         }
-        files.run(&rollback, &VoidVotes)?;
+        Progress::during("rolling back", || files.run(&rollback, &VoidVotes))?;
         report(out, "rolled", &undone, before, after)?;
         report_committee(out, committee, &home)?;
         writeln!(

@@ -7,6 +7,7 @@ use anyhow::{Result, bail};
 use api::BodyCounts;
 use clap::Args;
 
+use crate::progress::Progress;
 use crate::verification::verify_files;
 use dgt::home::Home;
 
@@ -38,7 +39,7 @@ impl Verify {
             }
         };
         // First, so that no folder with a damaged file is called clean.
-        let private = dgt::private::verify(&directory)?;
+        let private = Progress::during("checking the private store", || dgt::private::verify(&directory))?;
         verify_files(out, &directory, network_file.as_deref(), self.quick)?;
         if let Some(BodyCounts { ok, missing, invalid }) = private {
             writeln!(out, "  private rows   {ok} ok, {missing} missing, {invalid} invalid")?;

@@ -39,7 +39,15 @@ fn without_a_genesis_the_first_block_determines_the_network() {
         FileKind::ALL.map(|kind| std::fs::metadata(sample.path(kind)).unwrap().len()).into_iter().sum();
     assert_eq!(pages.last(), Some(&(VerifyStep::Pages, bytes, bytes)));
     assert!(pages.is_sorted_by_key(|(_, done, _)| *done));
-    assert_eq!(records, (1..=6).map(|done| (VerifyStep::Records, done, 6)).collect::<Vec<_>>());
+    let of = |step, all| (1..=all).map(move |done| (step, done, all));
+    let steps =
+        [(VerifyStep::Records, 6), (VerifyStep::Index, 6), (VerifyStep::Presence, 7), (VerifyStep::Votes, 7)];
+    for (step, all) in steps {
+        let reported = Vec::from_iter(records.iter().copied().filter(|(reported, ..)| *reported == step));
+        // How many ids are in the index by now depends on the ids.
+        let all = if step == VerifyStep::Index { all.max(reported.len() as u64) } else { all };
+        assert_eq!(reported, Vec::from_iter(of(step, all)));
+    }
 }
 
 #[test]

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use anyhow::Result;
 use clap::Args;
-use ledger::backup::{Encoding, dump};
+use ledger::backup::{Encoding, dump_with_progress};
 use ledger::private::mode_of_copy;
 
 use crate::files::{lock_to_read, write_output_as};
@@ -27,15 +27,13 @@ impl Dump {
     pub(crate) fn run(self, out: &mut dyn Write) -> Result<()> {
         let _lock = lock_to_read(&self.file)?;
         let encoding = if self.compress { Encoding::Gzip } else { Encoding::Hex };
-        let mut progress = Progress::default();
-        let mut show = |done, all| progress.show("dump", "records", done, Some(all));
-        let mut write = |out: &mut dyn Write| Ok(dump(&self.file, encoding, out, &mut show)?);
-        let written = match &self.output {
-            None => write(out),
-            Some(path) => write_output_as(path, mode_of_copy(&self.file), write),
+        let write = |out: &mut dyn Write| {
+            Ok(Progress::of(|progress| dump_with_progress(&self.file, encoding, out, progress))?)
         };
-        progress.clear();
-        let records = written?;
+        let records = match &self.output {
+            None => write(out)?,
+            Some(path) => write_output_as(path, mode_of_copy(&self.file), write)?,
+        };
         if let Some(path) = &self.output {
             writeln!(out, "{}: {records} records", path.display())?;
         }

@@ -4,11 +4,12 @@ use std::io::Write;
 use std::path::Path;
 
 use anyhow::Result;
-use ledger::backup::{Encoding, dump};
+use ledger::backup::{Encoding, dump_with_progress};
 use ledger::private::mode_of_copy;
 
 use super::{NO_NAMED, NO_PREVIOUS, Options, Tool};
 use crate::files::{is_stream, lock_to_read, write_output_as};
+use crate::progress::Progress;
 
 pub(super) const TOOL: Tool = Tool {
     name: "mdb_dump",
@@ -22,7 +23,9 @@ pub(super) const TOOL: Tool = Tool {
 pub(super) fn run(options: &Options, out: &mut dyn Write) -> Result<()> {
     let _lock = lock_to_read(options.file())?;
     let encoding = if options.has('p') { Encoding::Print } else { Encoding::Hex };
-    let write = |out: &mut dyn Write| Ok(dump(options.file(), encoding, out, &mut |_, _| {})?);
+    let write = |out: &mut dyn Write| {
+        Ok(Progress::of(|progress| dump_with_progress(options.file(), encoding, out, progress))?)
+    };
     match options.value('f').map(Path::new) {
         None => write(out)?,
         Some(path) => {

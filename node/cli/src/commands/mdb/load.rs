@@ -8,6 +8,7 @@ use ledger::backup::{Existing, merge, open_dump};
 
 use super::{NO_NAMED, Options, Tool};
 use crate::files::lock_to_write;
+use crate::progress::Progress;
 
 pub(super) const TOOL: Tool = Tool {
     name: "mdb_load",
@@ -23,6 +24,10 @@ pub(super) fn run(options: &Options, _out: &mut dyn Write) -> Result<()> {
     let _lock = lock_to_write(options.file())?;
     let dump = open_dump(options.value('f').map(Path::new))?;
     let existing = if options.has('N') { Existing::Keep } else { Existing::Overwrite };
-    merge(dump, options.file(), existing, &mut |_| {})?;
+    let mut progress = Progress::default();
+    let merged =
+        merge(dump, options.file(), existing, &mut |done| progress.show("load", "records", done, None));
+    progress.clear();
+    merged?;
     Ok(())
 }

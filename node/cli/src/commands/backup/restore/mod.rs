@@ -23,6 +23,7 @@ use super::unpack::Unpacked;
 use crate::node_flags::settings_of;
 use crate::output::printable;
 use crate::place::{Place, committee_in, next_start};
+use crate::progress::Progress;
 use crate::verification::verify_files;
 use dgt::backup;
 use dgt::backup::configuration::{Configuration, OtherNode, Placed, check_writer, put};
@@ -101,7 +102,9 @@ impl Restore {
         let staged = with_progress(|progress| self.stage(set, data, network.as_ref(), progress))?;
         let notes = self.check(out, &staged, network.as_ref()).with_context(failure)?;
         let warn = |network: &Network| votes::warning(staged.folder(), home, &network.genesis);
-        let voteless = network.as_ref().filter(|_| !self.no_ledger).map_or(Ok(None), warn);
+        let voteless = Progress::during("reading the votes", || {
+            network.as_ref().filter(|_| !self.no_ledger).map_or(Ok(None), warn)
+        });
         let voteless = voteless.with_context(failure)?;
         let maker = match &saved {
             Ok(_) if !self.dumps => Maker::This,
@@ -220,7 +223,9 @@ impl Restore {
         }
         if let Some(network) = network {
             let then = network.as_of(staged.manifest().network_id);
-            notes = adopt_rollbacks(staged.folder(), &then.lineage, &network.genesis.lineage)?;
+            notes = Progress::during("applying later rollbacks", || {
+                adopt_rollbacks(staged.folder(), &then.lineage, &network.genesis.lineage)
+            })?;
             write_whole(file.insert(staged.folder().join("network.toml")), &network.genesis.file.to_toml())?;
         }
         if !self.no_verify {
@@ -278,9 +283,10 @@ fn print_placed(out: &mut dyn Write, placed: &[(&Path, Placed)]) -> Result<()> {
 }
 
 fn advise(out: &mut dyn Write, data: &Path, genesis: &Genesis) -> Result<()> {
-    if let Some(advice) = next_start(data, genesis)? {
+    let task = "checking how the node will start";
+    if let Some(advice) = Progress::during(task, || next_start(data, genesis))? {
         writeln!(out, "Before you start the node: {advice}")?;
-    } else if committee_in(data, genesis)?.validators().count() == 1 {
+    } else if Progress::during(task, || committee_in(data, genesis))?.validators().count() == 1 {
         writeln!(
             out,
             "This backup is from a network of one. If other validators have joined since, run `dgt join` for this \
