@@ -1,4 +1,4 @@
--- Applies the backlog to the tables.
+-- Queues steps, and makes the statements that apply them. backlog.sql executes those.
 
 -- Queues the steps that the feed has just added to the journal.
 CREATE OR REPLACE FUNCTION ledger.queue_steps(first_step bigint) RETURNS void LANGUAGE sql SET jit = off SET enable_seqscan = off AS $$
@@ -70,23 +70,6 @@ BEGIN
         t.id, t.relation, 'a trigger, rule or policy has discarded or changed what the feed wrote', entries, is_wrong);
 END $$;
 
--- Writes the entries, and bisects to find those that the table refuses.
-CREATE OR REPLACE FUNCTION ledger.write_rows(t ledger.targets, statements text[], entries ledger.journal[]) RETURNS void
-LANGUAGE plpgsql AS $$
-DECLARE
-    failure text := ledger.attempt(statements, entries);
-    half integer := cardinality(entries) / 2;
-BEGIN
-    IF failure IS NULL THEN
-        RETURN;
-    ELSIF half = 0 THEN
-        INSERT INTO ledger.refused SELECT e.*, t.id, t.relation, failure FROM unnest(entries) e;
-    ELSE
-        PERFORM ledger.write_rows(t, statements, entries[:half]);
-        PERFORM ledger.write_rows(t, statements, entries[half + 1:]);
-    END IF;
-END $$;
-
 -- Marks earlier refusals of the entries' keys as no longer current.
 CREATE OR REPLACE FUNCTION ledger.supersede(t ledger.targets, entries ledger.journal[]) RETURNS void LANGUAGE plpgsql AS $$
 DECLARE
@@ -99,76 +82,4 @@ BEGIN
             WHERE target = t.id AND key = e.key AND superseded_at IS NULL AND step < e.step;
         END LOOP;
     END IF;
-END $$;
-
-CREATE OR REPLACE FUNCTION ledger.apply_step(task ledger.backlog) RETURNS void LANGUAGE plpgsql AS $$
-DECLARE
-    t ledger.targets;
-    entries ledger.journal[] := ARRAY(
-        SELECT ROW(e.*)::ledger.journal
-        FROM (TABLE ledger.journal UNION ALL TABLE ledger.undo) e
-        WHERE step = task.step AND (task.numbers IS NULL OR number = ANY (task.numbers))
-        ORDER BY number);
-BEGIN
-    SELECT * INTO t FROM ledger.targets WHERE id = task.target;
-    IF NOT FOUND THEN
-        RETURN;
-    END IF;
-    -- Take the lock first, so that nobody alters the table between the survey and the statements.
-    IF t.relation IS NOT NULL THEN
-        PERFORM ledger.attempt(ARRAY[format('LOCK TABLE ONLY %s IN ROW EXCLUSIVE MODE', t.relation)]);
-    END IF;
-    IF t.held IS DISTINCT FROM ledger.column_types(t.relation, t.columns) THEN
-        t := ledger.survey(t);
-    END IF;
-    IF entries[1].verb = 'define' THEN
-        -- Give up a missing default table, since it can no longer be kept in shape.
-        IF NOT t.received AND t.relation IS NOT NULL AND t.held IS NULL THEN
-            SELECT NULL, t.misfit INTO t.relation, t.problem;
-        END IF;
-        PERFORM ledger.align(t);
-    ELSIF NOT t.received AND t.held IS NULL THEN
-        -- Only count these rows: the member may have dropped the table to save space.
-        UPDATE ledger.targets SET skipped = skipped + cardinality(entries) WHERE id = t.id;
-    ELSE
-        PERFORM ledger.supersede(t, entries);
-        IF t.misfit IS NULL THEN
-            PERFORM ledger.write_rows(t, ledger.write_sql(t, entries[1].verb), entries);
-        ELSE
-            INSERT INTO ledger.refused SELECT e.*, t.id, t.relation, t.misfit FROM unnest(entries) e;
-        END IF;
-    END IF;
-END $$;
-
--- Applies steps in the ledger's order. Returns false if some are left for the next transaction.
---
--- Statistics lag behind tables that grow quickly, so the planner is told to use the indexes.
-CREATE OR REPLACE FUNCTION ledger.apply_backlog() RETURNS boolean LANGUAGE plpgsql SET jit = off SET enable_seqscan = off AS $$
-DECLARE
-    -- A table takes up to 16 locks until the commit, and the feed leaves half of the server's locks to others. Both
-    -- limits count tables: the soft one ends the transaction between two blocks, the hard one even within a block.
-    all_locks bigint := current_setting('max_locks_per_transaction')::bigint * current_setting('max_connections')::bigint;
-    hard_limit bigint := greatest(all_locks / 2 / 16, 20);
-    soft_limit bigint := hard_limit / 2;
-    this_height bigint;
-    last_height bigint;
-    locked bigint[] := '{}';
-    task ledger.backlog;
-BEGIN
-    PERFORM FROM ledger.cursor FOR UPDATE;
-    PERFORM set_config('ledger.filling', 'on', true);
-    -- Check constraints at once: a deferred one would fail at the commit, too late to skip the row.
-    SET CONSTRAINTS ALL IMMEDIATE;
-    FOR task IN SELECT * FROM ledger.backlog ORDER BY step, target LOOP
-        locked := array_remove(locked, task.target) || task.target;
-        this_height := (SELECT height FROM ledger.journal WHERE step = task.step AND number = 0);
-        IF cardinality(locked) > (CASE WHEN this_height = last_height THEN hard_limit ELSE soft_limit END) THEN
-            RETURN false;
-        END IF;
-        last_height := this_height;
-        PERFORM ledger.apply_step(task);
-        DELETE FROM ledger.backlog WHERE (step, target) = (task.step, task.target);
-    END LOOP;
-    DELETE FROM ledger.undo;
-    RETURN true;
 END $$;

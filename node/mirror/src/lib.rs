@@ -4,7 +4,7 @@
 //! SQL functions in `sql/` fill the containers' tables from that journal. In the other direction, the member inserts
 //! rows in PostgreSQL, and a [`PublishQueue`] turns them into signed batches.
 //!
-//! New blocks, opt-ins and rollbacks only queue steps in `ledger.backlog`, and one function in `sql/rows.sql` applies
+//! New blocks, opt-ins and rollbacks only queue steps in `ledger.backlog`, and one function in `sql/backlog.sql` applies
 //! them from `ledger.journal`. It first compares the table's columns with the container's, and reads the rows back if
 //! the table has triggers. The view `ledger.problems` derives from what it records, and the feed's warnings from that
 //! view.

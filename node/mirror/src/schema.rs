@@ -1,5 +1,6 @@
 //! Creates and checks the tables and functions of a mirror.
 
+use tokio_postgres::error::SqlState;
 use tokio_postgres::{Client, IsolationLevel, Transaction};
 
 use crate::error::{MirrorError, Result};
@@ -13,17 +14,20 @@ const TABLES: [&str; 3] = [
     include_str!("../sql/outbox.sql"),
 ];
 /// The functions and views, which a migration replaces as a whole.
-const ROUTINES: [&str; 9] = [
+const ROUTINES: [&str; 10] = [
     include_str!("../sql/types.sql"),
     include_str!("../sql/views.sql"),
     include_str!("../sql/tables.sql"),
     include_str!("../sql/rows.sql"),
+    BACKLOG,
     include_str!("../sql/receive.sql"),
     include_str!("../sql/checks.sql"),
     include_str!("../sql/publish.sql"),
     include_str!("../sql/rollback.sql"),
     include_str!("../sql/protection.sql"),
 ];
+/// Older feeds call these functions as they call the slower ones of 0.4.0, so they need no version of their own.
+const BACKLOG: &str = include_str!("../sql/backlog.sql");
 /// Older feeds can use a mirror with or without it, so it needs no version of its own.
 const REPLICA_IDENTITY: &str = include_str!("../sql/replica_identity.sql");
 /// What `ledger.version()` returns. A feed stops at a version that it does not know.
@@ -91,5 +95,27 @@ pub(crate) async fn update(database: &Transaction<'_>) -> Result<Vec<String>> {
         remarks
             .push("note: the schema ledger has been updated; feeds of 0.1.0 can no longer use it".to_owned());
     }
+    replace_backlog_functions(database).await?;
     Ok(remarks)
+}
+
+/// Gives an older mirror the functions that share plans among steps. If the feed's role may not replace the old ones, they
+/// stay, since they fill the tables with the same rows.
+async fn replace_backlog_functions(database: &Transaction<'_>) -> Result<()> {
+    if database.query_one("SELECT to_regproc('ledger.apply_stretch') IS NOT NULL", &[]).await?.try_get(0)? {
+        return Ok(());
+    }
+    let script = [
+        "SAVEPOINT backlog;",
+        include_str!("../sql/migration/become_owner.sql"),
+        BACKLOG,
+        include_str!("../sql/migration/grant_backlog.sql"),
+        "RESET ROLE; RELEASE backlog;",
+    ];
+    match database.batch_execute(&script.join("\n")).await {
+        Err(error) if error.code() == Some(&SqlState::INSUFFICIENT_PRIVILEGE) => {
+            Ok(database.batch_execute("ROLLBACK TO backlog; RELEASE backlog").await?)
+        }
+        other => Ok(other?),
+    }
 }

@@ -1,6 +1,7 @@
 //! `dgt feed`, with real nodes and PostgreSQL servers.
 
 mod amounts;
+mod catching_up;
 mod faults;
 mod gateways;
 mod history;

@@ -18,8 +18,9 @@ use crate::sources::SourceTracker;
 use dgt::runs::{Cursor, RunReader, RunVerifier, VerifiedRun};
 use dgt::thread;
 
-/// How many parts of runs may be queued for the database. All queued parts are written in one transaction.
-pub(super) const QUEUE: usize = 4;
+/// How many parts of runs may be queued for the database. All queued parts are written in one transaction. A run of
+/// small blocks is far smaller than [`PART_BYTES`], so it takes many to outweigh what a transaction costs.
+pub(super) const QUEUE: usize = 16;
 /// A part ends with the block at which its entries and receipts reach this size.
 const PART_BYTES: usize = 1 << 20;
 /// The size of all parts that are converted but not yet stored. A larger part is alone.

@@ -8,7 +8,7 @@
 //! `fetch` verifies runs as a replica does, and encodes their rows for COPY, in parts of about 1 MiB. It waits while
 //! 4 MiB of them are not stored yet.
 //!
-//! The main thread writes up to four parts in one transaction: cursor, outbox, history, journal and tables. The cursor
+//! The main thread writes all waiting parts in one transaction: cursor, outbox, history, journal and tables. The cursor
 //! moves only from the block that this feed has read. This thread also signs the outbox's rows, always to the same
 //! transactions.
 //!
