@@ -21,7 +21,7 @@ CREATE TABLE _tables (
     number     INTEGER PRIMARY KEY AUTOINCREMENT,
     width      INTEGER NOT NULL,
     key        TEXT NOT NULL, -- such as 'c2, c0'
-    copy_from  BLOB,          -- the next address to copy from the state; NULL once the table is complete
+    copy_from  BLOB,          -- the next address to copy from the state; NULL once the table has its rows and indexes
     percent    INTEGER NOT NULL DEFAULT 0,
     altered    INTEGER NOT NULL DEFAULT 0, -- its indexes may differ from the definition
     discarded  INTEGER NOT NULL DEFAULT 0,

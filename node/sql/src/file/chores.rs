@@ -7,17 +7,13 @@
 use ledger::reader::{ReadError, StateQuery};
 use ledger_types::{Address, AddressPrefix};
 use rusqlite::OptionalExtension as _;
-use txfamilies::container::{
-    Definition, DefinitionSlot, StoredRow, Value, namespace, next_definition_address,
-};
+use txfamilies::container::{Definition, DefinitionSlot, namespace, next_definition_address};
 
 use super::error::FileError;
 use super::table::{RowTable, delete_some};
-use super::update::{BYTES_PER_ROW, FileUpdate, weight};
+use super::update::{BYTES_PER_ROW, FileUpdate};
 use crate::catalog::CatalogEntry;
 
-/// How many rows are read from the state at once. This many rows of the maximum size take 16 MiB.
-const ROWS_IN_MEMORY: usize = 256;
 /// The interval between deletions of expired rows, measured in block time. Until they are deleted, expired rows are
 /// hidden from queries.
 const EXPIRY_INTERVAL_MS: u64 = 60_000;
@@ -55,8 +51,7 @@ impl FileUpdate<'_> {
         if !self.has_room(1, definition.schema.columns().len())? {
             return Ok(self.make_room_for(&definition)?);
         }
-        let table = RowTable::create(self.db, &definition)?;
-        self.set_progress(&table, Some(self.start_of_rows(&definition)), 0)?;
+        self.begin_copy(&definition)?;
         Ok(true)
     }
 
@@ -72,66 +67,12 @@ impl FileUpdate<'_> {
         table.map_or(Ok(false), |table| self.discard(&table).map(|()| true))
     }
 
-    /// Copies a limited number of rows from the state. The newest table is copied first, so that a new container does
-    /// not have to wait until a large one has been copied.
-    fn copy_rows(&self) -> Result<bool, FileError> {
-        let entry = CatalogEntry::first(self.db, "copy_from NOT NULL ORDER BY _tables.number DESC", [])?;
-        let Some(table) = entry.as_ref().and_then(|entry| RowTable::of(self.db, entry)) else {
-            return Ok(false);
-        };
-        let mut next = entry.as_ref().and_then(|entry| entry.copy_from);
-        let count = self.limits.portion.min(ROWS_IN_MEMORY);
-        let prefix = table.definition.rows_prefix();
-        let percent = next.map_or(Ok(0), |next| self.percent_before(table.definition, next))?;
-        let mut work = 0;
-        while work < self.limits.portion
-            && let Some(from) = next
-        {
-            let found = self.reader.state_range(&self.range(prefix, from, count + 1))?;
-            let mut rows = Vec::new();
-            for (_, value) in found.iter().take(count) {
-                work += weight(value);
-                let row = StoredRow::decode(value).map_err(FileError::InvalidData)?;
-                rows.extend(table.definition.holds(&row, self.position.time_ms).then_some(row.values));
-            }
-            table.put(&rows)?;
-            next = found.get(count).map(|(address, _)| *address);
-            self.set_progress(&table, next, percent)?;
-        }
-        Ok(true)
-    }
-
-    fn start_of_rows(&self, definition: &Definition) -> Address {
-        definition.first_address(
-            &definition.expiry_limit(self.position.time_ms).map_or(Value::Null, Value::Integer),
-        )
-    }
-
-    /// Estimates the progress of a copy. The state has no row counts, so this assumes evenly distributed addresses.
-    fn percent_before(&self, definition: &Definition, next: Address) -> Result<u8, FileError> {
-        let first = self.range(definition.rows_prefix(), self.start_of_rows(definition), 1);
-        let last = StateQuery { start: None, reverse: true, ..first };
-        let skipped = first.prefix.as_bytes().len();
-        let rank =
-            |address: Address| u128::from_be_bytes(std::array::from_fn(|index| address.0[skipped + index]));
-        let rank_of =
-            |query| self.reader.state_range(query).map(|found| rank(found.first().map_or(next, |row| row.0)));
-        let first = rank_of(&first)?;
-        let last = rank_of(&last)?;
-        Ok((rank(next).saturating_sub(first) / (last.saturating_sub(first) / 100 + 1)).min(99) as u8)
-    }
-
-    fn set_progress(&self, table: &RowTable<'_>, next: Option<Address>, percent: u8) -> rusqlite::Result<()> {
-        let sql = "UPDATE _tables SET copy_from = ?, percent = ? WHERE number = ?";
-        self.db.prepare_cached(sql)?.execute((next.map(|address| address.0), percent, table.number)).map(drop)
-    }
-
-    fn range(&self, prefix: AddressPrefix, from: Address, limit: usize) -> StateQuery {
+    pub(super) fn range(&self, prefix: AddressPrefix, from: Address, limit: usize) -> StateQuery {
         StateQuery { prefix, height: self.position.height, start: Some(from), reverse: false, limit }
     }
 
     fn update_indexes(&self) -> rusqlite::Result<bool> {
-        let entry = CatalogEntry::first(self.db, "altered", [])?;
+        let entry = CatalogEntry::first(self.db, "altered AND copy_from IS NULL", [])?;
         let Some(table) = entry.as_ref().and_then(|entry| RowTable::of(self.db, entry)) else {
             return Ok(false);
         };

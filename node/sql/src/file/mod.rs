@@ -2,7 +2,10 @@
 //! therefore always reflects a single block height, both for readers and after a restart.
 
 mod chores;
+mod copy;
 mod error;
+mod progress;
+mod staging;
 mod table;
 mod update;
 
@@ -20,6 +23,8 @@ use txfamilies::container::namespace;
 use crate::catalog::{CatalogEntry, FilePosition, SCHEMA};
 use crate::sqlite::connect;
 pub use error::FileError;
+use progress::FileProgress;
+use staging::Staging;
 use table::RowTable;
 use update::FileUpdate;
 pub use update::TableLimits;
@@ -44,6 +49,8 @@ pub struct QueryFile {
     reader: Reader,
     limits: TableLimits,
     position: FilePosition,
+    staging: Option<Staging>,
+    progress: FileProgress,
 }
 
 impl QueryFile {
@@ -62,7 +69,8 @@ impl QueryFile {
             other => other?,
         };
         let (db, position) = existing.map_or_else(|| create(folder, &reader), Ok)?;
-        Ok(Self { db, folder: folder.to_owned(), reader, limits, position })
+        let progress = FileProgress::default();
+        Ok(Self { db, folder: folder.to_owned(), reader, limits, position, staging: None, progress })
     }
 
     /// Deletes the SQL file. The file must not be open for writing.
@@ -103,24 +111,35 @@ impl QueryFile {
             reader: &self.reader,
             limits: self.limits,
             position: self.position,
+            staging: self.staging,
             added_columns: 0,
         };
         update.apply_blocks()?;
         let had_chores = update.do_chores()?;
-        let position = update.position;
+        let FileUpdate { position, staging, .. } = update;
         if position != self.position {
             position.write(&transaction)?;
         }
         transaction.commit()?;
         self.position = position;
+        self.staging = staging;
+        self.progress.applied(position.height, head);
+        if had_chores
+            && let Some(CatalogEntry { number: Some(number), definition, percent, .. }) =
+                copy::being_copied(&self.db)?
+        {
+            self.progress.copied(number, definition.name.as_str(), percent);
+        }
         Ok(had_chores || position.height < head)
     }
 
     /// Builds all missing indexes, however long that takes. Returns a `container (column)` label for each index built.
+    /// A table that is being copied gets its indexes anyway, after its rows.
     pub fn reindex(&mut self) -> Result<Vec<String>, FileError> {
         let mut built = Vec::new();
         let mut done = 0;
-        while let Some(entry) = CatalogEntry::first(&self.db, "number > ? ORDER BY number", [done])?
+        while let Some(entry) =
+            CatalogEntry::first(&self.db, "number > ? AND copy_from IS NULL ORDER BY number", [done])?
             && let Some(table) = RowTable::of(&self.db, &entry)
         {
             for position in table.prune_indexes()? {

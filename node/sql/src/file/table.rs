@@ -1,6 +1,7 @@
 //! The SQL statements for one container's table. They refer to tables and columns by number, never by a user-chosen
 //! name.
 
+use ledger_types::Address;
 use rusqlite::{Connection, Result, Statement};
 use txfamilies::container::{ColumnType, Definition, Row, timestamp};
 
@@ -25,6 +26,7 @@ impl<'a> RowTable<'a> {
         Some(Self { db, number: entry.number?, definition: &entry.definition })
     }
 
+    /// Creates the table without its indexes.
     pub(super) fn create(db: &'a Connection, definition: &'a Definition) -> Result<Self> {
         let width = definition.schema.columns().len();
         let key = key_of(definition);
@@ -32,10 +34,13 @@ impl<'a> RowTable<'a> {
         let number = db.last_insert_rowid();
         db.execute("UPDATE _containers SET number = ? WHERE name = ?", (number, definition.name.as_str()))?;
         let table = Self { db, number, definition };
-        let columns = list((0..width).map(|position| table.column(position)));
+        let columns = table.declared_columns();
         db.execute_batch(&format!("CREATE TABLE _{number} ({columns}, PRIMARY KEY ({key})) WITHOUT ROWID"))?;
-        table.wanted_indexes().try_for_each(|position| table.create_index(position))?;
         Ok(table)
+    }
+
+    pub(super) fn declared_columns(&self) -> String {
+        list((0..self.definition.schema.columns().len()).map(|position| self.column(position)))
     }
 
     /// Adds the columns that the table lacks, and schedules an index update and a check for expired rows.
@@ -46,6 +51,11 @@ impl<'a> RowTable<'a> {
         }
         let sql = "UPDATE _tables SET width = ?, altered = 1, expire_at = 0 WHERE number = ?";
         self.db.execute(sql, (width as i64, self.number)).map(drop)
+    }
+
+    pub(super) fn set_copy_from(&self, next: Address) -> Result<()> {
+        let sql = "UPDATE _tables SET copy_from = ? WHERE number = ?";
+        self.db.prepare_cached(sql)?.execute((next.0, self.number)).map(drop)
     }
 
     pub(super) fn put(&self, rows: &[Row]) -> Result<()> {
@@ -67,6 +77,15 @@ impl<'a> RowTable<'a> {
             }
         }
         Ok(())
+    }
+
+    /// Puts all rows of the table `source`, in the order of their keys.
+    pub(super) fn put_sorted_from(&self, source: &str) -> Result<()> {
+        let columns =
+            list((0..self.definition.schema.columns().len()).map(|position| format!("c{position}")));
+        let (number, key) = (self.number, key_of(self.definition));
+        self.db
+            .execute_batch(&format!("REPLACE INTO _{number} SELECT {columns} FROM {source} ORDER BY {key}"))
     }
 
     pub(super) fn put_statements(&self) -> PutStatements {
@@ -134,6 +153,10 @@ impl<'a> RowTable<'a> {
             }
         }
         Ok(missing)
+    }
+
+    pub(super) fn create_indexes(&self) -> Result<()> {
+        self.wanted_indexes().try_for_each(|position| self.create_index(position))
     }
 
     pub(super) fn create_index(&self, position: usize) -> Result<()> {

@@ -9,6 +9,7 @@ use rusqlite::Connection;
 use txfamilies::container::{ContainerChange, Definition, namespace};
 
 use super::error::FileError;
+use super::staging::Staging;
 use super::table::{PutStatements, RowTable};
 use crate::catalog::{CatalogEntry, FilePosition};
 
@@ -54,6 +55,7 @@ pub(super) struct FileUpdate<'a> {
     pub(super) reader: &'a Reader,
     pub(super) limits: TableLimits,
     pub(super) position: FilePosition,
+    pub(super) staging: Option<Staging>,
     pub(super) added_columns: usize,
 }
 
@@ -81,6 +83,10 @@ impl FileUpdate<'_> {
         let missing =
             || FileError::InvalidData(format!("block {} does not match its receipts", header.height));
         let block = self.reader.block(header.height)?.ok_or_else(missing)?;
+        let changes = receipts.iter().flat_map(|receipt| &receipt.state_changes);
+        if let Some(staging) = self.staging {
+            changes.clone().try_for_each(|change| staging.forget(self.db, &change.address))?;
+        }
         let mut transactions = block.batches().flat_map(|batch| &batch.transactions);
         for receipt in &receipts {
             let transaction = transactions.find(|next| next.id == receipt.transaction).ok_or_else(missing)?;
@@ -88,7 +94,6 @@ impl FileUpdate<'_> {
                 self.apply(&change, open)?;
             }
         }
-        let changes = receipts.iter().flat_map(|receipt| &receipt.state_changes);
         // A contract's calls may write the same row many times.
         let calls = receipts.iter().flat_map(|receipt| &receipt.events).map(|event| &event.data[..]);
         Ok(changes.map(|change| change.value.as_deref().unwrap_or_default()).chain(calls).map(weight).sum())
@@ -127,7 +132,7 @@ impl FileUpdate<'_> {
                 let is_next = is_new && self.oldest_waiting()?.is_none();
                 self.record(definition)?;
                 if is_next && self.has_room(1, definition.schema.columns().len())? {
-                    RowTable::create(self.db, definition)?;
+                    RowTable::create(self.db, definition)?.create_indexes()?;
                 }
                 Ok(())
             }
@@ -148,6 +153,9 @@ impl FileUpdate<'_> {
     }
 
     fn alter(&mut self, table: &RowTable<'_>, definition: &Definition) -> rusqlite::Result<()> {
+        if let Some(staging) = self.staging.take_if(|staging| staging.number == table.number) {
+            staging.merge(self.db)?;
+        }
         self.record(definition)?;
         let old_width = table.definition.schema.columns().len();
         let added = definition.schema.columns().len().saturating_sub(old_width);

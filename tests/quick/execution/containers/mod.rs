@@ -1,5 +1,6 @@
 //! Tests for containers on a real ledger, together with the SQL file derived from it.
 
+mod copying;
 mod file;
 mod model;
 mod random_commands;
