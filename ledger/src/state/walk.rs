@@ -34,22 +34,18 @@ pub(crate) fn compare_with_previous(
     source: &dyn NodeSource,
     version: u64,
 ) -> Result<VersionChange, StateError> {
+    // The old root comes first, because the new one takes its place in a cache.
+    let before = version.checked_sub(1);
+    let old = before.map_or(Ok(TreeNode::Empty), |before| load_root(source, before))?;
     let new = load_root(source, version)?;
     let change = VersionChange {
         root: new.hash(),
         written: 1,
-        stale: BTreeSet::new(),
+        stale: before.map(NodeKey::root).into_iter().collect(),
         added: BTreeMap::new(),
         removed: BTreeMap::new(),
     };
     let mut walk = TreeWalk { source, version, change };
-    let old = match version.checked_sub(1) {
-        None => TreeNode::Empty,
-        Some(before) => {
-            walk.change.stale.insert(NodeKey::root(before));
-            load_root(source, before)?
-        }
-    };
     let place = NodeKey::root(version);
     match (&old, &new) {
         (TreeNode::Branch(old), TreeNode::Branch(new)) => walk.branches(&place, Some(old), Some(new))?,

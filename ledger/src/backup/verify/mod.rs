@@ -11,8 +11,8 @@
 //! not use LMDB, because a damaged page could crash it ([`crate::store::pages`]).
 //!
 //! The files may be far larger than memory, so they are read in the order of their keys. Records whose keys are ids or
-//! addresses are therefore not looked up, but compared as a whole with a multiset hash. That cannot name a wrong record.
-//! If the hashes differ, the check is repeated with a lookup for each.
+//! addresses are therefore not looked up, but compared as a whole with a multiset hash. That cannot name a wrong
+//! record. If the hashes differ, the check is repeated with a lookup for each.
 //!
 //! Up to a base, there are no blocks. The base's header proves the id log, and the log proves the other kept headers.
 //!

@@ -289,8 +289,8 @@ impl<'a> StateCheck<'a> {
         Ok(stale)
     }
 
-    /// Whether the presence records are exactly one for each address of the oldest state, and one for each later gain or
-    /// loss of a value. They then agree with the tree of every kept height. Call it after checking the head block.
+    /// Whether the presence records are exactly one for each address of the oldest state, and one for each later gain
+    /// or loss of a value. They then agree with the tree of every kept height. Call it after checking the head block.
     /// `progress` gets the number of records that were read, and the expected total.
     pub(super) fn settle_presence(&mut self, progress: &mut dyn FnMut(u64, u64)) -> Result<bool, StoreError> {
         let all = self.audit.counted(schema::STATE_PRESENCE) + self.old_values;
