@@ -42,6 +42,8 @@ pub(crate) struct CatalogEntry {
     pub(crate) number: Option<i64>,
     pub(crate) copy_from: Option<Address>,
     pub(crate) percent: u8,
+    /// Whether the table is being copied by a bulk load, which builds its indexes last.
+    pub(crate) is_bulk_load: bool,
 }
 
 impl CatalogEntry {
@@ -56,7 +58,7 @@ impl CatalogEntry {
         parameters: impl Params,
     ) -> Result<Option<Self>> {
         let sql = format!(
-            "SELECT definition, number, copy_from, ifnull(percent, 0)
+            "SELECT definition, number, copy_from, ifnull(percent, 0), altered IS 2 AND copy_from NOT NULL
              FROM _containers LEFT JOIN _tables USING (number) WHERE {condition} LIMIT 1"
         );
         let entry = db.prepare_cached(&sql)?.query_row(parameters, |row| {
@@ -65,7 +67,13 @@ impl CatalogEntry {
                 return Err(FromSqlError::InvalidType.into());
             };
             let copy_from = row.get::<_, Option<_>>(2)?.map(Address);
-            Ok(Self { definition: *definition, number: row.get(1)?, copy_from, percent: row.get(3)? })
+            Ok(Self {
+                definition: *definition,
+                number: row.get(1)?,
+                copy_from,
+                percent: row.get(3)?,
+                is_bulk_load: row.get(4)?,
+            })
         });
         entry.optional()
     }

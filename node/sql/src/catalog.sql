@@ -23,7 +23,7 @@ CREATE TABLE _tables (
     key        TEXT NOT NULL, -- such as 'c2, c0'
     copy_from  BLOB,          -- the next address to copy from the state; NULL once the table has its rows and indexes
     percent    INTEGER NOT NULL DEFAULT 0,
-    altered    INTEGER NOT NULL DEFAULT 0, -- its indexes may differ from the definition
+    altered    INTEGER NOT NULL DEFAULT 0, -- its indexes may differ from the definition; 2 if a bulk load is the reason
     discarded  INTEGER NOT NULL DEFAULT 0,
     expire_at  INTEGER        -- the block time at which to look for expired rows
 );

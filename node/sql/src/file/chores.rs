@@ -23,7 +23,10 @@ impl FileUpdate<'_> {
     pub(super) fn do_chores(&mut self) -> Result<bool, FileError> {
         let copied = match self.position.scan_from {
             Some(from) => self.copy_definition(from).map(|()| true),
-            None => self.admit().and_then(|admitted| Ok(self.copy_rows()? || admitted)),
+            None => self.admit().and_then(|admitted| {
+                self.is_new_file &= admitted;
+                Ok(self.copy_rows()? || admitted)
+            }),
         };
         let copied = match copied {
             // The ledger no longer has the state at the file's height. Copying resumes once the file has caught up.
@@ -72,7 +75,8 @@ impl FileUpdate<'_> {
     }
 
     fn update_indexes(&self) -> rusqlite::Result<bool> {
-        let entry = CatalogEntry::first(self.db, "altered AND copy_from IS NULL", [])?;
+        // A bulk load builds its own indexes.
+        let entry = CatalogEntry::first(self.db, "altered AND (altered = 1 OR copy_from IS NULL)", [])?;
         let Some(table) = entry.as_ref().and_then(|entry| RowTable::of(self.db, entry)) else {
             return Ok(false);
         };

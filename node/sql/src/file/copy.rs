@@ -1,8 +1,12 @@
-//! Copies a container's rows from the state to its table, and then builds the table's indexes.
+//! Copies a container's rows from the state to its table. Queries get the table when it has its rows and indexes.
 //!
-//! A transaction writes each page that it changes twice, to the log and to the file. So the B-trees are filled in their
-//! own order: rows that the state has in another order are sorted first (see `staging`), and the indexes come last.
-//! Queries get the table only when it has its indexes.
+//! A transaction writes each page that it changes twice, to the log and to the file. So a *bulk load* fills the B-trees
+//! in their own order: rows that the state has in another order are sorted first (see `staging`), and the indexes come
+//! last.
+//!
+//! A sort is one statement of any length, during which no block is applied, and it needs temporary space. So only the
+//! tables with which a new file begins are bulk loaded. Any other copy, and one whose sort has found no room, creates
+//! its indexes first and takes only short steps.
 
 use ledger::reader::StateQuery;
 use ledger_types::Address;
@@ -32,12 +36,36 @@ fn end_of_rows(definition: &Definition) -> Address {
     definition.last_address(&Value::Integer(i64::MAX))
 }
 
+/// The number of the table whose bulk load lacks only indexes, if it is that table's turn.
+pub(super) fn being_indexed(db: &Connection) -> rusqlite::Result<Option<i64>> {
+    let has_rows = |entry: &CatalogEntry| entry.copy_from == Some(end_of_rows(&entry.definition));
+    Ok(being_copied(db)?.filter(|entry| entry.is_bulk_load && has_rows(entry)).and_then(|entry| entry.number))
+}
+
 impl FileUpdate<'_> {
     pub(super) fn begin_copy(&self, definition: &Definition) -> rusqlite::Result<()> {
         let table = RowTable::create(self.db, definition)?;
+        table.set_copy_from(self.start_of_rows(definition))?;
+        if !self.is_new_file {
+            return table.create_indexes();
+        }
         // If 0.4.0 continues the copy, only `altered` tells it that indexes are missing.
-        let sql = "UPDATE _tables SET copy_from = ?, altered = 1 WHERE number = ?";
-        self.db.execute(sql, (self.start_of_rows(definition).0, table.number)).map(drop)
+        self.db.execute("UPDATE _tables SET altered = 2 WHERE number = ?", [table.number]).map(drop)
+    }
+
+    /// Discards the table, so that its container is copied again without a sort. The new table reuses its pages.
+    pub(super) fn abandon_bulk_load(&mut self, number: i64) -> rusqlite::Result<()> {
+        self.is_new_file = false;
+        let entry = CatalogEntry::first(self.db, "number = ?", [number])?;
+        let Some(table) = entry.as_ref().and_then(|entry| RowTable::of(self.db, entry)) else {
+            return Ok(());
+        };
+        let container = table.definition.name.as_str();
+        tracing::warn!(
+            container,
+            "no room to sort for the SQL file; copying the container again, more slowly"
+        );
+        self.discard(&table)
     }
 
     /// Copies a limited number of rows, or builds one index. Returns whether there was anything to do.
@@ -53,24 +81,25 @@ impl FileUpdate<'_> {
         };
         let from = self.staging.map_or(stored, |staging| staging.next);
         let end = end_of_rows(table.definition);
-        if from == end {
+        let is_bulk_load = entry.as_ref().is_some_and(|entry| entry.is_bulk_load);
+        if is_bulk_load && from == end {
             self.build_next_index(&table)?;
             return Ok(true);
         }
         let percent = self.percent_before(table.definition, from)?;
         let next = self.copy_portion(&table, from)?;
-        let is_unordered = next != end && row_group(&from).contains(&next);
+        let should_stage = is_bulk_load && next != end && row_group(&from).contains(&next);
         let most = self.limits.portion.saturating_mul(PORTIONS_PER_MERGE);
-        if let Some(staging) = self.staging.take_if(|staging| !is_unordered || staging.work >= most) {
+        if let Some(staging) = self.staging.take_if(|staging| !should_stage || staging.work >= most) {
             staging.merge(self.db)?;
         }
         if self.staging.is_some() {
             self.set_progress(&table, Some(stored), percent)?;
             return Ok(true);
         }
-        let is_complete = next == end && table.prune_indexes()?.is_empty();
+        let is_complete = next == end && (!is_bulk_load || table.prune_indexes()?.is_empty());
         self.set_progress(&table, (!is_complete).then_some(next), percent)?;
-        if is_unordered {
+        if should_stage {
             self.staging = Some(Staging::begin(&table, next)?);
         }
         Ok(true)

@@ -20,6 +20,13 @@ pub enum FileError {
 }
 
 impl FileError {
+    /// Whether a statement may have run out of disk space. SQLite reports an exceeded quota as an I/O failure.
+    pub(super) fn may_have_filled_disk(&self) -> bool {
+        use ErrorCode::{DiskFull, OperationInterrupted, SystemIoFailure};
+        let Self::Sqlite(error) = self else { return false };
+        matches!(error.sqlite_error_code(), Some(DiskFull | OperationInterrupted | SystemIoFailure))
+    }
+
     /// Whether the file itself is damaged or missing, and must therefore be rebuilt.
     pub fn needs_rebuild(&self) -> bool {
         use ErrorCode::{

@@ -50,6 +50,10 @@ pub struct QueryFile {
     limits: TableLimits,
     position: FilePosition,
     staging: Option<Staging>,
+    is_new_file: bool,
+    /// The number of a table whose sort has found no room. Only the next step acts on it, because a node that stops
+    /// interrupts a sort in the same way.
+    unsortable: Option<i64>,
     progress: FileProgress,
 }
 
@@ -69,8 +73,17 @@ impl QueryFile {
             other => other?,
         };
         let (db, position) = existing.map_or_else(|| create(folder, &reader), Ok)?;
-        let progress = FileProgress::default();
-        Ok(Self { db, folder: folder.to_owned(), reader, limits, position, staging: None, progress })
+        Ok(Self {
+            db,
+            folder: folder.to_owned(),
+            reader,
+            limits,
+            position,
+            staging: None,
+            is_new_file: position.scan_from.is_some(),
+            unsortable: None,
+            progress: FileProgress::default(),
+        })
     }
 
     /// Deletes the SQL file. The file must not be open for writing.
@@ -99,9 +112,34 @@ impl QueryFile {
     /// Applies a bounded number of blocks, and does a bounded amount of work on each pending maintenance task (see
     /// `chores`). Returns whether there may be more to do.
     pub fn step(&mut self) -> Result<bool, FileError> {
+        self.update().inspect_err(|error| {
+            if error.may_have_filled_disk() {
+                self.unsortable = self.unsortable.or(copy::being_indexed(&self.db).unwrap_or_default());
+            }
+            if error.may_have_filled_disk() || matches!(error, FileError::NoRoom(_)) {
+                // The step's own error says more, and the next failure tries this again.
+                let _ = self.release_space();
+            }
+        })
+    }
+
+    /// Gives back the space of the staged rows and of the log. Either may be what keeps the next step from beginning.
+    fn release_space(&mut self) -> rusqlite::Result<()> {
+        Staging::delete_file(&self.db)?;
+        if let Some(staging) = self.staging.take() {
+            self.unsortable = Some(staging.number);
+        }
+        self.truncate_log()
+    }
+
+    fn truncate_log(&self) -> rusqlite::Result<()> {
+        self.db.query_row("PRAGMA wal_checkpoint(TRUNCATE)", [], |_| Ok(()))
+    }
+
+    fn update(&mut self) -> Result<bool, FileError> {
         check_room(&self.folder)?;
         if self.log_bytes()? > LOG_BYTES {
-            self.db.query_row("PRAGMA wal_checkpoint(TRUNCATE)", [], |_| Ok(()))?;
+            self.truncate_log()?;
             return Ok(true);
         }
         let head = self.reader.head().height;
@@ -112,17 +150,25 @@ impl QueryFile {
             limits: self.limits,
             position: self.position,
             staging: self.staging,
+            is_new_file: self.is_new_file,
             added_columns: 0,
         };
+        if let Some(number) = self.unsortable {
+            update.abandon_bulk_load(number)?;
+        }
         update.apply_blocks()?;
         let had_chores = update.do_chores()?;
-        let FileUpdate { position, staging, .. } = update;
+        let FileUpdate { position, staging, is_new_file, .. } = update;
         if position != self.position {
             position.write(&transaction)?;
         }
         transaction.commit()?;
         self.position = position;
-        self.staging = staging;
+        self.is_new_file = is_new_file;
+        self.unsortable = None;
+        if std::mem::replace(&mut self.staging, staging).is_some() && staging.is_none() {
+            Staging::delete_file(&self.db)?;
+        }
         self.progress.applied(position.height, head);
         if had_chores
             && let Some(CatalogEntry { number: Some(number), definition, percent, .. }) =
@@ -134,15 +180,15 @@ impl QueryFile {
     }
 
     /// Builds all missing indexes, however long that takes. Returns a `container (column)` label for each index built.
-    /// A table that is being copied gets its indexes anyway, after its rows.
+    /// A bulk load builds its indexes anyway, after its rows.
     pub fn reindex(&mut self) -> Result<Vec<String>, FileError> {
         let mut built = Vec::new();
         let mut done = 0;
-        while let Some(entry) =
-            CatalogEntry::first(&self.db, "number > ? AND copy_from IS NULL ORDER BY number", [done])?
+        while let Some(entry) = CatalogEntry::first(&self.db, "number > ? ORDER BY number", [done])?
             && let Some(table) = RowTable::of(&self.db, &entry)
         {
-            for position in table.prune_indexes()? {
+            let missing = if entry.is_bulk_load { Vec::new() } else { table.prune_indexes()? };
+            for position in missing {
                 check_room(&self.folder)?;
                 table.create_index(position)?;
                 built.push(format!(

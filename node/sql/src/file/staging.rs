@@ -34,6 +34,11 @@ impl Staging {
         Ok(Self { number: table.number, next, work: 0 })
     }
 
+    /// Deletes the temporary table and its file, which would never shrink. This cannot be done in a transaction.
+    pub(super) fn delete_file(db: &Connection) -> Result<()> {
+        db.execute_batch("PRAGMA temp_store = MEMORY; PRAGMA temp_store = DEFAULT")
+    }
+
     pub(super) fn add(&self, table: &RowTable<'_>, addresses: &[Address], rows: &[Row]) -> Result<()> {
         let columns = table.definition.schema.columns();
         let sql = format!("INSERT INTO _staged VALUES ({}?)", "?, ".repeat(columns.len()));

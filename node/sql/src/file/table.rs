@@ -49,7 +49,7 @@ impl<'a> RowTable<'a> {
         for position in old_width..width {
             self.db.execute_batch(&format!("ALTER TABLE _{} ADD {}", self.number, self.column(position)))?;
         }
-        let sql = "UPDATE _tables SET width = ?, altered = 1, expire_at = 0 WHERE number = ?";
+        let sql = "UPDATE _tables SET width = ?, altered = max(altered, 1), expire_at = 0 WHERE number = ?";
         self.db.execute(sql, (width as i64, self.number)).map(drop)
     }
 

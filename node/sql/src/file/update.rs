@@ -56,6 +56,8 @@ pub(super) struct FileUpdate<'a> {
     pub(super) limits: TableLimits,
     pub(super) position: FilePosition,
     pub(super) staging: Option<Staging>,
+    /// Whether a new file is still creating the tables of the containers that it found in the state.
+    pub(super) is_new_file: bool,
     pub(super) added_columns: usize,
 }
 

@@ -1,6 +1,8 @@
 //! Tests how a container is copied from the state to the SQL file: indexes last, and unordered keys sorted first.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 
 use query::{SelectError, TableLimits};
 use serde_json::json;
@@ -57,6 +59,47 @@ fn a_copied_table_has_its_indexes_before_the_first_query_whatever_its_size() {
     });
     assert!(plan.unwrap().to_string().contains("INDEX"));
     assert_eq!(tables.rows("SELECT k FROM t WHERE v = -7"), json!([[7]]));
+}
+
+/// Catches up, but interrupts each step that is long enough for a sort, as a full disk does. Returns their number.
+fn long_steps(tables: &mut SqlChain) -> usize {
+    // The file asks once in 20,000 of SQLite's instructions.
+    let asked = Arc::new(AtomicUsize::new(0));
+    let counter = asked.clone();
+    tables.file().interrupt_when(move || counter.fetch_add(1, Ordering::Relaxed) >= 2).unwrap();
+    let mut interrupted = 0;
+    while interrupted < 5 {
+        asked.store(0, Ordering::Relaxed);
+        match tables.file().step() {
+            Ok(true) => {}
+            Ok(false) => break,
+            Err(_) => interrupted += 1,
+        }
+    }
+    interrupted
+}
+
+#[test]
+fn only_a_new_file_sorts_and_it_does_without_if_there_is_no_room() {
+    let integer = |number: u64| Value::Integer(number.cast_signed());
+    for (kind, key) in [("LONG", &integer as &dyn Fn(u64) -> Value), ("STRING", &invoice)] {
+        let rows = Vec::from_iter((0..9_000).map(|number| vec![key(number), integer(number)]));
+        let limits = TableLimits { portion: 100, index_rows: 5, ..TableLimits::default() };
+        let mut tables = indexed_table(limits, &format!("k {kind} PRIMARY KEY, v LONG"), &rows);
+        let assert_complete = |tables: &mut SqlChain| {
+            assert_eq!(tables.rows("SELECT count(*) FROM t"), json!([[9_000]]));
+            let plan = tables.rows("EXPLAIN QUERY PLAN SELECT * FROM t WHERE v = 1");
+            assert!(plan.to_string().contains("INDEX"), "{kind}: {plan}");
+        };
+        assert_eq!(long_steps(&mut tables), 1, "{kind}: a new file");
+        assert_complete(&mut tables);
+
+        let added = Vec::from_iter((0..9).map(|number| format!("w{number} LONG")));
+        let add = tests::tables::columns(&added.join(", "));
+        tables.commit("t", Verb::Alter(Alteration { add, ..Alteration::default() }));
+        assert_eq!(long_steps(&mut tables), 0, "{kind}: nine more columns");
+        assert_complete(&mut tables);
+    }
 }
 
 #[test]
