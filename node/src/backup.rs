@@ -20,7 +20,7 @@ use consensus::{Change, Record, RecordKey};
 use dgt_client::Credentials;
 use genesis::Genesis;
 use ledger::Ledger;
-use ledger::backup::{CreatedSet, Manifest, NewSet, OnProgress, SetProgress, StoredSet};
+use ledger::backup::{CreatedSet, Manifest, NewSet, OnProgress, SetError, SetProgress, StoredSet};
 
 pub(crate) use self::incremental::create_continuation;
 pub use self::incremental::{create_incremental, or_full, previous_set};
@@ -109,6 +109,17 @@ pub fn finish(
         manifest: set.manifest,
         skipped,
     })
+}
+
+/// Deletes the chosen continuations from a node's folder of sets. One that an interrupted client has left is of no use,
+/// and may have private values that were erased since.
+pub fn delete_continuations(
+    folder: &Path,
+    is_abandoned: impl Fn(&StoredSet) -> bool,
+) -> Result<(), SetError> {
+    let mut sets = StoredSet::all_in(folder)?;
+    sets.retain(|set| set.manifest.is_continuation() && is_abandoned(set));
+    sets.into_iter().try_for_each(StoredSet::delete)
 }
 
 pub fn summary(set: &StoredSet, name: &Path) -> BackupSummary {

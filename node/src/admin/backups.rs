@@ -2,7 +2,7 @@
 
 use std::fs::File;
 use std::io::{Read as _, Seek as _, SeekFrom};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -43,7 +43,9 @@ pub(crate) struct LiveBackups {
 }
 
 impl LiveBackups {
+    /// Deletes all continuations, because no download outlasts a restart of the node.
     pub(crate) fn new(home: Home, ledger: Arc<Ledger>, private: Arc<PrivateFile>, lineage: Lineage) -> Self {
+        delete_continuations(&home, |_| true);
         Self { home, ledger, private, lineage, changing: Mutex::default(), progress: Mutex::default() }
     }
 
@@ -63,9 +65,9 @@ impl LiveBackups {
         progress: &mut OnProgress<'_>,
     ) -> Result<CreatedBackup> {
         let folder = self.folder(&request.name);
-        if let Err(error) = self.delete_abandoned(&folder) {
-            tracing::warn!(%error, "cannot delete what an interrupted backup has left");
-        }
+        let abandoned = clock::utc(clock::wall_ms().saturating_sub(ABANDONED_AFTER_MS));
+        // A continuation with the name of the new set is from the attempt that is now repeated.
+        delete_continuations(&self.home, |set| set.folder == folder || set.manifest.time < abandoned);
         let private = (!request.no_private).then(|| self.private.backing_up());
         let time = clock::utc(clock::wall_ms());
         let Sealed { bytes, omitted } = Sealed::of(&self.home);
@@ -105,17 +107,6 @@ impl LiveBackups {
         backup::or_full(attempt, new, |new| backup::create_live(new, ledger, progress))
     }
 
-    /// Deletes the continuations of interrupted clients. They are of no use, and may have private values. One with the
-    /// name of the new set is from the attempt that is now repeated.
-    fn delete_abandoned(&self, new: &Path) -> Result<(), SetError> {
-        let abandoned = clock::utc(clock::wall_ms().saturating_sub(ABANDONED_AFTER_MS));
-        let mut sets = StoredSet::all_in(&self.home.backup())?;
-        sets.retain(|set| {
-            set.manifest.is_continuation() && (set.folder == new || set.manifest.time < abandoned)
-        });
-        sets.into_iter().try_for_each(StoredSet::delete)
-    }
-
     /// Publishes the progress. Aborts the backup if it was cancelled or the disk is nearly full.
     fn report(&self, progress: SetProgress<'_>, is_cancelled: bool) -> Result<(), SetError> {
         if is_cancelled {
@@ -130,6 +121,12 @@ impl LiveBackups {
         *self.progress.lock() =
             Some(BackupProgress { done, task: progress.task(), total, unit: unit.to_owned() });
         Ok(())
+    }
+}
+
+fn delete_continuations(home: &Home, is_abandoned: impl Fn(&StoredSet) -> bool) {
+    if let Err(error) = backup::delete_continuations(&home.backup(), is_abandoned) {
+        tracing::warn!(%error, "cannot delete what an interrupted backup has left");
     }
 }
 

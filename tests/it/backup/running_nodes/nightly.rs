@@ -4,8 +4,10 @@ use std::fs::{self, File, FileTimes};
 use std::io::Write as _;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
+use std::process::Stdio;
 use std::time::{Duration, SystemTime};
 
+use rustix::process::Signal;
 use tests::admin::{Administered, set_in};
 use tests::faults::mount::Mount;
 use tests::load::batch;
@@ -13,6 +15,7 @@ use tests::node::{Home, Start, names};
 use tests::released::PREVIOUS;
 use tests::testnet::free_ports;
 use tests::user::assert_says;
+use tests::wait::wait;
 use tests::{pairs, stopped};
 
 use super::common::{elsewhere, restore};
@@ -205,6 +208,41 @@ fn what_an_interrupted_fetch_leaves_on_the_node_is_no_set_and_is_removed() {
     ];
     assert_eq!(refused, [400; 4]);
     site.dgt("", "backup create x --full-every 1d").failed(2);
+
+    site.node.stop();
+    let (home, in_use) = (site.home.clone(), set_in(&site.home, "in-use"));
+    home.user().ok(&format!("cp -a {} saved", in_use.display()));
+    home.on_folder("backup create cold").ok();
+    assert_eq!(names(&set_in(&home, "")), ["own"]);
+    home.user().ok(&format!("cp -a saved {}", in_use.display()));
+    let _started = Administered::start_in(site.home, &[]);
+    assert_eq!(names(&set_in(&home, "")), ["own"]);
+}
+
+#[test]
+fn a_fetch_that_has_lost_a_linked_dump_publishes_and_deletes_nothing() {
+    let site = Administered::start();
+    fetch(&site, "good");
+    let sets = site.home.scratch("sets");
+    let manifest = manifest_of(&sets.join("good"));
+    let dumps = manifest["files"].as_array().unwrap().iter().map(|file| file["dump"].as_str().unwrap());
+    let dumps = Vec::from_iter(dumps);
+
+    site.node.signal(Signal::STOP);
+    let mut command = site.command("", &format!("backup create bad --fetch sets --keep 1 {NIGHTLY}"));
+    let command = command.stdout(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap();
+    let draft = wait("the dumps are linked", || {
+        let drafts = fs::read_dir(sets.join("fetch.tmp")).map_err(|error| error.to_string())?;
+        let is_linked = |draft: &PathBuf| dumps.iter().all(|dump| draft.join(dump).exists());
+        drafts.flatten().map(|draft| draft.path()).find(is_linked).ok_or_else(|| "not all".to_owned())
+    });
+    fs::remove_file(draft.join(dumps[0])).unwrap();
+    site.node.signal(Signal::CONT);
+
+    let ended = command.wait_with_output().unwrap();
+    assert_eq!(ended.status.code(), Some(1));
+    assert_says(&String::from_utf8(ended.stderr).unwrap(), "has vanished");
+    assert_eq!(names(&sets), ["good"]);
 }
 
 #[test]

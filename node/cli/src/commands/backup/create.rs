@@ -85,6 +85,12 @@ impl Create {
                 let Sealed { bytes, omitted } = home.as_ref().map(Sealed::of).unwrap_or_default();
                 let created = with_progress(|progress| self.of_stopped(bytes.as_deref(), progress));
                 let (created, why_full) = created.map_err(|error| with_advice(error, home.as_ref()))?;
+                // The node has proved to be stopped, so nobody is fetching from it.
+                if let Some(home) = &home
+                    && let Err(error) = backup::delete_continuations(&home.backup(), |_| true)
+                {
+                    eprintln!("warning: cannot delete what an interrupted backup has left: {error}");
+                }
                 let skipped = unknown_files(&self.place.data()?).context("listing the data folder")?;
                 backup::finish(created, why_full, self.keep, skipped, omitted)?
             }

@@ -20,8 +20,8 @@ use ledger::private::mode_of_copy;
 use super::remote;
 use super::report::with_progress;
 use crate::admin_client::AdminClient;
-use dgt::backup;
 use dgt::reason::reason;
+use dgt::{backup, clock};
 
 /// All downloads use the same name, so that each removes what a killed one has left.
 const UNFINISHED: &str = "fetch.tmp";
@@ -37,7 +37,10 @@ pub(super) struct Fetch<'a> {
 
 /// The unfinished set.
 struct Draft {
+    /// Inside [`UNFINISHED`], under a name of its own. Where locks do not work, another run can then delete the draft,
+    /// but never put its own files in their place.
     folder: TempFolder,
+    _unfinished: TempFolder,
     /// The manifest of the previous set, if its dumps and runs are linked into the folder.
     base: Option<Manifest>,
     linked_bytes: u64,
@@ -82,17 +85,19 @@ impl Fetch<'_> {
     }
 
     fn empty_draft(&self) -> Result<Draft> {
-        let folder = TempFolder::create(&self.folder.join(UNFINISHED))
-            .with_context(|| format!("writing to {}", self.folder.display()))?;
-        Ok(Draft { folder, base: None, linked_bytes: 0 })
+        let writing = || format!("writing to {}", self.folder.display());
+        let unfinished = TempFolder::create(&self.folder.join(UNFINISHED)).with_context(writing)?;
+        let name = format!("{}-{}", clock::wall_ms(), std::process::id());
+        let folder = TempFolder::create(&unfinished.path().join(name)).with_context(writing)?;
+        Ok(Draft { folder, _unfinished: unfinished, base: None, linked_bytes: 0 })
     }
 
     fn link_previous(&self, target: &Path, full_every: Duration) -> Result<Draft> {
         let base = backup::previous_set(target, full_every)?;
-        let folder = self.empty_draft()?.folder;
+        let draft = self.empty_draft()?;
         let linked_bytes =
-            with_progress(|progress| base.share_ledger(folder.path(), self.sharing, progress))?;
-        Ok(Draft { folder, base: Some(base.manifest), linked_bytes })
+            with_progress(|progress| base.share_ledger(draft.folder.path(), self.sharing, progress))?;
+        Ok(Draft { base: Some(base.manifest), linked_bytes, ..draft })
     }
 
     /// Completes the draft with what the node has created, and publishes it.
@@ -129,6 +134,14 @@ impl Fetch<'_> {
         check_files(folder, missing, progress)?;
         StoredSet::configuration_in(folder)?;
         manifest.write(folder)?;
+        // Nothing has looked at the linked files since they were linked, and older sets are about to be deleted.
+        for file in manifest.names().map(String::as_str).chain(configuration) {
+            ensure!(
+                folder.join(file).is_file(),
+                "{file} has vanished from the unfinished set; is another backup being fetched into {}?",
+                self.folder.display()
+            );
+        }
 
         let target = self.folder.join(name.as_str());
         draft.folder.publish(&target).with_context(|| format!("creating {}", target.display()))?;
@@ -173,7 +186,7 @@ fn lock(parent: &Path) -> Result<File> {
         Err(fs::TryLockError::WouldBlock) => {
             Err(anyhow!("another backup is being fetched into {}", parent.display()))
         }
-        // Some network file systems cannot lock a folder. The check of the set notices a collision there.
+        // Some network file systems cannot lock a folder. There, runs that collide fail.
         Ok(()) | Err(fs::TryLockError::Error(_)) => Ok(folder),
     }
 }
