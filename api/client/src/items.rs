@@ -138,7 +138,8 @@ impl<T> Items<T> {
 
     /// Goes on at the newest block if the network deletes the state that the list is read from, instead of failing with
     /// [`ErrorKind::StateNotKept`]. An item that exists throughout still comes exactly once, but the list is then no
-    /// [snapshot](Self::is_snapshot), and later rows have the columns that were added meanwhile.
+    /// [snapshot](Self::is_snapshot), and later rows have the columns that were added meanwhile. The first page
+    /// still fails if the list names a block whose state is gone.
     ///
     /// A node of 0.4.0 or older may refuse with [`ErrorKind::PagingInvalid`] if the items at that place have changed.
     pub fn allow_newer(self) -> Self {
@@ -169,7 +170,10 @@ impl<T: DeserializeOwned> Items<T> {
             if !(self.allows_newer && page.as_ref().is_err_and(|error| error.is(ErrorKind::StateNotKept))) {
                 break;
             }
-            // The first page of a list that names no block just begins again.
+            // A list must begin at the block that its caller has named. If it names none, it just begins again.
+            if self.trail.pages == 0 && self.request.query.contains_key("head") {
+                break;
+            }
             self.is_snapshot &= self.request.query.remove("head").is_none();
             page = self.fetch();
         }

@@ -288,10 +288,12 @@ export class Client {
     if (onNewer != null && typeof onNewer !== 'function') throw new TypeError('onNewer must be a function');
     if (onNewer) query = { ...query, resumable: 'true' };
     const starts = new Set([undefined, query.start]);
-    for (let emptyPages = 0, wastedMs = 0; ; ) {
+    // A list must begin at the block that its caller has named.
+    let mayMove = query.head == null;
+    for (let emptyPages = 0, wastedMs = 0; ; mayMove = true) {
       const began = performance.now();
       /** @type {any} */
-      const page = await (onNewer ? this.#pageOrNewer(path, query, onNewer) : this.get(path, query));
+      const page = await (onNewer && mayMove ? this.#pageOrNewer(path, query, onNewer) : this.get(path, query));
       const tookMs = performance.now() - began;
       const [link, count] = reading(() => [page.paging?.next, listOf(page.data, it => it).length]);
       yield page;

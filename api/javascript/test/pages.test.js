@@ -24,6 +24,7 @@ test('a list goes on at a newer block only if it is allowed to', async context =
   await assert.rejects(all(client.pages('/state')), { code: 113 });
   assert.deepEqual(await all(client.pages('/state', {}, { onNewer })), [1, 2]);
   assert.equal(onNewer.mock.callCount(), 1);
+  await assert.rejects(all(client.pages('/state', { head: 'old', start: 'b' }, { onNewer })), { code: 113 });
 });
 
 test('empty pages end a list only if the node does not work on them', async context => {

@@ -154,6 +154,7 @@ def test_rows_can_outlive_the_state_of_their_block(tmp_path, key):
         table.put(rows)
         strict, allowing = table.rows("000000005"), table.rows("000000005", allow_newer=True)
         assert next(strict) == next(allowing) == rows[5]
+        old = table.definition().head
         # The second page begins with this row.
         table.delete([rows.pop(1005)["id"]])
         table.alter(add=[dgt.Column("later", "LONG")])
@@ -163,3 +164,5 @@ def test_rows_can_outlive_the_state_of_their_block(tmp_path, key):
             list(strict)
         with pytest.warns(dgt.NoSnapshotWarning):
             assert list(allowing) == rows[6:]
+        with pytest.raises(dgt.NodeError, match="113"):
+            next(dgt.Client(node.url).items("/state", {"head": old}, allow_newer=True))

@@ -244,9 +244,11 @@ class Client:
         query = dict(query or {}) | ({"resumable": "true"} if allow_newer else {})
         starts = {query.get("start")}
         empty_pages, wasted_seconds = 0, 0.0
+        # A list must begin at the block that its caller has named.
+        may_move = allow_newer and "head" not in query
         while True:
             began = time.monotonic()
-            page = self._page_or_newer(path, query) if allow_newer else self.get(path, query)
+            page = self._page_or_newer(path, query) if may_move else self.get(path, query)
             seconds = time.monotonic() - began
             with reading_answer():
                 items, link = page["data"], page.get("paging", {}).get("next")
@@ -266,7 +268,7 @@ class Client:
             if "start" not in following or following["start"] in starts or is_stuck:
                 raise BadAnswer(f"the pages of {path} do not advance")
             starts.add(following["start"])
-            query = following
+            query, may_move = following, allow_newer
 
     def _page_or_newer(self, path: str, query: Mapping[str, str | int]) -> Any:
         for _ in range(_NEWER_ATTEMPTS):

@@ -177,4 +177,6 @@ fn an_outlived_export_names_the_flag_with_which_it_goes_on() {
         "",
         "it is a snapshot if it can be"
     );
+    let too_old = user.run(&format!("dgt export state --url {url} --to 1 --allow-newer"));
+    assert_says(&too_old.failed(1), "keeps only the state of its newest blocks");
 }
