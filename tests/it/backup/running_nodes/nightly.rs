@@ -215,7 +215,9 @@ fn what_an_interrupted_fetch_leaves_on_the_node_is_no_set_and_is_removed() {
     home.on_folder("backup create cold").ok();
     assert_eq!(names(&set_in(&home, "")), ["own"]);
     home.user().ok(&format!("cp -a saved {}", in_use.display()));
-    let _started = Administered::start_in(site.home, &[]);
+    let started = Administered::start_in(site.home, &[]);
+    // A node greets before its admin port is served.
+    started.dgt("", "backup list").ok();
     assert_eq!(names(&set_in(&home, "")), ["own"]);
 }
 
