@@ -23,6 +23,8 @@ const SWELLING_RETRY: Duration = Duration::from_secs(60);
 const TURN: Duration = Duration::from_millis(100);
 /// Its pauses are so many times as long as its turns, which leaves three quarters of the disk to the others.
 const PAUSE_PER_TURN: u32 = 3;
+/// A turn also seems long if the thread has had no processor meanwhile.
+const LONGEST_PAUSE: Duration = Duration::from_secs(5);
 
 /// How often the thread `ids` looks for work.
 const IDS_INTERVAL: Duration = Duration::from_millis(250);
@@ -160,7 +162,7 @@ fn check_closed_file(file: &File, go_on: &dyn Fn() -> bool, ended: &Receiver<()>
         let worked = turn_began.get().elapsed();
         if worked >= TURN {
             // This returns early when the node stops.
-            let _ = ended.recv_timeout(worked * PAUSE_PER_TURN);
+            let _ = ended.recv_timeout(LONGEST_PAUSE.min(worked * PAUSE_PER_TURN));
             turn_began.set(Instant::now());
         }
         go_on()

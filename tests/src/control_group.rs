@@ -1,7 +1,12 @@
 //! Runs a node in a control group (cgroup), with resource limits like those of a Docker container.
 
+mod disk;
+
 use std::ffi::OsString;
 use std::path::PathBuf;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+pub use disk::{DiskGroup, DiskUse};
 
 #[derive(Clone, Copy, Debug)]
 pub struct Limits {
@@ -14,6 +19,7 @@ pub struct Limits {
 /// A new control group that is removed on drop. Its processes must exit before it is dropped.
 #[derive(Debug)]
 pub struct ControlGroup {
+    name: String,
     /// The group's folder in each cgroup hierarchy.
     folders: Vec<PathBuf>,
 }
@@ -36,17 +42,32 @@ impl ControlGroup {
     }
 
     fn with(limits: &[(&str, &str, String)]) -> Option<Self> {
-        let mut group = Self { folders: Vec::new() };
+        static GROUPS: AtomicU64 = AtomicU64::new(0);
+        let name = format!("dgt-test-{}-{}", std::process::id(), GROUPS.fetch_add(1, Ordering::Relaxed));
+        let mut group = Self { name, folders: Vec::new() };
         for (hierarchy, file, limit) in limits {
-            let name = format!("{hierarchy}dgt-test-{}", std::process::id());
-            let folder = PathBuf::from("/sys/fs/cgroup").join(name);
-            if !group.folders.contains(&folder) {
-                std::fs::create_dir(&folder).ok()?;
-                group.folders.push(folder.clone());
-            }
-            std::fs::write(folder.join(file), limit).ok()?;
+            std::fs::write(group.join(hierarchy)?.join(file), limit).ok()?;
         }
         Some(group)
+    }
+
+    /// The group's folder in a hierarchy, which is created if it is missing.
+    fn join(&mut self, hierarchy: &str) -> Option<PathBuf> {
+        let folder = PathBuf::from("/sys/fs/cgroup").join(format!("{hierarchy}{}", self.name));
+        if !self.folders.contains(&folder) {
+            std::fs::create_dir(&folder).ok()?;
+            self.folders.push(folder.clone());
+        }
+        Some(folder)
+    }
+
+    /// Evicts the files that the group has in the page cache, also those that its processes have mapped.
+    pub fn evict_files(&self) {
+        for folder in &self.folders {
+            // Only one of the two exists, and it fails if less can be freed.
+            let _ = std::fs::write(folder.join("memory.force_empty"), "0");
+            let _ = std::fs::write(folder.join("memory.reclaim"), "1T");
+        }
     }
 
     /// The command line that runs a program in this group.

@@ -18,6 +18,10 @@ pub fn io(pid: i32) -> Option<Io> {
     Io::from_file(entry(pid, "io")).ok()
 }
 
+pub fn main_thread_io(pid: i32) -> Option<Io> {
+    Io::from_file(entry(pid, &format!("task/{pid}/io"))).ok()
+}
+
 pub fn open_files(pid: i32) -> usize {
     entry(pid, "fd").read_dir().expect("listing the process's open files").count()
 }

@@ -7,6 +7,9 @@ use super::Ledger;
 use crate::reader::CommittedStores;
 use crate::store::{File, FileKind, FileName, PageCheck, StoreError, existing_files, pages};
 
+/// The default of `store.check_mib`. A larger file might leave the system's cache before the walk has used all of it.
+const STREAMED_BYTES: u64 = 256 << 20;
+
 /// Checks the files of a store if their total size is at most `check_bytes`, and the vote store in any case.
 pub(crate) fn check_before_opening(
     directory: &Path,
@@ -19,7 +22,10 @@ pub(crate) fn check_before_opening(
     let names = written_files(directory, kind)?;
     let is_small = names.iter().map(|name| size(directory, *name)).sum::<u64>() <= check_bytes;
     for name in names.into_iter().filter(|name| is_small || size(directory, *name) == 0) {
-        pages::check(&name.path_in(directory), &mut |_| {})?;
+        match size(directory, name) <= STREAMED_BYTES {
+            true => pages::check_small(&name.path_in(directory))?,
+            false => _ = pages::check(&name.path_in(directory), &mut |_| {})?,
+        }
     }
     Ok(())
 }

@@ -21,7 +21,7 @@ const BLOCKS_PER_WRITE: usize = 32;
 const TRANSACTIONS_PER_WRITE: u64 = 2_000;
 /// A write also ends once its blocks and their receipts reach this total size.
 const BYTES_PER_WRITE: usize = 4 << 20;
-/// [`Ledger::append`] commits whenever the executed blocks take this much memory.
+/// Blocks that are executed in a row are written whenever they take this much memory.
 const UNCOMMITTED_BYTES: usize = 32 << 20;
 const _: () =
     assert!(BLOCKS_PER_WRITE as u64 <= SLICES, "a write must include each index slice at most once");
@@ -176,6 +176,7 @@ pub(super) struct WriteGroup {
     blocks: usize,
     transactions: u64,
     bytes: usize,
+    memory_bytes: usize,
 }
 
 impl WriteGroup {
@@ -184,9 +185,11 @@ impl WriteGroup {
         self.blocks += 1;
         self.transactions += u64::from(executed.header().receipt_count);
         self.bytes += executed.stored_bytes();
+        self.memory_bytes += executed.memory_bytes();
         self.blocks >= BLOCKS_PER_WRITE
             || self.transactions >= TRANSACTIONS_PER_WRITE
             || self.bytes >= BYTES_PER_WRITE
+            || self.memory_bytes >= UNCOMMITTED_BYTES
     }
 }
 

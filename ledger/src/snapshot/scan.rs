@@ -15,14 +15,14 @@ use ledger_types::receipt::Receipt;
 use ledger_types::{Address, BlockHeader, block_info};
 
 use super::build::{ChunkWriter, Fan};
-use super::spill::require_room;
+use super::spill::{MARGIN_BYTES, require_room};
 use super::sweep::Census;
 use super::{ChunkPath, SnapshotError, StateChunk, StateManifest};
 use crate::progress::ProgressLog;
 use crate::reader::Reader;
 use crate::state::{PresenceCursor as _, StateError, presence, tree};
 use crate::state_file::StateView;
-use crate::store::{StoreError, free_bytes};
+use crate::store::{File, StoreError, free_bytes};
 
 /// A page ends after so many addresses or bytes, which keeps its LMDB snapshot short.
 const PAGE_ADDRESSES: usize = 512;
@@ -58,7 +58,8 @@ impl<'a> StateScan<'a> {
         folder: &'a Path,
         go_on: &'a dyn Fn() -> bool,
     ) -> Result<Self, SnapshotError> {
-        let spilled_bytes = free_bytes(folder).map_err(SnapshotError::io(folder))? / FREE_SPACE_PARTS;
+        let free_bytes = free_bytes(folder).map_err(SnapshotError::io(folder))?;
+        let spilled_bytes = free_bytes.saturating_sub(MARGIN_BYTES) / FREE_SPACE_PARTS;
         let limits = SweepLimits { bytes_per_address: SWEPT_BYTES_PER_ADDRESS, spilled_bytes };
         Self::run_with(reader, ChunkWriter { folder, go_on, chunk_bytes: StateChunk::MAX_BYTES }, limits)
     }
@@ -69,18 +70,18 @@ impl<'a> StateScan<'a> {
         limits: SweepLimits,
     ) -> Result<Self, SnapshotError> {
         require_room(writer.folder, 0)?;
-        let state = &reader.committed().merkle;
         let begin = reader.head().height;
-        let census = Census::take(state, begin, &writer)?;
-        if state.bytes() <= census.present.saturating_mul(limits.bytes_per_address) {
-            let mut fan = Fan::create(writer.folder, ChunkPath::root())?;
-            match census.sweep(state, &writer, &mut fan, limits.spilled_bytes) {
-                Ok(()) => return Ok(Self { reader, writer, fan, begin, end: reader.head().height }),
-                Err(SnapshotError::TooLarge | SnapshotError::NoRoom { .. }) => {}
-                Err(error) => return Err(error),
+        let mut addresses = None;
+        let swept = Census::take(&reader.committed().merkle, begin, &writer).and_then(|census| {
+            addresses = Some(census.present);
+            sweep_within(limits, &census, &reader.committed().merkle, &writer)
+        });
+        let fan = match swept {
+            Err(SnapshotError::TooLarge | SnapshotError::NoRoom { .. }) => {
+                look_up_all(reader, &writer, addresses)?
             }
-        }
-        let fan = look_up_all(reader, &writer, census.present)?;
+            swept => swept?,
+        };
         Ok(Self { reader, writer, fan, begin, end: reader.head().height })
     }
 
@@ -125,10 +126,24 @@ impl<'a> StateScan<'a> {
     }
 }
 
-/// Reads the value of each address, of which there are about `count`.
-fn look_up_all(reader: &Reader, writer: &ChunkWriter<'_>, count: u64) -> Result<Fan, SnapshotError> {
+/// Fails with [`SnapshotError::TooLarge`] if the state store exceeds a limit.
+fn sweep_within(
+    limits: SweepLimits,
+    census: &Census,
+    state: &File,
+    writer: &ChunkWriter<'_>,
+) -> Result<Fan, SnapshotError> {
+    if state.bytes() > census.present.saturating_mul(limits.bytes_per_address) {
+        return Err(SnapshotError::TooLarge);
+    }
     let mut fan = Fan::create(writer.folder, ChunkPath::root())?;
-    let mut progress = ProgressLog::begin("reading the state for a snapshot", count);
+    census.sweep(state, writer, &mut fan, limits.spilled_bytes).map(|()| fan)
+}
+
+/// Reads the value of each address. Their `count` is only for the log.
+fn look_up_all(reader: &Reader, writer: &ChunkWriter<'_>, count: Option<u64>) -> Result<Fan, SnapshotError> {
+    let mut fan = Fan::create(writer.folder, ChunkPath::root())?;
+    let mut progress = count.map(|count| ProgressLog::begin("reading the state for a snapshot", count));
     let mut done = 0;
     let mut next = Some(Vec::new());
     while let Some(from) = &next {
@@ -142,7 +157,9 @@ fn look_up_all(reader: &Reader, writer: &ChunkWriter<'_>, count: u64) -> Result<
         let mut values = page.values.iter().filter(|(address, _)| !block_info::covers(address));
         values.try_for_each(|(address, value)| fan.push(address, Some(value)))?;
         done += page.values.len() as u64;
-        progress.reach(done);
+        if let Some(progress) = &mut progress {
+            progress.reach(done);
+        }
         next = page.next;
     }
     Ok(fan)

@@ -45,20 +45,24 @@ pub(crate) struct RangeScan<'a> {
     /// The lowest and the highest address that are left, or `None` at the end.
     rest: Option<(Address, Address)>,
     missing: usize,
+    run: Option<Run>,
 }
 
-/// Consecutive deleted addresses that a step has crossed.
+/// The consecutive deleted addresses that a scan has just crossed.
+#[derive(Clone, Copy)]
 struct Run {
     gap: Gap,
     /// How many of them it had to look at.
     visited: u64,
+    /// From the step in which the run began.
+    stamp: Stamp,
 }
 
 impl<'a> RangeScan<'a> {
     /// `gaps` must know of all blocks up to the query's height.
     pub(crate) fn new(query: &'a StateQuery, gaps: &'a Gaps) -> Self {
         let rest = Some(bounds(query)).filter(|(low, high)| low <= high);
-        Self { query, gaps, rest, missing: query.limit }
+        Self { query, gaps, rest, missing: query.limit, run: None }
     }
 
     pub(crate) fn is_done(&self) -> bool {
@@ -75,27 +79,28 @@ impl<'a> RangeScan<'a> {
         let Some((low, high)) = self.rest else { return Ok(Vec::new()) };
         let is_within = |address: &Address| (low..=high).contains(address);
         let mut found = Vec::new();
-        let mut run: Option<Run> = None;
         let mut next = first(cursor, reverse, if reverse { &high } else { &low })?.filter(is_within);
         for _ in 0..ADDRESSES_PER_STEP {
             let Some(address) = next.filter(|_| found.len() < self.missing) else { break };
             // Each block deletes a record of `block_info`, and which ones is known without the cache.
-            next = if let Some(records) = block_info::gap(&address, height) {
-                self.learn(run.take(), stamp);
-                found.extend(presence::is_present(cursor, &address, height)?.then_some(address));
-                beyond(cursor, if reverse { records.start() } else { records.end() }, reverse)?
-            } else if let Some(since) =
-                presence::deleted_at(cursor, &address)?.filter(|since| *since <= height)
+            let old_records = block_info::gap(&address, height);
+            let is_present = presence::is_present(cursor, &address, height)?;
+            if !is_present
+                && old_records.is_none()
+                && let Some(since) = presence::deleted_at(cursor, &address)?.filter(|since| *since <= height)
             {
-                self.cross(cursor, Gap { low: address, high: address, since, tombstones: 1 }, &mut run)?
-            } else {
-                self.learn(run.take(), stamp);
-                found.extend(presence::is_present(cursor, &address, height)?.then_some(address));
-                beyond(cursor, &address, reverse)?
+                let tombstone = Gap { low: address, high: address, since, tombstones: 1 };
+                next = self.cross(cursor, tombstone, stamp)?.filter(is_within);
+                continue;
             }
-            .filter(is_within);
+            self.learn();
+            self.run = None;
+            found.extend(is_present.then_some(address));
+            let (from, to) = old_records.unwrap_or(address..=address).into_inner();
+            next = beyond(cursor, if reverse { &from } else { &to }, reverse)?.filter(is_within);
         }
-        self.learn(run, stamp);
+        // The next step may fail, or come too late for its client.
+        self.learn();
         self.missing -= found.len();
         self.rest = next.map(|next| if reverse { (low, next) } else { (next, high) });
         Ok(found)
@@ -103,17 +108,17 @@ impl<'a> RangeScan<'a> {
 
     /// Adds a deleted address to the run, with the gap around it if one is known. Returns the next address to look at.
     fn cross(
-        &self,
+        &mut self,
         cursor: &dyn PresenceCursor,
         tombstone: Gap,
-        run: &mut Option<Run>,
+        stamp: Stamp,
     ) -> Result<Option<Address>, StateError> {
         let StateQuery { height, reverse, .. } = *self.query;
         let known = self.gaps.around(&tombstone.low, height);
         let crossed = known.unwrap_or(tombstone);
-        *run = Some(match run.take() {
-            Some(Run { gap, visited }) => Run { gap: gap.joined(crossed), visited: visited + 1 },
-            None => Run { gap: crossed, visited: 1 },
+        self.run = Some(match self.run {
+            Some(run) => Run { gap: run.gap.joined(crossed), visited: run.visited + 1, ..run },
+            None => Run { gap: crossed, visited: 1, stamp },
         });
         match known {
             Some(gap) => first(cursor, reverse, if reverse { &gap.low } else { &gap.high }),
@@ -121,9 +126,9 @@ impl<'a> RangeScan<'a> {
         }
     }
 
-    fn learn(&self, run: Option<Run>, stamp: Stamp) {
-        if let Some(Run { gap, .. }) = run.filter(|run| run.visited >= LEAST_TOMBSTONES) {
-            self.gaps.learn(gap, stamp);
+    fn learn(&self) {
+        if let Some(run) = self.run.filter(|run| run.visited >= LEAST_TOMBSTONES) {
+            self.gaps.learn(run.gap, run.stamp);
         }
     }
 }

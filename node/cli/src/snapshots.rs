@@ -33,7 +33,7 @@ pub(super) fn with_progress<T>(work: impl FnOnce(&mut Report<'_>) -> T) -> T {
         Event::Progress { task, unit, done, all } => bar.show(task, unit, done, Some(all)),
         Event::Building(source) => {
             bar.clear();
-            eprintln!("waiting for {source} to build a snapshot");
+            eprintln!("waiting for {source} to build a snapshot; its log says how long that takes");
         }
         Event::Failure(failure) => {
             bar.clear();

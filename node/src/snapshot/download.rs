@@ -26,9 +26,10 @@ use crate::runs::ChainSource;
 
 /// How often each source may offer a snapshot. It may have dropped the last one in the middle of the download.
 const ROUNDS: usize = 3;
-/// How long a source may take to build a snapshot. A large state on a slow disk takes hours, and the other sources are
-/// asked meanwhile.
-const BUILDING: Duration = Duration::from_secs(24 * 3600);
+/// How long a source may take to build a snapshot, before all sources are asked again.
+const BUILDING: Duration = Duration::from_secs(3600);
+/// So many rounds that end this way do not count. A large state on a slow disk takes hours.
+const ROUNDS_OF_BUILDING: usize = 24;
 /// The shortest and the longest pause between two requests to a source that is building.
 const PAUSES: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(2));
 
@@ -103,7 +104,7 @@ pub(super) fn check_anchor(
     let Request { sources, credentials, trust } = request;
     let sources = Vec::from_iter(sources.iter().map(|name| Source::new(name, credentials)));
     let turns = Turns::new(&sources, report);
-    Download { folder, trust, min_height: 0, turns, fetched: 0 }.anchor().map(drop)
+    Download { folder, trust, min_height: 0, turns, fetched: 0, is_awaiting_build: false }.anchor().map(drop)
 }
 
 /// The caller must have claimed the folder.
@@ -115,18 +116,27 @@ pub(super) fn download(
 ) -> Result<Downloaded> {
     let Request { sources, credentials, trust } = request;
     let sources = Vec::from_iter(sources.iter().map(|name| Source::new(name, credentials)));
-    let mut download =
-        Download { folder, trust, min_height, turns: Turns::new(&sources, report), fetched: 0 };
+    let mut download = Download {
+        folder,
+        trust,
+        min_height,
+        turns: Turns::new(&sources, report),
+        fetched: 0,
+        is_awaiting_build: false,
+    };
     let anchor = download.anchor()?;
-    for _ in 0..ROUNDS {
+    let mut rounds = 0;
+    for _ in 0..ROUNDS + ROUNDS_OF_BUILDING {
         let fetched = download.fetched;
+        download.is_awaiting_build = false;
         if let Some(downloaded) = download.resume(anchor.as_ref())? {
             return Ok(downloaded);
         }
         if let Some(downloaded) = download.take_offers(&sources, anchor.as_ref())? {
             return Ok(downloaded);
         }
-        if download.fetched == fetched {
+        rounds += usize::from(!download.is_awaiting_build);
+        if !download.is_awaiting_build && (download.fetched == fetched || rounds == ROUNDS) {
             break;
         }
     }
@@ -143,6 +153,8 @@ struct Download<'a, 'r> {
     min_height: u64,
     turns: Turns<'a, 'r>,
     fetched: usize,
+    /// Whether a source was still building its snapshot when this round gave up on it.
+    is_awaiting_build: bool,
 }
 
 impl Download<'_, '_> {
@@ -194,7 +206,8 @@ impl Download<'_, '_> {
                     }
                 }
                 Ok(None) if since.is_some_and(|since| since.elapsed() > BUILDING) => {
-                    let error = anyhow!("it is still building a snapshot after a day");
+                    self.is_awaiting_build = true;
+                    let error = anyhow!("it is still building a snapshot after an hour");
                     self.turns.blame(source, &error.context(Part::Manifest));
                 }
                 Ok(None) => {

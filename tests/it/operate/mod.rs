@@ -1,6 +1,7 @@
 //! Setting up nodes and networks, and running them.
 
 mod admin_port;
+mod aged;
 mod careless_administrator;
 mod dashboard;
 mod debian;

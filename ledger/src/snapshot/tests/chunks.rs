@@ -11,9 +11,12 @@ use tempfile::TempDir;
 
 use super::super::build::{ChunkWriter, Fan};
 use super::super::chunk::Values;
+use super::super::scan::SweepLimits;
 use super::super::state_store::StateStore;
 use super::super::{ChunkPath, SnapshotError, StateChunk, StateManifest, StateScan};
-use super::{State, Taken, changes_at, download, ledger_in, read, state_of};
+use super::{
+    LOOKING_UP, SWEEPING, SWEEPING_IN_VAIN, State, Taken, changes_at, download, ledger_in, read, state_of,
+};
 use crate::state::{key_hash, tree};
 use crate::store::{File, FileKind, Snapshot, StoreError, schema};
 use crate::testing::{NETWORK, address, commit, protocol, put, set_setting, several};
@@ -123,6 +126,10 @@ fn the_largest_values_under_a_long_common_path_are_split_until_they_fit() {
 
 #[test]
 fn a_scan_is_brought_to_one_block_while_values_change_and_old_states_are_pruned() {
+    [LOOKING_UP, SWEEPING, SWEEPING_IN_VAIN].into_iter().for_each(scan_beside_commits);
+}
+
+fn scan_beside_commits(limits: SweepLimits) {
     let [data, folder] = [(); 2].map(|()| tempfile::tempdir().unwrap());
     let ledger = ledger_in(data.path());
     let reader = ledger.reader();
@@ -131,10 +138,15 @@ fn a_scan_is_brought_to_one_block_while_values_change_and_old_states_are_pruned(
     (1..=3)
         .for_each(|page| drop(commit(&ledger, &[put(70 * page + 3, &large), put(70 * page + 10, &large)])));
     commit(&ledger, &[several(&(1..400).step_by(7).map(|number| (number, &b"old"[..])).collect::<Vec<_>>())]);
+    // A sweep meets values that were replaced or deleted before it began.
+    commit(&ledger, &[several(&[(8, b""), (15, b"new"), (22, b"")]), put(22, b"again"), put(29, b"")]);
     let begin = ledger.head().height;
-    let is_scanning = Cell::new(true);
+    let (is_scanning, calls) = (Cell::new(true), Cell::new(0));
     let go_on = || {
-        for _ in 0..if is_scanning.get() { 20 } else { 0 } {
+        calls.set(calls.get() + 1);
+        // The census calls this for each of its 64 records. After it, blocks come between pages or swept records.
+        let blocks = if calls.get() < 72 { 1 + 19 * usize::from(calls.get() > 64) } else { calls.get() % 2 };
+        for _ in 0..if is_scanning.get() { blocks } else { 0 } {
             let height = ledger.head().height as u32;
             let [deleted, changed] = [height * 35 % 399, height * 21 % 399].map(|offset| offset + 1);
             let value = height.to_be_bytes();
@@ -146,10 +158,12 @@ fn a_scan_is_brought_to_one_block_while_values_change_and_old_states_are_pruned(
         true
     };
     let writer = ChunkWriter { folder: folder.path(), go_on: &go_on, chunk_bytes: 500 };
-    let scan = StateScan::run_with(&reader, writer, super::LOOKING_UP).unwrap();
+    let scan = StateScan::run_with(&reader, writer, limits).unwrap();
     assert!(reader.oldest_state().unwrap() > begin);
     let height = scan.end() + 3;
-    go_on();
+    while ledger.head().height < height {
+        go_on();
+    }
     is_scanning.set(false);
     let block = reader.header(height).unwrap().unwrap();
     let manifest = scan.finish(&block).unwrap();

@@ -1,6 +1,7 @@
 //! Shared helpers for the state tests: random block histories, and a plain map to check them against.
 
 mod damage;
+mod gaps;
 mod oracle;
 mod presence;
 mod proof;

@@ -7,7 +7,7 @@ use crate::backup::{Encoding, Summary, VerifyOptions, verify, write_held_dump};
 use crate::index::{Id as _, IdPrefix};
 use crate::store::filter::FilterWriter;
 use crate::store::{File, FileKind, FileName, StoreError, schema};
-use crate::testing::{batches_at, build, chain_of, commit, digests, options, put};
+use crate::testing::{batches_at, build, chain_of, commit, digests, keep_versions, options, protocol_3, put};
 use crate::{Ledger, LedgerError, OpenOptions};
 
 /// A file size limit that fits about 15 blocks.
@@ -266,5 +266,36 @@ fn an_incomplete_copy_of_a_closed_file_is_refused_at_startup() {
 
         fs::File::options().write(true).open(&path).unwrap().set_len(3 * 4096).unwrap();
         assert!(failure().starts_with(&format!("{name}: page")), "{}", failure());
+    }
+}
+
+// N2.
+#[test]
+fn blocks_that_are_executed_again_in_groups_give_the_same_stores() {
+    for file_bytes in [0, SMALL] {
+        let [folder, earlier] = [(); 2].map(|()| tempfile::tempdir().unwrap());
+        let ledger = open(folder.path(), file_bytes).unwrap();
+        commit(&ledger, &[keep_versions(64), protocol_3()]);
+        for height in 2..=200 {
+            commit(&ledger, &batches_at(height));
+            if height == 110 {
+                copy("merkle-01.lmdb", &folder, &earlier);
+            }
+        }
+        drop(ledger);
+        let expected = digests(folder.path());
+        assert_eq!(FileName::pairs_in(folder.path()) > 2, file_bytes > 0);
+
+        let rebuilt = rebuild(folder.path()).unwrap();
+        let writes = rebuilt.reader().committed().merkle.read().unwrap().stats().unwrap().last_transaction;
+        assert!(writes <= 20, "{writes} transactions for 200 blocks");
+        drop(rebuilt);
+        assert_eq!(digests(folder.path()), expected);
+
+        // The receipts are complete, so only the state is written.
+        copy("merkle-01.lmdb", &earlier, &folder);
+        drop(open(folder.path(), file_bytes).unwrap());
+        assert_eq!(digests(folder.path()), expected);
+        verified(folder.path()).unwrap();
     }
 }

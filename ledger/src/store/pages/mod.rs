@@ -23,6 +23,7 @@ mod meta;
 mod page;
 mod read_ahead;
 mod scan;
+mod streamed;
 #[cfg(test)]
 mod tests;
 mod tree;
@@ -34,6 +35,7 @@ pub use self::image::PageSource;
 use self::image::{Image, Used};
 pub use self::live::HeldFile;
 use self::meta::FileState;
+use self::streamed::Streamed;
 pub use self::tree::Visit;
 use self::tree::{KeyOrder, Tree};
 use super::schema;
@@ -72,9 +74,16 @@ pub fn check_structure(path: &Path) -> Result<PageCount, StoreError> {
     Pages::of(&name, &file, None)?.walk(&mut |_, _, _| Ok(()))
 }
 
-/// Like [`check_structure`], and in the same pass finds the keys of the records whose seals are broken.
+/// Like [`check`], for a file that fits into memory.
+pub(crate) fn check_small(path: &Path) -> Result<(), StoreError> {
+    let (name, file) = open(path)?;
+    Pages::of(&name, &Streamed::new(file), None)?.walk(&mut check_seals(&name)).map(drop)
+}
+
+/// Like [`check_structure`], for the vote store. In the same pass, it finds the keys whose seals are broken.
 pub(crate) fn broken_seals(path: &Path) -> Result<Vec<Vec<u8>>, StoreError> {
     let (name, file) = open(path)?;
+    let file = Streamed::new(file);
     let pages = Pages::of(&name, &file, None)?;
     let mut progress = ProgressLog::begin("checking the vote store", pages.snapshot.meta.records.entries);
     let (mut broken, mut records) = (Vec::new(), 0u64);

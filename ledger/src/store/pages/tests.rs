@@ -1,3 +1,5 @@
+mod long_reads;
+
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
