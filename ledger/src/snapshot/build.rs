@@ -12,6 +12,7 @@ use super::chunk::Values;
 use super::manifest::ListedChunk;
 use super::spill::{Record, Spill, SpillWriter, require_room};
 use super::{ChunkPath, SnapshotError};
+use crate::progress::ProgressLog;
 use crate::state::key_hash;
 
 /// The changes under a path, in a file for each of its 16 children.
@@ -53,7 +54,12 @@ impl ChunkWriter<'_> {
         // Close all files first, so that the number of open ones does not grow with the depth.
         let spills = fan.children.into_iter().map(|(path, writer)| Ok((path, writer.finish()?)));
         let mut chunks = Vec::new();
-        for (path, spill) in spills.collect::<Result<Vec<_>, SnapshotError>>()? {
+        let spills = spills.collect::<Result<Vec<_>, SnapshotError>>()?;
+        let mut progress = ProgressLog::begin("writing the chunks of a snapshot", spills.len() as u64);
+        for (done, (path, spill)) in (0..).zip(spills) {
+            if fan.path == ChunkPath::root() {
+                progress.reach(done);
+            }
             match self.load(&spill)? {
                 Some(values) => chunks.extend(self.write(path, values)?),
                 None => chunks.extend(self.chunks_of(self.split(path, spill)?)?),

@@ -100,7 +100,7 @@ pub fn verify(
     files.load_ids(&options.directory)?;
     ids::check_lookups(&files.committed, &mut |done, all| progress(VerifyStep::Ids, done, all))?;
     let finality = finality::check(&files, &chain, options.certificates, &mut |done, all| {
-        progress(VerifyStep::Votes, done, all)
+        progress(VerifyStep::Votes, done, all);
     })?;
     summary.epoch = chain.epochs.len() as u64;
     summary.pages = pages;

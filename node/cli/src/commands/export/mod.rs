@@ -61,7 +61,7 @@ pub(super) struct Export {
 impl Export {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
         let source: Box<dyn Source> = match self.url()? {
-            Some(url) => Box::new(Running::new(Connection::new(url))?),
+            Some(url) => Box::new(Running::new(&Connection::new(url))?),
             None => Box::new(Stopped::open(&self.place)?),
         };
         match &self.output {

@@ -112,7 +112,7 @@ pub(super) struct Running {
 }
 
 impl Running {
-    pub(super) fn new(connection: Connection) -> Result<Self> {
+    pub(super) fn new(connection: &Connection) -> Result<Self> {
         // Receipts take a request for each batch, which must not each open a socket.
         let connection = connection.kept()?;
         let newest = connection.ask(Client::head)?;

@@ -167,7 +167,7 @@ fn an_outlived_export_names_the_flag_with_which_it_goes_on() {
         match words.starts_with("container") {
             true => assert!(output == expected, "{words}"),
             false => {
-                assert_eq!(output.lines().filter(|line| line.contains(&prefix)).count(), 1_501, "{words}")
+                assert_eq!(output.lines().filter(|line| line.contains(&prefix)).count(), 1_501, "{words}");
             }
         }
         assert!(!output.contains("head block"), "{words} names one block");
