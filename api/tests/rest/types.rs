@@ -90,8 +90,19 @@ async fn a_query_has_every_described_parameter() {
     described.dedup();
     // Callers build a `Query`, so it can gain no field for a parameter that is newer than the release.
     described.retain(|name| {
-        !["as", "complete", "dropped", "owner", "position", "receipts", "select", "token", "verdict"]
-            .contains(name)
+        ![
+            "as",
+            "complete",
+            "dropped",
+            "owner",
+            "position",
+            "receipts",
+            "resumable",
+            "select",
+            "token",
+            "verdict",
+        ]
+        .contains(name)
     });
     let (list, text) = (|| vec![String::new()], || Some(String::new()));
     let query = Query {

@@ -55,7 +55,7 @@ pub(super) fn open_stores(
     let top = Top::within(memory::limit_bytes());
     let committed =
         CommittedStores { block, receipts, merkle, ids, head, epoch, recent, top, gaps, _lock: lock };
-    Ok((committed, consensus.with_broken_seals(broken_seals)))
+    Ok((committed, consensus.with_broken_seals(broken_seals)?))
 }
 
 /// Opens the id log of a stopped node, if it has one. The caller must have checked its pages.

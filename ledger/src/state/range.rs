@@ -44,8 +44,18 @@ pub(crate) struct RangeScan<'a> {
     gaps: &'a Gaps,
     /// The lowest and the highest address that are left, or `None` at the end.
     rest: Option<(Address, Address)>,
+    /// Whether an earlier step has found the address at which the rest begins.
+    has_begun: bool,
     missing: usize,
     run: Option<Run>,
+}
+
+/// An address that has presence records.
+#[derive(Clone, Copy)]
+struct Position {
+    address: Address,
+    /// The version of its newest record, and whether it has a value since. A forward seek finds that on its way.
+    newest: Option<(u64, bool)>,
 }
 
 /// The consecutive deleted addresses that a scan has just crossed.
@@ -62,7 +72,7 @@ impl<'a> RangeScan<'a> {
     /// `gaps` must know of all blocks up to the query's height.
     pub(crate) fn new(query: &'a StateQuery, gaps: &'a Gaps) -> Self {
         let rest = Some(bounds(query)).filter(|(low, high)| low <= high);
-        Self { query, gaps, rest, missing: query.limit, run: None }
+        Self { query, gaps, rest, has_begun: false, missing: query.limit, run: None }
     }
 
     pub(crate) fn is_done(&self) -> bool {
@@ -77,17 +87,22 @@ impl<'a> RangeScan<'a> {
     ) -> Result<Vec<Address>, StateError> {
         let StateQuery { height, reverse, .. } = *self.query;
         let Some((low, high)) = self.rest else { return Ok(Vec::new()) };
-        let is_within = |address: &Address| (low..=high).contains(address);
+        let is_within = |next: &Position| (low..=high).contains(&next.address);
         let mut found = Vec::new();
-        let mut next = first(cursor, reverse, if reverse { &high } else { &low })?.filter(is_within);
+        let start = if reverse { high } else { low };
+        let mut next = match std::mem::replace(&mut self.has_begun, true) {
+            true => Some(Position { address: start, newest: None }),
+            false => first(cursor, reverse, &start)?.filter(is_within),
+        };
         for _ in 0..ADDRESSES_PER_STEP {
-            let Some(address) = next.filter(|_| found.len() < self.missing) else { break };
+            let Some(position) = next.filter(|_| found.len() < self.missing) else { break };
+            let address = position.address;
             // Each block deletes a record of `block_info`, and which ones is known without the cache.
             let old_records = block_info::gap(&address, height);
-            let is_present = presence::is_present(cursor, &address, height)?;
+            let is_present = position.is_present(cursor, height)?;
             if !is_present
                 && old_records.is_none()
-                && let Some(since) = presence::deleted_at(cursor, &address)?.filter(|since| *since <= height)
+                && let Some(since) = position.deleted_at(cursor)?.filter(|since| *since <= height)
             {
                 let tombstone = Gap { low: address, high: address, since, tombstones: 1 };
                 next = self.cross(cursor, tombstone, stamp)?.filter(is_within);
@@ -102,7 +117,7 @@ impl<'a> RangeScan<'a> {
         // The next step may fail, or come too late for its client.
         self.learn();
         self.missing -= found.len();
-        self.rest = next.map(|next| if reverse { (low, next) } else { (next, high) });
+        self.rest = next.map(|next| if reverse { (low, next.address) } else { (next.address, high) });
         Ok(found)
     }
 
@@ -112,7 +127,7 @@ impl<'a> RangeScan<'a> {
         cursor: &dyn PresenceCursor,
         tombstone: Gap,
         stamp: Stamp,
-    ) -> Result<Option<Address>, StateError> {
+    ) -> Result<Option<Position>, StateError> {
         let StateQuery { height, reverse, .. } = *self.query;
         let known = self.gaps.around(&tombstone.low, height);
         let crossed = known.unwrap_or(tombstone);
@@ -129,6 +144,31 @@ impl<'a> RangeScan<'a> {
     fn learn(&self) {
         if let Some(run) = self.run.filter(|run| run.visited >= LEAST_TOMBSTONES) {
             self.gaps.learn(run.gap, run.stamp);
+        }
+    }
+}
+
+impl Position {
+    /// The position of the record that a seek has found.
+    fn of(found: presence::StoredRecord<'_>, reverse: bool) -> Result<Option<Self>, StateError> {
+        let Some((key, record)) = found else { return Ok(None) };
+        let (address, version) = presence::parse_key(key)?;
+        // A damaged record matters only if its address is in the range, and is then read again.
+        let is_present = presence::decode(key, record).ok().filter(|_| !reverse);
+        Ok(Some(Self { address, newest: is_present.map(|is_present| (version, is_present)) }))
+    }
+
+    fn is_present(&self, cursor: &dyn PresenceCursor, height: u64) -> Result<bool, StateError> {
+        match self.newest {
+            Some((since, is_present)) if since <= height => Ok(is_present),
+            _ => presence::is_present(cursor, &self.address, height),
+        }
+    }
+
+    fn deleted_at(&self, cursor: &dyn PresenceCursor) -> Result<Option<u64>, StateError> {
+        match self.newest {
+            Some((since, is_present)) => Ok((!is_present).then_some(since)),
+            None => presence::deleted_at(cursor, &self.address),
         }
     }
 }
@@ -155,12 +195,11 @@ fn first(
     cursor: &dyn PresenceCursor,
     reverse: bool,
     address: &Address,
-) -> Result<Option<Address>, StateError> {
+) -> Result<Option<Position>, StateError> {
     let from = presence::key(address, u64::MAX);
-    let found =
-        address_of(if reverse { cursor.before(&behind(address))? } else { cursor.at_or_after(&from)? })?;
-    match found {
-        Some(found) if found != *address && (found < *address) != reverse => {
+    let found = if reverse { cursor.before(&behind(address))? } else { cursor.at_or_after(&from)? };
+    match Position::of(found, reverse)? {
+        Some(found) if found.address != *address && (found.address < *address) != reverse => {
             Err(presence::damaged(&from, "the records are out of order"))
         }
         found => Ok(found),
@@ -172,14 +211,16 @@ fn beyond(
     cursor: &dyn PresenceCursor,
     address: &Address,
     reverse: bool,
-) -> Result<Option<Address>, StateError> {
+) -> Result<Option<Position>, StateError> {
     let from = presence::key(address, u64::MAX);
     let found = if reverse { cursor.before(&from)? } else { cursor.at_or_after(&behind(address))? };
-    let next = address_of(found)?;
+    let next = Position::of(found, reverse)?;
     // Without this check, a store that returns records out of order could cause an infinite loop.
     let goes_on = |next: &Address| if reverse { next < address } else { next > address };
     match next {
-        Some(next) if !goes_on(&next) => Err(presence::damaged(&from, "the records are out of order")),
+        Some(next) if !goes_on(&next.address) => {
+            Err(presence::damaged(&from, "the records are out of order"))
+        }
         next => Ok(next),
     }
 }
@@ -190,8 +231,4 @@ fn behind(address: &Address) -> [u8; KEY_BYTES + 1] {
     let mut bytes = [0; KEY_BYTES + 1];
     bytes[..KEY_BYTES].copy_from_slice(&presence::key(address, 0));
     bytes
-}
-
-fn address_of(found: presence::StoredRecord<'_>) -> Result<Option<Address>, StateError> {
-    found.map(|(key, _)| presence::parse_key(key).map(|(address, _)| address)).transpose()
 }

@@ -20,8 +20,14 @@ pub struct Records {
 
 pub struct ConsensusFile {
     file: File,
-    /// The keys whose seals were broken when the file's pages were checked. `None` if nobody has looked.
-    broken_seals: Option<Vec<Vec<u8>>>,
+    checked: Option<CheckedSeals>,
+}
+
+/// What the check of the file's pages has found on its way.
+struct CheckedSeals {
+    /// The file's newest LMDB transaction at that time.
+    transaction: usize,
+    broken: Vec<Vec<u8>>,
 }
 
 impl ConsensusFile {
@@ -29,12 +35,17 @@ impl ConsensusFile {
     /// the store and whether the file was empty.
     pub fn new(file: File, network_id: NetworkId) -> Result<(Self, bool), StoreError> {
         let was_empty = schema::check_meta(&file, FileKind::Consensus, network_id)?;
-        Ok((Self { file, broken_seals: None }, was_empty))
+        Ok((Self { file, checked: None }, was_empty))
     }
 
-    /// Saves [`Self::records_below`] a second pass over the file.
-    pub(crate) fn with_broken_seals(self, keys: Vec<Vec<u8>>) -> Self {
-        Self { broken_seals: Some(keys), ..self }
+    /// Saves [`Self::records_below`] a second pass over the file, until it is written.
+    pub(crate) fn with_broken_seals(self, broken: Vec<Vec<u8>>) -> Result<Self, StoreError> {
+        let transaction = self.last_transaction()?;
+        Ok(Self { checked: Some(CheckedSeals { transaction, broken }), ..self })
+    }
+
+    fn last_transaction(&self) -> Result<usize, StoreError> {
+        Ok(self.file.read()?.stats()?.last_transaction)
     }
 
     /// Writes changes in one synced transaction.
@@ -63,19 +74,12 @@ impl ConsensusFile {
     /// All intact records whose tag (the first byte of the key) is less than `tag`, in key order. Damaged records are
     /// listed regardless of their tag, since the tag itself may be damaged.
     pub fn records_below(&self, tag: u8) -> Result<Records, StoreError> {
-        let Some(broken) = &self.broken_seals else {
+        let transaction = self.last_transaction()?;
+        let Some(checked) = self.checked.as_ref().filter(|checked| checked.transaction == transaction) else {
             let mut records = Records::default();
             return self.collect(&[], tag, &mut records).map(|()| records);
         };
-        let mut records = self.only_records_below(tag)?;
-        // Some may have been discarded or replaced since.
-        for key in broken.iter().filter(|key| key[0] >= tag) {
-            match self.file.read()?.get(key) {
-                Err(StoreError::Damaged { .. }) => records.damaged.push(key.clone()),
-                found => _ = found?,
-            }
-        }
-        Ok(records)
+        Ok(Records { damaged: checked.broken.clone(), ..self.only_records_below(tag)? })
     }
 
     /// Like [`Self::records_below`], but does not search the rest of the file for damage, so its running time does not
