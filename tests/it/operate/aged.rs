@@ -32,6 +32,7 @@ fn answers(client: &Client) -> Vec<serde_json::Value> {
 
 // N1 and N2.
 #[test]
+#[ignore = "needs the previous release"]
 fn the_release_gives_the_same_answers_and_verifies_a_rebuilt_folder() {
     let (_scratch, home) = aged(Age::TINY);
     let node = Start::new(&home).set(&["store.check_mib=0"]).serve();
