@@ -17,6 +17,7 @@ use tokio::time::sleep;
 use txfamilies::container::namespace;
 
 use super::chain::damaged;
+use super::continuations;
 use super::holder::{FREE_BYTES, Halt, Holder};
 use super::records::{BODY, CONTAINER, DRAFT, Position, Record as _, Records as _};
 use super::update::PORTION;
@@ -270,7 +271,7 @@ impl Keeper {
         let Some((_, height)) = self.last_round else { return };
         let Some(Purge { answer, .. }) = self.purge.take_if(|purge| purge.height <= height) else { return };
         let began = Instant::now();
-        let purged = self.rewrite().map(|drafts| Purged { drafts, height: U64(height) });
+        let purged = self.rewrite(answer.is_some()).map(|drafts| Purged { drafts, height: U64(height) });
         self.holder.progress.send_modify(|progress| progress.purge_failure = purged.clone().err());
         // Writes wait during a purge, also one that fails, so they must get their share of the time.
         self.rest_until = Instant::now() + 4 * began.elapsed();
@@ -288,14 +289,19 @@ impl Keeper {
     }
 
     /// Returns the number of drafts.
-    fn rewrite(&self) -> Result<u64, String> {
+    fn rewrite(&self, is_requested: bool) -> Result<u64, String> {
         let file = &self.holder.file;
         let rewriting = file.rewriting().ok_or("a backup set is being written; try again when it is done")?;
+        // Otherwise a node that purges after every erasure would break every night's backup.
+        if !is_requested && continuations::may_be_downloading(&self.sets) {
+            return Err("a backup set is being fetched; `dgt private purge` does not wait for it".to_owned());
+        }
         let needed = FREE_BYTES + file.used_bytes().map_err(|error| error.to_string())?;
         if free_bytes(file.path()).is_ok_and(|free| free < needed) {
             return Err(format!("a purge needs {} MiB of free space beside {PRIVATE_FILE}", needed >> 20));
         }
-        let removed = remove_unfinished_dumps(&rewriting, &self.sets);
+        let removed = remove_unfinished_dumps(&rewriting, &self.sets).map_err(anyhow::Error::from);
+        let removed = removed.and(continuations::delete(&rewriting, &self.sets));
         let rewritten = rewriting.rewrite(survives_purge, |writer| match writer.position()? {
             Some(position) if removed.is_ok() => Position { unpurged: None, ..position }.put(writer),
             _ => Ok(()),

@@ -41,6 +41,7 @@
 mod accepted;
 mod answers;
 mod chain;
+mod continuations;
 mod fetch;
 mod holder;
 mod keeper;

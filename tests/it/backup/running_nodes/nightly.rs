@@ -270,6 +270,49 @@ fn each_fetched_set_has_the_private_values_of_its_own_night() {
     other.user().ok("grep -q on-tuesday c1/dgt1/data/private-01.lmdb");
 }
 
+/// A node that has erased a value after an interrupted fetch left it in the continuation `left`. The node also has the
+/// set `whole`, and the continuation `public` without private values.
+fn with_an_erased_value_left(left_at: SystemTime) -> Administered {
+    let home = Home::new();
+    home.user().ok("dgt keygen m --key-dir .");
+    let member = format!("private.member={}", home.user().read("m.pub").trim());
+    let site = Administered::start_in(home, &[&member, "private.purge_hours=0"]);
+    site.node.operator().ok("dgt member set m --key m.priv --node c1-1
+         dgt container create deals 'id LONG PRIMARY KEY, note STRING PRIVATE' --key m.priv
+         dgt container put deals id=1 note=to-be-erased --key m.priv");
+    site.dgt("", "backup create whole").ok();
+    let manifest = manifest_of(&set_in(&site.home, "whole"));
+    let [block, network] = ["block_id", "network_id"].map(|field| manifest[field].as_str().unwrap());
+    let route = format!("POST /backups?after={block}&network={network}");
+    for body in [r#"{"name": "left"}"#, r#"{"name": "public", "no_private": true}"#] {
+        assert_eq!(site.send(&route, &[], body).status, 200);
+    }
+    assert!(set_in(&site.home, "left/private-01.lmdb.dump").exists());
+    File::open(set_in(&site.home, "left")).unwrap().set_modified(left_at).unwrap();
+    site.node.operator().ok("dgt container put deals id=1 note=its-successor --key m.priv");
+    site
+}
+
+#[test]
+fn an_automatic_purge_deletes_an_abandoned_continuation() {
+    let site = with_an_erased_value_left(SystemTime::now() - Duration::from_hours(2));
+    wait("the continuation is deleted", || {
+        let found = names(&set_in(&site.home, ""));
+        (found == ["public", "whole"]).then_some(()).ok_or_else(|| found.join(" "))
+    });
+}
+
+#[test]
+fn only_a_requested_purge_deletes_a_continuation_that_may_be_in_use() {
+    let mut site = with_an_erased_value_left(SystemTime::now());
+    site.node.await_warning("a backup set is being fetched");
+    assert!(set_in(&site.home, "left/private-01.lmdb.dump").exists());
+
+    site.dgt("", "private purge").ok();
+    assert_eq!(names(&set_in(&site.home, "")), ["public", "whole"]);
+    assert!(set_in(&site.home, "whole/private-01.lmdb.dump").exists());
+}
+
 #[test]
 #[ignore = "needs the previous release"]
 fn the_previous_release_makes_full_sets_instead_and_restores_incremental_ones() {

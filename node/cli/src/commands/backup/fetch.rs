@@ -76,7 +76,7 @@ impl Fetch<'_> {
         // Also after a failure: a schedule that fails every night must not fill the node's disk.
         if let Err(error) = self.client.delete(&format!("/backups/{name}")) {
             eprintln!(
-                "warning: the node still has the set {name}; use `dgt backup delete`: {}",
+                "warning: the node may still have the set {name}; use `dgt backup delete`: {}",
                 reason(&error)
             );
         }
