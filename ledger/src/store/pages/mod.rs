@@ -76,14 +76,13 @@ pub fn check_structure(path: &Path) -> Result<PageCount, StoreError> {
 
 /// Like [`check`], for a file that fits into memory.
 pub(crate) fn check_small(path: &Path) -> Result<(), StoreError> {
-    let (name, file) = open(path)?;
-    Pages::of(&name, &Streamed::new(file), None)?.walk(&mut check_seals(&name)).map(drop)
+    let (name, file) = open_streamed(path)?;
+    Pages::of(&name, &file, None)?.walk(&mut check_seals(&name)).map(drop)
 }
 
 /// Like [`check_structure`], for the vote store. In the same pass, it finds the keys whose seals are broken.
 pub(crate) fn broken_seals(path: &Path) -> Result<Vec<Vec<u8>>, StoreError> {
-    let (name, file) = open(path)?;
-    let file = Streamed::new(file);
+    let (name, file) = open_streamed(path)?;
     let pages = Pages::of(&name, &file, None)?;
     let mut progress = ProgressLog::begin("checking the vote store", pages.snapshot.meta.records.entries);
     let (mut broken, mut records) = (Vec::new(), 0u64);
@@ -139,6 +138,12 @@ fn open(path: &Path) -> Result<(String, std::fs::File), StoreError> {
         Ok(file) => Ok((name, file)),
         Err(error) => Err(image::unreadable(&name, error)),
     }
+}
+
+fn open_streamed(path: &Path) -> Result<(String, Streamed<std::fs::File>), StoreError> {
+    let (name, file) = open(path)?;
+    let (_, stream) = open(path)?;
+    Ok((name, Streamed::new(file, stream)))
 }
 
 /// The pages of a file as of one transaction, ready to be checked.

@@ -16,13 +16,16 @@ const NEAR_BYTES: u64 = 2 * CHUNK_BYTES;
 
 pub(super) struct Streamed<S> {
     source: S,
+    /// The same file, opened once more. The system watches each opening for sequential reads, and after any other read
+    /// it begins again with small requests.
+    stream: S,
     /// All bytes before this were read once.
     frontier: Cell<u64>,
 }
 
 impl<S> Streamed<S> {
-    pub(super) fn new(source: S) -> Self {
-        Self { source, frontier: Cell::new(0) }
+    pub(super) fn new(source: S, stream: S) -> Self {
+        Self { source, stream, frontier: Cell::new(0) }
     }
 }
 
@@ -37,7 +40,7 @@ impl<S: PageSource> PageSource for Streamed<S> {
             let start = self.frontier.replace(self.frontier.get() + CHUNK_BYTES);
             let bytes = CHUNK_BYTES.min(self.len()?.saturating_sub(start));
             // The cause of a failure may be a page that nobody needs.
-            let _ = self.source.read_exact_at(&mut vec![0; bytes as usize], start);
+            let _ = self.stream.read_exact_at(&mut vec![0; bytes as usize], start);
         }
         self.source.read_exact_at(buffer, offset)
     }
