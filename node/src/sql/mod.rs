@@ -76,10 +76,14 @@ impl SqlService {
     /// Runs the query once the SQL file has reached `height`. Retries whenever the file changes, until the query is
     /// answered or `query.wait_ms` has elapsed.
     async fn select_at(&self, claimant: Claimant, job: &SqlJob, height: u64) -> Result<SqlAnswer, SqlError> {
+        // One container's sort must not make the queries on all others fail.
+        if !self.settings.wait.is_zero() {
+            self.writer.outwait_bulk_load(height).await;
+        }
         let deadline = Instant::now() + self.settings.wait;
         let mut progress = self.writer.progress();
         loop {
-            let reached = progress.borrow_and_update().clone();
+            let reached = progress.borrow_and_update().clone().map(|reached| reached.height);
             let reason = match reached {
                 Ok(reached) if reached >= height => match self.run(claimant.clone(), job, deadline).await {
                     Ok(answer) => return Ok(answer),
@@ -157,6 +161,6 @@ impl SqlSource for SqlService {
     }
 
     fn height(&self) -> Option<u64> {
-        self.writer.progress().borrow().as_ref().ok().copied()
+        self.writer.progress().borrow().as_ref().ok().map(|reached| reached.height)
     }
 }

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use ledger::Reader;
 use query::{FileError, QueryFile, TableLimits};
-use tokio::sync::{Notify, mpsc, oneshot, watch};
+use tokio::sync::{Notify, Semaphore, mpsc, oneshot, watch};
 use tokio::time::sleep;
 use tokio_util::sync::{CancellationToken, DropGuard};
 
@@ -17,9 +17,18 @@ use crate::thread::Joined;
 /// While no query is waiting, blocks are collected for this long and then applied together.
 const COLLECT: Duration = Duration::from_millis(200);
 const RETRY: Duration = Duration::from_secs(1);
+/// Only so many queries wait for a bulk load, because each keeps one of the port's connections.
+const OUTWAITING_QUERIES: usize = 64;
 
-/// The block height that the SQL file has reached, or the reason why the file cannot be used.
-pub(super) type SqlProgress = Result<u64, String>;
+/// How far the SQL file has come, or the reason why the file cannot be used.
+pub(super) type SqlProgress = Result<Reached, String>;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) struct Reached {
+    pub(super) height: u64,
+    /// Stays set until the blocks from the time of the load are applied.
+    is_bulk_loading: bool,
+}
 
 enum WriterTask {
     Rebuild,
@@ -30,6 +39,7 @@ pub(super) struct SqlWriter {
     tasks: mpsc::Sender<WriterTask>,
     hurry: Arc<Notify>,
     progress: watch::Receiver<SqlProgress>,
+    outwaiting: Semaphore,
     // Must be dropped before `_thread`: dropping this guard tells the thread to stop.
     _stop: DropGuard,
     _thread: Joined,
@@ -41,8 +51,15 @@ impl SqlWriter {
         let (report, progress) = watch::channel(Err("the SQL file is being opened".to_owned()));
         let hurry = Arc::new(Notify::new());
         let stop = CancellationToken::new();
-        let mut state =
-            WriterState { folder, reader, file: None, is_wanted: false, report, stop: stop.clone() };
+        let mut state = WriterState {
+            folder,
+            reader,
+            file: None,
+            is_wanted: false,
+            held_up_height: 0,
+            report,
+            stop: stop.clone(),
+        };
         let hurried = hurry.clone();
         let run = move || match tokio::runtime::Builder::new_current_thread().enable_time().build() {
             Ok(runtime) => runtime.block_on(state.run(head, queue, &hurried)),
@@ -50,11 +67,19 @@ impl SqlWriter {
         };
         let on_panic = |reason| tracing::error!("SQL is unavailable until the node restarts: {reason}");
         let thread = Joined::spawn("query", on_panic, run)?;
-        Ok(Self { tasks, hurry, progress, _stop: stop.drop_guard(), _thread: thread })
+        let outwaiting = Semaphore::new(OUTWAITING_QUERIES);
+        Ok(Self { tasks, hurry, progress, outwaiting, _stop: stop.drop_guard(), _thread: thread })
     }
 
     pub(super) fn progress(&self) -> watch::Receiver<SqlProgress> {
         self.progress.clone()
+    }
+
+    /// Waits for as long as a bulk load keeps the file below `height`.
+    pub(super) async fn outwait_bulk_load(&self, height: u64) {
+        let Ok(_place) = self.outwaiting.try_acquire() else { return };
+        let is_held_up = |reached: &Reached| reached.is_bulk_loading && reached.height < height;
+        let _ = self.progress().wait_for(|progress| !progress.as_ref().is_ok_and(is_held_up)).await;
     }
 
     /// Tells the thread that a query is waiting for it.
@@ -80,6 +105,8 @@ struct WriterState {
     file: Option<QueryFile>,
     /// Whether a query has arrived. The SQL file is not created until a query arrives or a container exists.
     is_wanted: bool,
+    /// The newest block that had to wait for a bulk load.
+    held_up_height: u64,
     report: watch::Sender<SqlProgress>,
     stop: CancellationToken,
 }
@@ -125,16 +152,25 @@ impl WriterState {
                 let mut file = QueryFile::open(&self.folder, self.reader.clone(), TableLimits::default())?;
                 let stop = self.stop.clone();
                 file.interrupt_when(move || stop.is_cancelled())?;
+                // The first step may be a sort that a stop has interrupted.
+                if file.is_bulk_loading()? {
+                    let _ = self.report.send(Ok(Reached { height: file.height(), is_bulk_loading: true }));
+                }
                 self.file.insert(file)
             }
             None => return Ok(false),
         };
+        let was_bulk_loading = file.is_bulk_loading()?;
         let has_more = file.step()?;
+        if was_bulk_loading {
+            self.held_up_height = self.reader.head().height;
+        }
         if let Some(WriterTask::Reindex(answer)) = task {
             // Ignore a send error: the operator may have disconnected.
             let _ = answer.send(file.reindex()?);
         }
-        let reached = Ok(file.height());
+        let is_bulk_loading = file.height() < self.held_up_height || (has_more && file.is_bulk_loading()?);
+        let reached = Ok(Reached { height: file.height(), is_bulk_loading });
         if has_more || *self.report.borrow() != reached {
             let _ = self.report.send(reached);
         }

@@ -8,6 +8,8 @@
 //! tables with which a new file begins are bulk loaded. Any other copy, and one whose sort has found no room, creates
 //! its indexes first and takes only short steps.
 
+use std::time::{Duration, Instant};
+
 use ledger::reader::StateQuery;
 use ledger_types::Address;
 use rusqlite::Connection;
@@ -21,6 +23,8 @@ use crate::catalog::CatalogEntry;
 
 /// How many rows are read from the state at once. This many rows of the maximum size take 16 MiB.
 const ROWS_IN_MEMORY: usize = 256;
+/// On a cold disk, a whole portion would take longer than a query waits for the next block.
+const PORTION_TIME: Duration = Duration::from_millis(500);
 /// A merge may rewrite the whole table, so it should be rare. But no block is applied meanwhile, and a restart copies
 /// the staged rows again.
 const PORTIONS_PER_MERGE: usize = 100;
@@ -109,8 +113,9 @@ impl FileUpdate<'_> {
     fn copy_portion(&mut self, table: &RowTable<'_>, mut next: Address) -> Result<Address, FileError> {
         let (prefix, end) = (table.definition.rows_prefix(), end_of_rows(table.definition));
         let count = self.limits.portion.min(ROWS_IN_MEMORY);
+        let began = Instant::now();
         let mut work = 0;
-        while work < self.limits.portion && next != end {
+        while work < self.limits.portion && next != end && began.elapsed() < PORTION_TIME {
             let found = self.reader.state_range(&self.range(prefix, next, count + 1))?;
             let (mut addresses, mut rows, mut added) = (Vec::new(), Vec::new(), 0);
             for (address, value) in found.iter().take(count) {

@@ -109,6 +109,11 @@ impl QueryFile {
         self.position.height
     }
 
+    /// Whether the next steps may sort, and so take any time.
+    pub fn is_bulk_loading(&self) -> Result<bool, FileError> {
+        Ok(copy::being_copied(&self.db)?.is_some_and(|entry| entry.is_bulk_load))
+    }
+
     /// Applies a bounded number of blocks, and does a bounded amount of work on each pending maintenance task (see
     /// `chores`). Returns whether there may be more to do.
     pub fn step(&mut self) -> Result<bool, FileError> {
