@@ -23,7 +23,7 @@ use ledger::Ledger;
 use ledger::backup::{CreatedSet, Manifest, NewSet, OnProgress, SetError, SetProgress, StoredSet};
 
 pub(crate) use self::incremental::create_continuation;
-pub use self::incremental::{create_incremental, or_full, previous_set};
+pub use self::incremental::{create_incremental, maker_of, or_full, own_previous_set, previous_set};
 use crate::follower::CertificateWriter;
 use crate::runs::{ChainSource, Cursor, RunReader, RunVerifier};
 

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use dgt_api_types::{BackupProgress, BackupRequest, BackupSummary, OperatorAccount, SafeName};
 use ledger::backup::Manifest;
-use ledger_types::{BlockId, NetworkId};
+use ledger_types::{BlockId, Hash, NetworkId};
 use serde::Deserialize;
 use thiserror::Error;
 
@@ -20,6 +20,8 @@ pub struct BackupOptions {
     pub after: Option<BlockId>,
     /// The network of that set.
     pub network: Option<NetworkId>,
+    /// The public net key of the node that made that set, or zeros if the set does not say.
+    pub maker: Option<Hash>,
     /// Continue the node's newest set, unless its dumps are so many seconds old.
     pub full_every: Option<u64>,
     /// Link files without reading them.
@@ -32,6 +34,7 @@ impl BackupOptions {
         let parameters = [
             self.after.map(|block| format!("after={block}")),
             self.network.map(|network| format!("network={network}")),
+            self.maker.map(|maker| format!("maker={maker}")),
             self.full_every.map(|seconds| format!("full_every={seconds}")),
             self.trust_linked.then(|| "trust_linked=true".to_owned()),
         ];

@@ -97,9 +97,9 @@ impl LiveBackups {
             let base = StoredSet::open(&self.folder(base))?;
             return Ok((backup::create_incremental(new, &base, ledger, lineage, progress)?, None));
         } else if let Some(base) = options.network.zip(options.after) {
-            backup::create_continuation(new, base, ledger, lineage, progress)
+            backup::create_continuation(new, base, options.maker, ledger, lineage, progress)
         } else if let Some(seconds) = options.full_every {
-            backup::previous_set(new.folder, Duration::from_secs(seconds))
+            backup::own_previous_set(new, Duration::from_secs(seconds))
                 .and_then(|base| backup::create_incremental(new, &base, ledger, lineage, progress))
         } else {
             return Ok((backup::create_live(new, ledger, progress)?, None));

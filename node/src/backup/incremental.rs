@@ -6,16 +6,16 @@
 //! N5: with `--incremental` and `--trust-linked`, a backup reads no old dump, and restores to the same digests.
 
 use std::path::Path;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use anyhow::{Context as _, Result, bail, ensure};
 use api::AdminError;
 use ledger::Ledger;
 use ledger::backup::{CreatedSet, IncrementalSet, NewSet, OnProgress, SetError, StoredSet};
 use ledger::reader::Head;
-use ledger_types::{BlockId, Lineage, NetworkId};
+use ledger_types::{BlockId, Hash, Lineage, NetworkId};
 
-use super::blocks;
+use super::{blocks, seal};
 use crate::clock;
 use crate::reason::reason;
 use crate::runs::export_runs;
@@ -23,18 +23,63 @@ use crate::votes::finalization;
 
 /// A set that is dated further ahead was made with a wrong clock. It must not count as the newest until then.
 const CLOCK_TOLERANCE_MS: u64 = 3_600_000;
+const OTHER_NETWORK: &str = "the previous set belongs to another network, or is from before a rollback";
+const CREATE_FULL: &str = "; create a full set";
 
 /// The set that a new one in `folder` continues: the newest beside it.
 ///
 /// # Errors
-/// If there is none, or if its dumps are `full_every` old.
+/// If there is none, if its manifest is unreadable, or if its dumps are `full_every` old.
 pub fn previous_set(folder: &Path, full_every: Duration) -> Result<StoredSet> {
     let latest = clock::utc(clock::wall_ms() + CLOCK_TOLERANCE_MS);
     let newest = StoredSet::beside(folder)?.into_iter().find(|set| set.manifest.time <= latest);
+    require_none_unreadable(folder, newest.as_ref().and_then(|set| modified(&set.folder)))?;
     let set = newest.context("there is no earlier set")?;
     let age = set.dumped_at()?.elapsed().unwrap_or_else(|ahead| ahead.duration());
     ensure!(age < full_every, "the dumps of {} are due for renewal", set.folder.display());
     Ok(set)
+}
+
+/// Fails if a set beside `folder` has an unreadable manifest, and is newer than `since`. No list has such a set, so
+/// nobody else would tell that it is lost.
+fn require_none_unreadable(folder: &Path, since: Option<SystemTime>) -> Result<()> {
+    let beside = std::path::absolute(folder)?.with_file_name("").read_dir().into_iter().flatten().flatten();
+    let is_newer =
+        |other: &Path| modified(other).is_some_and(|at| since < Some(at) && at <= SystemTime::now());
+    for other in beside.map(|entry| entry.path()).filter(|other| is_newer(other)) {
+        if let Err(error @ SetError::Manifest { .. }) = StoredSet::open(&other) {
+            bail!("{error}; --keep will not delete that set");
+        }
+    }
+    Ok(())
+}
+
+fn modified(folder: &Path) -> Option<SystemTime> {
+    folder.metadata().and_then(|folder| folder.modified()).ok()
+}
+
+/// Like [`previous_set`], for a set that the node itself writes.
+pub fn own_previous_set(new: &NewSet<'_>, full_every: Duration) -> Result<StoredSet> {
+    let set = previous_set(new.folder, full_every)?;
+    require_maker(new, maker_of(&set)?).map(|()| set)
+}
+
+/// The public net key of the node that made a set, or zeros if the set has no configuration.
+pub fn maker_of(set: &StoredSet) -> Result<Hash> {
+    Ok(maker_in(StoredSet::configuration_in(&set.folder)?.as_deref()))
+}
+
+fn maker_in(configuration: Option<&[u8]>) -> Hash {
+    configuration.and_then(seal::owner).map_or(Hash::ZERO, Hash)
+}
+
+/// Another node's dumps have its votes, and may lack old blocks that this node is meant to keep.
+fn require_maker(new: &NewSet<'_>, maker: Hash) -> Result<()> {
+    ensure!(
+        maker == maker_in(new.configuration),
+        "the previous set was not made with this node's keys; give each node its own folder"
+    );
+    Ok(())
 }
 
 /// Returns the incremental set if the attempt succeeded. Otherwise makes a full set, and also returns the reason.
@@ -48,8 +93,16 @@ pub fn or_full<'a>(
         Err(error) if matches!(error.downcast_ref(), Some(SetError::Aborted(_))) => Err(error),
         Err(error) => {
             let created = full(&NewSet { sharing: new.sharing.for_new_series(), ..new.clone() })?;
-            Ok((created, Some(reason(&error))))
+            Ok((created, Some(why_full(&error))))
         }
+    }
+}
+
+/// The cause of an error without its advice, which is for somebody who has named the set.
+fn why_full(error: &anyhow::Error) -> String {
+    match error.downcast_ref() {
+        Some(SetError::OtherNetwork { .. }) => OTHER_NETWORK.to_owned(),
+        _ => reason(error).trim_end_matches(CREATE_FULL).to_owned(),
     }
 }
 
@@ -77,14 +130,13 @@ pub fn create_incremental(
 pub(crate) fn create_continuation(
     new: &NewSet<'_>,
     (network, block): (NetworkId, BlockId),
+    maker: Option<Hash>,
     ledger: &Ledger,
     lineage: &Lineage,
     progress: &mut OnProgress<'_>,
 ) -> Result<CreatedSet> {
-    ensure!(
-        network == lineage.current(),
-        "the previous set belongs to another network, or is from before a rollback"
-    );
+    ensure!(network == lineage.current(), OTHER_NETWORK);
+    maker.map(|maker| require_maker(new, maker)).transpose()?;
     let base = head_at(ledger, height_to_continue("the previous set", block, ledger)?)?;
     complete(IncrementalSet::begin_continuation(new, network, base)?, new, ledger, lineage, progress)
 }
@@ -96,7 +148,7 @@ fn height_to_continue(set: &str, block: BlockId, ledger: &Ledger) -> Result<u64>
     };
     if let Some(pruned) = ledger.reader().base().filter(|pruned| *pruned > height) {
         bail!(AdminError::Conflict(format!(
-            "{set}: this node no longer has the blocks {} to {pruned}, which follow that set; create a full set",
+            "{set}: this node no longer has the blocks {} to {pruned}, which follow that set{CREATE_FULL}",
             height + 1
         )));
     }
@@ -123,7 +175,7 @@ fn complete(
             // The newest blocks may be final only through a descendant that is not committed yet. Leave them for the
             // next backup set.
             let is_pending = finalization(ledger.consensus(), after + 1)?.is_some();
-            ensure!(is_pending, "the node has no certificate for block {}; create a full set", after + 1);
+            ensure!(is_pending, "the node has no certificate for block {}{CREATE_FULL}", after + 1);
             break;
         };
         set.add_runs(file, head_at(ledger, last)?, &mut |_| report(last))?;

@@ -44,6 +44,11 @@ pub(super) fn open(net_key: &PrivateKey, sealed: &[u8]) -> Result<Vec<u8>> {
     Ok(opened.ok().context("it was changed after the node had sealed it")?.to_vec())
 }
 
+/// The public net key that sealed bytes name. Only [`open`] proves it.
+pub(super) fn owner(sealed: &[u8]) -> Option<[u8; 32]> {
+    sealed.strip_prefix(MAGIC)?.first_chunk().copied()
+}
+
 fn cipher(net_key: &PrivateKey, salt: &[u8; 32]) -> Result<LessSafeKey> {
     let secret = Salt::new(HKDF_SHA256, salt).extract(net_key.secret_bytes());
     let key = secret.expand(&[MAGIC], &CHACHA20_POLY1305).ok().context("deriving a key")?;

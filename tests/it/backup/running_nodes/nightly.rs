@@ -166,6 +166,36 @@ fn a_set_that_cannot_be_continued_is_followed_by_a_full_one() {
 }
 
 #[test]
+fn another_nodes_set_and_an_unreadable_one_are_followed_by_a_full_one() {
+    let site = Administered::start();
+    let other = stopped::node().0;
+    other.on_folder("backup create set").ok();
+    for (folder, flags) in [(site.home.scratch("sets"), "--fetch sets"), (set_in(&site.home, ""), "")] {
+        let night = |words: &str| site.dgt("", &format!("backup create {words} {flags} {NIGHTLY}")).ok();
+        night("a");
+        // Only this file tells the nodes of a network apart.
+        fs::copy(other.scratch("set/configuration.sealed"), folder.join("a/configuration.sealed")).unwrap();
+        assert_says(&night("b"), "not made with this node's keys");
+        fs::write(folder.join("b/manifest.json"), "").unwrap();
+        assert_says(&night("c"), "b/manifest.json");
+        assert!(!night("d").contains(" 0 linked"));
+        assert_says(&night("e --full-every 0s"), " 0 linked");
+    }
+}
+
+#[test]
+fn restoring_only_the_dumps_of_an_incremental_set_names_the_missing_blocks() {
+    let site = Administered::start();
+    fetch(&site, "monday");
+    site.node.client().commit(&batch("only in a run"));
+    fetch(&site, "tuesday");
+    let set = site.home.scratch("sets/tuesday");
+    let ran = elsewhere(&site.home).on_folder(&format!("backup restore --dumps {}", set.display()));
+    assert_says(&ran.stderr, "the blocks 1 to 1, which --dumps has left out");
+    ran.ok();
+}
+
+#[test]
 #[ignore = "needs root"]
 fn a_set_that_cannot_be_linked_is_followed_by_a_full_one() {
     let site = Administered::start();

@@ -172,7 +172,7 @@ impl Create {
         }
         let Some(period) = self.period() else { return Ok((new.of_stopped(&data, progress)?, None)) };
         let attempt =
-            backup::previous_set(&self.set, period).and_then(|base| self.continue_set(&new, &base, progress));
+            backup::own_previous_set(&new, period).and_then(|base| self.continue_set(&new, &base, progress));
         backup::or_full(attempt, &new, |new| Ok(new.of_stopped(&data, progress)?))
     }
 

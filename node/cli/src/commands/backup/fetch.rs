@@ -16,6 +16,7 @@ use ledger::backup::{
 };
 use ledger::durable::TempFolder;
 use ledger::private::mode_of_copy;
+use ledger_types::Hash;
 
 use super::remote;
 use super::report::with_progress;
@@ -43,6 +44,8 @@ struct Draft {
     _unfinished: TempFolder,
     /// The manifest of the previous set, if its dumps and runs are linked into the folder.
     base: Option<Manifest>,
+    /// The node that made that set.
+    maker: Option<Hash>,
     linked_bytes: u64,
 }
 
@@ -66,6 +69,7 @@ impl Fetch<'_> {
         let options = BackupOptions {
             after: draft.base.as_ref().map(|base| base.block_id),
             network: draft.base.as_ref().map(|base| base.network_id),
+            maker: draft.maker,
             full_every: None,
             trust_linked: sharing == Sharing::Trusted,
         };
@@ -89,15 +93,16 @@ impl Fetch<'_> {
         let unfinished = TempFolder::create(&self.folder.join(UNFINISHED)).with_context(writing)?;
         let name = format!("{}-{}", clock::wall_ms(), std::process::id());
         let folder = TempFolder::create(&unfinished.path().join(name)).with_context(writing)?;
-        Ok(Draft { folder, _unfinished: unfinished, base: None, linked_bytes: 0 })
+        Ok(Draft { folder, _unfinished: unfinished, base: None, maker: None, linked_bytes: 0 })
     }
 
     fn link_previous(&self, target: &Path, full_every: Duration) -> Result<Draft> {
         let base = backup::previous_set(target, full_every)?;
+        let maker = Some(backup::maker_of(&base)?);
         let draft = self.empty_draft()?;
         let linked_bytes =
             with_progress(|progress| base.share_ledger(draft.folder.path(), self.sharing, progress))?;
-        Ok(Draft { base: Some(base.manifest), linked_bytes, ..draft })
+        Ok(Draft { base: Some(base.manifest), maker, linked_bytes, ..draft })
     }
 
     /// Completes the draft with what the node has created, and publishes it.
@@ -112,7 +117,7 @@ impl Fetch<'_> {
         let mut bytes = created.written_bytes.saturating_add(created.linked_bytes);
         let manifest = if missing.is_continuation() {
             let joined = draft.base.as_ref().and_then(|base| base.continued_by(&missing));
-            joined.context("the node's blocks do not continue the previous set")?
+            joined.context("the node's blocks do not continue the previous set; pass --full-every 0s once")?
         } else {
             if draft.base.is_some() {
                 // The old folder must be gone before the new one takes its name.

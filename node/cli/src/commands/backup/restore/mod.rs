@@ -255,6 +255,16 @@ impl Restore {
             }
             Err(_) => Vec::new(),
         };
+        if let Some(whole) =
+            Manifest::read(set).ok().filter(|whole| self.dumps && whole.height > manifest.height)
+        {
+            gaps.push(format!(
+                "the set also has the blocks {} to {}, which --dumps has left out; restore again with --replace, and \
+                 without --dumps",
+                manifest.height + 1,
+                whole.height
+            ));
+        }
         let names = std::fs::read_dir(set).into_iter().flatten().flatten();
         let names = names.map(|entry| entry.file_name().to_string_lossy().into_owned());
         let others = names.filter(|name| {
