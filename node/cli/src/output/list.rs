@@ -47,6 +47,8 @@ impl<'a> List<'a> {
 
     pub(crate) fn print(&mut self, rows: &[Row]) -> Result<()> {
         match self.format {
+            // The first rows decide the widths of the columns.
+            Format::Default if rows.is_empty() => {}
             Format::Default => self.print_table(rows)?,
             Format::Csv => self.print_csv(rows)?,
             Format::Json => rows.iter().try_for_each(|row| self.print_json(row))?,
@@ -69,6 +71,7 @@ impl<'a> List<'a> {
         let head = head.filter(|_| self.has_head);
         match self.format {
             Format::Default => {
+                self.print_table(&[])?;
                 if let Some(head) = head {
                     let head = if self.terminal.is_some() { short_id(head) } else { head.to_owned() };
                     writeln!(self.out, "HEAD BLOCK: \"{head}\"")?;
