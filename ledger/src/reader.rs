@@ -22,7 +22,7 @@ use parking_lot::RwLock;
 
 use crate::ids::{IdChunk, IdKey, IdPlace, IdStore};
 use crate::index::{ChainPosition, Id, Recent};
-use crate::state::{Gaps, Top};
+use crate::state::{Gaps, NodeCache, Top};
 use crate::store::{Base, File, FileLock, NumberedStore, StoreError, header_of, schema};
 
 pub use crate::index::IdPrefix;
@@ -52,6 +52,8 @@ pub(crate) struct CommittedStores {
     pub(crate) recent: Recent,
     /// A cache of the top levels of the state tree at the head.
     pub(crate) top: Top,
+    /// A cache of the levels below them.
+    pub(crate) nodes: NodeCache,
     /// A cache of the ranges of deleted addresses.
     pub(crate) gaps: Gaps,
     // Declared last, so that the data directory is unlocked only after the files are closed.
@@ -91,6 +93,11 @@ impl Reader {
     /// The newest committed block. Blocks, receipts and state are readable up to its height.
     pub fn head(&self) -> Head {
         self.try_head().expect("invariant: an open ledger always has a genesis block")
+    }
+
+    /// How many stored blocks are above the head. On a stopped node, the next start executes them.
+    pub fn unexecuted_blocks(&self) -> Result<u64, ReadError> {
+        Ok(self.0.block.next_height()?.saturating_sub(self.head().height + 1))
     }
 
     pub(crate) fn try_head(&self) -> Option<Head> {

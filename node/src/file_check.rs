@@ -30,9 +30,12 @@ const LONGEST_PAUSE: Duration = Duration::from_secs(5);
 const IDS_INTERVAL: Duration = Duration::from_millis(250);
 /// The pause after a failure to write a segment.
 const IDS_RETRY: Duration = Duration::from_secs(60);
+/// How often the thread `tree` compares the state's size with the memory.
+const TREE_INTERVAL: Duration = Duration::from_secs(60);
 
-/// The threads that look after the files: `check` scans them, and `ids` keeps the segments of the id log. If one finds
-/// corruption, the node stops rather than risk serving wrong data.
+/// The threads that look after the files: `check` scans them, `ids` keeps the segments of the id log, and `tree` fills
+/// the cache of a large state. If one of the first two finds corruption, the node stops rather than risk serving wrong
+/// data.
 pub(crate) struct FileCheck {
     stopped: Arc<AtomicBool>,
     /// Dropping a sender wakes its thread if it is sleeping.
@@ -43,9 +46,18 @@ impl FileCheck {
     /// Checks the stores that are larger than `check_bytes`.
     pub(crate) fn start(ledger: Arc<Ledger>, check_bytes: u64, fault: Arc<Fault>) -> Result<Self> {
         let mut check = Self { stopped: Arc::default(), threads: Vec::new() };
-        let tended = ledger.clone();
+        let (tended, cached) = (ledger.clone(), ledger.clone());
+        let (report, checked) = mpsc::channel();
         check.spawn("check", 19, fault.clone(), move |go_on, ended| {
-            scan(&ledger, check_bytes, go_on, ended)
+            scan(&ledger, check_bytes, report, go_on, ended)
+        })?;
+        // Execution needs the cache's lock, so this thread must not lose the processor for long while it has it.
+        check.spawn("tree", 0, fault.clone(), move |go_on, ended| {
+            // LMDB could crash on a damaged page before the check has named it.
+            if checked.recv().is_ok() {
+                cache_tree(&cached, go_on, ended);
+            }
+            Ok(())
         })?;
         // Commits wait for this thread if it falls far behind, so it must get its turn on a busy machine.
         check.spawn("ids", 5, fault, move |go_on, ended| tend_ids(&tended, go_on, ended))?;
@@ -105,9 +117,24 @@ fn tend_ids(ledger: &Ledger, go_on: &dyn Fn() -> bool, ended: &Receiver<()>) -> 
     }
 }
 
+fn cache_tree(ledger: &Ledger, go_on: &dyn Fn() -> bool, ended: &Receiver<()>) {
+    while !ledger.state_outgrows_memory() {
+        if ended.recv_timeout(TREE_INTERVAL) != Err(RecvTimeoutError::Timeout) {
+            return;
+        }
+    }
+    match ledger.cache_tree(go_on) {
+        Ok(()) if go_on() => tracing::info!("cached the upper levels of the state's tree"),
+        Ok(()) => {}
+        Err(error) => tracing::warn!(%error, "cannot cache the state's tree; reading rows may be slow"),
+    }
+}
+
+/// Tells `report` when the open files are checked.
 fn scan(
     ledger: &Ledger,
     check_bytes: u64,
+    report: Sender<()>,
     go_on: &dyn Fn() -> bool,
     ended: &Receiver<()>,
 ) -> Result<(), StoreError> {
@@ -116,10 +143,14 @@ fn scan(
     // Until the filters are loaded, every new id is searched in the files.
     ledger.load_ids(go_on)?;
     let mut attempt_at = Instant::now();
+    let mut report = Some(report);
     loop {
         if !open.is_empty() && attempt_at <= Instant::now() {
             open = check_open_files(open, go_on)?;
             attempt_at = Instant::now() + SWELLING_RETRY;
+        }
+        if let Some(report) = report.take_if(|_| open.is_empty()) {
+            let _ = report.send(());
         }
         let pause = match ledger.store_filters(go_on) {
             Err(error @ StoreError::NoFilter { .. }) => {

@@ -14,6 +14,7 @@ mod pairs;
 mod records;
 mod stopped;
 mod stores;
+mod tree_cache;
 mod write;
 
 pub use base::Pruning;

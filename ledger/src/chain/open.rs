@@ -14,6 +14,7 @@ use super::write::WriteGroup;
 use super::{GenesisBlock, Ledger, LedgerError, OpenOptions, init};
 use crate::execute::{BlockTemplate, Executed, Executor, ParentView, PendingBatch};
 use crate::index::SLICES;
+use crate::memory;
 use crate::place::Head;
 use crate::progress::ProgressLog;
 use crate::reader::CommittedStores;
@@ -105,7 +106,7 @@ impl Ledger {
 
     /// Replays stored blocks until receipts and state have caught up with the block store.
     fn recover(&self) -> Result<(), LedgerError> {
-        let CommittedStores { block, receipts, merkle, head, .. } = &*self.committed;
+        let CommittedStores { block, receipts, merkle, head, nodes, .. } = &*self.committed;
         let blocks = Head::of(block.newest())?.ok_or_else(|| {
             StoreError::damaged(block.newest().name(), "head", "missing although the file has blocks")
         })?;
@@ -115,6 +116,7 @@ impl Ledger {
         }
         self.align_receipts()?;
         let mut progress = ProgressLog::begin("still re-executing blocks", blocks.height + 1 - behind);
+        nodes.reset_for_replay(memory::limit_bytes());
         let mut next = behind;
         while next <= blocks.height {
             // A write of receipts must not reach beyond their pair.
@@ -123,6 +125,7 @@ impl Ledger {
             self.align_receipts()?;
             progress.reach(next - behind);
         }
+        nodes.reset(0);
         *head.write() = Some(blocks);
         Ok(())
     }

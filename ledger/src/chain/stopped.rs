@@ -13,7 +13,7 @@ use crate::memory;
 use crate::place::Head;
 use crate::reader::{CommittedStores, Reader};
 use crate::snapshot::Marker;
-use crate::state::{Gaps, Top};
+use crate::state::{Gaps, NodeCache, Top};
 use crate::store::{Access, File, FileKind, FileLock, NumberedStore, StoreError, pages, schema};
 
 impl Reader {
@@ -62,6 +62,9 @@ impl Reader {
         recent.load(&block)?;
         let log = open_id_log(directory, &block)?;
         let ids = block.has_ids_hash()?.then(|| IdStore::open_to_read(log, directory, &block));
+        let top = Top::within(memory::limit_bytes());
+        let nodes = NodeCache::below(&top);
+        nodes.reset_for_replay(memory::limit_bytes());
         let committed = CommittedStores {
             ids: ids.transpose()?,
             block,
@@ -70,7 +73,8 @@ impl Reader {
             head: RwLock::new(Some(head)),
             epoch: RwLock::default(),
             recent,
-            top: Top::within(memory::limit_bytes()),
+            top,
+            nodes,
             gaps: Gaps::default(),
             _lock: lock,
         };

@@ -8,7 +8,7 @@ use super::{LedgerError, OpenOptions, pages};
 use crate::ids::{IdLog, IdStore};
 use crate::memory;
 use crate::reader::CommittedStores;
-use crate::state::Top;
+use crate::state::{NodeCache, Top};
 use crate::store::{
     Access, Base, ConsensusFile, Durability, File, FileKind, FileLock, FileName, NumberedStore, StoreError,
     schema,
@@ -53,8 +53,9 @@ pub(super) fn open_stores(
     }
     let (head, epoch, recent, gaps) = Default::default();
     let top = Top::within(memory::limit_bytes());
+    let nodes = NodeCache::below(&top);
     let committed =
-        CommittedStores { block, receipts, merkle, ids, head, epoch, recent, top, gaps, _lock: lock };
+        CommittedStores { block, receipts, merkle, ids, head, epoch, recent, top, nodes, gaps, _lock: lock };
     Ok((committed, consensus.with_broken_seals(broken_seals)?))
 }
 

@@ -157,6 +157,7 @@ impl Ledger {
         })?;
         for tree in blocks.iter().map(|executed| executed.tree()) {
             self.committed.top.commit(tree);
+            self.committed.nodes.commit(tree);
             let added = tree.presence.iter().filter(|(_, is_present)| *is_present);
             self.committed.gaps.commit(added.map(|(address, _)| *address));
         }

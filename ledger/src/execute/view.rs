@@ -94,7 +94,7 @@ impl<'a> Past<'a> {
         }
         let Some(height) = self.parent.base_height else { return Ok(None) };
         let state = self.committed_state();
-        let leaf = tree::leaf(&state, height, address);
+        let leaf = tree::leaf(&self.cached(&state), height, address);
         let value = leaf.and_then(|leaf| leaf.map(|leaf| state.stored.value_of(address, &leaf)).transpose());
         value.map_err(|error| state.stored.fault(error))
     }
@@ -106,7 +106,7 @@ impl<'a> Past<'a> {
         }
         let Some(height) = self.parent.base_height else { return Ok(false) };
         let state = self.committed_state();
-        let leaf = tree::leaf(&state, height, address);
+        let leaf = tree::leaf(&self.cached(&state), height, address);
         leaf.map(|leaf| leaf.is_some()).map_err(|error| state.stored.fault(error))
     }
 
@@ -138,6 +138,10 @@ impl<'a> Past<'a> {
         StateOnce { stored, branches: &self.branches }
     }
 
+    fn cached<'s>(&'s self, state: &'s dyn NodeSource) -> impl NodeSource + 's {
+        self.parent.reader.committed().nodes.over(state)
+    }
+
     /// Fails if the state at the base height was pruned before the snapshot was opened.
     pub(super) fn require_base(&self) -> Result<(), StoreError> {
         self.parent.base_height.map_or(Ok(()), |base| require_kept(&self.merkle, base))
@@ -151,7 +155,8 @@ impl<'a> Past<'a> {
     ) -> Result<TreeUpdate, StoreError> {
         self.require_base()?;
         let committed = self.committed_state();
-        let source = LayeredSource::new(self.parent.layers.iter().map(|layer| layer.tree()), &committed);
+        let cached = self.cached(&committed);
+        let source = LayeredSource::new(self.parent.layers.iter().map(|layer| layer.tree()), &cached);
         tree::update(&source, height, changes).map_err(|error| committed.stored.fault(error))
     }
 

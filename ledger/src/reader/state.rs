@@ -11,7 +11,7 @@ use crate::store::StoreError;
 impl Reader {
     /// The value at an address after the block at `height`. The value is verified against its hash in the state tree.
     pub fn state(&self, address: &Address, height: u64) -> Result<Option<Bytes>, ReadError> {
-        self.look_at_state(|view| view.value(address, height))
+        self.look_at_state(|view| self.value(view, address, height))
     }
 
     /// The value at an address after the newest block.
@@ -35,7 +35,7 @@ impl Reader {
         };
         let Some(expected) = expected else { return Ok(None) };
         let (root, value) =
-            self.look_at_state(|view| Ok((tree::root(view, height)?, view.value(address, height)?)))?;
+            self.look_at_state(|view| Ok((tree::root(view, height)?, self.value(view, address, height)?)))?;
         match root == expected {
             true => Ok(value),
             false => {
@@ -58,22 +58,23 @@ impl Reader {
         let mut values = Vec::new();
         loop {
             let stamp = gaps.stamp();
-            self.look_at_state(|view| {
-                // Read the root first, so that the query fails if the height is pruned. The presence records alone do
-                // not reveal pruning.
-                tree::root(view, query.height)?;
-                for address in scan.step(view, stamp)? {
-                    let value = view.value(&address, query.height)?;
-                    let value = value.ok_or_else(|| StateError::DamagedRecord {
-                        record: format!("presence of {address}"),
-                        reason: format!("the state tree of height {} has no value for it", query.height),
-                    })?;
-                    values.push((address, value));
+            let snapshot = self.0.merkle.read()?;
+            let view = StateView::with_top(&snapshot, &self.0.top);
+            // Read the root first, so that the query fails if the height is pruned. The presence records alone do not
+            // reveal pruning.
+            tree::root(&view, query.height).map_err(|error| view.fault(error))?;
+            loop {
+                for address in scan.step(&view, stamp).map_err(|error| view.fault(error))? {
+                    let value = self.present_value(&view, &address, query.height);
+                    values.push((address, value.map_err(|error| view.fault(error))?));
                 }
-                Ok(())
-            })?;
-            if scan.is_done() {
-                return Ok(values);
+                if scan.is_done() {
+                    return Ok(values);
+                }
+                // A long snapshot makes the file swell. But where states are pruned, a new one may lack the height.
+                if state_file::oldest(&snapshot)? == 0 {
+                    break;
+                }
             }
         }
     }
@@ -86,6 +87,35 @@ impl Reader {
 
     pub fn oldest_state(&self) -> Result<u64, ReadError> {
         state_file::oldest(&self.0.merkle.read()?)
+    }
+
+    /// Brings the newest tree's branches above all key hashes with this beginning into the caches.
+    pub(crate) fn load_upper_nodes(&self, prefix: u16) -> Result<(), ReadError> {
+        let height = self.head().height;
+        self.look_at_state(|view| tree::load_upper_nodes(&self.0.nodes.over(view), height, prefix))
+    }
+
+    fn value(
+        &self,
+        view: &StateView<'_>,
+        address: &Address,
+        height: u64,
+    ) -> Result<Option<Bytes>, StateError> {
+        let leaf = tree::leaf(&self.0.nodes.over(view), height, address)?;
+        leaf.map(|leaf| view.value_of(address, &leaf)).transpose()
+    }
+
+    /// The value of an address that has one, according to its presence records.
+    fn present_value(
+        &self,
+        view: &StateView<'_>,
+        address: &Address,
+        height: u64,
+    ) -> Result<Bytes, StateError> {
+        self.value(view, address, height)?.ok_or_else(|| StateError::DamagedRecord {
+            record: format!("presence of {address}"),
+            reason: format!("the state tree of height {height} has no value for it"),
+        })
     }
 
     fn look_at_state<T>(

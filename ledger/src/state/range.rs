@@ -38,7 +38,7 @@ pub fn range(cursor: &dyn PresenceCursor, query: &StateQuery) -> Result<Vec<Addr
     Ok(found)
 }
 
-/// A range query that is answered in steps, each from a snapshot of its own.
+/// A range query that is answered in steps. Each may have a snapshot of its own.
 pub(crate) struct RangeScan<'a> {
     query: &'a StateQuery,
     gaps: &'a Gaps,

@@ -48,6 +48,11 @@ impl Top {
         Self(RwLock::new(vec![None; if is_scarce { FEW_NODES } else { NODES }]))
     }
 
+    /// How many levels this cache has.
+    pub(super) fn levels(&self) -> usize {
+        if self.0.read().len() == NODES { LEVELS } else { LEVELS - 1 }
+    }
+
     /// The cached node with this key, if any. Only the newest committed node at each position is cached.
     pub(crate) fn get(&self, key: &NodeKey) -> Option<Arc<Branch>> {
         let place = place(key)?;

@@ -38,14 +38,30 @@ pub(crate) fn leaf(
     version: u64,
     address: &Address,
 ) -> Result<Option<Leaf>, StateError> {
-    let target = hashing::key_hash(address);
+    descend(source, version, hashing::key_hash(address), hashing::NIBBLES)
+}
+
+/// Reads the branches that all key hashes with these first four nibbles have in common, so that the source caches them.
+pub(crate) fn load_upper_nodes(source: &dyn NodeSource, version: u64, prefix: u16) -> Result<(), StateError> {
+    let mut target = Hash::ZERO;
+    target.0[..2].copy_from_slice(&prefix.to_be_bytes());
+    descend(source, version, target, 4).map(drop)
+}
+
+/// Follows up to so many nibbles of a key hash, and returns its leaf if it gets there.
+fn descend(
+    source: &dyn NodeSource,
+    version: u64,
+    target: Hash,
+    nibbles: usize,
+) -> Result<Option<Leaf>, StateError> {
     let own = |leaf: &Leaf| (leaf.key_hash == target).then_some(*leaf);
     let mut branch = match load_root(source, version)? {
         TreeNode::Empty => return Ok(None),
         TreeNode::Leaf(leaf) => return Ok(own(&leaf)),
         TreeNode::Branch(root) => root,
     };
-    for depth in 0..hashing::NIBBLES {
+    for depth in 0..nibbles {
         match branch.child(hashing::nibble(&target, depth)) {
             None => return Ok(None),
             Some(Child::Leaf(leaf, _)) => return Ok(own(&leaf)),

@@ -3,13 +3,15 @@
 use std::os::unix::fs::FileExt as _;
 
 use consensus::RecordKey;
-use tests::aged::{Age, AgedNetwork, ORDERS, QUEUE, QUEUED_ROWS};
+use tests::aged::{Age, AgedNetwork, ORDERS, QUEUE, QUEUED_ROWS, order, transactions};
 use tests::client::Client;
 use tests::lmdb::{self, CONSENSUS, MERKLE};
 use tests::node::{Home, Start};
+use tests::random::Random;
 use tests::released::PREVIOUS;
 use tests::user::assert_says;
-use tests::{load, process, tables};
+use tests::{load, process, tables, tools};
+use txfamilies::container::Verb;
 
 /// The network's folder lasts as long as the first `Home`.
 fn aged(age: Age) -> (Home, Home) {
@@ -79,4 +81,31 @@ fn a_start_reads_the_vote_store_in_few_requests_and_finds_one_damaged_finalizati
     let refusal = node.client().try_submit(&[load::batch("never")]).unwrap();
     assert_eq!(refusal.status, 503, "{refusal:?}");
     assert_says(&node.stop(), &format!("is damaged (record {})", data_encoding::HEXLOWER.encode(&key)));
+}
+
+#[test]
+#[ignore = "needs root"]
+fn a_node_that_caches_its_tree_gives_the_same_answers_and_makes_valid_blocks() {
+    tools::require_root();
+    let (scratch, home) = aged(Age::TINY);
+    // With so little memory, the state outgrows it, and the cache has room for only a part of the tree.
+    let meminfo = scratch.scratch("meminfo");
+    std::fs::write(&meminfo, "MemTotal: 256 kB\n").unwrap();
+    let script = format!(r#"mount --bind {meminfo:?} /proc/meminfo && exec "$@""#);
+    let wrapper = ["unshare", "--mount", "sh", "-c", &script, "sh"].map(Into::into);
+    let mut node = Start::under(&home, &wrapper).set(&["store.check_mib=0"]).serve();
+    node.await_warning("cached the upper levels of the state's tree");
+    let mut random = Random::from_env();
+    for round in 0..3 {
+        let rows = Vec::from_iter((0..2_000).map(|id| order(id, &mut random)));
+        node.client().commit(&tables::batch(&transactions(ORDERS, Verb::Put, &rows)));
+        let keys = Vec::from_iter(rows.iter().skip(round).step_by(3).map(|row| row[..1].to_vec()));
+        node.client().commit(&tables::batch(&transactions(ORDERS, Verb::Delete, &keys)));
+    }
+    let cached = answers(node.client());
+    node.stop();
+
+    // A rebuild fails unless each block gives the state root that it has.
+    let node = Start::new(&home).arg("--rebuild").serve();
+    assert!(answers(node.client()) == cached);
 }

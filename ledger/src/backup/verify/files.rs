@@ -16,11 +16,8 @@ use crate::memory;
 use crate::place::Head;
 use crate::reader::{CommittedStores, Reader};
 use crate::snapshot::Marker;
-use crate::state::Top;
+use crate::state::{NodeCache, Top};
 use crate::store::{Access, ConsensusFile, File, FileKind, FileLock, StoreError, pages};
-
-/// Without a pool and clients, all cached levels of the state's tree fit into far less memory than a node needs.
-const MEMORY_FOR_ALL_LEVELS_BYTES: u64 = 400 << 20;
 
 pub(in crate::backup) struct Files {
     pub(in crate::backup) lineage: Lineage,
@@ -43,7 +40,7 @@ impl Files {
         let head = RwLock::new(Head::of(block.newest())?);
         let ids = open_id_log(directory, &block)?;
         let (recent, gaps) = Default::default();
-        let top = Top::within(memory::limit_bytes().filter(|bytes| *bytes < MEMORY_FOR_ALL_LEVELS_BYTES));
+        let top = Top::within(memory::limit_bytes());
         let committed = Arc::new(CommittedStores {
             ids: None,
             epoch: RwLock::default(),
@@ -52,6 +49,7 @@ impl Files {
             merkle,
             head,
             recent,
+            nodes: NodeCache::below(&top),
             top,
             gaps,
             _lock: lock,

@@ -15,6 +15,7 @@ use super::files::Files;
 use crate::backup::read_ahead::ReadAhead;
 use crate::chain::for_each_receipt_record;
 use crate::execute::{CheckError, Executed, Executor, ParentView};
+use crate::memory;
 use crate::place::Head;
 use crate::reader::{CommittedStores, Reader};
 use crate::state_file;
@@ -35,6 +36,7 @@ pub(super) fn check(
     progress: &mut dyn FnMut(u64, u64),
 ) -> Result<Option<u64>, StoreError> {
     files.committed.recent.load(&files.committed.block)?;
+    files.committed.nodes.reset_for_replay(memory::limit_bytes());
     let replay = Replay { committed: &files.committed, executor: Executor::on_one_thread(registry) };
     let heights = Head::of(files.committed.block.newest())?.map_or(0, |head| head.height.saturating_add(1));
     let state_head = Head::of(&files.committed.merkle)?;
@@ -79,6 +81,7 @@ impl Replay<'_> {
         let executed = self.block(height, height.checked_sub(1), Vec::new())?;
         // Its nodes have just proved equal to the stored ones, so later blocks need not read them.
         self.committed.top.commit(executed.tree());
+        self.committed.nodes.commit(executed.tree());
         Ok(())
     }
 
