@@ -627,6 +627,21 @@ fn a_restored_backup_is_reported_before_the_next_start() {
 }
 
 #[test]
+fn a_state_that_is_far_behind_the_blocks_is_reported() {
+    let home = Home::new();
+    home.start().stop();
+    let state = home.file("merkle-01.lmdb");
+    let early = std::fs::read(&state).unwrap();
+    let node = home.start();
+    (0..70).for_each(|number| node.client().commit(&tests::load::batch(&format!("block {number}"))));
+    node.stop();
+    std::fs::write(&state, early).unwrap();
+    examine(&home).one("files", "warning", &["the state lacks 70 blocks"]);
+    home.start().stop();
+    examine(&home).assert_no_findings();
+}
+
+#[test]
 #[ignore = "needs root"]
 fn the_growth_and_the_kept_states_are_told_as_times() {
     let scratch = Home::new();

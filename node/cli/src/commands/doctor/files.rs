@@ -22,6 +22,8 @@ use dgt::reason::reason;
 use dgt_client::api::time_ahead_ms;
 
 const FOLLOW_THE_MESSAGE: &str = "do what the message says, then run `dgt doctor` again";
+/// An ordinary crash leaves the state at most so many blocks behind.
+const BLOCKS_AFTER_A_CRASH: u64 = 64;
 
 /// What a stopped node's files tell.
 #[derive(Default)]
@@ -51,11 +53,16 @@ pub(super) fn files(home: &Home, settings: &Settings, genesis: &Genesis) -> File
             let other_block = other_block.map(|error| Finding::error(reason(&error), FOLLOW_THE_MESSAGE));
             let private = unreadable_private_store(&data);
             let chain = Some(Chain::of_files(&reader));
+            let unexecuted = reader.unexecuted_blocks().ok().filter(|blocks| *blocks > BLOCKS_AFTER_A_CRASH);
             drop(reader);
             let clock = time_ahead_ms(wall_ms(), time_ms).map(chain_ahead);
             let findings = clock.into_iter().chain(votes(&data, genesis)).chain(private_dump(&data));
             Files {
-                findings: findings.chain(private).chain(other_block).collect(),
+                findings: findings
+                    .chain(private)
+                    .chain(other_block)
+                    .chain(unexecuted.map(state_behind))
+                    .collect(),
                 membership: value.and_then(|value| Membership::decode(&value)),
                 chain,
             }
@@ -76,6 +83,13 @@ pub(super) fn files(home: &Home, settings: &Settings, genesis: &Genesis) -> File
             Files::with([Finding::error(error.to_string(), fix_of(&error))])
         }
     }
+}
+
+fn state_behind(blocks: u64) -> Finding {
+    Finding::warning(
+        format!("the state lacks {blocks} blocks, which the next start executes before it answers"),
+        "start the node without --rebuild, which would begin again",
+    )
 }
 
 /// If a file has an earlier id of this network: the rollback that ended that id.
