@@ -6,6 +6,8 @@ use std::time::{Duration, Instant};
 const EVERY: Duration = Duration::from_secs(5);
 /// The rate is measured anew after this time. A chain often begins with large blocks, which would distort an average.
 const RATE_PERIOD: Duration = Duration::from_secs(60);
+/// No time left is logged before this much is done, for the same reason.
+const LEAST_SHARE: f64 = 0.01;
 
 pub(crate) struct ProgressLog {
     what: &'static str,
@@ -37,7 +39,9 @@ impl ProgressLog {
         }
         tracing::info!(
             percent = (100.0 * share) as u64,
-            remaining_s = remaining_s.ceil() as u64,
+            done,
+            total = self.total,
+            remaining_s = (share >= LEAST_SHARE).then_some(remaining_s.ceil() as u64),
             "{}",
             self.what
         );

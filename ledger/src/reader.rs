@@ -193,8 +193,9 @@ impl Reader {
         if !self.is_committed(height) {
             return Ok(None);
         }
-        let view = self.0.block.at(height).read()?;
-        let Some(record) = view.get(&schema::block_by_height(height))? else { return Ok(None) };
+        let key = schema::block_by_height(height);
+        let view = self.0.block.read_at(height, &key)?;
+        let Some(record) = view.get(&key)? else { return Ok(None) };
         let Some((id, body)) = record.split_first_chunk::<64>() else {
             return Err(self.damaged(height, "too short to contain a block id"));
         };
@@ -204,7 +205,8 @@ impl Reader {
     /// Like [`Reader::block_record`], but also returns blocks above the head. Recovery needs those blocks.
     pub(crate) fn stored_block(&self, height: u64) -> Result<Option<(BlockId, Bytes)>, ReadError> {
         self.require_above_base(height)?;
-        let Some(record) = self.0.block.at(height).read()?.get_copy(&schema::block_by_height(height))? else {
+        let key = schema::block_by_height(height);
+        let Some(record) = self.0.block.read_at(height, &key)?.get_copy(&key)? else {
             return Ok(None);
         };
         let Some((id, _)) = record.split_first_chunk::<64>() else {
@@ -287,12 +289,14 @@ impl Reader {
             return Ok(());
         }
         self.require_above_base(height)?;
-        self.0.receipts.at(height).read()?.for_each(&schema::receipts_of(height), |_, receipt| visit(receipt))
+        let prefix = schema::receipts_of(height);
+        self.0.receipts.read_at(height, &prefix)?.for_each(&prefix, |_, receipt| visit(receipt))
     }
 
     fn encoded_receipt(&self, place: TransactionPlace) -> Result<Option<Bytes>, ReadError> {
         self.require_above_base(place.height())?;
-        self.0.receipts.at(place.height()).read()?.get_copy(&schema::receipt(place))
+        let key = schema::receipt(place);
+        self.0.receipts.read_at(place.height(), &key)?.get_copy(&key)
     }
 
     /// The newest rejection of a batch. There can be several, because a rejected batch may be submitted again.

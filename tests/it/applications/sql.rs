@@ -3,6 +3,7 @@
 use std::io::Write as _;
 use std::net::TcpStream;
 
+use dgt_client::{Method, Request};
 use rustix::process::{Pid, Signal, kill_process};
 use tests::binary::Ran;
 use tests::load::signed;
@@ -213,7 +214,7 @@ fn a_finished_container_answers_while_another_is_bulk_loaded() {
     let node = start(&home, &["query.wait_ms=1"]);
     let client = dgt_client::Client::builder(node.client().url()).build().unwrap();
     let count = |table: &str| {
-        let request = dgt_client::Request::sql(&format!("SELECT count(*) FROM {table}"), &[]);
+        let request = Request::new(Method::POST, "/query").body(format!("SELECT count(*) FROM {table}"));
         String::from_utf8_lossy(&client.send(&request).unwrap().body).into_owned()
     };
     until("the small container is copied", || count("small"), |answer| answer.contains("[[0]]"));

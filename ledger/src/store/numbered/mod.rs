@@ -10,6 +10,7 @@
 //! removed at the next startup. The same holds for the files before the one that the [`Base`] names as the first.
 
 mod ids;
+mod jumps;
 mod merge;
 mod open;
 #[cfg(test)]
@@ -24,6 +25,7 @@ use ledger_types::hash::sha256;
 use ledger_types::{Block, BlockHeader, Hash};
 use parking_lot::RwLock;
 
+use self::jumps::RecentReads;
 use super::blocks::{read_block, read_header};
 use super::filter::FileIds;
 use super::{Base, File, FileKind, FileName, StoreError, schema};
@@ -40,6 +42,7 @@ pub(crate) struct NumberedStore {
     /// One filter per file, which tells whether the file may contain a given id.
     ids: RwLock<Vec<FileIds>>,
     leftovers: Vec<FileName>,
+    recent_reads: RecentReads,
 }
 
 pub(crate) struct NumberedFile {

@@ -6,6 +6,7 @@ use std::sync::OnceLock;
 
 use ledger_types::{BlockId, NetworkId};
 
+use super::jumps::RecentReads;
 use super::{NumberedFile, NumberedStore};
 use crate::place::Head;
 use crate::store::blocks::first_header;
@@ -67,6 +68,7 @@ impl NumberedStore {
         last_height: &dyn Fn(FileName) -> Option<u64>,
     ) -> Result<Self, StoreError> {
         let mut store = Self {
+            recent_reads: RecentReads::default(),
             directory: directory.to_owned(),
             kind,
             base,

@@ -9,6 +9,9 @@ use super::tree::{KeyOrder, Tree};
 use super::{Pages, unsealed};
 use crate::store::{File, Snapshot, StoreError};
 
+/// A small block's records are in one leaf, but a cursor may look at both of its neighbours.
+const FIRST_LEAVES: usize = 3;
+
 impl File {
     /// Calls `visit` with each record in a range of keys, in key order. The pages are checked as they are read, so a
     /// damaged one gives an error even if the file was never checked.
@@ -44,12 +47,20 @@ impl Snapshot<'_> {
     /// Brings the pages on the way to a key into the system's cache, with its value and nothing else. A failure only
     /// costs time, and whoever then reads the key through the map meets its cause.
     pub(crate) fn prefetch(&self, key: &[u8]) {
+        let behind = [key, &[0]].concat();
+        self.try_without_map(|tree| tree.scan(key..&behind, 1, &mut |_, _, _| Ok(())).map(drop));
+    }
+
+    /// Like [`Self::prefetch`], for the first few pages of a range. Anything larger is worth the system's read-ahead.
+    pub(in crate::store) fn prefetch_first(&self, keys: Range<&[u8]>) {
+        self.try_without_map(|tree| tree.warm(keys, FIRST_LEAVES));
+    }
+
+    fn try_without_map(&self, read: impl FnOnce(&Tree<'_>) -> Result<(), StoreError>) {
         let Ok(source) = self.file.source() else { return };
         let Ok(pages) = Pages::of(self.file.name(), &source, Some(self.transaction.id() as u64)) else {
             return;
         };
-        let tree = Tree::new(&pages.image, &pages.snapshot.meta.records, KeyOrder::Bytes);
-        let behind = [key, &[0]].concat();
-        let _ = tree.scan(key..&behind, 1, &mut |_, _, _| Ok(()));
+        let _ = read(&Tree::new(&pages.image, &pages.snapshot.meta.records, KeyOrder::Bytes));
     }
 }

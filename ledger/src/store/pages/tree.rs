@@ -116,6 +116,26 @@ impl<'a> Tree<'a> {
         Ok(leaves.rest)
     }
 
+    /// Brings up to `count` leaves of a range into the system's cache, with the first few of their overflow pages.
+    pub(super) fn warm(&self, keys: Range<&[u8]>, count: usize) -> Result<(), StoreError> {
+        self.check_depth(0)?;
+        let mut overflow_pages = 0;
+        for number in self.leaves(Bounds(Some(keys.start), Some(keys.end)), count)?.pages {
+            let leaf = self.image.page(number)?;
+            let nodes = self.nodes_in_order(&leaf, true, Bounds(None, None))?;
+            for node in nodes.iter().filter(|node| keys.contains(&node.key)) {
+                let Content::Large { page, len } = node.content else { continue };
+                overflow_pages += self.pages_for(len);
+                if overflow_pages > SMALL_VALUE_PAGES {
+                    return Ok(());
+                }
+                self.overflow_pages(page, len)?;
+                self.large_value(page, len)?;
+            }
+        }
+        Ok(())
+    }
+
     fn check_depth(&self, meta_page: u64) -> Result<(), StoreError> {
         match self.described.depth {
             ..=MOST_LEVELS => Ok(()),
