@@ -6,9 +6,6 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use super::NumberedStore;
-use crate::store::{Snapshot, StoreError};
-
 /// A read counts as sequential if a recent one was in the same range of so many heights, or in a neighbouring one.
 const HEIGHTS_PER_RANGE: u64 = 8;
 /// Enough for dozens of sequential readers. If two share a slot, that only costs time.
@@ -25,7 +22,7 @@ impl Default for RecentReads {
 
 impl RecentReads {
     /// Notes a read, and returns whether it is far from all recent ones.
-    fn is_jump_to(&self, height: u64) -> bool {
+    pub(super) fn is_jump_to(&self, height: u64) -> bool {
         let slot = |range: u64| &self.0[range as usize % SLOTS];
         let was_read = |range: u64| slot(range).load(Ordering::Relaxed) == range;
         let range = height / HEIGHTS_PER_RANGE;
@@ -35,19 +32,6 @@ impl RecentReads {
         let has_neighbour = was_read(range.saturating_sub(1)) || was_read(range + 1);
         slot(range).store(range, Ordering::Relaxed);
         !has_neighbour
-    }
-}
-
-impl NumberedStore {
-    /// A snapshot in which to read from `key` on. The key must begin with a tag and this height.
-    pub(crate) fn read_at(&self, height: u64, key: &[u8]) -> Result<Snapshot<'_>, StoreError> {
-        let view = self.at(height).read()?;
-        if self.recent_reads.is_jump_to(height) {
-            // A cursor finds the end of a height's records by reading the next one.
-            let end = [&key[..1], &height.saturating_add(2).to_be_bytes()].concat();
-            view.prefetch_first(key..&end);
-        }
-        Ok(view)
     }
 }
 

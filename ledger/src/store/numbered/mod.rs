@@ -28,7 +28,7 @@ use parking_lot::RwLock;
 use self::jumps::RecentReads;
 use super::blocks::{read_block, read_header};
 use super::filter::FileIds;
-use super::{Base, File, FileKind, FileName, StoreError, schema};
+use super::{Base, File, FileKind, FileName, Snapshot, StoreError, schema};
 use crate::place::Head;
 
 pub(crate) struct NumberedStore {
@@ -91,6 +91,17 @@ impl NumberedStore {
 
     pub(crate) fn at(&self, height: u64) -> &File {
         &self.get(self.index_at(height)).file
+    }
+
+    /// A snapshot in which to read from `key` on. The key must begin with a tag and this height.
+    pub(crate) fn read_at(&self, height: u64, key: &[u8]) -> Result<Snapshot<'_>, StoreError> {
+        let view = self.at(height).read()?;
+        if self.recent_reads.is_jump_to(height) {
+            // A cursor finds the end of a height's records by reading the next one.
+            let end = [&key[..1], &height.saturating_add(2).to_be_bytes()].concat();
+            view.prefetch_first(key..&end);
+        }
+        Ok(view)
     }
 
     /// Reads a block from the block store.
