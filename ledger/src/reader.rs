@@ -184,6 +184,16 @@ impl Reader {
         self.stored_block(height)
     }
 
+    /// Brings the small blocks among so many into the system's cache, as far as they are in the file of the first.
+    ///
+    /// A small block takes over a page that the index of block ids has freed, anywhere in the file. The system's
+    /// read-ahead would fetch its neighbours there, which are of no use.
+    pub fn prefetch_blocks(&self, first: u64, count: usize) -> Result<(), ReadError> {
+        let [start, end] = [first, first.saturating_add(count as u64)].map(schema::block_by_height);
+        self.0.block.at(first).read()?.prefetch_first(&*start..&*end, count);
+        Ok(())
+    }
+
     /// Reads part of a block without copying the rest. Returns `None` if `height` is above the head.
     fn look_at_block<T>(
         &self,

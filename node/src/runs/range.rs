@@ -32,6 +32,8 @@ pub(crate) fn read_up_to(
     count: usize,
 ) -> Result<Option<BlockRange>, StoreError> {
     let reader = ledger.reader();
+    // Only the block after the last shows that the run is full.
+    reader.prefetch_blocks(from_height, count.min(RUN_BODIES) + 1)?;
     let mut headers = Vec::new();
     let mut bodies = Bodies::up_to(count);
     let mut end = None;

@@ -31,6 +31,9 @@ use super::filter::FileIds;
 use super::{Base, File, FileKind, FileName, Snapshot, StoreError, schema};
 use crate::place::Head;
 
+/// A small block's records are in one leaf, but a cursor may look at both of its neighbours.
+const LEAVES_AFTER_A_JUMP: usize = 3;
+
 pub(crate) struct NumberedStore {
     directory: PathBuf,
     kind: FileKind,
@@ -99,7 +102,7 @@ impl NumberedStore {
         if self.recent_reads.is_jump_to(height) {
             // A cursor finds the end of a height's records by reading the next one.
             let end = [&key[..1], &height.saturating_add(2).to_be_bytes()].concat();
-            view.prefetch_first(key..&end);
+            view.prefetch_first(key..&end, LEAVES_AFTER_A_JUMP);
         }
         Ok(view)
     }

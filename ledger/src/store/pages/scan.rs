@@ -9,9 +9,6 @@ use super::tree::{KeyOrder, Tree};
 use super::{Pages, unsealed};
 use crate::store::{File, Snapshot, StoreError};
 
-/// A small block's records are in one leaf, but a cursor may look at both of its neighbours.
-const FIRST_LEAVES: usize = 3;
-
 impl File {
     /// Calls `visit` with each record in a range of keys, in key order. The pages are checked as they are read, so a
     /// damaged one gives an error even if the file was never checked.
@@ -51,9 +48,9 @@ impl Snapshot<'_> {
         self.try_without_map(|tree| tree.scan(key..&behind, 1, &mut |_, _, _| Ok(())).map(drop));
     }
 
-    /// Like [`Self::prefetch`], for the first few pages of a range. Anything larger is worth the system's read-ahead.
-    pub(in crate::store) fn prefetch_first(&self, keys: Range<&[u8]>) {
-        self.try_without_map(|tree| tree.warm(keys, FIRST_LEAVES));
+    /// Like [`Self::prefetch`], for the first leaves of a range and their small values.
+    pub(crate) fn prefetch_first(&self, keys: Range<&[u8]>, leaves: usize) {
+        self.try_without_map(|tree| tree.warm(keys, leaves));
     }
 
     fn try_without_map(&self, read: impl FnOnce(&Tree<'_>) -> Result<(), StoreError>) {

@@ -16,6 +16,8 @@ pub type Visit<'a> = dyn FnMut(u64, &[u8], &[u8]) -> Result<(), StoreError> + 'a
 const MOST_LEVELS: u16 = 32;
 /// Values in up to so many overflow pages are read together. A larger one fills a request by itself.
 const SMALL_VALUE_PAGES: u64 = 16;
+/// Larger values are worth the system's read-ahead, and copying them first would only cost time.
+const OVERFLOW_PAGES_PER_LEAF: u64 = 5;
 
 /// How keys are compared.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -116,17 +118,20 @@ impl<'a> Tree<'a> {
         Ok(leaves.rest)
     }
 
-    /// Brings up to `count` leaves of a range into the system's cache, with the first few of their overflow pages.
+    /// Brings up to `count` leaves of a range into the system's cache, with the values in up to
+    /// [`OVERFLOW_PAGES_PER_LEAF`] times as many pages.
     pub(super) fn warm(&self, keys: Range<&[u8]>, count: usize) -> Result<(), StoreError> {
         self.check_depth(0)?;
         let mut overflow_pages = 0;
-        for number in self.leaves(Bounds(Some(keys.start), Some(keys.end)), count)?.pages {
+        let leaves = self.leaves(Bounds(Some(keys.start), Some(keys.end)), count)?.pages;
+        self.image.read_ahead(&leaves);
+        for number in leaves {
             let leaf = self.image.page(number)?;
             let nodes = self.nodes_in_order(&leaf, true, Bounds(None, None))?;
             for node in nodes.iter().filter(|node| keys.contains(&node.key)) {
                 let Content::Large { page, len } = node.content else { continue };
                 overflow_pages += self.pages_for(len);
-                if overflow_pages > SMALL_VALUE_PAGES {
+                if overflow_pages > count as u64 * OVERFLOW_PAGES_PER_LEAF {
                     return Ok(());
                 }
                 self.overflow_pages(page, len)?;
