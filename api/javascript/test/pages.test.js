@@ -28,14 +28,16 @@ test('a list goes on at a newer block only if it is allowed to', async context =
 });
 
 test('empty pages end a list only if the node does not work on them', async context => {
-  let [searchMs, pages] = [110, 0];
+  let [searchMs, lastPage] = [110, 12];
   const { url } = await serve(context, async response => {
     await sleep(searchMs);
-    const isLast = ++pages === 12;
-    response.end(JSON.stringify(isLast ? { data: [7] } : { data: [], paging: { next: `/?start=${pages}` } }));
+    // Counting requests would skip a page whenever one is hedged.
+    const page = Number(new URL(response.req.url, 'http://node').searchParams.get('start')) + 1;
+    const isLast = page === lastPage;
+    response.end(JSON.stringify(isLast ? { data: [7] } : { data: [], paging: { next: `/?start=${page}` } }));
   });
   const client = new Client(url, { timeoutMs: 1000 });
   assert.deepEqual(await all(client.pages('/state')), [7]);
-  searchMs = 0;
+  [searchMs, lastPage] = [0, Infinity];
   await assert.rejects(all(client.pages('/state')), /do not advance/);
 });

@@ -12,10 +12,13 @@ const BATCH = { id: '1'.repeat(128), header: new Uint8Array(), transactions: [] 
 const times = (count, call) => Array.from({ length: count }, call);
 
 test('waiting for a turn costs no time while others succeed', async context => {
-  // A hedged request counts once.
-  const [underWay, counts] = [new Set(), []];
+  const [arrived, underWay, counts] = [new Set(), new Set(), []];
   const { url } = await serve(context, async response => {
-    counts.push(underWay.add(response.req.url).size);
+    // Before it hedges, the client clears its kept connections with these, which take no turn.
+    if (response.req.url === '/healthz') return response.end();
+    // A hedged request counts once, even if its copy arrives after the answer.
+    if (!arrived.has(response.req.url)) counts.push(underWay.add(response.req.url).size);
+    arrived.add(response.req.url);
     await sleep(400);
     underWay.delete(response.req.url);
     response.end('7');

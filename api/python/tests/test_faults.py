@@ -7,6 +7,7 @@ import time
 from contextlib import closing, suppress
 from datetime import datetime, timedelta, timezone
 from itertools import count, cycle, repeat
+from urllib.parse import parse_qsl, urlsplit
 from urllib.request import ProxyHandler, build_opener
 
 import pytest
@@ -163,11 +164,15 @@ def test_pages_that_lead_nowhere_end_with_an_error(proxy):
 
 
 def test_a_long_search_with_empty_pages_goes_on(proxy):
-    def searching(start):
+    def search(request):
         # As a node does, it searches for a while before it answers.
-        return lambda it: (time.sleep(0.1), answering({"data": [], "paging": {"next": f"/?start={start}"}})(it))
+        time.sleep(0.1)
+        # Counting requests would skip a page whenever one is hedged.
+        start = int(dict(parse_qsl(urlsplit(request.path).query)).get("start", 0))
+        page = {"data": [7]} if start == 12 else {"data": [], "paging": {"next": f"/?start={start + 1}"}}
+        answering(page)(request)
 
-    proxy.faults["/state"] = iter([*map(searching, range(12)), answering({"data": [7]})])
+    proxy.faults["/state"] = repeat(search)
     assert list(dgt.Client(proxy.url, timeout=1).items("/state")) == [7]
 
 

@@ -15,14 +15,16 @@ import dgt
 
 def test_waiting_for_a_turn_costs_no_time_while_others_succeed(proxy):
     def slow(request):
-        under_way.add(request.path)
-        counts.append(len(under_way))
+        if request.path not in arrived:
+            arrived.add(request.path)
+            under_way.add(request.path)
+            counts.append(len(under_way))
         time.sleep(0.4)
         under_way.discard(request.path)
         request.reply(200, body=b"7")
 
-    # A hedged request counts once.
-    under_way, counts = set(), []
+    # A hedged request counts once, even if its copy arrives after the answer.
+    arrived, under_way, counts = set(), set(), []
     proxy.socket.listen(256)
     proxy.faults["/slow"] = repeat(slow)
     client = dgt.Client(proxy.url, timeout=3, connections=34)
