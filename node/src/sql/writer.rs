@@ -26,7 +26,6 @@ pub(super) type SqlProgress = Result<Reached, String>;
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) struct Reached {
     pub(super) height: u64,
-    /// Stays set until the blocks from the time of the load are applied.
     is_bulk_loading: bool,
 }
 
@@ -51,15 +50,8 @@ impl SqlWriter {
         let (report, progress) = watch::channel(Err("the SQL file is being opened".to_owned()));
         let hurry = Arc::new(Notify::new());
         let stop = CancellationToken::new();
-        let mut state = WriterState {
-            folder,
-            reader,
-            file: None,
-            is_wanted: false,
-            held_up_height: 0,
-            report,
-            stop: stop.clone(),
-        };
+        let mut state =
+            WriterState { folder, reader, file: None, is_wanted: false, report, stop: stop.clone() };
         let hurried = hurry.clone();
         let run = move || match tokio::runtime::Builder::new_current_thread().enable_time().build() {
             Ok(runtime) => runtime.block_on(state.run(head, queue, &hurried)),
@@ -105,8 +97,6 @@ struct WriterState {
     file: Option<QueryFile>,
     /// Whether a query has arrived. The SQL file is not created until a query arrives or a container exists.
     is_wanted: bool,
-    /// The newest block that had to wait for a bulk load.
-    held_up_height: u64,
     report: watch::Sender<SqlProgress>,
     stop: CancellationToken,
 }
@@ -160,16 +150,16 @@ impl WriterState {
             }
             None => return Ok(false),
         };
-        let was_bulk_loading = file.is_bulk_loading()?;
         let has_more = file.step()?;
-        if was_bulk_loading {
-            self.held_up_height = self.reader.head().height;
-        }
         if let Some(WriterTask::Reindex(answer)) = task {
             // Ignore a send error: the operator may have disconnected.
             let _ = answer.send(file.reindex()?);
         }
-        let is_bulk_loading = file.height() < self.held_up_height || (has_more && file.is_bulk_loading()?);
+        // A query at the height from before a sort would miss the private values that were replaced since.
+        if file.is_held_up() {
+            return Ok(true);
+        }
+        let is_bulk_loading = has_more && file.is_bulk_loading()?;
         let reached = Ok(Reached { height: file.height(), is_bulk_loading });
         if has_more || *self.report.borrow() != reached {
             let _ = self.report.send(reached);

@@ -54,6 +54,8 @@ pub struct QueryFile {
     /// The number of a table whose sort has found no room. Only the next step acts on it, because a node that stops
     /// interrupts a sort in the same way.
     unsortable: Option<i64>,
+    /// The newest block that had to wait for a step of a bulk load.
+    held_up_height: u64,
     progress: FileProgress,
 }
 
@@ -82,6 +84,7 @@ impl QueryFile {
             staging: None,
             is_new_file: position.scan_from.is_some(),
             unsortable: None,
+            held_up_height: 0,
             progress: FileProgress::default(),
         })
     }
@@ -112,6 +115,12 @@ impl QueryFile {
     /// Whether the next steps may sort, and so take any time.
     pub fn is_bulk_loading(&self) -> Result<bool, FileError> {
         Ok(copy::being_copied(&self.db)?.is_some_and(|entry| entry.is_bulk_load))
+    }
+
+    /// Whether the file lacks blocks that have waited for a bulk load. The next steps then only apply blocks, so that
+    /// queries find it up to date between two sorts.
+    pub fn is_held_up(&self) -> bool {
+        self.position.height < self.held_up_height
     }
 
     /// Applies a bounded number of blocks, and does a bounded amount of work on each pending maintenance task (see
@@ -148,6 +157,8 @@ impl QueryFile {
             return Ok(true);
         }
         let head = self.reader.head().height;
+        let was_held_up = self.is_held_up();
+        let may_sort = !was_held_up && self.is_bulk_loading()?;
         let transaction = self.db.transaction()?;
         let mut update = FileUpdate {
             db: &transaction,
@@ -162,7 +173,7 @@ impl QueryFile {
             update.abandon_bulk_load(number)?;
         }
         update.apply_blocks()?;
-        let had_chores = update.do_chores()?;
+        let had_chores = !was_held_up && update.do_chores()?;
         let FileUpdate { position, staging, is_new_file, .. } = update;
         if position != self.position {
             position.write(&transaction)?;
@@ -171,6 +182,9 @@ impl QueryFile {
         self.position = position;
         self.is_new_file = is_new_file;
         self.unsortable = None;
+        if may_sort {
+            self.held_up_height = self.reader.head().height;
+        }
         if std::mem::replace(&mut self.staging, staging).is_some() && staging.is_none() {
             Staging::delete_file(&self.db)?;
         }
@@ -181,7 +195,7 @@ impl QueryFile {
         {
             self.progress.copied(number, definition.name.as_str(), percent);
         }
-        Ok(had_chores || position.height < head)
+        Ok(had_chores || was_held_up || position.height < head)
     }
 
     /// Builds all missing indexes, however long that takes. Returns a `container (column)` label for each index built.

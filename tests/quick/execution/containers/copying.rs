@@ -61,6 +61,23 @@ fn a_copied_table_has_its_indexes_before_the_first_query_whatever_its_size() {
     assert_eq!(tables.rows("SELECT k FROM t WHERE v = -7"), json!([[7]]));
 }
 
+#[test]
+fn a_bulk_load_goes_on_only_when_the_blocks_that_waited_for_it_are_applied() {
+    let row = |key| vec![Value::Integer(key), Value::Integer(key)];
+    let limits = TableLimits { portion: 10, ..TableLimits::default() };
+    let mut tables = indexed_table(limits, "k LONG PRIMARY KEY, v LONG", &Vec::from_iter((0..100).map(row)));
+    (0..6).for_each(|_| assert!(tables.step()));
+    (0..30).for_each(|key| tables.commit("t", Verb::Put(vec![row(key)])));
+    tables.step();
+    let progress = tables.select("SELECT 1 FROM t").unwrap_err();
+    while tables.file().is_held_up() {
+        assert!(tables.step());
+    }
+    assert_eq!(tables.file().height(), tables.chain.head().height);
+    assert_eq!(tables.select("SELECT 1 FROM t"), Err(progress));
+    assert_eq!(tables.rows("SELECT count(*) FROM t"), json!([[100]]));
+}
+
 /// Catches up, but interrupts each step that is long enough for a sort, as a full disk does. Returns their number.
 fn long_steps(tables: &mut SqlChain) -> usize {
     // The file asks once in 20,000 of SQLite's instructions.
