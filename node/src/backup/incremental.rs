@@ -47,7 +47,9 @@ fn require_none_unreadable(folder: &Path, since: Option<SystemTime>) -> Result<(
     let is_newer =
         |other: &Path| modified(other).is_some_and(|at| since < Some(at) && at <= SystemTime::now());
     for other in beside.map(|entry| entry.path()).filter(|other| is_newer(other)) {
-        if let Err(error @ SetError::Manifest { .. }) = StoredSet::open(&other) {
+        if let Err(error) = StoredSet::open(&other)
+            && other.join("manifest.json").exists()
+        {
             bail!("{error}; --keep will not delete that set");
         }
     }

@@ -180,6 +180,9 @@ fn another_nodes_set_and_an_unreadable_one_are_followed_by_a_full_one() {
         assert_says(&night("c"), "b/manifest.json");
         assert!(!night("d").contains(" 0 linked"));
         assert_says(&night("e --full-every 0s"), " 0 linked");
+        fs::remove_file(folder.join("e/manifest.json")).unwrap();
+        fs::create_dir(folder.join("e/manifest.json")).unwrap();
+        assert_says(&night("f"), "e/manifest.json: reading failed");
     }
 }
 
