@@ -166,7 +166,7 @@ def test_a_request_has_time_while_its_bytes_move(proxy, key, name, monkeypatch):
 
     monkeypatch.setattr("dgt._client._TIMEOUT", 1)
     client = dgt.Client(proxy.url)
-    proxy.faults |= {"/steady": repeat(steady, 2), "/batches": iter([late])}
+    proxy.faults |= {"/steady": repeat(steady), "/batches": iter([late])}
     assert client.get("/steady") == 7
     assert dgt.Client(proxy.url, timeout=1).get("/steady") == 7
     payload, address = cbor2.dumps({"Verb": "set", "Name": name, "Value": 1}), intkey_address(name)

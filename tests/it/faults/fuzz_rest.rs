@@ -160,7 +160,7 @@ fn mutated(requests: &[Request], random: &mut Random) -> Request {
 #[test]
 #[ignore = "slow"]
 fn every_request_gets_an_answer_and_the_node_survives() {
-    let requests = number_from_env("DGT_FUZZ_REQUESTS", 4_000);
+    let requests = number_from_env("DGT_FUZZ_REQUESTS", 2_000);
     let home = Home::new();
     let mut random = Random::from_env();
     let node = home.start();

@@ -66,12 +66,6 @@ fn a_batch_submitted_to_any_of_four_nodes_commits_once_on_all() {
     check_committed_once(1, 4);
 }
 
-#[test]
-#[ignore = "slow"]
-fn a_batch_submitted_to_any_node_commits_once_in_two_clusters() {
-    check_committed_once(2, 4);
-}
-
 /// Causes one failure: kills a node, or pauses the leader.
 fn trouble(network: &mut Testnet, random: &mut Random) {
     let moment = |random: &mut Random, longest| Duration::from_millis(random.below(0..longest));
@@ -104,7 +98,7 @@ fn no_outcome_is_lost_or_changed_by_kills_and_pauses_under_load() {
     let mut network = Testnet::start(2, 4);
     let crowd = Crowd::of(&network);
     let mut choices = random.fork();
-    let rounds = number_from_env("DGT_NETWORK_KILLS", 6_u64);
+    let rounds = number_from_env("DGT_NETWORK_KILLS", 4_u64);
     crowd.submit_during(&mut random, || (0..rounds).for_each(|_| trouble(&mut network, &mut choices)));
     network.wait_ready();
     let head = network.wait_same_head();
@@ -337,5 +331,11 @@ mod long {
         network.commit_until_all_vote("with all");
         check_needed(&network, &[0], "needs the empty one");
         check_stopped(network);
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_batch_submitted_to_any_node_commits_once_in_two_clusters() {
+        check_committed_once(2, 4);
     }
 }

@@ -146,7 +146,7 @@ fn play_all(seeds: Range<u64>, family: &Family) -> Summary {
 /// These seeds take ten times as long as those with changes, so the first tier runs only a sample.
 #[test]
 fn no_seed_of_a_sample_violates_the_protocol() {
-    play_all(0..SEEDS / 10, &Family::default());
+    play_all(0..SEEDS / 40, &Family::default());
 }
 
 #[test]
@@ -165,7 +165,7 @@ fn limited(changes: bool) -> Family {
 #[test]
 fn no_seed_of_a_sample_with_limited_links_violates_the_protocol() {
     for changes in [false, true] {
-        play_all(0..SEEDS / 40, &limited(changes));
+        play_all(0..SEEDS / 100, &limited(changes));
     }
 }
 

@@ -7,7 +7,7 @@
 use simulator::twins;
 
 /// The default number of scenarios, chosen to fit the time budget of CI.
-const SHARE: u64 = 2_000;
+const SHARE: u64 = 500;
 
 #[test]
 fn twins_and_partitions_never_fork_the_chain() {

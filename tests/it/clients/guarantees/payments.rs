@@ -94,15 +94,6 @@ fn all_clients_report_it_behind_gateways() {
 }
 
 #[test]
-#[ignore = "needs the libraries' tools"]
-fn all_clients_report_it_at_a_pruned_node() {
-    let mut bank = Bank::under_protocol_6();
-    bank.freeze_shop_after(1);
-    bank.prune();
-    all_play(&bank, &[PRUNED]);
-}
-
-#[test]
 #[ignore = "needs the libraries' tools and the previous release"]
 fn all_clients_report_it_at_a_released_node() {
     let bank = Bank::released();
@@ -111,7 +102,9 @@ fn all_clients_report_it_at_a_released_node() {
 }
 
 mod long {
-    use super::{ATTEMPTS, BUSY, Bank, LOOKUPS, OUTCOMES, PROTOCOL_5, SOME_PAYMENTS, STATES, all_play};
+    use super::{
+        ATTEMPTS, BUSY, Bank, LOOKUPS, OUTCOMES, PROTOCOL_5, PRUNED, SOME_PAYMENTS, STATES, all_play,
+    };
 
     /// More than the 10,000 changes that the libraries of 0.4.0 search.
     const MANY_PAYMENTS: usize = 10_100;
@@ -140,5 +133,14 @@ mod long {
         all_play(&bank, &[ATTEMPTS, PROTOCOL_5]);
         bank.prune();
         all_play(&bank, &[PROTOCOL_5]);
+    }
+
+    #[test]
+    #[ignore = "needs the libraries' tools"]
+    fn all_clients_report_it_at_a_pruned_node() {
+        let mut bank = Bank::under_protocol_6();
+        bank.freeze_shop_after(1);
+        bank.prune();
+        all_play(&bank, &[PRUNED]);
     }
 }

@@ -217,3 +217,16 @@ fn the_python_library_copes_with_its_surroundings() {
 fn the_javascript_library_copes_with_its_surroundings() {
     plays_all_scenarios(Kind::JavaScript, "surroundings.json");
 }
+
+mod long {
+    use super::{Kind, plays_all_scenarios};
+
+    /// Each of these runs alone, and varies a scenario of `surroundings.json`.
+    #[test]
+    #[ignore = "needs the libraries' tools"]
+    fn all_libraries_cope_with_variations_of_their_surroundings() {
+        for kind in [Kind::Rust, Kind::Python, Kind::JavaScript] {
+            plays_all_scenarios(kind, "variations.json");
+        }
+    }
+}

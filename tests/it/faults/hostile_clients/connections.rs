@@ -86,17 +86,6 @@ fn crowd(victim: &Victim, group: usize) -> Answers {
     })
 }
 
-#[test]
-#[ignore = "slow"]
-fn ten_thousand_clients_share_the_available_connections() {
-    let mut victim = Victim::start(&[]);
-    let answers = crowd(&victim, 1);
-    assert_eq!(answers.of("200"), CROWD, "{answers:?}");
-    victim.add(&answers);
-    victim.survived("ten thousand clients");
-    victim.stop();
-}
-
 /// A client that holds a connection open for as long as it can.
 #[derive(Clone, Copy, Debug)]
 enum Sloth {
@@ -219,6 +208,17 @@ mod long {
         assert_eq!(answers.of("200"), CROWD, "{answers:?}");
         victim.add(&answers);
         victim.survived("ten thousand connections");
+        victim.stop();
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn ten_thousand_clients_share_the_available_connections() {
+        let mut victim = Victim::start(&[]);
+        let answers = crowd(&victim, 1);
+        assert_eq!(answers.of("200"), CROWD, "{answers:?}");
+        victim.add(&answers);
+        victim.survived("ten thousand clients");
         victim.stop();
     }
 }
