@@ -10,6 +10,7 @@ use tests::binary::run;
 use tests::load_generator::CurveName;
 use tests::measure::{Calibration, Figures, Output, Shape, Summary, number_from_env};
 
+use super::application::Application;
 use super::scale::Scale;
 use super::shaping::Shaping;
 
@@ -48,9 +49,12 @@ pub(crate) enum Compare {
         /// With a contract, this percentage of the calls changes one row
         #[arg(long, requires = "load")]
         hot_share: Option<u32>,
-        /// With `application`, the baseline's calls are each simulated and posted alone
-        #[arg(long, requires = "load")]
-        base_simulates: bool,
+        /// With `application`, the baseline has the libraries for Python and JavaScript of this checkout
+        #[arg(long, value_name = "FOLDER", requires = "load")]
+        base_checkout: Option<PathBuf>,
+        /// Run the baseline with this build of the benchmark, and so with its library for Rust
+        #[arg(long, value_name = "PROGRAM")]
+        base_benchmark: Option<PathBuf>,
         /// Run the part `scale` instead of measuring throughput
         #[arg(long = "scale")]
         is_scale: bool,
@@ -61,6 +65,8 @@ pub(crate) enum Compare {
         json: Option<PathBuf>,
         #[command(flatten)]
         shaping: Shaping,
+        #[command(flatten)]
+        application: Application,
     },
 }
 
@@ -75,11 +81,13 @@ impl Compare {
             rate,
             load,
             hot_share,
-            base_simulates,
+            base_checkout,
+            base_benchmark,
             is_scale,
             scale,
             json,
             shaping,
+            application,
         } = self;
         let curve = Curve::from(*curve);
         let mut output = Output::new("compare", json.as_deref());
@@ -106,10 +114,15 @@ impl Compare {
         words += &shaping.words();
         let mut of_base = Vec::new();
         let mut of_with = Vec::new();
+        let benchmark = std::env::current_exe().expect("finding this benchmark's executable");
+        let base_benchmark = base_benchmark.as_ref().unwrap_or(&benchmark);
+        let base_application = application.with_checkout(base_checkout.clone());
         for _ in 0..number_from_env("DGT_BENCH_RUNS", RUNS) {
-            for (name, binary, runs) in [("base", base, &mut of_base), ("with", with, &mut of_with)] {
-                let way = if *base_simulates && name == "base" { " --simulate-each" } else { "" };
-                let figures = measure(binary, &format!("{words}{way}"));
+            for (name, binary, benchmark, application, runs) in [
+                ("base", base, base_benchmark, &base_application, &mut of_base),
+                ("with", with, &benchmark, application, &mut of_with),
+            ] {
+                let figures = measure(benchmark, binary, &format!("{words}{}", application.words()));
                 let get = |figure: &str| figures.get(figure).unwrap_or(f64::NAN);
                 let rate = get("committed_per_second");
                 let cpu = get("cpu_us_per_tx");
@@ -129,10 +142,10 @@ impl Compare {
 }
 
 /// Runs the benchmark once against `binary`, in a separate process and on a new network.
-fn measure(binary: &Path, words: &str) -> Figures {
+fn measure(benchmark: &Path, binary: &Path, words: &str) -> Figures {
     let binary = binary.canonicalize().unwrap_or_else(|error| panic!("{}: {error}", binary.display()));
     let file = tempfile::NamedTempFile::new().expect("cannot create a temporary file");
-    let mut command = Command::new(std::env::current_exe().expect("finding this benchmark's executable"));
+    let mut command = Command::new(benchmark);
     command.args(words.split(' ')).arg("--json").arg(file.path());
     command.env("DGT_BINARY", binary).env("DGT_BENCH_RUNS", "1");
     for (name, default) in [("DGT_BENCH_SECONDS", SECONDS), ("DGT_BENCH_ACCOUNTS", ACCOUNTS)] {

@@ -19,6 +19,7 @@ mod users;
 
 use std::path::PathBuf;
 
+use application::Application;
 use clap::{Parser, ValueEnum};
 use compare::Compare;
 use import::Importing;
@@ -77,9 +78,6 @@ struct Full {
     /// In the part `contracts`, this percentage of the transactions changes one row
     #[arg(long, default_value_t = HOT_SHARE)]
     hot_share: u32,
-    /// In the part `application`, simulate each call and post it alone
-    #[arg(long)]
-    simulate_each: bool,
     /// Measure at this fixed rate (open loop) instead of at peak throughput
     #[arg(long, value_name = "TX_PER_S")]
     rate: Option<u32>,
@@ -95,6 +93,8 @@ struct Full {
     shaping: Shaping,
     #[command(flatten)]
     importing: Importing,
+    #[command(flatten)]
+    application: Application,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -113,7 +113,7 @@ enum Part {
     Processors,
     /// Peak throughput of a contract that transfers tokens, beside that of intkey
     Contracts,
-    /// Rate and CPU time of a contract that 64 threads call through the library
+    /// Rate and CPU time of callers that each wait for their own verdict, through a library
     Application,
     /// Peak throughput of a closed network with 10,000 users, beside that of an open one
     Users,
@@ -158,7 +158,7 @@ impl Full {
                 contracts::measure(self, *shape, &mut output);
             }
             if self.has(Part::Application) {
-                application::measure(self, *shape, &mut output);
+                self.application.measure(*shape, links, &mut output);
             }
             if self.has(Part::Users) {
                 users::measure(self, *shape, &mut output);

@@ -53,6 +53,7 @@ pub enum Ended {
 pub struct Latency {
     /// The number of batches.
     pub batches: u64,
+    pub mean_ms: f64,
     pub p50_ms: f64,
     pub p90_ms: f64,
     pub p99_ms: f64,
@@ -96,7 +97,9 @@ impl Latency {
         let max_ms = times.last()?.as_secs_f64() * 1e3;
         // The nearest-rank percentile.
         let at = |percent: usize| times[(times.len() * percent).div_ceil(100) - 1].as_secs_f64() * 1e3;
-        Some(Self { batches: times.len() as u64, p50_ms: at(50), p90_ms: at(90), p99_ms: at(99), max_ms })
+        let batches = times.len() as u64;
+        let mean_ms = times.iter().sum::<Duration>().as_secs_f64() * 1e3 / batches as f64;
+        Some(Self { batches, mean_ms, p50_ms: at(50), p90_ms: at(90), p99_ms: at(99), max_ms })
     }
 }
 
@@ -159,6 +162,6 @@ mod tests {
         assert_eq!((lone.p50_ms, lone.p99_ms, lone.max_ms), (1.0, 1.0, 1.0));
         let many = of(200).unwrap();
         assert_eq!((many.p50_ms, many.p90_ms, many.p99_ms, many.max_ms), (100.0, 180.0, 198.0, 200.0));
-        assert_eq!(many.batches, 200);
+        assert_eq!((many.batches, many.mean_ms), (200, 100.5));
     }
 }

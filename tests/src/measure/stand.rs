@@ -241,6 +241,7 @@ fn figures(report: &Report, used: &Usage, nodes: usize) -> Figures {
         ("generator_cpu_us_per_tx", report.generator.cpu_us_per_transaction),
     ]);
     if let Some(latency) = &measured.latency {
+        figures.add("latency_mean_ms", latency.mean_ms);
         figures.add("latency_p50_ms", latency.p50_ms);
         figures.add("latency_p90_ms", latency.p90_ms);
         figures.add("latency_p99_ms", latency.p99_ms);
