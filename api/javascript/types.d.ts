@@ -18,8 +18,8 @@ export interface ClientOptions {
   /** Lifts the limit of `Client.now`. */
   trustChainTime?: boolean;
   /**
-   * Batches that are committed at the same time share a request. Each waits up to 250 ms for that, and up to 2 s for
-   * the verdicts of the others.
+   * Batches that are committed at the same time share a request. Each waits up to 15 ms for that, or 250 ms at a busy
+   * node, and up to 2 s for the verdicts of the others. Writes also share what they must read first.
    */
   gather?: boolean;
   /**

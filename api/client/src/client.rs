@@ -42,6 +42,7 @@ pub struct Client {
     after: Option<BatchId>,
     needs_complete: bool,
     pub(crate) is_fresh: bool,
+    shares_reads: bool,
     /// `None` if the client keeps no position.
     pub(crate) session: Option<Session>,
     /// The number of nodes that the client was built with.
@@ -143,7 +144,12 @@ impl Client {
 
     /// Sends a request to the node in use, without failover. Any HTTP status counts as a response.
     pub fn send(&self, request: &Request) -> Result<Response> {
-        self.node().unless_stalled(request, || self.exchange(request)).map(|(response, _)| response)
+        let node = self.node();
+        let ask = || node.unless_stalled(request, || self.exchange(request)).map(|(response, _)| response);
+        match node.shared_reads.as_ref().filter(|_| self.shares_reads) {
+            Some(reads) => reads.read(&node.url, &(request.target(&[]), self.is_fresh), ask),
+            None => ask(),
+        }
     }
 
     /// Failover for several requests that must go to the same node. `attempt` gets a client for a single node, and is
@@ -222,6 +228,11 @@ impl Client {
     /// A client for the reads that belong to a write.
     pub(crate) fn at_newest(&self) -> Self {
         Self { is_fresh: false, head: None, ..self.clone() }
+    }
+
+    /// A client for the GET requests that each write must make first. If it gathers, threads share them.
+    pub(crate) fn sharing_reads(&self) -> Self {
+        Self { shares_reads: true, ..self.clone() }
     }
 
     /// A GET request with the parameters of [`Client::as_of`] and [`Client::after`].
@@ -349,8 +360,8 @@ impl Builder {
     }
 
     /// Lets the batches that threads [`commit`](Client::commit) at the same time share a request, which costs the node
-    /// far less. Each has its own verdict. A batch waits up to 250 ms for the request before it, and up to 2 s for the
-    /// verdicts of the others.
+    /// far less. Each has its own verdict. A batch waits up to 15 ms for the others, or 250 ms at a busy node, and up
+    /// to 2 s for their verdicts. Threads also share the reads that precede a write.
     pub fn gathering(mut self) -> Self {
         self.rules.gathers = true;
         self
@@ -414,6 +425,7 @@ impl Builder {
             after: None,
             needs_complete: false,
             is_fresh: false,
+            shares_reads: false,
             session: self.session,
         })
     }

@@ -224,12 +224,14 @@ impl Client {
                 "{name} has private columns, so its rows need a batch of their own"
             )));
         }
-        let until_ms = Some(self.now_ms()?.saturating_add(VALID_MS));
+        let until_ms = Some(self.signing_time_ms()?.saturating_add(VALID_MS));
         let put = Payload { of: Some(id), until_ms, ..Payload::new(name, Verb::Put(rows)) }.transaction();
         Payload::decode(&put.payload).map_err(|problem| self.unsigned(&problem))?;
         Ok(put)
     }
 
+    /// It is never remembered. If the name now belongs to a container with private columns, a put for the old one is
+    /// rejected, but only after it has carried their values to all validators.
     fn existing_definition(&self, name: &str) -> Result<Definition> {
         let name: Identifier = name.parse().map_err(|problem: String| self.unsigned(&problem))?;
         self.definition(&name)?.ok_or_else(|| self.unsigned(&format_args!("there is no container {name}")))

@@ -1,21 +1,28 @@
 //! Sends the batches that threads commit at the same time in one request. This is request coalescing.
 //!
-//! A batch leaves at once unless a post is under way at its node. Then it waits for the end of that post, but never
-//! long, and leaves with all that have come meanwhile. Each thread learns what a post of its own would have told it, so
-//! failover and verdicts work as without gathering. If a list is too large for a proxy, later ones are half as large.
+//! A batch leaves at once unless other callers are expected: those whose post is under way at its node, and those that
+//! have just got their verdicts. Then it waits for them briefly, and leaves with all that have come. It does not wait
+//! for an earlier post's verdict, or each call would take two commits.
+//!
+//! Each thread learns what a post of its own would have told it, so failover and verdicts work as without gathering. If
+//! a list is too large for a proxy, later ones are half as large.
 
 use std::io;
 use std::sync::mpsc::{Sender, channel};
-use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use ledger_types::proto::client::Batch;
 use prost::Message as _;
 
 use crate::error::{Error, TransportError};
+use crate::lanes::{Lane, Lanes};
 use crate::submit::Handover;
 
-/// How long a slow post can hold up the next one.
+/// How long a list waits for other callers, and how long after their verdicts these are expected back.
+const LINGER: Duration = Duration::from_millis(15);
+/// With so many posts under way, or no free connection, a list waits for one of them to end, but at most this long.
+const MANY_POSTS: usize = 5;
 const LONGEST_WAIT: Duration = Duration::from_millis(250);
 const MOST_BATCHES: usize = 100;
 /// A larger batch gains nothing, and would slow the others down.
@@ -23,8 +30,8 @@ const BATCH_BYTES: usize = 8 * 1024;
 /// How long lists stay small. A node that restarts looks like a proxy that resets large requests.
 const LIMIT_KEPT: Duration = Duration::from_secs(300);
 
-#[derive(Default)]
 pub(crate) struct Gathering {
+    lanes: Arc<Lanes>,
     lists: Mutex<Lists>,
     changed: Condvar,
 }
@@ -32,10 +39,19 @@ pub(crate) struct Gathering {
 #[derive(Default)]
 struct Lists {
     under_way: usize,
+    released: Option<Released>,
     /// In the order of their numbers.
     waiting: Vec<List>,
     count: u64,
     limit: Option<SizeLimit>,
+}
+
+/// The callers that have got their verdicts and have not come back.
+#[derive(Clone, Copy)]
+struct Released {
+    /// Never 0.
+    callers: usize,
+    expected_until: Instant,
 }
 
 /// Batches that will leave together. The thread of the first one posts them.
@@ -55,12 +71,15 @@ struct SizeLimit {
 }
 
 /// A post that is under way. It ends also if a token's function panics.
-struct Turn<'a>(&'a Gathering);
+struct Turn<'a> {
+    gathering: &'a Gathering,
+    callers: usize,
+}
 
 impl Drop for Turn<'_> {
     fn drop(&mut self) {
-        self.0.lock().under_way -= 1;
-        self.0.changed.notify_all();
+        self.gathering.lock().end_post(self.callers);
+        self.gathering.changed.notify_all();
     }
 }
 
@@ -75,6 +94,10 @@ enum Share {
 }
 
 impl Gathering {
+    pub(crate) fn new(lanes: Arc<Lanes>) -> Self {
+        Self { lanes, lists: Mutex::default(), changed: Condvar::new() }
+    }
+
     /// `send` posts a list to the node at `url`.
     pub(crate) fn post(&self, url: &str, batch: &Batch, send: impl Fn(&[Batch]) -> Handover) -> Handover {
         let alone = || send(std::slice::from_ref(batch));
@@ -96,11 +119,12 @@ impl Gathering {
     fn share(&self, url: &str, batch: &Batch, send: impl Fn(&[Batch]) -> Handover) -> Share {
         let (caller, share) = channel();
         let mut lists = self.lock();
+        let is_last_back = lists.note_return();
         let room = lists.most_bytes().saturating_sub(batch.encoded_len());
         match lists.waiting.last_mut().filter(|list| !list.is_full() && list.bytes <= room) {
             Some(list) => {
                 list.add(batch, caller);
-                if list.is_full() {
+                if list.is_full() || is_last_back {
                     self.changed.notify_all();
                 }
                 drop(lists);
@@ -111,7 +135,7 @@ impl Gathering {
                     List { number: lists.count, batches: Vec::new(), callers: Vec::new(), bytes: 0 };
                 list.add(batch, caller);
                 let list = self.await_turn(lists, list);
-                let turn = Turn(self);
+                let turn = Turn { gathering: self, callers: list.batches.len() };
                 let handover = send(&list.batches);
                 drop(turn);
                 if list.batches.len() == 1 {
@@ -137,12 +161,16 @@ impl Gathering {
 
     /// Lets others join a new list, and returns it when it may leave.
     fn await_turn(&self, mut lists: MutexGuard<'_, Lists>, list: List) -> List {
-        let number = list.number;
+        let (number, began) = (list.number, Instant::now());
         lists.waiting.push(list);
         let place = |lists: &Lists| lists.waiting.partition_point(|other| other.number < number);
-        let must_wait = |lists: &mut Lists| lists.under_way > 0 && !lists.waiting[place(lists)].is_full();
-        let waited = self.changed.wait_timeout_while(lists, LONGEST_WAIT, must_wait);
-        let (mut lists, _) = waited.unwrap_or_else(PoisonError::into_inner);
+        while !lists.waiting[place(&lists)].is_full()
+            && let departure = lists.departure(began, self.lanes.has_room(Lane::Posts))
+            && let Some(left) = departure.checked_duration_since(Instant::now())
+            && !left.is_zero()
+        {
+            (lists, _) = self.changed.wait_timeout(lists, left).unwrap_or_else(PoisonError::into_inner);
+        }
         lists.under_way += 1;
         let place = place(&lists);
         lists.waiting.remove(place)
@@ -154,6 +182,31 @@ impl Gathering {
 }
 
 impl Lists {
+    /// When a list that `began` then leaves, unless something changes.
+    fn departure(&self, began: Instant, has_connection: bool) -> Instant {
+        match (self.under_way, self.released) {
+            (1..MANY_POSTS, _) if has_connection => began + LINGER,
+            (1.., _) => began + LONGEST_WAIT,
+            (0, Some(released)) => released.expected_until.min(began + LINGER),
+            (0, None) => began,
+        }
+    }
+
+    fn end_post(&mut self, callers: usize) {
+        let now = Instant::now();
+        let earlier = self.released.filter(|it| now < it.expected_until).map_or(0, |it| it.callers);
+        self.released = Some(Released { callers: callers + earlier, expected_until: now + LINGER });
+        self.under_way -= 1;
+    }
+
+    /// Counts a caller as one of the released ones. Returns whether it was the last.
+    fn note_return(&mut self) -> bool {
+        let Some(released) = self.released else { return false };
+        self.released =
+            (released.callers > 1).then(|| Released { callers: released.callers - 1, ..released });
+        self.released.is_none()
+    }
+
     fn most_bytes(&self) -> usize {
         self.limit.filter(|limit| limit.since.elapsed() < LIMIT_KEPT).map_or(usize::MAX, |limit| limit.bytes)
     }

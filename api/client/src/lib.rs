@@ -4,6 +4,7 @@
 #[cfg(unix)]
 mod agent_key;
 mod client;
+mod clock_check;
 mod conditions;
 mod containers;
 mod contracts;
@@ -24,6 +25,7 @@ mod reads;
 mod request;
 mod runs;
 mod session;
+mod shared_reads;
 mod signer;
 mod signing;
 mod snapshots;

@@ -12,6 +12,7 @@ use ureq::http::{self, Method, StatusCode};
 use ureq::{AsSendBody, Body};
 
 use crate::client::{Hook, PAUSE};
+use crate::clock_check::ClockCheck;
 use crate::credentials::Credentials;
 use crate::error::{Error, Result, TransportError};
 use crate::gathering::Gathering;
@@ -19,6 +20,7 @@ use crate::known_contracts::KnownContracts;
 use crate::lanes::{Lane, Lanes, Turn};
 use crate::readiness::Readiness;
 use crate::request::{Request, Response, TimeLimit};
+use crate::shared_reads::SharedReads;
 use crate::timing::{Timing, finite};
 use crate::transport::watch::{PROBE_EVERY, Progress, Watch};
 use crate::transport::ways::Ways;
@@ -67,7 +69,9 @@ pub(crate) struct Node {
     /// When the node's last answer asked to be left alone, and for how long.
     resting: Arc<Mutex<Option<(Instant, Duration)>>>,
     pub(crate) gathering: Option<Arc<Gathering>>,
+    pub(crate) shared_reads: Option<Arc<SharedReads>>,
     pub(crate) known_contracts: Arc<KnownContracts>,
+    pub(crate) clock_check: Arc<ClockCheck>,
 }
 
 /// A response whose body is not read yet.
@@ -109,7 +113,7 @@ impl Node {
             whole = whole.strip_prefix("http://").map(|rest| format!("https://{rest}")).unwrap_or(whole);
             rules.uses_proxy = false;
         }
-        let (url, gathering) = (without_password(&whole), rules.gathers.then(Arc::default));
+        let url = without_password(&whole);
         let has_token = has_token(&whole);
         if rules.token.is_some() || has_token {
             check_confidential(&url)?;
@@ -127,6 +131,7 @@ impl Node {
         let proxies = if rules.uses_proxy { Proxies::of_environment() } else { Proxies::default() };
         let ways = Ways::new(&url, config.build(), proxies, pins.filter(|_| url.starts_with("https:")));
         let lanes = Arc::new(Lanes::new(rules.connections));
+        let gathering = rules.gathers.then(|| Arc::new(Gathering::new(Arc::clone(&lanes))));
         Ok(Self {
             url,
             ways,
@@ -134,8 +139,10 @@ impl Node {
             lanes,
             readiness: Arc::default(),
             resting: Arc::default(),
+            shared_reads: gathering.is_some().then(Arc::default),
             gathering,
             known_contracts: Arc::default(),
+            clock_check: Arc::default(),
         })
     }
 

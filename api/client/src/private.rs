@@ -87,7 +87,8 @@ fn is_unreadable(row: &ShownRow) -> bool {
 impl Client {
     /// A container's definition, for [`SealedPut::new`]. `None` if there is no such container.
     pub fn definition(&self, name: &Identifier) -> Result<Option<Definition>> {
-        let slot = self.state(&name.address())?.map(|value| DefinitionSlot::decode(&value)).transpose();
+        let stored = self.sharing_reads().state(&name.address())?;
+        let slot = stored.map(|value| DefinitionSlot::decode(&value)).transpose();
         let slot = slot.map_err(|_| self.unexpected("/state", "expected a container's definition"))?;
         Ok(slot.and_then(|slot| slot.definition_of(name)))
     }

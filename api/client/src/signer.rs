@@ -160,7 +160,9 @@ impl Signer {
     /// more approvals, or if the account has used the transfer id within 7 days. An account can give 1,000 such
     /// orders a week. A [`Wallet`](crate::Wallet) has no such limit, and tells a repeat from a failure.
     pub fn sign_order(&self, order: Order, transfer_id: Label) -> Result<Batch> {
-        self.sign([self.payload(order, transfer_id, self.client.now_ms()?)?.transaction(self.account())])
+        self.sign([self
+            .payload(order, transfer_id, self.client.signing_time_ms()?)?
+            .transaction(self.account())])
     }
 
     /// Pays a contract: holds the coins for it, and makes a call, which is its name, a version and a payload. Both take
@@ -175,7 +177,7 @@ impl Signer {
         lasts: Duration,
         (contract, version, payload): (&str, &str, impl Into<Vec<u8>>),
     ) -> Result<Batch> {
-        let now_ms = self.client.now_ms()?;
+        let now_ms = self.client.signing_time_ms()?;
         let hold = hold_for(contract, amount, transfer_id.clone(), now_ms, lasts);
         let hold = self.payload(hold, transfer_id, now_ms)?;
         self.sign([

@@ -109,7 +109,13 @@ impl Client {
         };
         let containers = if bodies.is_empty() { Vec::new() } else { request(&batches).containers };
         let mut posted = self.retrying_for(patience).post_by(send, &containers, batches, bodies)?;
-        self.retrying_for(patience.saturating_sub(start.elapsed())).settle(&mut posted, &VecDeque::new())
+        let left = patience.saturating_sub(start.elapsed());
+        let status = self.retrying_for(left).settle(&mut posted, &VecDeque::new())?;
+        if status.status != BatchState::Committed {
+            // Its time may have been the cause.
+            self.nodes.iter().for_each(|node| node.clock_check.forget());
+        }
+        Ok(status)
     }
 
     /// Posts batches in one request. Success means only that a node has them in its memory.

@@ -25,13 +25,19 @@ impl Client {
     /// Like [`Client::now_ms`], with another limit on how far the newest block may be ahead.
     pub fn now_ms_within(&self, limit: Duration) -> Result<u64> {
         let request = self.waiting(Request::get("/dag")).query("limit", 1);
-        let [head] = self.call::<Data<[Vertex; 1]>>(&request)?.data;
+        let [head] = self.sharing_reads().call::<Data<[Vertex; 1]>>(&request)?.data;
         let clock_ms = clock_ms();
         let now_ms = chain_time_ms(clock_ms, head.time_ms.0);
+        self.node().clock_check.note(now_ms == clock_ms);
         match Duration::from_millis(now_ms - clock_ms) {
             ahead if ahead > limit => Err(Error::TimeAhead { url: self.url().to_owned(), ahead }),
             _ => Ok(now_ms),
         }
+    }
+
+    /// Like [`Client::now_ms`], but without a request if that has just returned the clock.
+    pub(crate) fn signing_time_ms(&self) -> Result<u64> {
+        if self.node().clock_check.is_valid() && !self.is_fresh { Ok(clock_ms()) } else { self.now_ms() }
     }
 }
 

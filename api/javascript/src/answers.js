@@ -98,8 +98,8 @@ export function definitionOf({ data, head }) {
     privateColumns: listOf(data.private?.columns ?? [], it => ({ ...columnOf(it), private: true })),
     key: listOf(data.key, name => columnOf(data.columns[columns.findIndex(it => it.name === name)])),
     owner: data.owner,
-    writers: data.writers,
-    holders: data.private?.holders ?? [],
+    writers: listOf(data.writers, it => it),
+    holders: listOf(data.private?.holders ?? [], it => it),
     insertOnly: data.insert_only,
     keepMs: data.keep_ms,
   };

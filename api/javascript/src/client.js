@@ -2,6 +2,7 @@
 
 import { integerOf, listOf, nameOf, receiptOf, resultOf, simulationOf } from './answers.js';
 import { randomBytes, signBatch, signTransaction } from './batch.js';
+import { ClockCheck } from './clock.js';
 import { fromBase64, toBase64, toHex } from './core/codec/bytes.js';
 import { awaitCommit, post } from './decision.js';
 import { Endpoint } from './endpoint.js';
@@ -9,6 +10,7 @@ import {
   BadAnswer,
   NodeError,
   Passing,
+  Rejected,
   Undecided,
   WouldBeRejected,
   hasCode,
@@ -33,6 +35,7 @@ import { encodeJson } from './json.js';
 import { DEFAULT_CONNECTIONS } from './lane.js';
 import { privateQuery } from './private.js';
 import { Session, checkedPosition } from './session.js';
+import { SharedReads } from './shared-reads.js';
 import { toParameter } from './values.js';
 
 /** @typedef {{ inputs: string[], outputs: string[], timeMs: number }} Declared */
@@ -58,6 +61,17 @@ const KEY_OR_ACCOUNT = [/^((0[23])?[0-9a-f]{64}|0x[0-9a-f]{44})$/, `${PUBLIC_KEY
 const TOO_LARGE = [413, 414, 431];
 
 /**
+ * Like `Client.get`, for what each write must read first. With `gather`, calls share the request.
+ * @type {(client: Client, path: string, query: Dgt.Query) => Promise<any>}
+ */
+export let getShared;
+/**
+ * Like `Client.now`, but without a request if that has just returned the clock.
+ * @type {(client: Client) => Promise<number>}
+ */
+export let signingTime;
+
+/**
  * Talks to one node, or to several of one network. A request that fails is repeated, on the next node if there is one.
  * No read goes below the client's `position`.
  */
@@ -71,6 +85,18 @@ export class Client {
    * @type {Map<string, { since: number, found: Promise<any> }>}
    */
   #knownContracts = new Map();
+  /** @type {SharedReads | undefined} */
+  #sharedReads;
+  #clockCheck = new ClockCheck();
+
+  // These are functions and not methods, so that only this library can call them.
+  static {
+    getShared = (client, path, query) => {
+      const ask = () => client.get(path, query);
+      return client.#sharedReads?.read(JSON.stringify([path, query, client.#isFresh]), ask) ?? ask();
+    };
+    signingTime = async client => (client.#clockCheck.isValid && !client.#isFresh ? Date.now() : client.now());
+  }
 
   /**
    * @param {Dgt.NodeAddress | Dgt.NodeAddress[]} nodes
@@ -86,6 +112,7 @@ export class Client {
     const session = new Session();
     const endpoints = [nodes].flat().map(it => new Endpoint(it, fetch, session, connections));
     if (options.gather) for (const node of endpoints) node.gathering = new Gathering(node);
+    if (options.gather) this.#sharedReads = new SharedReads();
     if (!endpoints.length) throw new RangeError('a client needs the URL of at least one node');
     if (timeoutMs !== undefined && !(timeoutMs > 0 && timeoutMs <= DAY_MS)) {
       throw new RangeError('the timeout must be above 0, and at most a day');
@@ -115,6 +142,7 @@ export class Client {
   fresh() {
     const view = new Client(this.#nodes.nodes[0].url);
     [view.#nodes, view.#trustsChainTime, view.#isFresh] = [this.#nodes, this.#trustsChainTime, true];
+    [view.#sharedReads, view.#clockCheck] = [this.#sharedReads, this.#clockCheck];
     return view;
   }
 
@@ -136,8 +164,10 @@ export class Client {
    * Throws `BadAnswer` if that block is more than 3 days ahead.
    */
   async now() {
-    const answer = await this.get('/dag', { limit: 1 });
-    return Math.max(Date.now(), this.#believed(reading(() => Number(integerOf(answer.data[0].time_ms)) + 1)));
+    const answer = await getShared(this, '/dag', { limit: 1 });
+    const [ownMs, nextMs] = [Date.now(), reading(() => Number(integerOf(answer.data[0].time_ms)) + 1)];
+    this.#clockCheck.note({ isChainAhead: nextMs > ownMs });
+    return Math.max(ownMs, this.#believed(nextMs));
   }
 
   /**
@@ -229,7 +259,23 @@ export class Client {
    * @param {Dgt.Batch} batch
    */
   async submit(batch) {
-    this.#nodes.session.seeBatch(batch.id, await post(this.#nodes, batch, false));
+    await this.#post(batch, false);
+  }
+
+  /**
+   * @param {Dgt.Batch} batch
+   * @param {boolean} wantsReceipts
+   */
+  async #post(batch, wantsReceipts) {
+    try {
+      const commit = await post(this.#nodes, batch, wantsReceipts);
+      this.#nodes.session.seeBatch(batch.id, commit);
+      return commit;
+    } catch (error) {
+      // Its time may have been the cause.
+      if (error instanceof Rejected) this.#clockCheck.forget();
+      throw error;
+    }
   }
 
   /**
@@ -238,8 +284,7 @@ export class Client {
    * @returns {Promise<Dgt.Receipt>}
    */
   async commit(batch) {
-    const commit = await post(this.#nodes, batch, true);
-    this.#nodes.session.seeBatch(batch.id, commit);
+    const commit = await this.#post(batch, true);
     const last = batch.transactions.length - 1;
     const [{ id }, found] = [batch.transactions[last], commit.receipts?.[last]];
     try {

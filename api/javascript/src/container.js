@@ -3,6 +3,7 @@
 import { checkChanges, outstanding } from './alterations.js';
 import { definitionOf, integerOf, timeOf } from './answers.js';
 import { signBatch, signTransaction } from './batch.js';
+import { getShared, signingTime } from './client.js';
 import { containerAddress } from './core/addresses.js';
 import { concat, fromHex, toHex } from './core/codec/bytes.js';
 import { decodeCbor } from './core/codec/cbor.js';
@@ -168,7 +169,7 @@ export class Container {
    */
   async definition(options = {}) {
     const { head } = checkedOptions(options, 'head');
-    const answer = await this.#client.get(`/containers/${this.name}`, { head });
+    const answer = await getShared(this.#client, `/containers/${this.name}`, { head });
     return reading(() => definitionOf(answer));
   }
 
@@ -240,6 +241,9 @@ export class Container {
 
   /**
    * A fresh read fails before protocol 5, under which anybody could post the rejected write again later.
+   *
+   * The definition is never remembered. If the name now belongs to a container with private columns, a put for the old
+   * one is rejected, but only after it has carried their values to all validators.
    * @param {boolean} isConditional
    */
   #current(isConditional) {
@@ -284,7 +288,7 @@ export class Container {
 
   /** @type {(verb: string, parts: object[], expected: Expected[], validMs: number) => Promise<Dgt.Draft[]>} */
   async #drafts(verb, parts, expected, validMs) {
-    const Until = BigInt((await this.#client.now()) + validMs);
+    const Until = BigInt((await signingTime(this.#client)) + validMs);
     const inputs = [this.#prefix];
     const draft = { family: 'container', version: '1.0', inputs, outputs: inputs };
     const conditions = partsOf(expected).map(part => {

@@ -1,19 +1,27 @@
 // Request coalescing: sends the batches that are committed at the same time in one request.
 //
-// A batch leaves at once unless a post is under way at its node. Then it waits for the end of that post, but never
-// long, and leaves with all that have come meanwhile. Each caller learns what a post of its own would have told it, so
-// failover and verdicts work as without gathering. If a proxy does not pass a list, the next ones are at most half as
-// large.
+// A batch leaves at once unless other callers are expected: those whose post is under way at its node, and those that
+// have just got their verdicts. Then it waits for them briefly, and leaves with all that have come. It does not wait
+// for an earlier post's verdict, or each call would take two commits.
+//
+// Each caller learns what a post of its own would have told it, so failover and verdicts work as without gathering. If
+// a proxy does not pass a list, the next ones are at most half as large.
 
 import { concat } from './core/codec/bytes.js';
 import { NodeError, Passing, messageOf, reading } from './errors.js';
 import { Reset, TooLarge, mayHaveArrived, refusalIn } from './failures.js';
 
 /** @typedef {import('./limit.js').Limit} Limit */
-/** @typedef {{ contents: Uint8Array[], size: number, leave: () => void, answer: Promise<any> }} List */
+/** @typedef {{ contents: Uint8Array[], size: number, began: number, leave: () => void, answer: Promise<any> }} List */
 
-/** How long a slow post can hold up the next one, and an undecided batch the verdicts of the others. */
-const LONGEST_WAIT_MS = 250;
+/** How long a list waits for other callers, and how long after their verdicts these are expected back. */
+const LINGER_MS = 15;
+/**
+ * With so many posts under way, or no free connection, a list waits for one of them to end, but at most this long. A
+ * browser has six connections to a node.
+ */
+const [MANY_POSTS, LONGEST_WAIT_MS] = [5, 250];
+/** How long an undecided batch can hold up the verdicts of the others. */
 export const SHARED_VERDICT_SECONDS = 2;
 const MOST_BATCHES = 100;
 /** A larger batch gains nothing, and would slow the others down. */
@@ -61,9 +69,13 @@ class SizeLimit {
 export class Gathering {
   #node;
   #underWay = 0;
+  /** The callers that have got their verdicts and have not come back, and until when they are expected. */
+  #released = { callers: 0, until: 0 };
   #sizeLimit = new SizeLimit();
   /** @type {List | undefined} */
   #open;
+  /** @type {ReturnType<typeof setTimeout> | undefined} */
+  #timer;
 
   /** @param {import('./endpoint.js').Endpoint} node */
   constructor(node) {
@@ -83,7 +95,8 @@ export class Gathering {
     const list = (this.#open ??= this.#begin(limit, query.verdict));
     const place = list.contents.push(bytes) - 1;
     list.size += bytes.length;
-    if (!this.#underWay || list.contents.length >= MOST_BATCHES) list.leave();
+    this.#released.callers = Math.max(this.#released.callers - 1, 0);
+    this.#schedule();
     // The request has the time of the first caller.
     if (place && !(await this.#node.lanes.posts.waitFor(list.answer, limit))) throw new Passing('timed out');
     try {
@@ -103,17 +116,42 @@ export class Gathering {
     const query = { verdict: Math.min(verdict, SHARED_VERDICT_SECONDS), receipts: true };
     let leave = () => {};
     const answer = new Promise(resolve => {
-      const timer = setTimeout(() => leave(), LONGEST_WAIT_MS);
       leave = () => {
-        clearTimeout(timer);
+        clearTimeout(this.#timer);
         this.#open = undefined;
         this.#underWay++;
-        resolve(this.#sendList(limit, query, list).finally(() => --this.#underWay || this.#open?.leave()));
+        resolve(this.#sendList(limit, query, list).finally(() => this.#endPost(list.contents.length)));
       };
     });
     /** @type {List} */
-    const list = { contents: [], size: 0, leave, answer };
+    const list = { contents: [], size: 0, began: performance.now(), leave, answer };
     return list;
+  }
+
+  /** Lets the open list leave now, or sets the time at which it will. */
+  #schedule() {
+    const list = this.#open;
+    if (!list) return;
+    const waitMs = this.#departureOf(list) - performance.now();
+    clearTimeout(this.#timer);
+    if (waitMs > 0 && list.contents.length < MOST_BATCHES) this.#timer = setTimeout(list.leave, waitMs);
+    else list.leave();
+  }
+
+  /** @param {List} list */
+  #departureOf({ began }) {
+    const hasRoom = this.#underWay < MANY_POSTS && this.#node.lanes.hasRoom(this.#node.lanes.posts);
+    if (this.#underWay) return began + (hasRoom ? LINGER_MS : LONGEST_WAIT_MS);
+    return this.#released.callers ? Math.min(began + LINGER_MS, this.#released.until) : began;
+  }
+
+  /** @param {number} callers */
+  #endPost(callers) {
+    const now = performance.now();
+    const earlier = now < this.#released.until ? this.#released.callers : 0;
+    this.#released = { callers: callers + earlier, until: now + LINGER_MS };
+    this.#underWay--;
+    this.#schedule();
   }
 
   /** @type {(limit: Limit, query: Dgt.Query, list: List) => Promise<any>} */

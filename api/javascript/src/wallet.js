@@ -1,6 +1,7 @@
 // An account's coins and tokens, in the family `dec`.
 
 import { listOf } from './answers.js';
+import { signingTime } from './client.js';
 import { BadAnswer, DgtError, Rejected, Unsupported, WouldBeRejected, hasCode, reading } from './errors.js';
 import { DECIMAL, TEXT, checkSigner, checked, checkedBytes, checkedInteger, checkedOptions, isActor } from './forms.js';
 import { idOf, seenAs } from './members.js';
@@ -344,7 +345,8 @@ export class Wallet {
    * @returns {Promise<Dgt.TransferState>}
    */
   async cancel(transferId) {
-    const { signing } = await this.#begin(transferId);
+    // It voids only what was signed with an earlier time, perhaps by another process.
+    const { signing } = await this.#begin(transferId, { readsTime: true });
     const batch = await signCancel(signing);
     let rejection;
     try {
@@ -412,12 +414,12 @@ export class Wallet {
     return this.#signer;
   }
 
-  /** @type {(transferId: string) => Promise<Giving>} */
-  async #begin(transferId) {
+  /** @param {string} transferId */
+  async #begin(transferId, { readsTime = false } = {}) {
     checkedTransferId(transferId);
     const signer = this.#requireSigner();
     await this.#identify();
-    const timeMs = await this.#client.now();
+    const timeMs = await (readsTime ? this.#client.now() : signingTime(this.#client));
     const signing = { signer, network: await this.#client.networkId(), account: this.account, transferId, timeMs };
     return new Giving(this.#client, signing, this.#companions);
   }

@@ -85,7 +85,9 @@ def test_one_request_has_the_verdict_and_the_receipt(connections, node, client, 
     node.fund(dgt.account_of(key.public), 2)
     for transfer_id in "ab":
         dgt.Wallet(client, key).pay(dgt.account_of(dgt.Key.generate().public), 1, transfer_id=transfer_id)
-    assert proxy.routes == ["/simulate", "/batches"] * 20 + ["/names"] + ["/dag", "/batches"] * 2
+    # The second payment asks for the time only if the first one took a second.
+    first = ["/simulate", "/batches"] * 20 + ["/names", "/dag", "/batches"]
+    assert proxy.routes in ([*first, "/batches"], [*first, "/dag", "/batches"])
     assert found == client.receipt(found["id"])
     assert len(connections) == 1
 

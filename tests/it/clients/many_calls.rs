@@ -1,18 +1,22 @@
-//! The Rust client's calls without a simulation, and in shared requests.
+//! The Rust client's calls without a simulation, what its writes read first, and its shared requests.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, Barrier};
+use std::sync::mpsc::channel;
+use std::sync::{Arc, Barrier, Mutex, RwLock};
 use std::thread;
+use std::time::{Duration, Instant};
 
-use dgt_client::{Client, Error};
+use dgt_client::{Client, Error, Wallet};
 use ledger_types::proto::client as proto;
 use ledger_types::{Batch, setting};
 use tests::front::serve;
 use tests::load::{alice, batch, fresh};
+use tests::money::{Payer, batches, commit_everywhere, emission, payout};
 use tests::notes::{NOTES, deploy, module, note};
 use tests::processors::address;
 use tests::testnet::Testnet;
 use tests::wait::PATIENCE;
+use txfamilies::container::Value;
 use txfamilies::settings::propose;
 
 fn call(client: &Client, letter: u8, number: usize) -> proto::Batch {
@@ -89,4 +93,96 @@ fn a_call_declares_all_addresses_only_where_the_network_permits_that() {
     let list = format!(r#"[{{"family":"notes","version":"1.0","namespaces":["{prefix}"]}}]"#);
     network.commit(0, &fresh(&network.admin_key(), [propose(setting::TRANSACTION_FAMILIES, &list, "")]));
     assert_eq!(outputs(2), [prefix]);
+}
+
+#[test]
+fn a_call_does_not_wait_for_the_verdicts_of_earlier_posts() {
+    let network = Testnet::start(1, 1);
+    let (node, gate, (arrival, arrivals)) =
+        (network.client(0).url().to_owned(), Arc::new(RwLock::new(())), channel());
+    let awaited = gate.clone();
+    let front = serve(move |request| {
+        let _ = arrival.send(());
+        drop(awaited.read());
+        request.pass_to(&node)
+    });
+    let client = Client::builder(&front).no_proxy().gathering().build().unwrap();
+    thread::scope(|scope| {
+        let _closed = gate.write();
+        let delay = |number: usize| {
+            let (began, client) = (Instant::now(), &client);
+            scope.spawn(move || client.commit(&batch(&number.to_string()), PATIENCE).unwrap());
+            arrivals.recv_timeout(PATIENCE).unwrap();
+            began.elapsed()
+        };
+        let delays = Vec::from_iter((0..8).map(delay));
+        assert!(delays[1..].iter().any(|it| *it < Duration::from_millis(200)), "{delays:?}");
+    });
+}
+
+/// A client whose requests are listed by their targets.
+fn watched(network: &Testnet) -> (Client, impl Fn(&str) -> usize) {
+    let (node, targets) = (network.client(0).url().to_owned(), Arc::new(Mutex::new(Vec::new())));
+    let noted = targets.clone();
+    let front = serve(move |request| {
+        noted.lock().unwrap().push(request.target().to_owned());
+        request.pass_to(&node)
+    });
+    let count = move |route: &str| targets.lock().unwrap().iter().filter(|it| it.starts_with(route)).count();
+    (Client::builder(&front).no_proxy().gathering().build().unwrap(), count)
+}
+
+#[test]
+fn threads_share_a_definition_but_never_remember_it() {
+    let network = Testnet::start(1, 1);
+    let container =
+        |words: &str| network.user_of(0).ok(&format!("dgt container {words} --key net/keys/admin.priv"));
+    let (client, count) = watched(&network);
+    let signer = client.signer(&network.admin_key()).unwrap();
+    let prepare =
+        |id: usize| client.prepare_put("deals", vec![vec![Value::Text(id.to_string()), Value::Integer(9)]]);
+    let put = |id| client.commit(&signer.sign([prepare(id).unwrap()]).unwrap(), PATIENCE).unwrap();
+
+    container("create deals 'id STRING PRIMARY KEY, price LONG'");
+    let together = &Barrier::new(32);
+    thread::scope(|scope| {
+        for first in 0..32 {
+            scope.spawn(move || {
+                for id in (first..96).step_by(32) {
+                    together.wait();
+                    put(id);
+                }
+            });
+        }
+    });
+    assert_eq!(client.rows("deals").count(), 96);
+    assert!(count("/state/") < 48 && count("/dag") < 48, "{} {}", count("/state/"), count("/dag"));
+
+    container("drop deals");
+    container("create deals 'id STRING PRIMARY KEY, count LONG'");
+    put(1);
+    container("drop deals");
+    container("create deals 'id STRING PRIMARY KEY, price LONG PRIVATE'");
+    assert!(prepare(1).unwrap_err().to_string().contains("has private columns"));
+}
+
+#[test]
+fn payments_remember_the_time_until_one_is_rejected() {
+    let network = Testnet::start(1, 1);
+    let (issuer, payer) = (Payer::voter_of(&network), Payer::numbered(0));
+    commit_everywhere(&network, &batches([issuer.gives(emission(issuer.account))]));
+    commit_everywhere(&network, &batches([issuer.gives(payout(payer.account, 100))]));
+    let (client, count) = watched(&network);
+    let wallet = Wallet::new(client.signer(&payer.key).unwrap());
+    let pay = |coins: u64, id: usize| wallet.pay(issuer.account, coins.into(), &id.to_string());
+
+    (0..20).for_each(|id| drop(pay(1, id).unwrap()));
+    let reads = count("/dag");
+    assert!(reads < 10, "{reads}");
+    wallet.cancel("never").unwrap();
+    assert_eq!(count("/dag"), reads + 1);
+    pay(1_000, 20).unwrap_err();
+    let reads = count("/dag");
+    pay(1, 21).unwrap();
+    assert_eq!(count("/dag"), reads + 1);
 }

@@ -180,6 +180,7 @@ impl Wallet {
     /// offer is closed for good.
     pub fn cancel(&self, transfer_id: &str) -> Result<Transfer, PaymentError> {
         let tid = self.checked(transfer_id)?;
+        // It voids only what was signed with an earlier time, perhaps by another process. So it reads the time.
         let ticket = self.ticket(Command::Cancel.into(), Some(tid.clone()), self.client().now_ms()?)?;
         let status = self.decide(&self.signer.sign([ticket.transaction(self.account())])?)?;
         let transfer = self.transfer_after(self.account().into(), &tid, &status).map_err(unknown)?;
@@ -261,6 +262,6 @@ impl Wallet {
     }
 
     fn order(&self, order: impl Into<Instruction>, transfer_id: &str) -> Result<Ticket> {
-        self.ticket(order.into(), Some(self.checked(transfer_id)?), self.client().now_ms()?)
+        self.ticket(order.into(), Some(self.checked(transfer_id)?), self.client().signing_time_ms()?)
     }
 }

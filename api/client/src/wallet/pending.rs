@@ -39,7 +39,7 @@ impl Wallet {
         if pending.payer != self.account().into() {
             return refused("the pending order is another account's");
         }
-        let ticket = self.ticket(instruction, Some(pending.tid.clone()), self.client().now_ms()?)?;
+        let ticket = self.ticket(instruction, Some(pending.tid.clone()), self.client().signing_time_ms()?)?;
         let ticket = Ticket { reuse: ticket.reuse.max(pending.reuse), ..ticket };
         match (&pending.call, ticket.instruction.order()) {
             (Some(call), Some(hold)) if call.is_for(hold) => {

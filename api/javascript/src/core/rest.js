@@ -20,6 +20,9 @@ export class RestError extends Error {
   }
 }
 
+/** A new one for each request would record a stack, which takes longer than encoding a batch. */
+const ENDED = new DOMException('This operation was aborted', 'AbortError');
+
 /** Aborts a request when its time is over, or when `outer` does. */
 export class TimeLimit extends AbortController {
   #timer = 0;
@@ -62,7 +65,7 @@ export class TimeLimit extends AbortController {
   end() {
     this.set(Infinity);
     this.#outer?.removeEventListener('abort', this.#follow);
-    this.abort();
+    this.abort(ENDED);
   }
 }
 

@@ -21,6 +21,7 @@ import * as money from './money.js';
 import * as payments from './outcomes.js';
 import * as privacy from './private.js';
 import * as rows from './rows.js';
+import * as writes from './writes.js';
 
 /** Each export of a module is a test. The result has a line for each, which begins with `ok` or `FAILED`. */
 export async function run(site) {
@@ -30,7 +31,8 @@ export async function run(site) {
       error => `FAILED ${name}: ${error.stack}`,
     );
   const outcomes = [];
-  for (const module of [encodings, contracts, rows, privacy, money, payments, members, events, faults, killed]) {
+  const modules = [encodings, contracts, rows, writes, privacy, money, payments, members, events, faults, killed];
+  for (const module of modules) {
     outcomes.push(...(await Promise.all(Object.entries(module).map(outcomeOf))));
   }
   return outcomes;

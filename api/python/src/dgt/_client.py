@@ -13,6 +13,7 @@ from dataclasses import dataclass, field
 from typing import Any, TypeVar
 from urllib.parse import parse_qsl, urlsplit
 
+from ._clock import ClockCheck, clock_ms
 from ._deadline import Limit
 from ._errors import (
     BadAnswer,
@@ -20,6 +21,7 @@ from ._errors import (
     NodeError,
     NoSnapshotWarning,
     OutcomeUnknown,
+    Rejected,
     Unsupported,
     WouldBeRejected,
     reading_answer,
@@ -34,6 +36,7 @@ from ._keys import Actor, Key
 from ._names import KeyName, name_of
 from ._receipts import Receipt, receipt_of
 from ._session import Session, checked_position
+from ._shared_reads import SharedReads
 from ._simulation import Simulation, simulation_of
 from ._streams import Subscription
 from ._submission import Submission, await_commit
@@ -92,8 +95,9 @@ class Client:
     replaces the system's trusted certificates. `token` is for nodes with a login: one for all, a dict from URLs to
     tokens, or a function, which gets the node's URL before each request. `trust_chain_time` lifts the limit of
     `now_ms`. With `use_proxy`, requests follow the proxy variables, such as `HTTPS_PROXY` and `NO_PROXY`. With
-    `gather`, the batches that threads commit at the same time share a request; each waits up to 250 ms for that, and up
-    to 2 s for the verdicts of the others. `connections` bounds the requests under way at each node.
+    `gather`, the batches that threads commit at the same time share a request; each waits up to 15 ms for that, or
+    250 ms at a busy node, and up to 2 s for the verdicts of the others.
+    `connections` bounds the requests under way at each node.
     """
 
     def __init__(
@@ -128,6 +132,8 @@ class Client:
         self._is_fresh = False
         self._keys_in_request = _KEYS_IN_REQUEST
         self._gatherings = {node: Gathering(node) for node in nodes if gather}
+        self._shared_reads = SharedReads() if gather else None
+        self._clock_check = ClockCheck()
         # The contracts whose calls may declare all addresses: when that was learned, and the chain's time then.
         self._known_contracts: dict[tuple[str, str], tuple[float, float]] = {}
         # For `id_of`: since when it remembers, and the id of each key.
@@ -183,16 +189,21 @@ class Client:
         Raises `BadAnswer` if that block is more than 3 days ahead. Its time is only the node's word, and what you sign
         with it can be posted until then.
         """
-        answer = self.get("/dag", {"limit": 1})
+        answer = self._get_shared("/dag", {"limit": 1})
         with reading_answer():
             next_ms = int(answer["data"][0]["time_ms"]) + 1
-        clock_ms = time.time_ns() // 1_000_000
-        if next_ms - clock_ms > _BELIEVED_AHEAD_MS and not self._trusts_chain_time:
+        own_ms = clock_ms()
+        self._clock_check.note(is_chain_ahead=next_ms > own_ms)
+        if next_ms - own_ms > _BELIEVED_AHEAD_MS and not self._trusts_chain_time:
             raise BadAnswer(
-                f"the newest block is {(next_ms - clock_ms) // 3_600_000} hours ahead of this machine's clock. If this "
+                f"the newest block is {(next_ms - own_ms) // 3_600_000} hours ahead of this machine's clock. If this "
                 "clock is right, and other nodes confirm that block's time, pass trust_chain_time=True"
             )
-        return max(clock_ms, next_ms)
+        return max(own_ms, next_ms)
+
+    def _signing_time_ms(self) -> int:
+        """Like `now_ms`, but without a request if that has just returned the clock."""
+        return clock_ms() if self._clock_check.is_valid() and not self._is_fresh else self.now_ms()
 
     def submit(self, batch: Batch) -> None:
         """Posts a batch, and returns when it is committed. It is safe to submit the same batch again.
@@ -203,7 +214,12 @@ class Client:
 
     def _submit(self, batch: Batch, extras: Mapping[str, str]) -> Any:
         """Returns the status of the committed batch. `extras` are the parameters that ask for more in it."""
-        return Submission(self._nodes, batch, extras, self._gatherings, self._after).run()
+        try:
+            return Submission(self._nodes, batch, extras, self._gatherings, self._after).run()
+        except Rejected:
+            # Its time may have been the cause.
+            self._clock_check.forget()
+            raise
 
     def wait(self, batch_id: str) -> None:
         """Returns when a batch that was posted before is committed. Raises `Rejected` or `OutcomeUnknown`."""
@@ -223,6 +239,12 @@ class Client:
         if "after" in texts and not path.startswith("/batches/"):
             behind.append(_BATCH_NOT_FOUND)
         return self._nodes.run(lambda node, deadline: node.ask(deadline, path, texts), behind)
+
+    def _get_shared(self, path: str, query: Mapping[str, str | int]) -> Any:
+        """Like `get`, for what each write must read first. With `gather`, threads share the request."""
+        if self._shared_reads is None:
+            return self.get(path, query)
+        return self._shared_reads.read((path, self._is_fresh, *query.items()), lambda: self.get(path, query))
 
     def _ask(self, path: str, question: object) -> Any:
         """The JSON of a POST that changes nothing."""

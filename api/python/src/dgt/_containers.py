@@ -206,7 +206,7 @@ class Container:
 
     def definition(self, *, head: str | None = None) -> Definition:
         """The columns and options. Raises `NodeError` with code 121 if there is no such container."""
-        answer = self._client.get(f"/containers/{self.name}", {} if head is None else {"head": head})
+        answer = self._client._get_shared(f"/containers/{self.name}", {} if head is None else {"head": head})
         with reading_answer():
             data = answer["data"]
             columns = {it["name"]: _column(it) for it in data["columns"]}
@@ -424,7 +424,11 @@ class Container:
         return losses
 
     def _current(self, is_conditional: bool) -> Definition:
-        """A fresh read fails before protocol 5, under which anybody could post the rejected write again later."""
+        """A fresh read fails before protocol 5, under which anybody could post the rejected write again later.
+
+        The definition is never remembered. If the name now belongs to a container with private columns, a put for the
+        old one is rejected, but only after it has carried their values to all validators.
+        """
         return (Container(self._client.fresh(), self.name) if is_conditional else self).definition()
 
     def _read(
@@ -482,7 +486,7 @@ class Container:
     def _drafts(
         self, verb: str, parts: Sequence[Mapping[str, object]], expected: Sequence[list[Any]], valid_ms: int
     ) -> list[Draft]:
-        common = {"Verb": verb, "Name": self.name, "Until": self._client.now_ms() + valid_ms}
+        common = {"Verb": verb, "Name": self.name, "Until": self._client._signing_time_ms() + valid_ms}
         conditions = (
             {"Name": self.name, "Keys": [it[0] for it in part], "Versions": [it[1] for it in part]}
             for part in _parts(list(expected))

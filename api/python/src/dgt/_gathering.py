@@ -1,8 +1,11 @@
 """Request coalescing: sends the batches that threads commit at the same time in one request.
 
-A batch leaves at once unless a post is under way at its node. Then it waits for the end of that post, but never long,
-and leaves with all that have come meanwhile. Each thread learns what a post of its own would have told it, so failover
-and verdicts work as without gathering. If a proxy does not pass a list, the next ones are at most half as large.
+A batch leaves at once unless other callers are expected: those whose post is under way at its node, and those that have
+just got their verdicts. Then it waits for them briefly, and leaves with all that have come. It does not wait for an
+earlier post's verdict, or each call would take two commits.
+
+Each thread learns what a post of its own would have told it, so failover and verdicts work as without gathering. If a
+proxy does not pass a list, the next ones are at most half as large.
 """
 
 import copy
@@ -18,8 +21,12 @@ from ._failures import Passing, Reset, TooLarge, may_have_arrived, refusal_in
 from ._forks import PerProcess
 from ._http import Node
 
-# How long a slow post can hold up the next one, and an undecided batch the verdicts of the others.
-_LONGEST_WAIT, SHARED_VERDICT_SECONDS = 0.25, 2
+# How long a list waits for other callers, and how long after their verdicts these are expected back.
+_LINGER = 0.015
+# With so many posts under way, or no free connection, a list waits for one of them to end, but at most this long.
+_MANY_POSTS, _LONGEST_WAIT = 5, 0.25
+# How long an undecided batch can hold up the verdicts of the others.
+SHARED_VERDICT_SECONDS = 2
 _MOST_BATCHES = 100
 # A larger batch gains nothing, and would slow the others down.
 _BATCH_BYTES = 8 << 10
@@ -45,6 +52,20 @@ class _Posts:
         self.changed = threading.Condition()
         self.under_way = 0
         self.open: _List | None = None
+        # The callers that have got their verdicts and have not come back, and until when they are expected.
+        self.released, self.expected_until = 0, 0.0
+
+    def seconds_to_wait(self, waited: float, has_connection: bool) -> float:
+        """How much longer a list waits for other callers, unless something changes."""
+        if self.under_way:
+            return (_LINGER if has_connection and self.under_way < _MANY_POSTS else _LONGEST_WAIT) - waited
+        return min(_LINGER - waited, self.expected_until - time.monotonic()) if self.released else 0.0
+
+    def end_post(self, callers: int) -> None:
+        now = time.monotonic()
+        self.under_way -= 1
+        self.released = callers + (self.released if now < self.expected_until else 0)
+        self.expected_until = now + _LINGER
 
 
 class _SizeLimit:
@@ -116,17 +137,23 @@ class Gathering:
                 joined = posts.open = _List()
             joined.contents.append(content)
             joined.size += len(content)
-            if len(joined.contents) >= _MOST_BATCHES:
-                joined.is_full = True
+            joined.is_full = len(joined.contents) >= _MOST_BATCHES
+            is_last_back = posts.released == 1
+            posts.released = max(posts.released - 1, 0)
+            if joined.is_full or is_last_back:
                 posts.changed.notify_all()
             return joined, len(joined.contents) - 1
 
     def _lead(self, led: _List, limit: Limit, query: Mapping[str, str]) -> None:
         query = {"verdict": str(min(int(query["verdict"]), SHARED_VERDICT_SECONDS)), "receipts": "true"}
-        posts = self._posts.get()
+        posts, lanes, began = self._posts.get(), self._node.lanes.get(), time.monotonic()
         with posts.changed:
             try:
-                posts.changed.wait_for(lambda: posts.under_way == 0 or led.is_full, _LONGEST_WAIT)
+                while not led.is_full:
+                    seconds = posts.seconds_to_wait(time.monotonic() - began, lanes.has_room(lanes.posts))
+                    if seconds <= 0:
+                        break
+                    posts.changed.wait(seconds)
             finally:
                 posts.open = None if posts.open is led else posts.open
             posts.under_way += 1
@@ -140,5 +167,5 @@ class Gathering:
                 led.error = TooLarge(str(error))
         finally:
             with posts.changed:
-                posts.under_way -= 1
+                posts.end_post(len(led.contents))
                 posts.changed.notify_all()

@@ -346,7 +346,8 @@ class Wallet:
         Otherwise this withdraws the key's approval, and raises `StillPending` while others' remain. Raises
         `AlreadyPaid` if it is too late. An open offer is closed for good.
         """
-        signing = self._begin(transfer_id).signing
+        # It voids only what was signed with an earlier time, perhaps by another process.
+        signing = self._begin(transfer_id, reads_time=True).signing
         batch = sign_cancel(signing)
         rejection = None
         try:
@@ -407,10 +408,12 @@ class Wallet:
             raise ValueError("this wallet has no key")
         return self._key
 
-    def _begin(self, transfer_id: str) -> Giving:
+    def _begin(self, transfer_id: str, *, reads_time: bool = False) -> Giving:
         transfer_id, key = checked_transfer_id(transfer_id), self._signing_key()
         self._identify()
-        signing = Signing(key, self._client.network_id(), self.account, transfer_id, self._client.now_ms())
+        network = self._client.network_id()
+        time_ms = self._client.now_ms() if reads_time else self._client._signing_time_ms()
+        signing = Signing(key, network, self.account, transfer_id, time_ms)
         return Giving(self._client, signing, self._companions)
 
 
