@@ -16,6 +16,11 @@ use crate::state::{Branch, LayeredSource, LoadedBranch, NodeKey, NodeSource, Sta
 use crate::state_file::{StateView, require_kept};
 use crate::store::{Snapshot, StoreError};
 
+/// A thread remembers this many of the committed values that it has read for a block, each up to this size. The values
+/// that most transactions need, such as a table's definition, are among the first.
+const KEPT_VALUES: usize = 256;
+const KEPT_VALUE_BYTES: usize = 16 << 10;
+
 /// The chain on which a block is executed: its parent and all earlier ancestors.
 #[derive(Clone)]
 pub(crate) struct ParentView {
@@ -45,7 +50,7 @@ impl ParentView {
     /// Opens a snapshot of the state, so that one thread's many small reads share a single read transaction.
     pub(crate) fn open(&self) -> Result<Past<'_>, StoreError> {
         let merkle = self.reader.committed().merkle.read()?;
-        Ok(Past { parent: self, merkle, branches: RefCell::default() })
+        Ok(Past { parent: self, merkle, branches: RefCell::default(), values: RefCell::default() })
     }
 }
 
@@ -55,6 +60,8 @@ pub(crate) struct Past<'a> {
     parent: &'a ParentView,
     merkle: Snapshot<'a>,
     branches: RefCell<Branches>,
+    /// Reading a value again would walk the tree and verify its hash again.
+    values: RefCell<BTreeMap<Address, Option<Bytes>>>,
 }
 
 /// A cache of verified branches below the top levels of the state tree. A block usually needs each branch twice: once
@@ -92,6 +99,18 @@ impl<'a> Past<'a> {
         if let Some(changed) = self.parent.layers.iter().find_map(|layer| layer.state_change(address)) {
             return Ok(changed.clone());
         }
+        if let Some(kept) = self.values.borrow().get(address) {
+            return Ok(kept.clone());
+        }
+        let value = self.committed_value(address)?;
+        let mut values = self.values.borrow_mut();
+        if values.len() < KEPT_VALUES && value.as_ref().is_none_or(|it| it.len() <= KEPT_VALUE_BYTES) {
+            values.insert(*address, value.clone());
+        }
+        Ok(value)
+    }
+
+    fn committed_value(&self, address: &Address) -> Result<Option<Bytes>, StoreError> {
         let Some(height) = self.parent.base_height else { return Ok(None) };
         let state = self.committed_state();
         let leaf = tree::leaf(&self.cached(&state), height, address);

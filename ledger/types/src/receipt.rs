@@ -77,7 +77,7 @@ impl Receipt {
     /// Encodes the receipt for storage. The same bytes are a leaf of the Merkle tree whose root is the block's
     /// `receipts_root`.
     pub fn encode(&self) -> Vec<u8> {
-        let mut writer = Encoder::new();
+        let mut writer = Encoder::with_capacity(self.encoded_len());
         writer.raw(&self.transaction.0);
         StateChange::encode_list(&self.state_changes, &mut writer);
         writer.u32(count(self.events.len()));

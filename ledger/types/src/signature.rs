@@ -5,6 +5,8 @@
 //!   the equation is multiplied by the cofactor, which also admits signatures that their signer crafted with a torsion
 //!   component. In return, many can be verified at once.
 
+use std::sync::Arc;
+
 use data_encoding::HEXLOWER;
 use ed25519_dalek::Signer as _;
 use thiserror::Error;
@@ -233,17 +235,28 @@ impl std::str::FromStr for PublicKey {
 /// such as the vote key and the net key.
 #[derive(Clone)]
 pub struct PrivateKey {
-    curve: Curve,
     secret: Zeroizing<[u8; 32]>,
+    /// Deriving it takes as long as a signature, and a batch names it three times.
+    public: PublicKey,
+    /// `None` for secp256k1. It wipes itself, too.
+    ed25519: Option<Arc<ed25519_dalek::SigningKey>>,
 }
 
 impl PrivateKey {
     /// Fails if a secp256k1 secret is zero or is not below the group order. Any bytes are a valid ed25519 secret.
     pub fn from_bytes(curve: Curve, secret: [u8; 32]) -> Result<Self, SignatureError> {
-        if curve == Curve::Secp256k1 && secp256k1::SecretKey::from_secret_bytes(secret).is_err() {
-            return Err(SignatureError::KeyInvalid(curve));
-        }
-        Ok(Self { curve, secret: Zeroizing::new(secret) })
+        let (public, ed25519) = match curve {
+            Curve::Secp256k1 => {
+                let pair = secp256k1::Keypair::from_secret_bytes(secret);
+                let pair = pair.map_err(|_| SignatureError::KeyInvalid(curve))?;
+                (PublicKey::Secp256k1(pair.public_key().serialize()), None)
+            }
+            Curve::Ed25519 => {
+                let key = ed25519_dalek::SigningKey::from_bytes(&secret);
+                (PublicKey::Ed25519(key.verifying_key().to_bytes()), Some(Arc::new(key)))
+            }
+        };
+        Ok(Self { secret: Zeroizing::new(secret), public, ed25519 })
     }
 
     pub fn secret_bytes(&self) -> &[u8; 32] {
@@ -251,30 +264,18 @@ impl PrivateKey {
     }
 
     pub fn public_key(&self) -> PublicKey {
-        match self.curve {
-            Curve::Secp256k1 => PublicKey::Secp256k1(self.secp256k1().public_key().serialize()),
-            Curve::Ed25519 => PublicKey::Ed25519(self.ed25519().verifying_key().to_bytes()),
-        }
+        self.public
     }
 
     /// Signs a message. Both schemes are deterministic (RFC 6979, RFC 8032).
     pub fn sign(&self, message: &[u8]) -> Signature {
-        match self.curve {
-            Curve::Secp256k1 => {
-                let digest = secp256k1::Message::from_digest(sha256(&[message]).0);
-                let key = self.secp256k1().secret_key();
-                Signature(secp256k1::ecdsa::sign(digest, &key).serialize_compact())
-            }
-            Curve::Ed25519 => Signature(self.ed25519().sign(message).to_bytes()),
+        if let Some(key) = &self.ed25519 {
+            return Signature(key.sign(message).to_bytes());
         }
-    }
-
-    fn secp256k1(&self) -> secp256k1::Keypair {
-        secp256k1::Keypair::from_secret_bytes(*self.secret).expect("invariant: validated on construction")
-    }
-
-    fn ed25519(&self) -> ed25519_dalek::SigningKey {
-        ed25519_dalek::SigningKey::from_bytes(&self.secret)
+        let digest = secp256k1::Message::from_digest(sha256(&[message]).0);
+        let key = secp256k1::SecretKey::from_secret_bytes(*self.secret);
+        let key = key.expect("invariant: validated on construction");
+        Signature(secp256k1::ecdsa::sign(digest, &key).serialize_compact())
     }
 }
 

@@ -22,6 +22,8 @@ pub(super) type Applied<T = ()> = Result<T, ApplyError>;
 pub(super) struct Book<'a> {
     context: &'a mut dyn Context,
     draft: BookDraft,
+    /// The rules come back to the same few records, and an address takes three hashes.
+    addresses: BTreeMap<RecordName, Address>,
 }
 
 #[derive(Clone, Default)]
@@ -51,7 +53,7 @@ struct BookSlot {
 
 impl<'a> Book<'a> {
     pub(super) fn new(context: &'a mut dyn Context) -> Self {
-        Self { context, draft: BookDraft::default() }
+        Self { context, draft: BookDraft::default(), addresses: BTreeMap::new() }
     }
 
     pub(super) fn protocol(&self) -> Protocol {
@@ -194,7 +196,8 @@ impl<'a> Book<'a> {
     }
 
     fn slot(&mut self, name: &RecordName) -> Applied<&mut BookSlot> {
-        let slot = match self.draft.slots.entry(name.address()) {
+        let address = *self.addresses.entry(name.clone()).or_insert_with_key(RecordName::address);
+        let slot = match self.draft.slots.entry(address) {
             Entry::Occupied(known) => known.into_mut(),
             Entry::Vacant(unread) => {
                 let record =
