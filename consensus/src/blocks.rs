@@ -17,7 +17,7 @@ pub(crate) struct TrackedBlock {
     pub(crate) check: Check,
     /// Whether the block arrived in a run, which proves that it is final.
     pub(crate) is_final: bool,
-    /// When its proposal arrived. 0 if this node has had the body from the start.
+    /// When its proposal arrived or was made here. 0 if the block came from the vote store or in a run.
     pub(crate) proposed_ms: u64,
 }
 
@@ -73,12 +73,12 @@ impl TrackedBlock {
     }
 
     /// A block that this node built and executed. Its PROPOSE and body are in the journal, but are not durable yet.
-    pub(crate) fn built(header: BlockHeader) -> Self {
+    pub(crate) fn built(header: BlockHeader, proposed_ms: u64) -> Self {
         Self {
             source: BlockSource::HeaderOnly(Box::new(header)),
             check: Check::Valid { is_stored: true },
             is_final: false,
-            proposed_ms: 0,
+            proposed_ms,
         }
     }
 

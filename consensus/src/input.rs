@@ -17,6 +17,17 @@ pub struct Now {
     pub wall_ms: u64,
 }
 
+/// How much the pool holds. It decides only whether a leader lingers (SPEC 3.20).
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct PoolLoad {
+    /// The batches that may go into a block. They count until a block with them is committed.
+    pub batches: usize,
+    /// The size of all batches.
+    pub bytes: usize,
+    /// The blocks up to this height have left the pool.
+    pub height: u64,
+}
+
 /// An event for the core to handle. [`Core::handle`](crate::Core::handle) returns all effects that result from it.
 #[allow(clippy::large_enum_variant, reason = "an input is moved once, never kept")]
 #[derive(Clone, Debug)]
@@ -27,6 +38,8 @@ pub enum Input {
         /// pending if it is not final yet and is valid in the state of the committed head.
         since_ms: Option<u64>,
     },
+    /// Send it before each `Pending`. Without it, this node never lingers.
+    Pool(PoolLoad),
     /// The response to `BuildProposal`: the block has been built and executed.
     ProposalBuilt {
         /// The view from `BuildProposal`.

@@ -37,7 +37,7 @@ pub use committee::Committee;
 pub use crypto::{Ed25519Signer, Ed25519Verifier, Signer, Verifier};
 pub use effect::{Effect, Recipients, Scrutiny};
 pub use ignored::Ignored;
-pub use input::{Input, Now};
+pub use input::{Input, Now, PoolLoad};
 pub use journal::PersistId;
 pub use ledger_types::quorum;
 pub use message::{

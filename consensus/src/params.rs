@@ -7,7 +7,8 @@ use ledger_types::ValidatorId;
 use crate::committee::Committee;
 use crate::guard::Start;
 
-/// The parameters of the network and of this node. All nodes must agree on `committee` and `timing`.
+/// The parameters of the network and of this node. All nodes must agree on `committee`, and on `timing` except for
+/// the number in `linger_ms`.
 #[derive(Clone, Debug)]
 pub struct Params {
     pub committee: Arc<Committee>,
@@ -32,6 +33,9 @@ pub struct Timing {
     pub processor_ms: u64,
     /// How far a proposal's time may be ahead of this node's clock.
     pub drift_ms: u64,
+    /// The longest that this node, as leader, waits for callers that are about to return (SPEC 3.20). `None` unless
+    /// all peers know protocol 6, since released ones do not allow for it.
+    pub linger_ms: Option<u64>,
     /// Whether arbitrators carry proposals and votes between clusters (SPEC 3.17). All peers must know protocol 3.
     pub relays: bool,
     /// Whether final blocks are fetched in compact runs, from several peers at once (SPEC 3.11). All peers must know
@@ -47,6 +51,7 @@ impl Timing {
         execution_ms: 150,
         processor_ms: 0,
         drift_ms: 500,
+        linger_ms: None,
         relays: false,
         compacts: false,
     };

@@ -102,6 +102,7 @@ pub struct Pipeline {
     missed_votes: Family<ValidatorLabels, Counter>,
     sections: Counter,
     fallbacks: Counter,
+    lingers: Counter,
     validators: Mutex<BTreeMap<ValidatorId, ValidatorLabels>>,
 }
 
@@ -130,6 +131,7 @@ impl Pipeline {
             missed_votes: missed.clone(),
             sections: Counter::default(),
             fallbacks: Counter::default(),
+            lingers: Counter::default(),
             validators: Mutex::default(),
         };
         let about = "Duration of each stage, from the arrival of a request until its block is readable";
@@ -165,6 +167,8 @@ impl Pipeline {
         registry.register("relay_sections", about, pipeline.sections.clone());
         let about = "Times that this node fell back to direct routing, because a certificate was overdue";
         registry.register("relay_fallbacks", about, pipeline.fallbacks.clone());
+        let about = "Views in which this node, as leader, waited for callers that were about to return";
+        registry.register("views_lingered", about, pipeline.lingers.clone());
         Arc::new(pipeline)
     }
 
@@ -252,6 +256,10 @@ impl Pipeline {
 
     pub fn fell_back(&self, times: u64) {
         self.fallbacks.inc_by(times);
+    }
+
+    pub fn lingered(&self, views: u64) {
+        self.lingers.inc_by(views);
     }
 
     /// Counts a view in which a validator did not vote.

@@ -20,6 +20,7 @@ impl Core {
         }
         self.view = certificate.view() + 1;
         self.timers.on_enter(self.now.monotonic_ms, self.view, self.safety.floor());
+        self.plan_lingering();
         self.building = Building::Idle;
         self.is_refused = false;
         self.entry = Some(certificate.clone());
@@ -73,12 +74,15 @@ impl Core {
         let is_busy = matches!(self.building, Building::Asked { .. })
             || self.safety.has_voted(VoteKind::Notarize, self.view);
         // Once the block is built, only its time can hold it: the clock was set back. The next view's block will do.
-        let is_sole = self.committee.topology().validators().nth(1).is_none();
-        if is_busy && is_sole && self.proposal_hold_deadline().is_none() {
+        if is_busy && self.is_sole() && self.proposal_hold_deadline().is_none() {
             return None;
         }
         let is_proposed = self.views.get(self.view).is_some_and(|slot| slot.proposal.is_some());
         if is_proposed { self.timers.view_deadline() } else { self.timers.proposal_deadline() }
+    }
+
+    pub(super) fn is_sole(&self) -> bool {
+        self.committee.topology().validators().nth(1).is_none()
     }
 
     /// Returns this node's own vote, if it may be resent. The ballots contain this node's durable votes (SPEC 3.5 V5).

@@ -76,6 +76,9 @@ impl Core {
         if let Some(view) = self.uncovered_view(parent.view) {
             return self.ask_for_cover(parent.view, view);
         }
+        if !allow_empty && self.lingers(parent.height) {
+            return false;
+        }
         let Some(parent_time_ms) = self.blocks.header(&parent.block).map(|header| header.time_ms) else {
             return false;
         };
@@ -90,7 +93,7 @@ impl Core {
         true
     }
 
-    fn lost_views(&self) -> u64 {
+    pub(super) fn lost_views(&self) -> u64 {
         let is_lost = |view: &u64| {
             self.views.get(*view).and_then(ViewState::notarized).is_none()
                 && self.is_heard(self.committee.leader(*view))
@@ -204,7 +207,7 @@ impl Core {
         let header = unsigned.header.clone();
         let id = header.id();
         let propose = self.safety.propose(&mut self.journal, view, unsigned)?;
-        self.blocks.insert(TrackedBlock::built(header));
+        self.blocks.insert(TrackedBlock::built(header, self.now.monotonic_ms));
         self.views.slot(view).proposal.get_or_insert(id);
         self.held
             .push_back(propose.map(|propose| Held::Message(Box::new(Message::Propose(Box::new(propose))))));

@@ -8,6 +8,7 @@ use ledger_types::certificate::Certified;
 use super::fetch::Fetches;
 use super::gather::Gathers;
 use super::guard::Guard;
+use super::linger::Linger;
 use super::peers::Peers;
 use super::propose::Building;
 use super::relay::Relay;
@@ -98,6 +99,7 @@ impl Core {
             timers: Timers::new(timing, own, now.monotonic_ms),
             pending_since_ms: None,
             building: Building::Idle,
+            linger: Linger::default(),
             is_refused: false,
             outdated: BTreeSet::new(),
             fetches: Fetches::default(),

@@ -15,6 +15,7 @@ use super::fetch::Fetches;
 use super::fresh::Round;
 use super::gather::Gathers;
 use super::guard::Guard;
+use super::linger::Linger;
 use super::peers::Peers;
 use super::propose::Building;
 use super::relay::Relay;
@@ -56,6 +57,7 @@ pub struct Core {
     /// When the oldest pending batch arrived.
     pub(super) pending_since_ms: Option<u64>,
     pub(super) building: Building,
+    pub(super) linger: Linger,
     /// Whether this node has refused to vote for the current view's proposal.
     pub(super) is_refused: bool,
     /// Leaders whose last proposal had a timestamp that was too old according to this node's clock.
@@ -104,6 +106,7 @@ impl Core {
         let next = [
             self.view_deadline(),
             self.tip_deadline(),
+            self.linger_deadline(),
             self.desertion_deadline().filter(|due| *due > self.now.monotonic_ms),
             self.timers.repeat_deadline(),
             self.fetch_deadline(),
@@ -134,6 +137,10 @@ impl Core {
     fn dispatch(&mut self, input: Input) -> Result<(), Ignored> {
         match input {
             Input::Pending { since_ms } => self.on_pending(since_ms),
+            Input::Pool(load) => {
+                self.linger.on_pool(load);
+                Ok(())
+            }
             Input::ProposalBuilt { view, header, refs, body } => self.on_built(view, header, refs, body),
             Input::NothingToPropose { view } => self.on_nothing(view),
             Input::ProposalExecuted { block, body } => self.on_executed(block, body),

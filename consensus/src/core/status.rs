@@ -70,6 +70,8 @@ pub struct CoreStatus {
     pub relays: bool,
     /// How often this core has fallen back to direct routing.
     pub fallbacks: u64,
+    /// In how many views this core has lingered as leader.
+    pub lingers: u64,
 }
 
 impl Core {
@@ -92,6 +94,7 @@ impl Core {
             offenders: self.evidence.len(),
             relays: self.timing.relays,
             fallbacks: self.relay.fallbacks,
+            lingers: self.linger.views,
         }
     }
 

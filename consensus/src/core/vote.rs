@@ -151,7 +151,7 @@ impl Core {
     pub(super) fn give_up(&mut self) -> bool {
         let is_proposed = self.views.get(self.view).is_some_and(|slot| slot.proposal.is_some());
         let is_needed = self.pending_since_ms.is_some() || is_proposed || self.is_tip_overdue();
-        self.timers.arm(self.now.monotonic_ms, is_needed);
+        self.timers.arm(self.arming_ms(), is_needed);
         let deadline = self.view_deadline();
         let is_over = deadline.is_some_and(|due| due <= self.now.monotonic_ms);
         // Do not wait for a future-dated proposal if it will not become acceptable before the view's deadline.

@@ -12,6 +12,7 @@ mod epochs;
 mod evidence;
 mod guard;
 mod kept;
+mod linger;
 mod lone;
 mod machines;
 mod network;

@@ -73,7 +73,7 @@ mod room;
 mod tests;
 mod turns;
 
-use std::collections::HashSet;
+use std::collections::{BTreeMap, HashSet};
 use std::sync::Arc;
 
 use ledger_types::limits::BLOCK_BYTES;
@@ -469,6 +469,14 @@ impl Pool {
     pub fn size(&self) -> (usize, usize) {
         let queues = &self.inner.lock().queues;
         (queues.batches.len(), queues.bytes)
+    }
+
+    /// The number of candidates in queues that do not rest, the size of all batches in bytes, and a height up to which no
+    /// block has decided any of them, all as of one moment.
+    pub fn load(&self) -> (usize, usize, u64) {
+        let Inner { queues, turns, height, .. } = &*self.inner.lock();
+        let lines = turns.awake(queues).filter_map(|queue| queues.lines.get(&queue));
+        (lines.map(BTreeMap::len).sum(), queues.bytes, *height)
     }
 
     /// The room that a queue takes.

@@ -249,6 +249,12 @@ pub const KEYS: &[SettingKey] = &[
         1_000..=HOUR_MS,
         |it| Field::Millis(&mut it.backlog),
     ),
+    SettingKey::number(
+        "network.linger_ms",
+        "The longest that this node, as leader, waits for callers that are about to return, so that they share a block; 0 for never. It needs protocol 6.",
+        0..=500,
+        |it| Field::Millis(&mut it.linger),
+    ),
     SettingKey::text(
         "network.peers",
         "The other validators, as c1-2=HOST:PORT,c2-1=HOST:PORT. Validator names can be used instead of places.",

@@ -40,6 +40,8 @@ pub struct Settings {
     pub transport: Transport,
     /// A client's list is refused if it would wait longer than this for the links.
     pub(crate) backlog: Duration,
+    /// The longest that this node, as leader, waits for callers that are about to return.
+    pub(crate) linger: Duration,
     /// The name and `HOST:PORT` of each of the other validators.
     pub peers: Vec<(String, String)>,
     /// The `HOST:PORT` to advertise to peers, overriding the listening address (the `network` field).
@@ -142,6 +144,7 @@ impl Default for Settings {
             network: None,
             transport: Transport::Tcp,
             backlog: Duration::from_millis(ledger::outbox::BACKLOG_MS),
+            linger: Duration::from_millis(200),
             peers: Vec::new(),
             advertise: None,
             follow: Vec::new(),

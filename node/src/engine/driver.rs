@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, ensure};
 use consensus::store::VoteStore as _;
-use consensus::{Change, Core, Effect, Input, PersistId};
+use consensus::{Change, Core, Effect, Input, PersistId, PoolLoad};
 use ledger::store::StoreError;
 use ledger::{Ledger, Pool};
 use parking_lot::Mutex;
@@ -78,7 +78,7 @@ impl Driver {
     /// Runs until the node stops or must no longer vote.
     pub(super) fn run(mut self, events: &Receiver<EngineEvent>, restored: Vec<Effect>) {
         let mut turn = Turn::default();
-        turn.inputs.push_back(self.pending());
+        turn.inputs.extend(self.pool_inputs());
         let ended = self.perform(&mut turn, restored).and_then(|()| self.finish(turn));
         let ended = ended.and_then(|()| self.turns(events));
         // After a fault, the other threads exit, so sending to them fails. Do not report that error as a second fault.
@@ -143,15 +143,17 @@ impl Driver {
                     }
                 }
                 if pool_changed {
-                    turn.inputs.push_back(self.pending());
+                    turn.inputs.extend(self.pool_inputs());
                 }
             }
         }
         Some(turn)
     }
 
-    fn pending(&self) -> Input {
-        Input::Pending { since_ms: self.pool.pending_since_ms() }
+    fn pool_inputs(&self) -> [Input; 2] {
+        let (batches, bytes, height) = self.pool.load();
+        let load = PoolLoad { batches, bytes, height };
+        [Input::Pool(load), Input::Pending { since_ms: self.pool.pending_since_ms() }]
     }
 
     /// Feeds the turn's inputs to the core and writes the resulting records with a single sync.

@@ -24,8 +24,9 @@ pub(super) struct BlockTimer {
     /// While the network relays, the one cluster whose every vote this node sees.
     seen_cluster: Option<u16>,
     own: ValidatorId,
-    /// The core's fallbacks that are counted already.
+    /// The core's fallbacks and lingers that are counted already.
     fallbacks: u64,
+    lingers: u64,
 }
 
 struct Timed {
@@ -45,6 +46,7 @@ impl BlockTimer {
             seen_cluster: None,
             own,
             fallbacks: 0,
+            lingers: 0,
         }
     }
 
@@ -87,6 +89,7 @@ impl BlockTimer {
     pub(super) fn turn_ended(&mut self, status: &CoreStatus) {
         self.seen_cluster = status.relays.then_some(self.own.cluster);
         self.pipeline.fell_back(status.fallbacks - std::mem::replace(&mut self.fallbacks, status.fallbacks));
+        self.pipeline.lingered(status.lingers - std::mem::replace(&mut self.lingers, status.lingers));
         if status.is_quorum_heard {
             self.pipeline.quorum_heard();
         }

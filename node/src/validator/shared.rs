@@ -118,12 +118,14 @@ impl ValidatorContext {
 
     /// The delays, with time for processors if any family needs one, and the ways of sending.
     pub(super) fn timing(&self, families: &QueuedFamilies) -> Result<Timing, StoreError> {
-        let (relays, compacts) = (self.relays()?, self.compacts()?);
-        Ok(Timing { processor_ms: families.processor_ms, relays, compacts, ..self.delays()? })
+        let (relays, compacts) = (self.relays()?, self.has_protocol_6()?);
+        let linger_ms = compacts.then_some(self.settings.linger.as_millis() as u64);
+        Ok(Timing { processor_ms: families.processor_ms, linger_ms, relays, compacts, ..self.delays()? })
     }
 
-    /// Released nodes ban a peer that asks for a compact run, and only protocol 6 proves that none is left.
-    fn compacts(&self) -> Result<bool, StoreError> {
+    /// Released nodes ban a peer that asks for a compact run, and do not allow for a leader that lingers. Only protocol 6
+    /// proves that none is left.
+    fn has_protocol_6(&self) -> Result<bool, StoreError> {
         let stored = self.role.ledger.reader().state_at_head(&setting::address(setting::PROTOCOL))?;
         Ok(Protocol::read(stored.as_deref()).is_ok_and(|protocol| protocol >= Protocol::V6))
     }

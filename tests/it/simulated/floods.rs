@@ -34,7 +34,16 @@ fn with_processors(mut scenario: Scenario, defects: &[(usize, Defect, Option<u64
 }
 
 fn flood(callee: Callee, keys: u64, cost_ms: u64) -> Client {
-    Client { list: vec![callee], cost_ms, keys, nodes: 1, begin_ms: 100, every_ms: 50, rounds: None }
+    Client {
+        list: vec![callee],
+        cost_ms,
+        keys,
+        nodes: 1,
+        begin_ms: 100,
+        every_ms: 50,
+        rounds: None,
+        is_waiting: false,
+    }
 }
 
 /// Posts a quick batch now and then, to the same node as the flood.

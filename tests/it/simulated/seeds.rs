@@ -67,6 +67,7 @@ const WITH_ONE_COMMITTEE: &[&str] = &[
     "rule: entries served",
     "rule: executed and refused",
     "rule: execution abandoned",
+    "rule: lingered",
     "rule: replayed without a rejected batch",
     "rule: run served",
     "rule: slow batch left behind",

@@ -36,6 +36,10 @@
 //! goes to the same contract, and honest leaders may serve the flood at most 12 times before it. Otherwise it goes to
 //! another contract, and must commit. No pool may exceed its room, or refuse a change of the committee.
 //!
+//! # Callers
+//! In about one seed in six, up to 15 callers each wait for their own verdict, so that leaders linger. They may in three
+//! quarters of all seeds; the others stand for older protocols.
+//!
 //! # Relays
 //! Half of the seeds with several clusters relay. In half of those, some or all arbitrators are silent, slow or
 //! selective for good. The invariants and the demand for progress are the same. `sim traffic` has no oracle and no

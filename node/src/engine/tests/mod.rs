@@ -123,6 +123,7 @@ impl Bench {
             offenders: 0,
             relays: false,
             fallbacks: 0,
+            lingers: 0,
         };
         EngineHandle {
             confirmed: tokio::sync::watch::channel(None).1,

@@ -58,6 +58,7 @@ impl Threads {
                 simulates: simulate_each,
             };
             let progress = Arc::clone(&progress);
+            #[allow(clippy::disallowed_methods, reason = "`calls` notices a thread that has panicked")]
             std::thread::spawn(move || {
                 for turn in (0..).take_while(|_| !progress.is_over.load(Ordering::Relaxed)) {
                     caller.perform(work, turn);

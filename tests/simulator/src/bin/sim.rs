@@ -128,7 +128,7 @@ struct FamilyArgs {
     #[arg(long, value_delimiter = ',')]
     casting: Option<Vec<String>>,
     /// Faults to exclude: losses, partitions, crashes, disks, clocks, restores, rollbacks, drills, floods, overloads,
-    /// processors, contracts, relays or all
+    /// processors, contracts, callers, relays or all
     #[arg(long, value_delimiter = ',')]
     without: Vec<String>,
     /// Faults to include in every scenario; takes the same names as `--without`, and `links` for limited links and
@@ -202,6 +202,7 @@ fn set(family: &mut Family, name: &str, share: Share) -> Result<()> {
         ("overloads", &mut family.overloads),
         ("processors", &mut family.processors),
         ("contracts", &mut family.contracts),
+        ("callers", &mut family.callers),
         ("relays", &mut family.relays),
         ("links", &mut family.links),
     ];

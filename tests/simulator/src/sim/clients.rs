@@ -66,6 +66,10 @@ pub struct Client {
     pub every_ms: u64,
     /// `None` for a flood that never ends.
     pub rounds: Option<u64>,
+    /// Whether each batch of the list stands for a caller, which posts its next one to one of the nodes within
+    /// `every_ms` of its verdict.
+    #[serde(default)]
+    pub is_waiting: bool,
 }
 
 impl Client {
@@ -76,6 +80,14 @@ impl Client {
         (1..=KEY.1).contains(&self.keys)
             && self.cost_ms.is_multiple_of(COST_STEP_MS)
             && self.cost_ms / COST_STEP_MS < COST.1
+    }
+
+    /// The batch that a waiting caller posts after this one.
+    pub(super) fn after(&self, batch: ClientBatch) -> Option<ClientBatch> {
+        let callers = Some(self.list.len() as u64).filter(|_| self.is_waiting)?;
+        let index = batch.index + callers;
+        let is_due = index < INDEX.1 && self.rounds.is_none_or(|rounds| index / callers < rounds);
+        is_due.then_some(ClientBatch { index, key: index % self.keys, ..batch })
     }
 
     /// The batches of a round, if this is the `client`-th client.
@@ -150,10 +162,11 @@ impl Waits {
         self.open.insert(batch, now_ms);
     }
 
-    pub(super) fn end(&mut self, number: u64, now_ms: u64) {
-        if let Some((posted_ms, batch)) = self.open.remove(&number).zip(ClientBatch::of(number)) {
-            self.ended.push(Wait { client: batch.client, index: batch.index, ms: now_ms - posted_ms });
-        }
+    /// Returns the batch if it was open.
+    pub(super) fn end(&mut self, number: u64, now_ms: u64) -> Option<ClientBatch> {
+        let (posted_ms, batch) = self.open.remove(&number).zip(ClientBatch::of(number))?;
+        self.ended.push(Wait { client: batch.client, index: batch.index, ms: now_ms - posted_ms });
+        Some(batch)
     }
 
     /// The waits in the order of the chain, and then those of the open batches.

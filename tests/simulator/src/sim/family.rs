@@ -1,5 +1,6 @@
 //! Draws a random scenario from a seed, within the limits of a scenario family ([`Family`]).
 
+mod callers;
 mod changes;
 mod clocks;
 mod contracts;
@@ -77,6 +78,8 @@ pub struct Family {
     pub processors: Share,
     /// A client that floods a contract or an external family, with one key or many.
     pub contracts: Share,
+    /// Callers that each wait for their own verdict.
+    pub callers: Share,
     /// Routing through arbitrators, some of them bad. `Always` leaves out networks of one cluster.
     pub relays: Share,
     /// Limited links and imports. A seed that draws them has another scenario altogether, without drills and processors.
@@ -115,6 +118,7 @@ impl Family {
             overloads: share,
             processors: share,
             contracts: share,
+            callers: share,
             relays: share,
             links: Share::Never,
             signatures: None,
@@ -168,6 +172,7 @@ impl Scenario {
         };
         // The other seeds stand for networks of older protocols.
         scenario.timing.compacts = family.situations || !mixing::mix(seed, 0x636f_6d70).is_multiple_of(4);
+        scenario.timing.linger_ms = scenario.timing.compacts.then_some(callers::LINGER_MS);
         Self { reads_ms: family.reads.then(|| random.below(20..200)), ..scenario }
     }
 
@@ -182,7 +187,11 @@ impl Scenario {
     fn draw_direct(seed: u64, family: &Family) -> Self {
         if family.changes {
             let scenario = Self::draw_with_changes(seed, family);
-            return scenario.with_strain(family).with_processors(family).with_contracts(family);
+            return scenario
+                .with_strain(family)
+                .with_processors(family)
+                .with_contracts(family)
+                .with_callers(family);
         }
         let random = &mut Random::new(mixing::mix(seed, 0x5ce0));
         let model = family.model.unwrap_or_else(|| {
@@ -235,7 +244,7 @@ impl Scenario {
         scenario.draw_beginning(random);
         scenario.draw_cuts(family, random);
         scenario.mishaps.sort_by_key(|mishap| mishap.at_ms);
-        scenario.with_strain(family).with_processors(family).with_contracts(family)
+        scenario.with_strain(family).with_processors(family).with_contracts(family).with_callers(family)
     }
 
     /// Draws a hostile client and the cost of messages.

@@ -77,9 +77,11 @@ impl Pool {
     /// Restores the pool from the block store, as a restart does.
     pub(super) fn new(chain: &[Arc<Committed>], scenario: &Scenario) -> Self {
         let bytes = scenario.limits.as_ref().map_or(BUDGET.bytes, |limits| limits.room_kib << 10);
+        // A block has room for all waiting callers, also in the half that calls may take.
+        let callers: usize = scenario.clients.iter().filter(|it| it.is_waiting).map(|it| it.list.len()).sum();
         let (budget, block_batches) = match scenario.situation() {
             Some(_) => (PoolSize { bytes, ..PoolSize::BUDGET }, BLOCK_BATCHES),
-            None => (PoolSize { bytes, ..BUDGET }, FEW_BATCHES),
+            None => (PoolSize { bytes, ..BUDGET }, FEW_BATCHES + 2 * callers),
         };
         let head = chain.last().expect("the chain should contain at least block 0");
         Self {

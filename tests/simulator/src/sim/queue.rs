@@ -20,6 +20,8 @@ pub(super) enum Event {
     External { index: u64 },
     /// One of `Scenario::clients` posts a list.
     Round { client: usize, round: u64 },
+    /// A waiting caller posts its next batch.
+    Call { batch: u64 },
     /// A fault of processors begins or ends, or the definitions change.
     Processors,
     /// A batch arrives from a client or from a peer's pool.

@@ -192,6 +192,8 @@ struct TimingFields {
     processor_ms: u64,
     drift_ms: u64,
     #[serde(default)]
+    linger_ms: Option<u64>,
+    #[serde(default)]
     relays: bool,
     #[serde(default)]
     compacts: bool,

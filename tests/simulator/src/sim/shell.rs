@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex};
 use bytes::Bytes;
 
 use consensus::store::{Operator, VoteStore as _};
-use consensus::{Change, Core, Duty, Effect, Input, PersistId};
+use consensus::{Change, Core, Duty, Effect, Input, PersistId, PoolLoad};
 use ledger::outbox::Outbox;
 use ledger_types::certificate::Certificate;
 use ledger_types::{BlockHeader, BlockId, ValidatorId};
@@ -76,6 +76,8 @@ pub(super) struct Shell {
     pub(super) life: u64,
     /// The highest view entered since the last start.
     pub(super) view: u64,
+    /// The core's lingers that are counted already.
+    lingers: u64,
     pub(super) signed: Signed,
     /// Writes that wait for the next sync.
     pub(super) unsynced: Vec<(PersistId, Vec<Change>)>,
@@ -125,6 +127,7 @@ impl Shell {
             is_joining: false,
             life: 0,
             view: 0,
+            lingers: 0,
             signed: Arc::new(Mutex::new(Vec::new())),
             unsynced: Vec::new(),
             in_flight: Vec::new(),
@@ -200,8 +203,22 @@ impl Shell {
 
     /// Tells the core how long the oldest batch has been pending.
     pub(super) fn tell_pending(&mut self, common: &mut Common) {
+        if common.scenario.timing.linger_ms.is_some() {
+            let (batches, bytes, height) = self.pool.pending.load();
+            self.handle(common, Input::Pool(PoolLoad { batches, bytes, height }));
+        }
         let since_ms = self.pool.pending.pending_since_ms();
         self.handle(common, Input::Pending { since_ms });
+    }
+
+    /// Ends a client's wait. A waiting caller then posts its next batch.
+    fn tell_verdict(&mut self, common: &mut Common, batch: u64) {
+        let Some(ended) = common.waits.end(batch, common.now_ms) else { return };
+        let Some(client) = common.scenario.clients.get(ended.client) else { return };
+        if let Some(next) = client.after(ended) {
+            let delay_ms = self.random.below(0..client.every_ms + 1);
+            common.plan_in(delay_ms, Event::Call { batch: next.number() });
+        }
     }
 
     pub(super) fn processors(&self, common: &Common) -> NodeProcessors {
@@ -239,6 +256,10 @@ impl Shell {
     fn perform(&mut self, common: &mut Common, effect: Effect) {
         match effect {
             Effect::BuildProposal { view, parent, time_ms, allow_empty, lost_views, height: _ } => {
+                let lingers = self.core.as_ref().map_or(0, |core| core.status().lingers);
+                if std::mem::replace(&mut self.lingers, lingers) < lingers {
+                    common.recorder.count("rule: lingered");
+                }
                 let order = Order { view, proposer: self.place, parent, time_ms };
                 self.order(common, Task::Build { order, allow_empty, lost_views });
             }
@@ -312,7 +333,7 @@ impl Shell {
                     common.family_heights[*family].get_or_insert(header.height);
                 }
             }
-            batches.iter().for_each(|batch| common.waits.end(*batch, common.now_ms));
+            batches.iter().for_each(|batch| self.tell_verdict(common, *batch));
             self.note_imported(common, &batches);
             if let Some(mut probe) = common.probe.filter(|_| counts) {
                 let is_faulty =

@@ -52,7 +52,7 @@ const NUMBERS: [Number; 2] =
     [(|it| it.heal_ms, Scenario::heal_by), (|it| it.load.batches, |it, batches| it.load.batches = batches)];
 
 /// Each function replaces one part of a scenario with its simplest form.
-const SIMPLER: [fn(&mut Scenario); 13] = [
+const SIMPLER: [fn(&mut Scenario); 14] = [
     |it| it.network.loss_permille = 0,
     |it| it.network.duplicate_permille = 0,
     |it| it.network.bad = it.network.calm,
@@ -60,6 +60,7 @@ const SIMPLER: [fn(&mut Scenario); 13] = [
     |it| it.flood = None,
     |it| (it.external, it.timing.processor_ms) = (None, 0),
     |it| it.message_us = 0,
+    |it| it.timing.linger_ms = None,
     |it| it.load = Load { reach_permille: 1_000, is_gossiped: true, ..it.load },
     |it| it.limits = None,
     |it| imports(it).for_each(|import| import.again = None),

@@ -52,6 +52,9 @@ impl Scenario {
         if self.timing.compacts {
             events.push((0, "runs are compact".into()));
         }
+        if let Some(linger_ms) = self.timing.linger_ms {
+            events.push((0, format!("leaders linger for up to {linger_ms} ms")));
+        }
         if let Some(flood) = &self.flood {
             events.push((
                 0,
@@ -72,10 +75,11 @@ impl Scenario {
                 format!("the processors for family {family} on {nodes} are {defect:?} {until}"),
             ));
         }
-        for Client { list, cost_ms, keys, nodes, begin_ms, every_ms, rounds } in &self.clients {
+        for Client { list, cost_ms, keys, nodes, begin_ms, every_ms, rounds, is_waiting } in &self.clients {
             let rounds = rounds.map_or("for ever".to_owned(), |rounds| format!("{rounds} times"));
             let what = format!("{list:?} of {cost_ms} ms each to {}", named(*nodes));
-            events.push((*begin_ms, format!("{keys} keys post {what} every {every_ms} ms, {rounds}")));
+            let pace = if *is_waiting { "after each verdict, within" } else { "every" };
+            events.push((*begin_ms, format!("{keys} keys post {what} {pace} {every_ms} ms, {rounds}")));
         }
         events.extend(self.redefined_ms.map(|at_ms| (at_ms, "all families get new definitions".into())));
         if self.message_us > 0 {

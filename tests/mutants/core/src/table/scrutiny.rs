@@ -144,8 +144,8 @@ pub(super) const SEEN_BY_TESTS: &[Mutant] = &[
         breaks: "a sole validator gives up a view while it builds",
         patches: &[Patch {
             file: "core/enter.rs",
-            find: "if is_busy && is_sole &&",
-            replace: "if !MUTANT && is_busy && is_sole &&",
+            find: "if is_busy && self.is_sole() &&",
+            replace: "if !MUTANT && is_busy && self.is_sole() &&",
         }],
     },
 ];

@@ -31,6 +31,7 @@ impl Scenario {
             begin_ms: 20,
             every_ms: random.below(100..500),
             rounds: None,
+            is_waiting: false,
         });
         self
     }

@@ -24,6 +24,9 @@ impl Scenario {
     pub(super) fn draw_with_limits(seed: u64, family: &Family, random: &mut Random) -> Self {
         let mut family =
             Family { links: Share::Always, drills: Share::Never, processors: Share::Never, ..family.clone() };
+        if family.callers == Share::Drawn {
+            family.callers = Share::Never;
+        }
         if family.contracts == Share::Drawn {
             family.contracts = Share::Never;
         }

@@ -26,6 +26,9 @@ impl World {
         if plan.rounds.is_some_and(|rounds| round >= rounds) {
             return;
         }
+        if plan.is_waiting {
+            return plan.round(client, round).for_each(|batch| self.post_call(batch.number()));
+        }
         for batch in plan.round(client, round).map(ClientBatch::number) {
             self.common.waits.begin(batch, self.common.now_ms);
             for node in (0..self.actors.len()).filter(|node| has(plan.nodes, *node)) {
@@ -33,6 +36,17 @@ impl World {
             }
         }
         self.common.plan_in(plan.every_ms.max(1), Event::Round { client, round: round + 1 });
+    }
+
+    /// Posts a waiting caller's batch. Each caller keeps to one node.
+    pub(super) fn post_call(&mut self, batch: u64) {
+        let Some(ClientBatch { client, index, .. }) = ClientBatch::of(batch) else { return };
+        let plan = &self.common.scenario.clients[client];
+        let caller = index as usize % plan.list.len();
+        let mut nodes = (0..self.actors.len()).filter(|node| has(plan.nodes, *node)).cycle();
+        let Some(node) = nodes.nth(caller) else { return };
+        self.common.waits.begin(batch, self.common.now_ms);
+        self.on_batch(node, batch, false);
     }
 
     /// Clients post calls and external batches only once, so the nodes must resend them. Called once a second.
