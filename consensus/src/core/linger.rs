@@ -39,8 +39,13 @@ pub(super) struct Linger {
     /// The callers for which leaders linger, if any.
     crowd: Option<Crowd>,
     trial_every_ms: u64,
+    /// A trial stays due until a view suits it. Blocks of a few callers vary too much to try just one.
+    is_trial_due: bool,
     /// How many batches were under way at the last trial.
     tried_with: usize,
+    /// The height of the newest notarized block, and the pool's batches when this node learned of that. A later count
+    /// could include callers to whom a faster node has already given their verdicts.
+    notarized: (u64, usize),
     /// When the newest block was decided.
     decided_ms: u64,
     /// The newest view in which this node has lingered, and in how many it has.
@@ -60,7 +65,7 @@ struct Crowd {
 /// A decided block, as evidence for or against a crowd.
 struct Evidence {
     batches: usize,
-    /// The batches that were pending when it was decided, but not in it.
+    /// The batches that were pending when it was notarized, but not in it.
     late: usize,
     /// The time since its proposal, and since its parent was decided.
     flight_ms: u64,
@@ -74,7 +79,9 @@ impl Default for Linger {
             is_allowed: false,
             crowd: None,
             trial_every_ms: FIRST_TRIAL_MS,
+            is_trial_due: false,
             tried_with: 0,
+            notarized: (0, 0),
             decided_ms: 0,
             lingered_in: 0,
             views: 0,
@@ -87,23 +94,25 @@ impl Linger {
         self.pool = pool;
     }
 
-    /// Begins a trial if one is due. That follows from the times of the two newest blocks, so all nodes begin it together.
+    /// Begins a trial if one is due. That follows from the times of the two newest blocks, so nodes begin it together.
     fn consider_trial(&mut self, view: u64, earlier_ms: u64, newest_ms: u64) {
         if newest_ms.saturating_sub(earlier_ms) > IDLE_MS {
-            (self.crowd, self.trial_every_ms) = (None, FIRST_TRIAL_MS);
+            (self.crowd, self.trial_every_ms, self.is_trial_due) = (None, FIRST_TRIAL_MS, false);
             return;
         }
-        let is_worth_trying = self.is_allowed && self.pool.batches >= LEAST_CALLERS && !self.is_pool_ample();
-        if self.crowd.is_some() || !is_worth_trying {
+        if self.crowd.is_some() {
             return;
         }
         // New callers must not wait for the trial that an earlier, smaller load has put off.
-        let has_grown = self.pool.batches > 4 * self.tried_with;
-        let every_ms = if has_grown { FIRST_TRIAL_MS } else { self.trial_every_ms };
-        if newest_ms / every_ms > earlier_ms / every_ms {
+        if self.pool.batches > 4 * self.tried_with {
+            self.trial_every_ms = FIRST_TRIAL_MS;
+        }
+        self.is_trial_due |= newest_ms / self.trial_every_ms > earlier_ms / self.trial_every_ms;
+        let is_worth_trying = self.is_allowed && self.pool.batches >= LEAST_CALLERS && !self.is_pool_ample();
+        if self.is_trial_due && is_worth_trying {
             self.crowd = Some(Crowd { since_view: view, size: None, credit: 0 });
-            self.trial_every_ms = (2 * every_ms).min(LAST_TRIAL_MS);
-            self.tried_with = self.pool.batches;
+            self.trial_every_ms = (2 * self.trial_every_ms).min(LAST_TRIAL_MS);
+            (self.tried_with, self.is_trial_due) = (self.pool.batches, false);
         }
     }
 
@@ -112,9 +121,11 @@ impl Linger {
         let cycle_ms = now_ms.saturating_sub(std::mem::replace(&mut self.decided_ms, now_ms));
         let Some(crowd) = self.crowd.filter(|crowd| header.view >= crowd.since_view) else { return };
         let batches = header.entry_count as usize;
+        let (height, pending) = self.notarized;
+        let pending = if height == header.height { pending } else { self.pool.batches };
         let evidence = Evidence {
             batches,
-            late: self.pool.batches.saturating_sub(batches),
+            late: pending.saturating_sub(batches),
             flight_ms: now_ms.saturating_sub(proposed_ms).min(cycle_ms),
             cycle_ms,
         };
@@ -164,6 +175,9 @@ impl Core {
         self.linger.is_allowed = self.timing.linger_ms.is_some()
             && !self.is_sole()
             && newest.is_some_and(|newest| newest.entry_count >= LEAST_PARENT_ENTRIES);
+        if let Some(newest) = newest.filter(|newest| newest.height > self.linger.notarized.0) {
+            self.linger.notarized = (newest.height, self.linger.pool.batches);
+        }
         if let Some((earlier, newest)) = earlier.zip(newest) {
             self.linger.consider_trial(self.view, earlier.time_ms, newest.time_ms);
         }

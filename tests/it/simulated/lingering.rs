@@ -28,8 +28,10 @@ fn callers(count: usize) -> Client {
 
 /// Posts one batch at a time, whatever becomes of the others.
 fn steady(every_ms: u64) -> Client {
-    let (list, rounds) = (vec![Callee::BuiltIn], Some(END_MS / every_ms));
-    Client { list, cost_ms: 0, keys: 1, nodes: ALL_NODES, begin_ms: 100, every_ms, rounds, is_waiting: false }
+    let (list, rounds) = (vec![Callee::BuiltIn], Some((END_MS - 2_000) / every_ms));
+    // The nodes vote by then. Earlier batches would pile up, and overflow the simulator's small pools.
+    let begin_ms = 1_000;
+    Client { list, cost_ms: 0, keys: 1, nodes: ALL_NODES, begin_ms, every_ms, rounds, is_waiting: false }
 }
 
 /// Sums over the seeds. The waits are those of the first client.
