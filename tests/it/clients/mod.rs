@@ -7,6 +7,7 @@ mod events;
 mod guarantees;
 mod java_and_go;
 mod javascript;
+mod lingering;
 mod load_balancer;
 mod load_generator;
 mod many_calls;
