@@ -155,8 +155,10 @@ export class Client {
   }
 
   /** The network's id, which is read once, and again after a rollback. */
-  networkId() {
-    return this.#nodes.run((node, limit) => this.#nodes.networkOf(node, limit));
+  async networkId() {
+    // The nodes whose id is known all have the same one.
+    const [known] = this.#nodes.session.networks.values();
+    return known ?? this.#nodes.run((node, limit) => this.#nodes.networkOf(node, limit));
   }
 
   /**

@@ -34,6 +34,7 @@ export const encodeMessage = fields =>
 /** @type {(major: number, argument: number | bigint) => Dgt.Bytes} */
 function head(major, argument) {
   if (argument < 24) return Uint8Array.of((major << 5) | Number(argument));
+  if (argument < 256) return Uint8Array.of((major << 5) | 24, Number(argument));
   const power = [8n, 16n, 32n, 64n].findIndex(bits => argument < 1n << bits);
   if (power < 0) throw new RangeError('the number does not fit 64 bits');
   return concat([(major << 5) | (24 + power)], fromInteger(argument, 1 << power));

@@ -4,7 +4,7 @@
 // goes out on a new connection, and the first answer counts. A copy that fails is dropped, so a slow node is not cut
 // off. A post of batches is given up instead, because the node would execute a copy of a rejected batch again.
 
-import { BYTES_PER_MS, TimeLimit } from './core/rest.js';
+import { BYTES_PER_MS, ENDED, TimeLimit } from './core/rest.js';
 import { Passing } from './errors.js';
 import { Reset, Silent, Unsent, invitesRepeat, neverConnected, whyLost } from './failures.js';
 import { pause, unlessAborted } from './limit.js';
@@ -160,7 +160,7 @@ export class Transport {
       throw error;
     } finally {
       this.#underWay--;
-      waiting.abort();
+      waiting.abort(ENDED);
       for (const transfer of [first, second]) if (transfer !== answer?.transfer) transfer?.end();
     }
   }

@@ -21,8 +21,11 @@ export const decAddress = (group, name, scope = SCOPE) =>
 
 export const COIN_ADDRESS = decAddress('emissions', COIN);
 
+/** Every payment needs two of these addresses, and they differ only in their last 40 digits. */
+const ACCOUNTS = decAddress('accounts', '').slice(0, -40);
+
 /** @type {(account: string) => string} */
-export const accountAddress = account => decAddress('accounts', account);
+export const accountAddress = account => ACCOUNTS + shortHash(account, 40);
 
 /** @type {(hash: string) => string} */
 export const withChecksum = hash => `0x${hash}${toHex(sha256(hash, sha256(hash))).slice(0, 4)}`;

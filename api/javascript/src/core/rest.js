@@ -21,7 +21,7 @@ export class RestError extends Error {
 }
 
 /** A new one for each request would record a stack, which takes longer than encoding a batch. */
-const ENDED = new DOMException('This operation was aborted', 'AbortError');
+export const ENDED = new DOMException('This operation was aborted', 'AbortError');
 
 /** Aborts a request when its time is over, or when `outer` does. */
 export class TimeLimit extends AbortController {

@@ -1,9 +1,10 @@
 // Converts bytes to and from hex, base64, text and the ledger's encoding (big-endian integers, length-prefixed bytes).
 
+const encoder = new TextEncoder();
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
 /** @type {(text: string) => Dgt.Bytes} */
-export const fromText = text => new TextEncoder().encode(text);
+export const fromText = text => encoder.encode(text);
 
 /** @type {(bytes: Uint8Array) => string} */
 export const toText = bytes => decoder.decode(bytes);

@@ -53,7 +53,9 @@ export function sha256(...parts) {
     }
     [a, b, c, d, e, f, g, h].forEach((word, index) => (state[index] += word));
   }
-  return concat(...Array.from(state, word => fromInteger(word >>> 0, 4)));
+  const digest = new DataView(new ArrayBuffer(32));
+  state.forEach((word, index) => digest.setInt32(4 * index, word));
+  return new Uint8Array(digest.buffer);
 }
 
 /** @type {(word: bigint, bits: bigint) => bigint} */
