@@ -25,10 +25,10 @@ export class SharedReads {
    */
   read(question, ask) {
     const joined = this.#open.get(question);
-    if (joined) return joined.catch(error => (concernsAll(error) ? Promise.reject(error) : ask()));
-    const answer = this.#lead(question, ask);
+    const answer = joined ?? this.#lead(question, ask);
     this.#open.set(question, answer);
-    return answer;
+    // All calls take the same steps, so they are resumed together and share their next read, too.
+    return answer.catch(error => (joined && !concernsAll(error) ? ask() : Promise.reject(error)));
   }
 
   /** @type {(question: string, ask: () => Promise<any>) => Promise<any>} */

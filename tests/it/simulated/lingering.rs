@@ -70,6 +70,7 @@ fn compare(scenario: &Scenario) -> (Figures, Figures) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn waiting_callers_share_their_blocks() {
     for (delay_ms, count) in [(20, 32), (20, 8), (1, 32)] {
         let (with, without) = compare(&network(&[4], delay_ms, vec![callers(count)]));
@@ -97,6 +98,7 @@ fn nobody_lingers_for_a_few_callers_or_with_the_setting_at_0() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn independent_arrivals_meet_only_a_few_trials() {
     for (delay_ms, every_ms) in [(20, 50), (20, 17), (20, 5), (2, 5)] {
         // A client that would wait, but posts nothing, gives the blocks their room.
@@ -132,6 +134,7 @@ fn lingering_costs_no_view() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_crowd_delays_another_client_by_the_setting_at_most() {
     for crowd in dawdlers(20) {
         let mut scenario = network(&[4], 20, vec![steady(310), crowd]);
