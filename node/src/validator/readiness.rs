@@ -82,10 +82,11 @@ impl Readiness {
     fn unserved(&self, term: &Term) -> Option<Obstacle> {
         let ValidatorContext { role, clock, links, .. } = &*self.context;
         let next = role.ledger.head().height + 1;
+        let mut validators = term.committee.topology().validators();
         let is_lacking = match &term.activity {
             _ if role.fault.get().is_some() => false,
-            // On a slow link, an answer can take minutes.
-            _ if term.committee.topology().validators().any(|(place, _)| links.is_answering(place)) => false,
+            // On a slow link, an answer can take minutes. Requests must not count: they are repeated all the time.
+            _ if validators.any(|(_, peer)| links.is_receiving_blocks(&peer.net_key)) => false,
             Activity::Votes { engine, .. } => {
                 let status = engine.status();
                 // A rollback has made all certificates void, but its block is final.
