@@ -122,6 +122,8 @@ mod long {
         assert!(matches!(error, Error::Unsupported { .. }), "{error}");
         network.wait_ready();
         network.user().ok("dgt container create t 'k LONG PRIMARY KEY'");
-        network.user().refused("dgt container history t 1", "the history of rows; that needs dgt 0.3.0");
+        network
+            .user()
+            .refused("dgt container history t 1", "the history of rows; that needs a later version");
     }
 }
