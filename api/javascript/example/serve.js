@@ -17,7 +17,7 @@ function fail(reason) {
 
 const TYPES = { html: 'text/html; charset=utf-8', css: 'text/css', js: 'text/javascript' };
 /** A name has no dot but that of its type, so no path leaves these folders. */
-const FILE = /^\/(dgt-client\/)?((?:\w+\/)*\w+\.(html|css|js))$/;
+const FILE = /^\/(dgt-client\/)?((?:[\w-]+\/)*[\w-]+\.(html|css|js))$/;
 const [OWN, CLIENT] = [import.meta.url, import.meta.resolve('dgt-client')];
 
 /** A script that got into the page could sign with the visitor's key. So only these run, and none can insert HTML. */
