@@ -49,6 +49,8 @@ pub(super) struct World {
     random: Random,
     events: u64,
     next_batch: u64,
+    /// The epoch of the newest batch that was submitted after the faults ended, and the view of that epoch's first.
+    first_post: Option<(u64, u64)>,
     /// How many of the imports' batches all live validators have committed, and since when.
     imported: (usize, u64),
     /// See [`Scenario::live_epochs`].
@@ -90,6 +92,7 @@ impl World {
             random,
             events: 0,
             next_batch: 1,
+            first_post: None,
             imported: (0, 0),
             live_epochs: scenario.live_epochs(),
             due_changes: scenario.due_changes(),
@@ -356,6 +359,9 @@ impl World {
         let batch = self.next_batch;
         self.next_batch += 1;
         self.reach(batch);
+        if is_healed && self.view_of_first_post().is_none() {
+            self.first_post = Some((self.common.epoch(), self.common.oracle.entered()));
+        }
         let wait_ms = match is_healed {
             true => self.random.below(150..400),
             false => self.random.below(0..load.every_ms.max(1)) + 1,
@@ -363,6 +369,16 @@ impl World {
         if self.common.now_ms + wait_ms < self.common.scenario.heal_ms || is_healed {
             self.common.plan_in(wait_ms, Event::Submit);
         }
+    }
+
+    fn view_of_first_post(&self) -> Option<u64> {
+        self.first_post.filter(|(epoch, _)| *epoch == self.common.epoch()).map(|(_, view)| view)
+    }
+
+    /// How many views a new batch has waited by `view`. A boundary may take the only one, and until the next is
+    /// submitted, other clients can fill many views.
+    fn views_waited(&self, view: u64) -> u64 {
+        self.view_of_first_post().map_or(0, |posted| view.saturating_sub(posted.max(self.common.waits_from)))
     }
 
     /// Submits a batch to a random, non-empty set of nodes.
@@ -449,8 +465,8 @@ impl World {
         }
         let waited_ms = self.common.now_ms - scenario.heal_ms;
         let current = self.live().filter(|shell| shell.epoch == self.common.epoch());
-        let views = current.filter_map(|shell| Some(shell.core.as_ref()?.status().view)).max().unwrap_or(0);
-        let views = views.saturating_sub(self.common.waits_from);
+        let view = current.filter_map(|shell| Some(shell.core.as_ref()?.status().view)).max().unwrap_or(0);
+        let views = self.views_waited(view);
         // The new batch waits behind older ones, and a flood of a side queue takes every other block from them.
         let is_shared = scenario.flood.is_some() && scenario.clients.iter().any(|it| it.rounds.is_none());
         let most_views = if is_shared { 2 * VIEWS_TO_PROGRESS } else { VIEWS_TO_PROGRESS };
@@ -508,6 +524,7 @@ impl World {
 
     fn outcome(mut self, violation: Option<Violation>) -> Outcome {
         let must_progress = self.must_progress();
+        let views_to_progress = self.common.progress.map(|it| self.views_waited(it.view));
         let common = &mut self.common;
         let forks = common.oracle.forks();
         if forks > 0 {
@@ -525,7 +542,7 @@ impl World {
             has_forked: forks > 0,
             halted: halts as u64,
             must_progress,
-            views_to_progress: common.progress.map(|it| it.view.saturating_sub(common.waits_from)),
+            views_to_progress,
             progress_ms: common.progress.map(|it| it.at_ms.saturating_sub(common.scenario.heal_ms)),
             waits: common.waits.finish(common.now_ms),
             turns_of_flood: common.probe.map(|probe| probe.turns),
