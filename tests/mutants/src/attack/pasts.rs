@@ -210,7 +210,9 @@ fn fall_silent(seed: u64, is_away: bool) -> Scenario {
     if is_away {
         part(&mut scenario, 1 << order[1], !(1 << order[1]), begin_ms - 100, begin_ms + 1_500);
     } else {
-        (scenario.load.reach_permille, scenario.load.is_gossiped) = (0, false);
+        // Every block waits for its entries. With the usual load, a new batch would queue for more views than the
+        // oracle allows.
+        scenario.load = Load { batches: 40, every_ms: 240, reach_permille: 0, is_gossiped: false };
     }
     heal(&mut scenario, begin_ms + 1_500);
     scenario
