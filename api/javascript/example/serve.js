@@ -37,6 +37,8 @@ async function sendFile({ url }, response) {
 
 function passOn(request, response) {
   const { method, headers, url } = request;
+  // Trailers are not passed on, and Node.js throws if a request without chunks announces them.
+  delete headers.trailer;
   const upstream = forward(nodeUrl, { method, headers, path: url.slice('/node'.length) }, answer =>
     pipeline(answer, response.writeHead(answer.statusCode, { ...answer.headers, ...INERT }), () => {}),
   );

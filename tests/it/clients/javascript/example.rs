@@ -84,6 +84,17 @@ fn the_server_has_each_module_of_the_client() {
     }
 }
 
+#[test]
+#[ignore = "needs Node.js, npm and curl"]
+fn a_request_that_announces_trailers_is_passed_on() {
+    let home = Home::new();
+    let (node, user) = (home.start(), home.user());
+    install(&user, false);
+    let (_server, url) = Server::start(&user, node.client().url());
+    let answer = user.ok(&format!("curl -fsS -H 'Trailer: x' {url}node/blocks"));
+    assert!(answer.contains("header_signature"), "{answer}");
+}
+
 mod long {
     use super::*;
 
