@@ -33,7 +33,7 @@ use crate::home::ports_file::PortsFile;
 use crate::ledger_options;
 use crate::log::{AuditFiles, AuditLog, ProcessLog};
 use crate::login::{self, Clients, credentials};
-use crate::private::{self, PrivateService};
+use crate::private::{self, Holder, PrivateService};
 use crate::processors::WithProcessors;
 use crate::pruning::delete_old_finalizations;
 use crate::role::{RoleContext, RoleServices, RunningRole};
@@ -260,17 +260,17 @@ impl OpenNode {
         let own = (&self.home, &self.settings);
         let private =
             PrivateService::start(private_file.clone(), own, &context, status.clone(), role.links())?;
+        let holder = private.as_ref().map(|it| it.holder.clone());
         let registry = component.is_some().then(|| processors.clone());
         let status = Arc::new(WithProcessors { role: status, reader: ledger.reader(), registry });
         let start_sql = |program| {
-            let holder = private.as_ref().map(|it| it.holder.clone());
             SqlService::start(
                 self.settings.query,
                 program,
                 &self.home.data(),
                 ledger.reader(),
                 head.clone(),
-                holder,
+                holder.clone(),
             )
         };
         let sql = self.sql_worker.filter(|_| self.settings.query.enabled).map(start_sql).transpose()?;
@@ -330,6 +330,7 @@ impl OpenNode {
             component,
             processors,
             private_file,
+            holder,
             state,
             log,
         };
@@ -356,6 +357,7 @@ struct Service {
     component: Option<TcpListener>,
     processors: Arc<Registry>,
     private_file: Arc<PrivateFile>,
+    holder: Option<Arc<Holder>>,
     state: ApiState,
     /// Its lines are those of the audit files, if there are any.
     log: ProcessLog,
@@ -419,6 +421,7 @@ impl RunningNode {
                 service.home,
                 self.ledger.clone(),
                 service.private_file,
+                service.holder,
                 service.genesis.lineage,
                 service.state.metrics.clone(),
             )),

@@ -52,8 +52,6 @@ pub(super) async fn create(State(admin): State<AdminContext>, request: Request) 
     // If the client disconnects or the node stops, this future is dropped. That closes the channel, which cancels the
     // backup.
     let (client, _waiting) = oneshot::channel::<()>();
-    let lacking_rows = admin.shared.api.private.as_ref().map_or(0, |store| store.state().counts.missing);
-    let options = BackupOptions { lacking_rows, ..options };
     let created =
         admin.call(move |node| node.backups.create(&request, options, &|| client.is_closed())).await?;
     let deleted = created.deleted.iter().filter_map(|folder| folder.rsplit('/').next());

@@ -28,9 +28,6 @@ pub struct BackupOptions {
     pub trust_linked: bool,
     /// The client will fetch the set, which counts as a backup only once it says that it has.
     pub fetched: bool,
-    /// The number of rows whose private values the node lacks. No client says this.
-    #[serde(skip)]
-    pub lacking_rows: u64,
 }
 
 impl BackupOptions {

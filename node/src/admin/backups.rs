@@ -25,6 +25,7 @@ use crate::backup::Gaps;
 use crate::backup::configuration::Sealed;
 use crate::backup::last_backup::LastBackup;
 use crate::home::Home;
+use crate::private::Holder;
 use crate::{backup, clock, thread};
 
 /// A backup is aborted if free space on the node's disk falls below this limit. The limit is well above the level at
@@ -38,6 +39,7 @@ pub(crate) struct LiveBackups {
     home: Home,
     ledger: Arc<Ledger>,
     private: Arc<PrivateFile>,
+    holder: Option<Arc<Holder>>,
     lineage: Lineage,
     metrics: Arc<Metrics>,
     /// Held while a backup set is being created or deleted.
@@ -51,6 +53,7 @@ impl LiveBackups {
         home: Home,
         ledger: Arc<Ledger>,
         private: Arc<PrivateFile>,
+        holder: Option<Arc<Holder>>,
         lineage: Lineage,
         metrics: Arc<Metrics>,
     ) -> Self {
@@ -60,6 +63,7 @@ impl LiveBackups {
             home,
             ledger,
             private,
+            holder,
             lineage,
             metrics,
             changing: Mutex::default(),
@@ -98,6 +102,9 @@ impl LiveBackups {
         let abandoned = clock::utc(clock::wall_ms().saturating_sub(ABANDONED_AFTER_MS));
         // A continuation with the name of the new set is from the attempt that is now repeated.
         delete_in_transit(&self.home, |set| set.folder == folder || set.manifest.time < abandoned);
+        let holder = self.holder.as_deref().filter(|_| !request.no_private);
+        // Values that arrive while the set is written may be too late for it.
+        let gap = holder.and_then(private_gap);
         let private = (!request.no_private).then(|| self.private.backing_up());
         let time_ms = clock::wall_ms();
         let time = clock::utc(time_ms);
@@ -112,17 +119,16 @@ impl LiveBackups {
             .iter()
             .for_each(|file| tracing::warn!(?file, "the backup set lacks a file that is not the node's"));
         omitted.iter().for_each(|what| tracing::warn!(?what, "the backup set lacks configuration"));
-        let mut last_whole_ms = None;
-        match (request.no_private, options.lacking_rows) {
-            (true, _) => {}
-            (false, 0) => self.note(LastBackup::Whole, time_ms),
-            (false, rows) => {
-                last_whole_ms = Some(LastBackup::Whole.read(&self.home).unwrap_or(0));
-                omitted.push(format!(
-                    "private values that the node lacks, too; keep the older sets. Rows concerned: {rows}"
-                ));
+        let mut last_whole_ms = LastBackup::to_spare(&self.home);
+        if holder.is_some() {
+            self.note(LastBackup::Private, time_ms);
+            if gap.is_none() {
+                self.note(LastBackup::Whole, time_ms);
             }
+            // This must also hold if the notes cannot be written.
+            last_whole_ms = gap.is_some().then(|| LastBackup::Whole.read(&self.home).unwrap_or(0));
         }
+        omitted.extend(gap);
         backup::finish(created, why_full, request.keep, Gaps { skipped, omitted, last_whole_ms })
     }
 
@@ -163,6 +169,21 @@ impl LiveBackups {
         *self.progress.lock() =
             Some(BackupProgress { done, task: progress.task(), total, unit: unit.to_owned() });
         Ok(())
+    }
+}
+
+/// The private values that a set would lack now, in words that follow "the set lacks".
+fn private_gap(holder: &Holder) -> Option<String> {
+    match holder.missing_rows() {
+        Some(0) => None,
+        Some(rows) => Some(format!(
+            "private values that the node lacks, too; keep the older sets. Rows concerned: {rows}"
+        )),
+        None => Some(
+            "private values if the node does, which is unknown until it and its private store are ready; keep the \
+             older sets"
+                .to_owned(),
+        ),
     }
 }
 

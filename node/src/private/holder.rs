@@ -127,6 +127,14 @@ impl Holder {
         self.status.status().not_ready().is_none()
     }
 
+    /// The number of rows whose values the node lacks. `None` while its count may be too low: a new store, or that of a
+    /// node that is behind, does not know yet what it should have.
+    pub(crate) fn missing_rows(&self) -> Option<u64> {
+        let Progress { has_caught_up, is_scanning, counts, .. } = *self.progress.borrow();
+        let is_counted = has_caught_up && !is_scanning && self.is_ready() && self.damage.lock().is_none();
+        is_counted.then_some(counts.missing)
+    }
+
     pub(super) fn failed(&self, error: &StoreError) -> PrivateError {
         if matches!(error, StoreError::Damaged { file, .. } if file == PRIVATE_FILE) {
             self.damage.lock().get_or_insert_with(|| {

@@ -18,7 +18,7 @@ fn a_streamed_set_restores_a_node_and_leaves_nothing_behind() {
     user.ok("dgt bgt set alice 100 && dgt backup create - --compress > running.tar");
     node.stop();
     // A command that was killed has left this.
-    user.ok("dgt backup create left && mv left $DGT_HOME/backup/stream-1700000000000");
+    user.ok("dgt backup create left && mv left $DGT_HOME/backup/dgt-in-transit-1700000000000");
     let ran = user.run("dgt backup create - | cat > stopped.tar");
     assert_says(&ran.stderr, "standard output: created");
     ran.ok();
@@ -42,12 +42,12 @@ fn a_set_that_waits_for_its_stream_displaces_no_other_and_ends_with_the_node() {
     let home = Home::new();
     let node = home.start();
     let create = "dgt backup create $DGT_HOME/backup";
-    node.operator()
-        .ok(&format!("{create}/monday; {create}/stream-1900000000000; {create}/stream-2 --keep 2"));
-    assert_eq!(names(&home.path().join("backup")), ["monday", "stream-1900000000000", "stream-2"]);
+    let (waiting, own) = ("dgt-in-transit-1900000000000", "stream-1900000000000");
+    node.operator().ok(&format!("{create}/monday; {create}/{waiting}; {create}/{own} --keep 2"));
+    assert_eq!(names(&home.path().join("backup")), [waiting, "monday", own]);
     node.stop();
     home.start().stop();
-    assert_eq!(names(&home.path().join("backup")), ["monday", "stream-2"]);
+    assert_eq!(names(&home.path().join("backup")), ["monday", own]);
 }
 
 #[test]
@@ -125,6 +125,16 @@ fn the_manuals_recipe_keeps_encrypted_sets_in_a_bucket() {
     assert_eq!(user.ok("find disk -type f | wc -l; grep -rl lmdb.dump disk || true"), "1\n");
     // A night on which the backup fails must not replace the set.
     user.fails(&page.block("upload").replace("--compress", "--incremental"));
+
+    // A set that lacks something is the newest all the same, but displaces no other.
+    user.ok("rclone touch vault:2001-01-01.tar --timestamp 2001-01-01T03:00:00");
+    user.ok("dgt bgt set bob 7 && ln -s nowhere $DGT_HOME/etc/lost.pem");
+    user.refused(&page.block("upload"), "the set lacks etc/lost.pem");
+    let sets = user.ok("rclone lsf vault:");
+    assert!(sets.contains("2001-01-01.tar") && !sets.contains("unfinished"), "{sets}");
+    user.ok("rm $DGT_HOME/etc/lost.pem");
+    user.ok(&page.block("upload"));
+    assert!(!user.ok("rclone lsf vault:").contains("2001-01-01.tar"));
     node.stop();
 
     let digests = home.digests();

@@ -10,7 +10,8 @@ use super::error::SetError;
 use super::manifest::Manifest;
 use crate::durable::unless_missing;
 
-const STREAM: &str = "stream-";
+/// A node deletes such sets by itself, so this must be no name that a user's script would choose.
+const STREAM: &str = "dgt-in-transit-";
 
 /// A backup set or a continuation on disk. Only its manifest has been read.
 #[derive(Clone, Debug)]
@@ -98,8 +99,8 @@ impl StoredSet {
     /// including this one. Returns the deleted folders. Incomplete sets are not counted. Sets with more blocks than
     /// this one are never deleted, because they may contain blocks that the node has lost.
     ///
-    /// If this set lacks private values, `last_whole` is the time of the last one that lacked none. That set stays, too,
-    /// or the oldest if there is none.
+    /// If the node may lack private values, `last_whole` is the time of its last set that had them all. Of the sets with
+    /// private values, the newest up to that time stays, too, or else the oldest.
     pub fn delete_older(
         &self,
         keep: NonZeroUsize,
@@ -112,9 +113,10 @@ impl StoredSet {
                 && set.manifest.names().all(|name| set.folder.join(name).is_file())
         });
         let whole = |time: &str| {
+            let mut with_values = others.iter().filter(|set| set.manifest.private.is_some());
             // Of several within one second, this is the first.
-            let earlier = others.iter().filter(|set| *set.manifest.time <= *time);
-            earlier.max_by_key(|set| &set.manifest.time).or(others.last())
+            let earlier = with_values.clone().filter(|set| *set.manifest.time <= *time);
+            earlier.max_by_key(|set| &set.manifest.time).or(with_values.next_back())
         };
         let spared = last_whole.and_then(whole).map(|set| set.folder.clone());
         // The time only breaks ties, because a clock may have been wrong.

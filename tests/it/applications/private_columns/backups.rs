@@ -1,5 +1,6 @@
 //! Backups and other files that commands write with private values.
 
+use tests::node::names;
 use tests::user::assert_says;
 use tests::wait::{until, wait};
 
@@ -16,6 +17,65 @@ fn a_backup_names_each_lmdb_file_that_it_leaves_out() {
     create(&members, &format!("running --url {}", members.admin_url(0)));
     members.network.stop(0);
     create(&members, "stopped --home $DGT_HOME");
+}
+
+/// Makes a set in the node's own folder, and returns the warnings.
+fn back_up(members: &Members, set: &str) -> String {
+    let ran = members.at(0).run(&format!("dgt backup create $DGT_HOME/backup/{set}"));
+    assert_eq!(ran.code, Some(0), "{ran:?}");
+    ran.stderr
+}
+
+fn sets(members: &Members) -> Vec<String> {
+    names(&members.network.home(0).path().join("backup"))
+}
+
+#[test]
+fn every_rotation_spares_the_only_set_with_a_lost_value() {
+    let mut members = Members::with_deals(1, "");
+    members.put("D-1", MARKER);
+    members.wait_counts(0, [1, 0, 0]);
+    back_up(&members, "auditor --no-private");
+    back_up(&members, "whole");
+    members.network.stop(0);
+    members.at(0).ok(&format!("rm $DGT_HOME/data/{STORE}"));
+    members.network.start_all();
+    for set in ["at-once", "public --no-private"] {
+        back_up(&members, &format!("{set} --keep 1"));
+    }
+    assert_eq!(sets(&members), ["public", "whole"]);
+    members.network.stop(0);
+    back_up(&members, "stopped --keep 1");
+    assert_eq!(sets(&members), ["stopped", "whole"]);
+
+    members.network.start_all();
+    members.network.wait_ready();
+    members.wait_counts(0, [0, 1, 0]);
+    members.put("D-1", "again");
+    members.wait_counts(0, [1, 0, 0]);
+    back_up(&members, "mended");
+    members.network.stop(0);
+    back_up(&members, "last --keep 1");
+    assert_eq!(sets(&members), ["last"]);
+}
+
+#[test]
+fn a_store_that_has_not_counted_its_rows_makes_no_whole_set() {
+    let mut members = Members::with_deals(1, "");
+    members.put("D-1", MARKER);
+    members.wait_counts(0, [1, 0, 0]);
+    back_up(&members, "whole");
+    members.network.stop(0);
+    // A store of another network never gets to count.
+    let mut others = Members::with_deals(1, "");
+    others.put("D-2", "another");
+    others.wait_counts(0, [1, 0, 0]);
+    others.network.stop(0);
+    let store = |members: &Members| members.network.home(0).data().join(STORE);
+    std::fs::copy(store(&others), store(&members)).unwrap();
+    members.network.start_all();
+    assert_says(&back_up(&members, "uncounted --keep 1"), "the set lacks private values if the node does");
+    assert_eq!(sets(&members), ["uncounted", "whole"]);
 }
 
 #[test]

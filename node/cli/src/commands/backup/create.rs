@@ -148,7 +148,8 @@ impl Create {
             eprintln!("warning: cannot delete what an interrupted backup has left: {error}");
         }
         let skipped = unknown_files(&self.place.data()?).context("listing the data folder")?;
-        backup::finish(created, why_full, self.keep, backup::Gaps { skipped, omitted, last_whole_ms: None })
+        let last_whole_ms = home.as_ref().and_then(LastBackup::to_spare);
+        backup::finish(created, why_full, self.keep, backup::Gaps { skipped, omitted, last_whole_ms })
     }
 
     /// Tells a stopped node of its backup. Its folder may be read-only, which is no fault of the set.
