@@ -10,6 +10,7 @@ pub mod last_backup;
 mod seal;
 
 use std::num::NonZeroUsize;
+use std::ops::Range;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
@@ -92,7 +93,8 @@ fn blocks(action: &'static str, done: u64, total: u64) -> SetProgress<'static> {
 pub struct Gaps {
     pub skipped: Vec<String>,
     pub omitted: Vec<String>,
-    pub last_whole_ms: Option<u64>,
+    /// From `last_whole_ms` to `lacking_since_ms`.
+    pub loss_ms: Option<Range<u64>>,
 }
 
 /// Deletes this network's older sets in excess of `keep`, and returns a report on the new backup.
@@ -100,11 +102,11 @@ pub fn finish(
     CreatedSet { set, linked_bytes, is_incremental }: CreatedSet,
     why_full: Option<String>,
     keep: Option<NonZeroUsize>,
-    Gaps { skipped, omitted, last_whole_ms }: Gaps,
+    Gaps { skipped, omitted, loss_ms }: Gaps,
 ) -> Result<CreatedBackup> {
     let folder = set.folder.display().to_string();
-    let deleted =
-        keep.map(|keep| set.delete_older(keep, last_whole_ms.map(clock::utc).as_deref())).transpose();
+    let loss = loss_ms.as_ref().map(|loss| clock::utc(loss.start)..clock::utc(loss.end));
+    let deleted = keep.map(|keep| set.delete_older(keep, loss)).transpose();
     let deleted =
         deleted.with_context(|| format!("{folder} was created, but deleting an older set failed"))?;
     let size = |name: &str| Some((name.to_owned(), set.folder.join(name).metadata().ok()?.len()));
@@ -114,7 +116,8 @@ pub fn finish(
         folder,
         has_configuration: set.has_configuration(),
         is_incremental,
-        last_whole_ms,
+        lacking_since_ms: loss_ms.as_ref().map(|loss| loss.end),
+        last_whole_ms: loss_ms.map(|loss| loss.start),
         linked_bytes,
         omitted,
         why_full,

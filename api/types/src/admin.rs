@@ -75,7 +75,10 @@ pub struct CreatedBackup<M = Value> {
     /// Whether the set continues an earlier one. Older nodes do not say.
     #[serde(default)]
     pub is_incremental: bool,
-    /// If the node may lack private values: when it last made a set that had them all, or 0. `keep` spares that set.
+    /// If the node may lack private values: when a backup first found that.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub lacking_since_ms: Option<u64>,
+    /// In that case, when it last made a set that had them all, or 0. `keep` spares that set, and those up to the loss.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub last_whole_ms: Option<u64>,
     /// The size of the files shared with an earlier set.

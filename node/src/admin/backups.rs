@@ -2,9 +2,10 @@
 
 use std::fs::File;
 use std::io::{Read as _, Seek as _, SeekFrom};
+use std::ops::Range;
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result};
 use api::{
@@ -34,6 +35,10 @@ const MIN_FREE_MIB: u64 = 256;
 /// A client fetches a set in transit at once. One that is still here after this time has been abandoned, and the next
 /// night's backup removes it.
 const ABANDONED_AFTER_MS: u64 = 20 * 3_600_000;
+/// A busy holder often lacks the values of the newest rows. So a backup waits this long for a moment when none is missing.
+const VALUES_PATIENCE: Duration = Duration::from_secs(5);
+/// Such a moment lasts only until the next block.
+const VALUES_POLL: Duration = Duration::from_millis(2);
 
 pub(crate) struct LiveBackups {
     home: Home,
@@ -79,13 +84,20 @@ impl LiveBackups {
     fn note_success(&self) {
         let time_ms = clock::wall_ms();
         self.metrics.set_last_backup(time_ms);
-        self.note(LastBackup::Arrived, time_ms);
+        warn_unless_noted(LastBackup::Arrived.write(&self.home, time_ms));
     }
 
-    fn note(&self, which: LastBackup, time_ms: u64) {
-        if let Err(error) = which.write(&self.home, time_ms) {
-            tracing::warn!(error = %format_args!("{error:#}"), "cannot note the time of the backup");
+    /// Tells later backups, also those of the stopped node, which sets their rotation must spare.
+    fn note_values(&self, request: &BackupRequest, time_ms: u64, loss_ms: Option<&Range<u64>>) -> Result<()> {
+        if let Some(loss_ms) = loss_ms {
+            return LastBackup::Lacking.write(&self.home, loss_ms.end);
         }
+        if self.holder.is_none() {
+            LastBackup::Whole.forget(&self.home)?;
+        } else if !request.no_private {
+            LastBackup::Whole.write(&self.home, time_ms)?;
+        }
+        LastBackup::Lacking.forget(&self.home)
     }
 
     fn folder(&self, name: &SafeName) -> PathBuf {
@@ -96,15 +108,13 @@ impl LiveBackups {
         &self,
         request: &BackupRequest,
         options: BackupOptions,
+        gap: Option<String>,
         progress: &mut OnProgress<'_>,
     ) -> Result<CreatedBackup> {
         let folder = self.folder(&request.name);
         let abandoned = clock::utc(clock::wall_ms().saturating_sub(ABANDONED_AFTER_MS));
         // A continuation with the name of the new set is from the attempt that is now repeated.
         delete_in_transit(&self.home, |set| set.folder == folder || set.manifest.time < abandoned);
-        let holder = self.holder.as_deref().filter(|_| !request.no_private);
-        // Values that arrive while the set is written may be too late for it.
-        let gap = holder.and_then(private_gap);
         let private = (!request.no_private).then(|| self.private.backing_up());
         let time_ms = clock::wall_ms();
         let time = clock::utc(time_ms);
@@ -119,17 +129,10 @@ impl LiveBackups {
             .iter()
             .for_each(|file| tracing::warn!(?file, "the backup set lacks a file that is not the node's"));
         omitted.iter().for_each(|what| tracing::warn!(?what, "the backup set lacks configuration"));
-        let mut last_whole_ms = LastBackup::to_spare(&self.home);
-        if holder.is_some() {
-            self.note(LastBackup::Private, time_ms);
-            if gap.is_none() {
-                self.note(LastBackup::Whole, time_ms);
-            }
-            // This must also hold if the notes cannot be written.
-            last_whole_ms = gap.is_some().then(|| LastBackup::Whole.read(&self.home).unwrap_or(0));
-        }
-        omitted.extend(gap);
-        backup::finish(created, why_full, request.keep, Gaps { skipped, omitted, last_whole_ms })
+        let loss_ms = gap.is_some().then(|| LastBackup::loss_ms(&self.home, time_ms));
+        warn_unless_noted(self.note_values(request, time_ms, loss_ms.as_ref()));
+        omitted.extend(gap.filter(|_| !request.no_private));
+        backup::finish(created, why_full, request.keep, Gaps { skipped, omitted, loss_ms })
     }
 
     /// Also returns why the set is a full one, if the options ask for an incremental one.
@@ -173,8 +176,14 @@ impl LiveBackups {
 }
 
 /// The private values that a set would lack now, in words that follow "the set lacks".
-fn private_gap(holder: &Holder) -> Option<String> {
-    match holder.missing_rows() {
+fn private_gap(holder: &Holder, is_cancelled: impl Fn() -> bool) -> Option<String> {
+    let began = Instant::now();
+    let mut missing = holder.missing_rows();
+    while missing != Some(0) && began.elapsed() < VALUES_PATIENCE && !is_cancelled() {
+        std::thread::sleep(VALUES_POLL);
+        missing = holder.missing_rows();
+    }
+    match missing {
         Some(0) => None,
         Some(rows) => Some(format!(
             "private values that the node lacks, too; keep the older sets. Rows concerned: {rows}"
@@ -184,6 +193,12 @@ fn private_gap(holder: &Holder) -> Option<String> {
              older sets"
                 .to_owned(),
         ),
+    }
+}
+
+fn warn_unless_noted(noted: Result<()>) {
+    if let Err(error) = noted {
+        tracing::warn!(error = %format_args!("{error:#}"), "cannot note the time of the backup");
     }
 }
 
@@ -209,7 +224,10 @@ impl BackupStore for LiveBackups {
         is_cancelled: &(dyn Fn() -> bool + Sync),
     ) -> Result<CreatedBackup, AdminError> {
         let _changing = self.lock()?;
-        let write = || self.write(request, options, &mut |progress| self.report(progress, is_cancelled()));
+        // This comes first, because values that arrive while the set is written may be too late for it.
+        let gap = self.holder.as_deref().and_then(|holder| private_gap(holder, is_cancelled));
+        let write =
+            || self.write(request, options, gap, &mut |progress| self.report(progress, is_cancelled()));
         let created = thread::at_low_priority("backup", write).flatten().map_err(admin_error);
         *self.progress.lock() = None;
         match &created {

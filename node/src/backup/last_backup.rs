@@ -1,8 +1,10 @@
 //! When a node made its last backup sets. Sets often leave the machine, so only these files tell.
 
+use std::ops::Range;
 use std::path::PathBuf;
 
 use anyhow::Result;
+use ledger::durable::unless_missing;
 
 use super::configuration::check_writer;
 use crate::home::Home;
@@ -14,8 +16,8 @@ pub enum LastBackup {
     Arrived,
     /// The last set that had all private values.
     Whole,
-    /// The last set that was to have all private values, whether or not it had.
-    Private,
+    /// The first set after that at which the node may have lacked some.
+    Lacking,
 }
 
 impl LastBackup {
@@ -23,7 +25,7 @@ impl LastBackup {
         home.keys().join(match self {
             Self::Arrived => "last-backup",
             Self::Whole => "last-whole-backup",
-            Self::Private => "last-private-backup",
+            Self::Lacking => "lacking-since-backup",
         })
     }
 
@@ -32,11 +34,13 @@ impl LastBackup {
         read_text_file(&self.file(home)).ok()?.trim().parse().ok()
     }
 
-    /// The time of the last whole set, or 0, if a later one may lack private values. Rotation spares that set.
-    pub fn to_spare(home: &Home) -> Option<u64> {
-        let whole_ms = Self::Whole.read(home).unwrap_or(0);
-        // Which time is greater says nothing, because a clock may have been wrong.
-        (Self::Private.read(home)? != whole_ms).then_some(whole_ms)
+    /// The period in which a node that lacks private values at `now_ms` has lost them.
+    pub fn loss_ms(home: &Home, now_ms: u64) -> Range<u64> {
+        Self::Whole.read(home).unwrap_or(0)..Self::Lacking.read(home).unwrap_or(now_ms)
+    }
+
+    pub(crate) fn forget(self, home: &Home) -> Result<()> {
+        Ok(unless_missing(std::fs::remove_file(self.file(home)))?)
     }
 
     pub fn write(self, home: &Home, time_ms: u64) -> Result<()> {

@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 use std::fs;
 use std::io::ErrorKind;
 use std::num::NonZeroUsize;
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 use super::error::SetError;
@@ -99,12 +100,12 @@ impl StoredSet {
     /// including this one. Returns the deleted folders. Incomplete sets are not counted. Sets with more blocks than
     /// this one are never deleted, because they may contain blocks that the node has lost.
     ///
-    /// If the node may lack private values, `last_whole` is the time of its last set that had them all. Of the sets with
-    /// private values, the newest up to that time stays, too, or else the oldest.
+    /// If the node may have lost private values, `loss` has the times between which that happened. The sets that may
+    /// have those values stay, too: the last one before that period, and all within it.
     pub fn delete_older(
         &self,
         keep: NonZeroUsize,
-        last_whole: Option<&str>,
+        loss: Option<Range<String>>,
     ) -> Result<Vec<PathBuf>, SetError> {
         let mut others = Self::beside(&self.folder)?;
         others.retain(|set| {
@@ -112,13 +113,7 @@ impl StoredSet {
                 && set.manifest.height <= self.manifest.height
                 && set.manifest.names().all(|name| set.folder.join(name).is_file())
         });
-        let whole = |time: &str| {
-            let mut with_values = others.iter().filter(|set| set.manifest.private.is_some());
-            // Of several within one second, this is the first.
-            let earlier = with_values.clone().filter(|set| *set.manifest.time <= *time);
-            earlier.max_by_key(|set| &set.manifest.time).or(with_values.next_back())
-        };
-        let spared = last_whole.and_then(whole).map(|set| set.folder.clone());
+        let spared = loss.map(|loss| from_before(&loss, &others)).unwrap_or_default();
         // The time only breaks ties, because a clock may have been wrong.
         others.sort_by_key(|set| Reverse(set.manifest.height));
         let delete = |set: Self| {
@@ -126,6 +121,16 @@ impl StoredSet {
             set.delete().map(|()| folder)
         };
         let excess = others.into_iter().skip(keep.get() - 1).rev();
-        excess.filter(|set| spared.as_ref() != Some(&set.folder)).map(delete).collect()
+        excess.filter(|set| !spared.contains(&set.folder)).map(delete).collect()
     }
+}
+
+/// The folders of the sets that may have private values which were lost in this period. `sets` are newest first.
+fn from_before(loss: &Range<String>, sets: &[StoredSet]) -> Vec<PathBuf> {
+    let with_values = || sets.iter().filter(|set| set.manifest.private.is_some());
+    // Of several within one second, this is the first.
+    let whole =
+        with_values().filter(|set| set.manifest.time <= loss.start).max_by_key(|set| &set.manifest.time);
+    let within = with_values().filter(|set| loss.contains(&set.manifest.time));
+    within.chain(whole).map(|set| set.folder.clone()).collect()
 }

@@ -39,13 +39,13 @@ fn every_rotation_spares_the_only_set_with_a_lost_value() {
     back_up(&members, "whole");
     members.network.stop(0);
     members.at(0).ok(&format!("rm $DGT_HOME/data/{STORE}"));
+    assert_says(&back_up(&members, "storeless --keep 1"), "the set lacks private values");
+    assert_eq!(sets(&members), ["storeless", "whole"]);
     members.network.start_all();
-    for set in ["at-once", "public --no-private"] {
-        back_up(&members, &format!("{set} --keep 1"));
-    }
+    back_up(&members, "public --no-private --keep 1");
     assert_eq!(sets(&members), ["public", "whole"]);
     members.network.stop(0);
-    back_up(&members, "stopped --keep 1");
+    assert_says(&back_up(&members, "stopped --keep 1"), "the set lacks private values");
     assert_eq!(sets(&members), ["stopped", "whole"]);
 
     members.network.start_all();
@@ -57,6 +57,26 @@ fn every_rotation_spares_the_only_set_with_a_lost_value() {
     members.network.stop(0);
     back_up(&members, "last --keep 1");
     assert_eq!(sets(&members), ["last"]);
+}
+
+#[test]
+fn sets_that_nobody_has_counted_outlast_a_loss() {
+    let mut members = Members::with_deals(1, "");
+    members.put("D-1", MARKER);
+    members.network.stop(0);
+    back_up(&members, "before-1");
+    back_up(&members, "before-2");
+    members.at(0).ok(&format!("rm $DGT_HOME/data/{STORE}"));
+    let token = members.at(0).ok("dgt operator add cron --role backup --home $DGT_HOME");
+    members.at(0).ok("mkdir sets; mv $DGT_HOME/backup/* sets");
+    members.network.start_all();
+    for set in ["after-1", "after-2"] {
+        let (token, url) = (token.trim(), members.admin_url(0));
+        members
+            .at(0)
+            .ok(&format!("DGT_TOKEN={token} dgt backup create {set} --url {url} --fetch sets --keep 1"));
+    }
+    assert_eq!(members.at(0).ok("cd sets; ls -d */"), "after-2/\nbefore-1/\nbefore-2/\n");
 }
 
 #[test]

@@ -138,7 +138,7 @@ impl Create {
 
     fn of_stopped_node(&self) -> Result<CreatedBackup> {
         let home = home_around(&self.place.data()?);
-        let Sealed { bytes, omitted } = home.as_ref().map(Sealed::of).unwrap_or_default();
+        let Sealed { bytes, mut omitted } = home.as_ref().map(Sealed::of).unwrap_or_default();
         let created = with_progress(|progress| self.of_stopped(bytes.as_deref(), progress));
         let (created, why_full) = created.map_err(|error| with_advice(error, home.as_ref()))?;
         // The node has proved to be stopped, so nobody is fetching from it.
@@ -148,8 +148,15 @@ impl Create {
             eprintln!("warning: cannot delete what an interrupted backup has left: {error}");
         }
         let skipped = unknown_files(&self.place.data()?).context("listing the data folder")?;
-        let last_whole_ms = home.as_ref().and_then(LastBackup::to_spare);
-        backup::finish(created, why_full, self.keep, backup::Gaps { skipped, omitted, last_whole_ms })
+        let loss_ms = home.filter(may_lack_values).map(|home| LastBackup::loss_ms(&home, clock::wall_ms()));
+        if loss_ms.is_some() && !self.no_private {
+            omitted.push(
+                "private values, since the node lacked some at its last backup or has lost its private store; keep the \
+                 older sets"
+                    .to_owned(),
+            );
+        }
+        backup::finish(created, why_full, self.keep, backup::Gaps { skipped, omitted, loss_ms })
     }
 
     /// Tells a stopped node of its backup. Its folder may be read-only, which is no fault of the set.
@@ -258,6 +265,13 @@ impl Create {
         }
         backup::create_incremental(new, base, &open_with(&options)?, &genesis.lineage, progress)
     }
+}
+
+/// A stopped node counts no private values, so this goes by what its earlier backups have noted.
+fn may_lack_values(home: &Home) -> bool {
+    let has_lost_store =
+        LastBackup::Whole.read(home).is_some() && !PrivateFile::in_folder(&home.data()).exists();
+    has_lost_store || LastBackup::Lacking.read(home).is_some()
 }
 
 /// Whether a path is written as rclone and scp write a remote one, such as `vault:sets`, or stands for a stream.

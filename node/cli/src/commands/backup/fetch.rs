@@ -80,8 +80,9 @@ impl Fetch<'_> {
         let fetched = with_progress(|progress| self.receive(draft, &created, &name, progress));
         remote::release(self.client, &name, fetched.is_ok() && !no_private);
         let fetched = fetched.with_context(|| format!("fetching the set {name}"))?;
-        let CreatedBackup { why_full, skipped, omitted, last_whole_ms, .. } = created;
-        backup::finish(fetched, why_full, keep, backup::Gaps { skipped, omitted, last_whole_ms })
+        let CreatedBackup { why_full, skipped, omitted, last_whole_ms, lacking_since_ms, .. } = created;
+        let loss_ms = last_whole_ms.zip(lacking_since_ms).map(|(start, end)| start..end);
+        backup::finish(fetched, why_full, keep, backup::Gaps { skipped, omitted, loss_ms })
     }
 
     fn empty_draft(&self) -> Result<Draft> {
