@@ -79,6 +79,7 @@ pub(crate) use self::holder::Holder;
 use self::keeper::{Keeper, PurgeAnswer};
 pub(crate) use self::search::PATIENCE;
 pub use self::verify::{member_in_set, verify};
+use crate::backup::last_backup::LastBackup;
 use crate::clock::wall_ms;
 use crate::config::Settings;
 use crate::home::Home;
@@ -116,6 +117,7 @@ impl PrivateService {
         if settings.private_member.is_none() && !file.exists() {
             return Ok(None);
         }
+        LastBackup::note_loss(home, wall_ms());
         let (net_key, links) = validator.unzip();
         let holder = Arc::new(Holder {
             file,

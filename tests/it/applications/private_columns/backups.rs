@@ -42,6 +42,11 @@ fn every_rotation_spares_the_only_set_with_a_lost_value() {
     assert_says(&back_up(&members, "storeless --keep 1"), "the set lacks private values");
     assert_eq!(sets(&members), ["storeless", "whole"]);
     members.network.start_all();
+    members.wait_counts(0, [0, 1, 0]);
+    members.network.stop(0);
+    back_up(&members, "new-store --keep 1");
+    assert_eq!(sets(&members), ["new-store", "whole"]);
+    members.network.start_all();
     back_up(&members, "public --no-private --keep 1");
     assert_eq!(sets(&members), ["public", "whole"]);
     members.network.stop(0);

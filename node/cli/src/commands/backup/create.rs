@@ -148,7 +148,7 @@ impl Create {
             eprintln!("warning: cannot delete what an interrupted backup has left: {error}");
         }
         let skipped = unknown_files(&self.place.data()?).context("listing the data folder")?;
-        let loss_ms = home.filter(may_lack_values).map(|home| LastBackup::loss_ms(&home, clock::wall_ms()));
+        let loss_ms = home.and_then(|home| LastBackup::known_loss_ms(&home, clock::wall_ms()));
         if loss_ms.is_some() && !self.no_private {
             omitted.push(
                 "private values, since the node lacked some at its last backup or has lost its private store; keep the \
@@ -265,13 +265,6 @@ impl Create {
         }
         backup::create_incremental(new, base, &open_with(&options)?, &genesis.lineage, progress)
     }
-}
-
-/// A stopped node counts no private values, so this goes by what its earlier backups have noted.
-fn may_lack_values(home: &Home) -> bool {
-    let has_lost_store =
-        LastBackup::Whole.read(home).is_some() && !PrivateFile::in_folder(&home.data()).exists();
-    has_lost_store || LastBackup::Lacking.read(home).is_some()
 }
 
 /// Whether a path is written as rclone and scp write a remote one, such as `vault:sets`, or stands for a stream.
