@@ -7,17 +7,19 @@ use anyhow::Result;
 use ledger::durable::unless_missing;
 use ledger::private::PrivateFile;
 
-use super::configuration::check_writer;
 use crate::home::Home;
 use crate::text_file::{read_text_file, write_whole};
+
+/// The time in a set's manifest has whole seconds.
+const SET_TIME_STEP_MS: u64 = 1_000;
 
 #[derive(Clone, Copy, Debug)]
 pub enum LastBackup {
     /// The last set that reached its destination.
     Arrived,
-    /// The last set that had all private values.
+    /// The last set that had all private values, or 0 if the node has a store but has counted for no set yet.
     Whole,
-    /// The first set or start after that at which the node may have lacked some.
+    /// The first set after that at which the node may have lacked some, or the last time that its store was gone.
     Lacking,
 }
 
@@ -42,17 +44,20 @@ impl LastBackup {
 
     /// The same for a stopped node, which counts no values. It goes by these files, and by whether its store is gone.
     pub fn known_loss_ms(home: &Home, now_ms: u64) -> Option<Range<u64>> {
-        let has_lost_store =
-            Self::Whole.read(home).is_some() && !PrivateFile::in_folder(&home.data()).exists();
-        (has_lost_store || Self::Lacking.read(home).is_some()).then(|| Self::loss_ms(home, now_ms))
+        let (whole, lacking) = (Self::Whole.read(home), Self::Lacking.read(home));
+        let has_lost_store = whole.or(lacking).is_some() && !has_store(home);
+        // Even a store that lacked some values had others, which any set up to now may hold.
+        let end = if has_lost_store { now_ms + SET_TIME_STEP_MS } else { lacking? };
+        Some(whole.unwrap_or(0)..end)
     }
 
-    /// A starting node calls this before it creates a new private store, which would hide the loss of the old one.
-    pub(crate) fn note_loss(home: &Home, now_ms: u64) {
-        if let Some(loss_ms) = Self::known_loss_ms(home, now_ms)
-            && let Err(error) = Self::Lacking.write(home, loss_ms.end)
-        {
-            tracing::warn!(error = %format_args!("{error:#}"), "cannot note that private values may be lost");
+    /// Notes that the node has a private store, or has lost it. A start does this before it creates a new store, which
+    /// would hide the loss.
+    pub fn note_store(home: &Home, now_ms: u64) -> Result<()> {
+        match Self::known_loss_ms(home, now_ms) {
+            Some(loss_ms) if !has_store(home) => Self::Lacking.write(home, loss_ms.end),
+            None if has_store(home) && Self::Whole.read(home).is_none() => Self::Whole.write(home, 0),
+            _ => Ok(()),
         }
     }
 
@@ -61,7 +66,10 @@ impl LastBackup {
     }
 
     pub fn write(self, home: &Home, time_ms: u64) -> Result<()> {
-        check_writer(home)?;
         write_whole(&self.file(home), &format!("{time_ms}\n"))
     }
+}
+
+fn has_store(home: &Home) -> bool {
+    PrivateFile::in_folder(&home.data()).exists()
 }

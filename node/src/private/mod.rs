@@ -117,7 +117,9 @@ impl PrivateService {
         if settings.private_member.is_none() && !file.exists() {
             return Ok(None);
         }
-        LastBackup::note_loss(home, wall_ms());
+        if let Err(error) = LastBackup::note_store(home, wall_ms()) {
+            tracing::warn!(error = %format_args!("{error:#}"), "cannot note the private store for backups");
+        }
         let (net_key, links) = validator.unzip();
         let holder = Arc::new(Holder {
             file,

@@ -2,7 +2,7 @@
 
 use tests::node::names;
 use tests::user::assert_says;
-use tests::wait::{until, wait};
+use tests::wait::{now_ms, until, wait};
 
 use super::common::{MARKER, Members, PURGE, STORE, marked_files};
 
@@ -43,7 +43,10 @@ fn every_rotation_spares_the_only_set_with_a_lost_value() {
     assert_eq!(sets(&members), ["storeless", "whole"]);
     members.network.start_all();
     members.wait_counts(0, [0, 1, 0]);
+    let started = now_ms() / 1_000;
     members.network.stop(0);
+    // A set from the second of that start could be from before it, and would be spared.
+    until("the next second has begun", now_ms, |now| now / 1_000 > started);
     back_up(&members, "new-store --keep 1");
     assert_eq!(sets(&members), ["new-store", "whole"]);
     members.network.start_all();
@@ -82,6 +85,39 @@ fn sets_that_nobody_has_counted_outlast_a_loss() {
             .ok(&format!("DGT_TOKEN={token} dgt backup create {set} --url {url} --fetch sets --keep 1"));
     }
     assert_eq!(members.at(0).ok("cd sets; ls -d */"), "after-2/\nbefore-1/\nbefore-2/\n");
+}
+
+#[test]
+fn a_node_that_is_only_backed_up_while_stopped_notices_a_lost_store() {
+    let mut members = Members::with_deals(1, "");
+    members.put("D-1", MARKER);
+    members.network.stop(0);
+    back_up(&members, "before");
+    members.at(0).ok(&format!("rm $DGT_HOME/data/{STORE}"));
+    let warnings = back_up(&members, "after --keep 1");
+    assert_eq!(sets(&members), ["after", "before"]);
+    assert_says(&warnings, "the set lacks private values");
+}
+
+#[test]
+fn a_value_that_is_missing_for_good_does_not_hide_a_later_loss() {
+    let mut members = Members::with_deals(1, "");
+    let lose_store = |members: &mut Members, missing| {
+        members.network.stop(0);
+        members.at(0).ok(&format!("rm $DGT_HOME/data/{STORE}"));
+        members.network.start_all();
+        members.wait_counts(0, [0, missing, 0]);
+    };
+    members.put("D-1", MARKER);
+    members.wait_counts(0, [1, 0, 0]);
+    back_up(&members, "first-value");
+    lose_store(&mut members, 1);
+    members.put("D-2", "another");
+    members.wait_counts(0, [1, 1, 0]);
+    back_up(&members, "second-value --keep 1");
+    lose_store(&mut members, 2);
+    back_up(&members, "no-value --keep 1");
+    assert_eq!(sets(&members), ["first-value", "no-value", "second-value"]);
 }
 
 #[test]

@@ -2,6 +2,7 @@
 
 use tests::admin::Administered;
 use tests::node::Home;
+use tests::tools;
 use tests::user::{assert_says, assert_says_all};
 use tests::wait::{now_ms, until};
 
@@ -38,6 +39,19 @@ fn the_time_of_the_last_backup_outlasts_its_set_and_a_restart() {
     assert_says(&user.run("dgt doctor").stdout, "warning  backup   the last set is of");
     user.ok("dgt backup create cold");
     assert_says(&user.run("dgt doctor").stdout, "ok       backup");
+}
+
+#[test]
+#[ignore = "needs root"]
+fn in_another_users_folder_root_notes_a_backup_only_as_its_node() {
+    tools::require_root();
+    let home = Home::new();
+    home.start().stop();
+    let (user, noted) = (home.user().with("DGT_HOME", home.path()), home.path().join("keys/last-backup"));
+    user.ok("chown -R 12345:12345 $DGT_HOME && dgt backup create cold");
+    assert!(!noted.exists());
+    home.start().operator().ok("dgt backup create $DGT_HOME/backup/running");
+    assert!(noted.exists());
 }
 
 #[test]

@@ -22,7 +22,7 @@ use crate::admin_client::{AdminClient, OptionalAdmin};
 use crate::ask::doubt;
 use crate::output::printable;
 use crate::place::{Place, read_network};
-use dgt::backup::configuration::Sealed;
+use dgt::backup::configuration::{Sealed, check_writer};
 use dgt::backup::last_backup::LastBackup;
 use dgt::home::Home;
 use dgt::{backup, clock};
@@ -152,7 +152,7 @@ impl Create {
         if loss_ms.is_some() && !self.no_private {
             omitted.push(
                 "private values, since the node lacked some at its last backup or has lost its private store; keep the \
-                 older sets"
+                 older sets until a backup of the running node gives no such warning"
                     .to_owned(),
             );
         }
@@ -161,10 +161,12 @@ impl Create {
 
     /// Tells a stopped node of its backup. Its folder may be read-only, which is no fault of the set.
     fn note_success(&self) {
-        if !self.no_private
-            && let Some(home) = self.place.data().ok().and_then(|data| home_around(&data))
-        {
-            let _ = LastBackup::Arrived.write(&home, clock::wall_ms());
+        let home = self.place.data().ok().and_then(|data| home_around(&data));
+        let Some(home) = home.filter(|home| check_writer(home).is_ok()) else { return };
+        let now_ms = clock::wall_ms();
+        let _ = LastBackup::note_store(&home, now_ms);
+        if !self.no_private {
+            let _ = LastBackup::Arrived.write(&home, now_ms);
         }
     }
 
