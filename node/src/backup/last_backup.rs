@@ -19,7 +19,8 @@ pub enum LastBackup {
     Arrived,
     /// The last set that had all private values, or 0 if the node has a store but has counted for no set yet.
     Whole,
-    /// The first set after that at which the node may have lacked some, or the last time that its store was gone.
+    /// The first set after that at which the node may have lacked some, or the last time that its store was gone
+    /// or replaced.
     Lacking,
 }
 
@@ -59,6 +60,15 @@ impl LastBackup {
             None if has_store(home) && Self::Whole.read(home).is_none() => Self::Whole.write(home, 0),
             _ => Ok(()),
         }
+    }
+
+    /// Notes that a restore will replace or delete the node's private store. Any set up to now may have values that the
+    /// node then lacks, unless it never had a store.
+    pub fn note_replacement(home: &Home, now_ms: u64) -> Result<()> {
+        if has_store(home) || Self::known_loss_ms(home, now_ms).is_some() {
+            Self::Lacking.write(home, now_ms + SET_TIME_STEP_MS)?;
+        }
+        Ok(())
     }
 
     pub(crate) fn forget(self, home: &Home) -> Result<()> {

@@ -121,6 +121,47 @@ fn a_value_that_is_missing_for_good_does_not_hide_a_later_loss() {
 }
 
 #[test]
+fn the_restore_of_a_spared_set_costs_no_set_with_a_newer_value() {
+    let mut members = Members::with_deals(1, "");
+    members.put("D-1", MARKER);
+    members.wait_counts(0, [1, 0, 0]);
+    back_up(&members, "first-value");
+    members.network.stop(0);
+    members.at(0).ok(&format!("rm $DGT_HOME/data/{STORE}"));
+    members.network.start_all();
+    members.put("D-2", "another");
+    members.wait_counts(0, [1, 1, 0]);
+    // A set from the second of that start would be spared in any case.
+    let started = now_ms() / 1_000;
+    until("the next second has begun", now_ms, |now| now / 1_000 > started);
+    back_up(&members, "second-value --keep 1");
+    members.network.stop(0);
+    let set = "$DGT_HOME/backup/first-value --home $DGT_HOME";
+    members.at(0).ok(&format!("dgt backup restore {set} --no-ledger --private set"));
+    members.network.start_all();
+    members.wait_counts(0, [1, 1, 0]);
+    back_up(&members, "restored --keep 1");
+    assert_eq!(sets(&members), ["first-value", "restored", "second-value"]);
+}
+
+#[test]
+fn a_restore_does_not_hide_a_lost_store_from_a_stopped_node() {
+    let mut members = Members::with_deals(1, "");
+    members.put("D-1", MARKER);
+    members.network.stop(0);
+    back_up(&members, "first-value");
+    members.network.start_all();
+    members.put("D-2", "another");
+    members.network.stop(0);
+    back_up(&members, "both-values");
+    members.at(0).ok(&format!("rm $DGT_HOME/data/{STORE}"));
+    members.at(0).ok("dgt backup restore $DGT_HOME/backup/first-value --home $DGT_HOME --no-ledger");
+    let warnings = back_up(&members, "restored --keep 1");
+    assert_eq!(sets(&members), ["both-values", "first-value", "restored"]);
+    assert_says(&warnings, "the set lacks private values");
+}
+
+#[test]
 fn a_store_that_has_not_counted_its_rows_makes_no_whole_set() {
     let mut members = Members::with_deals(1, "");
     members.put("D-1", MARKER);

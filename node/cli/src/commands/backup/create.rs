@@ -151,8 +151,8 @@ impl Create {
         let loss_ms = home.and_then(|home| LastBackup::known_loss_ms(&home, clock::wall_ms()));
         if loss_ms.is_some() && !self.no_private {
             omitted.push(
-                "private values, since the node lacked some at its last backup or has lost its private store; keep the \
-                 older sets until a backup of the running node gives no such warning"
+                "private values, since the node lacked some at its last backup or has lost or replaced its private \
+                 store; keep the older sets until a backup of the running node gives no such warning"
                     .to_owned(),
             );
         }

@@ -119,7 +119,7 @@ impl Restore {
         // The configuration goes first: without it, a node would serve this ledger without its login.
         let placed = saved.as_ref().ok().zip(home).map(|(saved, home)| saved.restore(home)).transpose();
         let placed = placed.context("the ledger was not restored")?.unwrap_or_default();
-        private.apply(&staged, set.folder()).context("the ledger was not restored")?;
+        private.apply(&staged, set.folder(), home).context("the ledger was not restored")?;
         let manifest = if self.no_ledger { staged.manifest().clone() } else { staged.publish()? };
         // A ledger that stays has not had the rollbacks of a newer file.
         let is_new = |it: &&Network| it.origin != Origin::Folder && !(self.no_ledger && has_ledger(data));

@@ -11,7 +11,13 @@ use ledger_types::PublicKey;
 
 use crate::ask::confirm;
 use crate::commands::backup::report::with_progress;
+use crate::output::printable;
+use dgt::backup::configuration::check_writer;
+use dgt::backup::last_backup::LastBackup;
+use dgt::clock::wall_ms;
+use dgt::home::Home;
 use dgt::private::member_in_set;
+use dgt::reason::reason;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(super) enum PrivateStore {
@@ -65,7 +71,18 @@ impl PrivateChoice {
         Ok(Self { store, is_in_folder, is_in_set, maker, stranger })
     }
 
-    pub(super) fn apply(&self, staged: &Staged, set: &Path) -> Result<()> {
+    pub(super) fn apply(&self, staged: &Staged, set: &Path, home: Option<&Home>) -> Result<()> {
+        if self.store != PrivateStore::Node
+            && let Some(home) = home
+        {
+            let noted = check_writer(home).and_then(|()| LastBackup::note_replacement(home, wall_ms()));
+            if let Err(error) = noted {
+                eprintln!(
+                    "warning: --keep may delete sets with newer private values, so copy them elsewhere: {}",
+                    printable(&reason(&error))
+                );
+            }
+        }
         match self.store {
             PrivateStore::Node => {}
             PrivateStore::Set => with_progress(|progress| staged.load_private(set, progress))?,
