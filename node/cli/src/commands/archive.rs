@@ -8,8 +8,8 @@ use anyhow::{Result, anyhow, ensure};
 use clap::Args;
 use ledger_types::Epoch;
 
-use crate::block_0::execute_block_0;
-use crate::sources::{NetworkChoice, SourceTracker, check_copied};
+use crate::connection::sources::{NetworkChoice, SourceTracker, check_copied};
+use crate::local::block_0::execute_block_0;
 use dgt::runs::{self, ArchiveBase, ChainSource, RunReader, RunVerifier};
 
 /// The long-poll timeout: how long a request waits for a new block. A waiting request can delay the completion of an
@@ -41,7 +41,7 @@ impl Archive {
         let block_0 = execute_block_0(&genesis)?.id;
         let mut archive = runs::Archive::open(&self.folder, genesis.lineage.clone(), block_0)?;
         let first = Epoch::first(genesis.topology.clone(), block_0);
-        let credentials = crate::credentials::all();
+        let credentials = crate::connection::credentials::all();
         if archive.cursor().height == 0
             && let Some(base) = ArchiveBase::of(&self.from, &credentials, &genesis, &first)?
         {

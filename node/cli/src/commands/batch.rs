@@ -8,14 +8,14 @@ use anyhow::Result;
 use clap::{Args, Subcommand};
 use dgt_client::api;
 
-use crate::client::Connection;
-use crate::names;
+use crate::connection::client::Connection;
+use crate::connection::pages::{Window, path_of, read_list};
+use crate::output::readable::{annotate, part};
 use crate::output::{Cell, Column, DocumentStyle, List, ListStyle, Row, print_document};
-use crate::pages::{Window, path_of, read_list};
-use crate::readable::{annotate, part};
-use crate::short_ids::{Kind, whole_id};
-use crate::statuses::raw_statuses;
-use crate::submit;
+use crate::parties::names;
+use crate::reading::short_ids::{Kind, whole_id};
+use crate::reading::statuses::raw_statuses;
+use crate::writing::submit;
 
 const COLUMNS: &[Column] = &[
     Column { key: "batch_id", heading: "BATCH_ID" },

@@ -11,13 +11,13 @@ use txfamilies::BatchSigner as _;
 use txfamilies::bgt::{NAMESPACE, Payload, Verb, Wallets, address, decode_wallets};
 
 use crate::ask::tell;
-use crate::attempt::{Attempt, Run};
-use crate::client::Connection;
-use crate::history::HistoryOptions;
-use crate::in_flight;
+use crate::connection::client::Connection;
+use crate::connection::pages::{Window, read_values};
 use crate::output::{Cell, Column, DocumentFormat, List, ListStyle, Row, print_document, printable};
-use crate::pages::{Window, read_values};
-use crate::signing::Signing;
+use crate::reading::history::HistoryOptions;
+use crate::writing::attempt::{Attempt, Run};
+use crate::writing::in_flight;
+use crate::writing::signing::Signing;
 
 const COLUMNS: &[Column] = &[
     Column { key: "name", heading: "NAME" },
@@ -40,7 +40,7 @@ pub(super) enum Bgt {
         /// The wallet's name.
         name: String,
         #[command(flatten)]
-        block: crate::chosen_block::BlockFlag,
+        block: crate::reading::chosen_block::BlockFlag,
         #[command(flatten)]
         connection: Connection,
         /// Output format: a single line, or a document that also includes the owner.

@@ -8,12 +8,12 @@ use dgt_client::Client;
 use dgt_client::api::{self, CastVote};
 use serde_json::Value;
 
-use crate::client::{Connection, typed};
-use crate::names;
+use crate::connection::client::{Connection, typed};
+use crate::connection::pages::{Window, path_of, read_list};
+use crate::output::readable::{annotate, part};
 use crate::output::{Cell, Column, DocumentStyle, List, ListStyle, Row, print_document};
-use crate::pages::{Window, path_of, read_list};
-use crate::readable::{annotate, part};
-use crate::short_ids::{Kind, whole_id};
+use crate::parties::names;
+use crate::reading::short_ids::{Kind, whole_id};
 use dgt::clock::utc;
 
 const COLUMNS: &[Column] = &[

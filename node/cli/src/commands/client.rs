@@ -7,8 +7,8 @@ use anyhow::{Result, anyhow};
 use api::{AdminError, ClientRole, SafeName};
 use clap::{Args, Subcommand};
 
-use crate::local_node::existing_home;
-use crate::node_flags::settings_of;
+use crate::local::local_node::existing_home;
+use crate::local::node_flags::settings_of;
 use crate::output::{Cell, Column, List, ListStyle};
 use dgt::home::Home;
 use dgt::login::ClientFile;

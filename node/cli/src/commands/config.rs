@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Result, ensure};
 use clap::{Args, Subcommand};
 
-use crate::node_flags::{NodeFlags, environment};
+use crate::local::node_flags::{NodeFlags, environment};
 use crate::output::{Cell, Column, List, ListStyle};
 use dgt::backup::configuration::{self, MAX_BYTES};
 use dgt::config::{KEYS, ResolvedSettings, Settings, unknown_variables};

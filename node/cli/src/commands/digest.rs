@@ -10,8 +10,8 @@ use ledger::backup::{Advance, Digester, FileDigest, check_complete, has_settled_
 use ledger::private::PRIVATE_FILE;
 use ledger::store::{FileKind, FileLock, FileName};
 
-use crate::files::lock_to_read;
-use crate::progress::Progress;
+use crate::local::files::lock_to_read;
+use crate::output::progress::Progress;
 use dgt::home::Home;
 
 #[derive(Debug, Args)]

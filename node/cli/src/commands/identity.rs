@@ -18,16 +18,17 @@ use ledger_types::{Protocol, PublicKey, setting};
 use prost::Message;
 use txfamilies::identity::Payload;
 
-use crate::admin_key::AdminKey;
 use crate::ask::confirm;
-use crate::client::{Connection, UrlFlag};
+use crate::connection::client::{Connection, UrlFlag};
+use crate::connection::pages::{Window, read_values};
 use crate::families::Families;
-use crate::governance::read_setting;
-use crate::local_node::HomeFlag;
-use crate::member_ids::as_id;
+use crate::local::local_node::HomeFlag;
 use crate::output::{Cell, Column, List, ListStyle, Row};
-use crate::pages::{Window, read_values};
-use crate::{governance, names, submit, users};
+use crate::parties::admin_key::AdminKey;
+use crate::parties::member_ids::as_id;
+use crate::parties::{names, users};
+use crate::writing::governance::read_setting;
+use crate::writing::{governance, submit};
 
 const POLICY_COLUMNS: &[Column] = &[
     Column { key: "policy", heading: "POLICY" },

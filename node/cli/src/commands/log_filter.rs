@@ -6,7 +6,7 @@ use anyhow::Result;
 use clap::Args;
 use dgt_client::api;
 
-use crate::admin_client::AdminConnection;
+use crate::connection::admin_client::AdminConnection;
 use crate::output::printable;
 
 #[derive(Debug, Args)]

@@ -63,9 +63,12 @@ use self::verify_certificate::VerifyCertificate;
 use self::verify_proof::VerifyProof;
 use super::outcome::RefusalCode;
 use super::output::{DocumentFormat, Stdout};
-use super::own_node::OwnNode;
-use super::submit::NotCommitted;
-use super::{ask, files, help, in_flight, log, outcome};
+use crate::local::files;
+use crate::local::own_node::OwnNode;
+use crate::output::log;
+use crate::writing::in_flight;
+use crate::writing::submit::NotCommitted;
+use crate::{ask, help, outcome};
 use dgt::reason::reason;
 use dgt::sql_worker;
 
@@ -248,7 +251,7 @@ fn explained(error: &anyhow::Error) -> String {
     let mut reason = reason(error);
     let owner = OwnNode::noted().and_then(|own| own.home.ownership()?.explain(&reason));
     reason.extend(owner.map(|cause| format!("; {cause}")));
-    format!("{reason}{}{advice}", crate::client::certificate_hint(&reason))
+    format!("{reason}{}{advice}", crate::connection::client::certificate_hint(&reason))
 }
 
 fn program() -> clap::Command {
@@ -273,7 +276,7 @@ fn parse() -> Result<(Command, Option<DocumentFormat>), clap::Error> {
         let reason = format!("{url} is a URL, where a file or folder of this machine is expected{advice}\n");
         return Err(clap::Error::raw(clap::error::ErrorKind::ValueValidation, masked(&reason)));
     }
-    crate::credentials::note_home(&matches);
+    crate::connection::credentials::note_home(&matches);
     let format = outcome::flag::requested(&program, &matches);
     let Cli { command, strict } =
         Cli::from_arg_matches_mut(&mut matches).map_err(|error| error.format(&mut program))?;
@@ -321,7 +324,7 @@ fn execute(command: Command, out: &mut dyn Write) -> Result<()> {
     | Command::Join(_)
     | Command::Rotate(_) = command
     {
-        crate::freshness::examine_nodes();
+        crate::connection::freshness::examine_nodes();
     }
     match command {
         Command::Init(init) => init.run(out),

@@ -8,8 +8,8 @@ use api::{OperatorAccount, OperatorRole, OperatorStore as _, SafeName};
 use clap::{Args, Subcommand};
 use dgt_client::api::OperatorToken;
 
-use crate::admin_client::{AdminClient, OptionalAdmin};
-use crate::local_node::existing_home;
+use crate::connection::admin_client::{AdminClient, OptionalAdmin};
+use crate::local::local_node::existing_home;
 use crate::output::{Cell, Column, List, ListStyle, printable};
 use dgt::admin::OperatorFile;
 

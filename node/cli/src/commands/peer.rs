@@ -5,9 +5,9 @@ use std::io::Write;
 use anyhow::Result;
 use clap::{Args, Subcommand};
 
-use crate::client::Connection;
-use crate::node_status::{named_status, print_links};
+use crate::connection::client::Connection;
 use crate::output::{DocumentFormat, Format, ListStyle, print_document};
+use crate::reading::node_status::{named_status, print_links};
 
 #[derive(Debug, Args)]
 pub(super) struct Peer {

@@ -9,11 +9,11 @@ use dgt_client::api::{Data, HolderReport, Holdings, Purged};
 use serde_json::json;
 use txfamilies::container::Identifier;
 
-use crate::admin_client::AdminConnection;
 use crate::ask::tell;
-use crate::client::Connection;
-use crate::holders::{member_key, member_of};
+use crate::connection::admin_client::AdminConnection;
+use crate::connection::client::Connection;
 use crate::output::{Cell, Column, List, ListStyle, Row, printable};
+use crate::parties::holders::{member_key, member_of};
 
 const COLUMNS: &[Column] = &[
     Column { key: "member", heading: "MEMBER" },

@@ -12,11 +12,11 @@ use ledger::{Ledger, LedgerError, OpenOptions, Pruning, Reader};
 use ledger_types::setting;
 
 use crate::ask::{confirm_routine, tell};
-use crate::local_node::existing_home;
-use crate::node_flags::NodeFlags;
-use crate::place::read_network;
-use crate::progress::Progress;
-use crate::snapshots::KEEP_IDS;
+use crate::local::local_node::existing_home;
+use crate::local::node_flags::NodeFlags;
+use crate::local::place::read_network;
+use crate::local::snapshots::KEEP_IDS;
+use crate::output::progress::Progress;
 use dgt::clock::{utc, wall_ms};
 use dgt::ledger_options;
 use dgt::pruning::{check_archive, delete_old_finalizations};

@@ -10,10 +10,10 @@ use dgt_client::api::{Container, Position, ResultSet};
 use serde_json::{Value, json};
 use txfamilies::container::{Identifier, timestamp};
 
-use crate::admin_client::AdminConnection;
-use crate::client::Connection;
-use crate::holders::warn_of_unreadable;
+use crate::connection::admin_client::AdminConnection;
+use crate::connection::client::Connection;
 use crate::output::{Cell, Format, List, ListStyle, printable};
+use crate::parties::holders::warn_of_unreadable;
 use dgt::text_file::read_text;
 
 /// The maximum allowed value of the setting `query.request_bytes`.
@@ -43,7 +43,7 @@ pub(super) struct Query {
     #[arg(long, conflicts_with = "format")]
     with_position: bool,
     #[command(flatten)]
-    block: crate::chosen_block::BlockFlag,
+    block: crate::reading::chosen_block::BlockFlag,
     #[command(flatten)]
     connection: Connection,
     #[command(flatten)]

@@ -5,9 +5,9 @@ use std::io::Write;
 use anyhow::Result;
 use clap::{Args, Subcommand};
 
-use crate::client::Connection;
+use crate::connection::client::Connection;
 use crate::output::{DocumentStyle, print_document};
-use crate::short_ids::{Kind, whole_id};
+use crate::reading::short_ids::{Kind, whole_id};
 
 #[derive(Debug, Args)]
 pub(super) struct Receipt {

@@ -10,9 +10,9 @@ use ledger::backup::{Rollbacks, Undone};
 use ledger::private::PrivateFile;
 use ledger_types::{BlockId, Lineage, NetworkId, Topology};
 
-use crate::node_flags::NodeFlags;
-use crate::progress::Progress;
-use crate::void_votes::VoidVotes;
+use crate::local::node_flags::NodeFlags;
+use crate::local::void_votes::VoidVotes;
+use crate::output::progress::Progress;
 use dgt::home::Home;
 use dgt::home::names;
 use dgt::home::network_file::{read_network, write_whole};

@@ -10,9 +10,9 @@ use ledger_types::setting::{CHECKED, NAMESPACE, PROPOSALS};
 use prost::Message as _;
 use serde_json::{Map, Value, json};
 
-use crate::client::Connection;
+use crate::connection::client::Connection;
+use crate::connection::pages::{Window, read_raw_values};
 use crate::output::{Cell, Column, DocumentFormat, Format, List, ListStyle, print_document, printable};
-use crate::pages::{Window, read_raw_values};
 
 const COLUMNS: &[Column] =
     &[Column { key: "key", heading: "KEY" }, Column { key: "value", heading: "VALUE" }];
@@ -33,7 +33,7 @@ enum Command {
         #[arg(long, default_value = "", value_name = "PREFIX")]
         filter: String,
         #[command(flatten)]
-        block: crate::chosen_block::BlockFlag,
+        block: crate::reading::chosen_block::BlockFlag,
         #[command(flatten)]
         style: ListStyle,
     },

@@ -9,9 +9,9 @@ use genesis::Genesis;
 use ledger_types::BlockId;
 
 use crate::ask::confirm_routine;
+use crate::local::place::{next_start, read_network};
+use crate::local::snapshots::{KEEP_IDS, is_for_ledger, print_outcome, request, with_progress};
 use crate::output::shell_word;
-use crate::place::{next_start, read_network};
-use crate::snapshots::{KEEP_IDS, is_for_ledger, print_outcome, request, with_progress};
 use dgt::home::Home;
 use dgt::runs::ChainSource;
 use dgt::snapshot::{self, Target, finish_installed};

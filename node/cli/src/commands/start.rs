@@ -12,12 +12,12 @@ use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
 use signal_hook::iterator::Signals;
 
 use crate::ask::{confirm, tell};
-use crate::local_node::reached;
-use crate::log;
-use crate::node_flags::NodeFlags;
+use crate::connection::url_flag::url_flag;
+use crate::local::local_node::reached;
+use crate::local::node_flags::NodeFlags;
+use crate::local::process::{has_proc, own_program};
+use crate::output::log;
 use crate::output::shell_word;
-use crate::process::{has_proc, own_program};
-use crate::url_flag::url_flag;
 use dgt::home::Home;
 use dgt::home::identity::Beginning;
 use dgt::home::keys::KeyFiles;

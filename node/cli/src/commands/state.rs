@@ -9,14 +9,14 @@ use dgt_client::api::{Base64, ErrorKind, Pinned, StateValue};
 use serde_json::json;
 use txfamilies::describe;
 
-use crate::chosen_block::BlockFlag;
-use crate::client::Connection;
-use crate::history::HistoryOptions;
+use crate::connection::client::Connection;
+use crate::connection::pages::{Window, path_of, read_raw_values};
 use crate::output::DocumentFormat;
+use crate::output::readable::SUMMARY;
 use crate::output::{Cell, Column, Format, List, ListStyle, Row, print_document, python_bytes};
-use crate::pages::{Window, path_of, read_raw_values};
-use crate::readable::SUMMARY;
-use crate::short_ids::whole_address;
+use crate::reading::chosen_block::BlockFlag;
+use crate::reading::history::HistoryOptions;
+use crate::reading::short_ids::whole_address;
 
 const COLUMNS: &[Column] = &[
     Column { key: "address", heading: "ADDRESS" },

@@ -17,12 +17,12 @@ use ledger_types::identity::{
 use ledger_types::proto::families::policy::EntryType;
 use ledger_types::user::Group;
 
-use crate::client::Connection;
-use crate::local_node::Port;
-use crate::node_status::{
+use crate::connection::client::Connection;
+use crate::local::local_node::Port;
+use crate::output::{DocumentFormat, DocumentStyle, Format, print_document, printable};
+use crate::reading::node_status::{
     NamedStatus, named_status, network_state, print_links, print_processors, time_ahead,
 };
-use crate::output::{DocumentFormat, DocumentStyle, Format, print_document, printable};
 use dgt::home::Home;
 
 #[derive(Debug, Args)]
@@ -307,7 +307,7 @@ mod tests {
     use serde_json::{Value, json};
 
     use super::{NamedStatus, print_status};
-    use crate::client::typed;
+    use crate::connection::client::typed;
 
     fn printed(status: &Value) -> String {
         let mut out = Vec::new();

@@ -8,13 +8,13 @@ use clap::{Args, Subcommand};
 use dgt_client::api;
 use serde_json::Value;
 
-use crate::client::{Connection, typed};
-use crate::names;
+use crate::connection::client::{Connection, typed};
+use crate::connection::pages::{Window, path_of, read_list};
+use crate::output::readable::{SUMMARY, annotate, part};
 use crate::output::{Cell, Column, DocumentFormat, DocumentStyle, List, ListStyle, Row, print_document};
-use crate::pages::{Window, path_of, read_list};
+use crate::parties::names;
 use crate::proof::fetch_proof;
-use crate::readable::{SUMMARY, annotate, part};
-use crate::short_ids::{Kind, whole_id};
+use crate::reading::short_ids::{Kind, whole_id};
 
 const COLUMNS: &[Column] = &[
     Column { key: "transaction_id", heading: "TRANSACTION_ID" },

@@ -7,8 +7,8 @@ use anyhow::{Result, bail};
 use api::BodyCounts;
 use clap::Args;
 
-use crate::progress::Progress;
-use crate::verification::verify_files;
+use crate::local::verification::verify_files;
+use crate::output::progress::Progress;
 use dgt::home::Home;
 
 #[derive(Debug, Args)]

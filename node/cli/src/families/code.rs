@@ -10,7 +10,7 @@ use ledger_types::contract::{ContractModule as _, code_address};
 use ledger_types::hash::sha256;
 
 use super::needs::Needs;
-use crate::client::Connection;
+use crate::connection::client::Connection;
 
 pub(crate) struct Code {
     /// The SHA-256 of the whole module, which `dgt contract build` prints. `None` if there is no whole module.

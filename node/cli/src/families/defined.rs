@@ -10,8 +10,8 @@ use ledger_types::external::{self, ExternalFamily};
 use ledger_types::{AddressPrefix, Protocol, setting};
 use txfamilies::code;
 
-use crate::client::Connection;
-use crate::pages::{Window, read_values};
+use crate::connection::client::Connection;
+use crate::connection::pages::{Window, read_values};
 
 #[derive(Default)]
 pub(crate) struct Families {

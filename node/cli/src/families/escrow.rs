@@ -4,7 +4,7 @@ use anyhow::Result;
 use ledger_types::contract;
 use txfamilies::dec::{Account, AccountId, Coin, DecRecord, RecordKind, RecordName};
 
-use crate::client::Connection;
+use crate::connection::client::Connection;
 
 pub(super) fn limit_warnings(connection: &Connection, name: &str) -> Result<Vec<String>> {
     let Some(coin) = record::<Coin>(connection, &RecordName::Coin)? else { return Ok(Vec::new()) };

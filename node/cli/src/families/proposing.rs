@@ -6,7 +6,7 @@ use anyhow::Result;
 use ledger_types::contract::{self, ContractSetting};
 use ledger_types::external::{self, ExternalFamily};
 
-use crate::client::Connection;
+use crate::connection::client::Connection;
 use crate::output::{printable, shell_word};
 use crate::proposals::{Voting, open, set_up_tables};
 

@@ -14,7 +14,7 @@ use super::escrow::limit_warnings;
 use super::permitted::unpermitted;
 use super::rust_types::RustTypes;
 use super::tables::{abandoned, opening};
-use crate::client::Connection;
+use crate::connection::client::Connection;
 use crate::output::printable;
 
 /// A label and its text.

@@ -9,7 +9,7 @@ use txfamilies::container::{
 
 use super::code::Code;
 use super::defined::Families;
-use crate::client::Connection;
+use crate::connection::client::Connection;
 use crate::output::shell_word;
 
 /// What opening one table amounts to.

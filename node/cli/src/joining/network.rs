@@ -7,7 +7,7 @@ use dgt_client::proof::{Anchor, NetworkHistory};
 use genesis::NetworkFile;
 use ledger_types::{BlockId, NetworkId, Topology};
 
-use crate::client::Connection;
+use crate::connection::client::Connection;
 use dgt::runs::{Checkpoint, Cursor};
 
 pub(crate) struct ServedNetwork {

@@ -8,9 +8,9 @@ use dgt_client::proof::Anchor;
 use ledger_types::{Quorum, Topology, VoteKey};
 use txfamilies::topology::{ChangeStep, TopologyChange};
 
-use crate::claimed_history;
-use crate::client::Connection;
+use crate::connection::client::Connection;
 use crate::output::printable;
+use crate::reading::claimed_history;
 use dgt::config::parse_validator;
 use dgt::home::names;
 

@@ -9,9 +9,9 @@ use ledger_types::Topology;
 use ledger_types::codec::Decoder;
 use txfamilies::topology::{ChangeStep, TopologyChange};
 
-use crate::claimed_history;
-use crate::client::Connection;
+use crate::connection::client::Connection;
 use crate::output::printable;
+use crate::reading::claimed_history;
 
 /// Asks a node for its most recent proof that the named validator equivocated.
 pub(crate) fn fetch(connection: &Connection, name: &str) -> Result<String> {

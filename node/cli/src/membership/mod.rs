@@ -3,6 +3,7 @@
 
 pub(super) mod cautions;
 pub(super) mod evidence;
+pub(super) mod quorum;
 pub(super) mod signer;
 pub(super) mod words;
 
@@ -10,8 +11,8 @@ use anyhow::{Context as _, Result, ensure};
 use ledger_types::{Protocol, setting};
 use txfamilies::topology::{Membership, TopologyChange, endpoint_since};
 
-use super::client::Connection;
 use super::output::printable;
+use crate::connection::client::Connection;
 
 pub(super) fn read_membership(connection: &Connection) -> Result<Membership> {
     let value = connection.setting_value(setting::TOPOLOGY)?;

@@ -8,10 +8,10 @@ use ledger_types::topology::Validator;
 use txfamilies::topology::{Declaration, Membership};
 
 use super::read_changeable;
-use crate::client::Connection;
-use crate::governance;
+use crate::connection::client::Connection;
 use crate::output::printable;
-use crate::submit::{BatchRejected, commit};
+use crate::writing::governance;
+use crate::writing::submit::{BatchRejected, commit};
 use dgt::home::Home;
 use dgt::home::network_file::read_network;
 use dgt::home::signing_key::SigningKey;

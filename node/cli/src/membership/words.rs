@@ -7,8 +7,8 @@ use ledger_types::topology::Validator;
 use ledger_types::{Quorum, Topology, VoteKey};
 use txfamilies::topology::{ChangeStep, TopologyChange, newcomers};
 
+use crate::membership::quorum::{print_advice, rule_name, tolerance};
 use crate::output::printable;
-use crate::quorum::{print_advice, rule_name, tolerance};
 use dgt::clusters;
 
 /// A one-line summary of a change. It omits the validators' keys.

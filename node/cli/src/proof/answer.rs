@@ -9,7 +9,7 @@ use ledger_types::BlockId;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
-use crate::block_0::execute_block_0;
+use crate::local::block_0::execute_block_0;
 
 /// Verifies the `data` field of a certificate response.
 pub(crate) fn final_block(anchor: &mut Anchor, answer: &Value) -> Result<Final> {

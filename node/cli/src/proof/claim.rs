@@ -11,8 +11,8 @@ use txfamilies::describe;
 
 use super::answer::{proof, with_block_0};
 use super::source::RECEIPT;
-use crate::decodable::{has_tickets, is_decodable};
-use crate::readable::{OUTCOME, SUMMARY, add_outcome, execution_document, tally_of};
+use crate::connection::decodable::{has_tickets, is_decodable};
+use crate::output::readable::{OUTCOME, SUMMARY, add_outcome, execution_document, tally_of};
 use dgt::clock::utc;
 
 /// The field for scripts that says whether a command of the family dec was executed. It is null if that is not proven.

@@ -9,7 +9,7 @@ use dgt_client::proof::Anchor;
 use ledger_types::NetworkId;
 use serde_json::Value;
 
-use crate::client::typed;
+use crate::connection::client::typed;
 use dgt::home::Home;
 use dgt::home::network_file::read_network_text;
 use dgt::text_file::{read_text, read_text_file};

@@ -10,9 +10,9 @@ use serde_json::{Value, json};
 
 use super::claim::{proven_document, warn_unless_executed};
 use super::source::{NETWORK, RECEIPT};
-use crate::claimed_history;
-use crate::client::{Connection, typed};
-use crate::pages::path_of;
+use crate::connection::client::{Connection, typed};
+use crate::connection::pages::path_of;
+use crate::reading::claimed_history;
 use dgt::text_file::read_text_file;
 
 /// Fetches and verifies the proof of a transaction. `id` may also be the id of a batch with one transaction. The proof

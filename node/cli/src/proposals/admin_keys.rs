@@ -13,13 +13,13 @@ use ledger_types::{Protocol, PublicKey};
 use prost::Message as _;
 
 use super::voter::{Voters, split};
-use crate::belongings;
-use crate::client::Connection;
-use crate::governance::read_setting;
-use crate::names::Names;
+use crate::connection::client::Connection;
+use crate::connection::pages::{Window, read_list, read_values};
 use crate::output::printable;
-use crate::pages::{Window, read_list, read_values};
-use crate::users::{self, COUNTED};
+use crate::parties::belongings;
+use crate::parties::names::Names;
+use crate::parties::users::{self, COUNTED};
+use crate::writing::governance::read_setting;
 
 /// Of a member that leaves, so many keys that still have something are named.
 const NAMED: usize = 20;

@@ -12,13 +12,13 @@ use super::topology::{self, change_in};
 use super::voter::Voters;
 use super::{admin_keys, replacement, versions};
 use crate::ask::{confirm, tell};
-use crate::block_rate::BlockTimes;
-use crate::client::Connection;
-use crate::decodable::is_decodable_definition;
+use crate::connection::client::Connection;
+use crate::connection::decodable::is_decodable_definition;
 use crate::families::Review;
-use crate::kept_states::{CONSEQUENCE, KeptStates};
 use crate::output::printable;
-use crate::setting_slips::slip;
+use crate::proposals::setting_slips::slip;
+use crate::reading::block_rate::BlockTimes;
+use crate::reading::kept_states::{CONSEQUENCE, KeptStates};
 
 /// Before protocol 3, the number of open proposals from which the user is warned that they may stop governance.
 const CROWDED: usize = OPEN_PROPOSALS / 4 * 3;

@@ -10,9 +10,9 @@ use txfamilies::UnsignedTransaction;
 use txfamilies::settings::CLOSED_EVENT;
 
 use super::open::{self, OpenProposal};
-use crate::client::Connection;
-use crate::governance;
-use crate::submit::{commit, submit};
+use crate::connection::client::Connection;
+use crate::writing::governance;
+use crate::writing::submit::{commit, submit};
 use dgt::home::signing_key::SigningKey;
 
 pub(super) struct Decided {

@@ -10,10 +10,10 @@ use ledger_types::contract::{self, CALL_EVENT, ContractSetting};
 use txfamilies::UnsignedTransaction;
 use txfamilies::container::Identifier;
 
-use crate::client::{Connection, PATIENCE};
-use crate::governance;
+use crate::connection::client::{Connection, PATIENCE};
 use crate::output::printable;
-use crate::submit::commit;
+use crate::writing::governance;
+use crate::writing::submit::commit;
 
 /// Call it once a setting has this value. A failure is only a warning, since the vote stands.
 pub(crate) fn set_up_tables(

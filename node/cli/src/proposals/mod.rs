@@ -6,6 +6,7 @@ mod decided;
 mod first_call;
 pub(super) mod open;
 pub(super) mod replacement;
+pub(super) mod setting_slips;
 mod topology;
 mod versions;
 mod voter;

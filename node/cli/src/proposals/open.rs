@@ -9,9 +9,9 @@ use txfamilies::topology::TopologyChange;
 
 use super::topology::change_in;
 use super::voter::Voters;
-use crate::client::Connection;
-use crate::governance::read_setting;
+use crate::connection::client::Connection;
 use crate::output::shell_word;
+use crate::writing::governance::read_setting;
 
 pub(crate) struct OpenProposal(SettingCandidate);
 

@@ -6,10 +6,10 @@ use ledger_types::{Protocol, PublicKey, identity, setting};
 
 use super::voter::Voters;
 use crate::ask::tell;
-use crate::belongings;
-use crate::client::Connection;
-use crate::member_ids::admin_keys;
-use crate::names::Names;
+use crate::connection::client::Connection;
+use crate::parties::belongings;
+use crate::parties::member_ids::admin_keys;
+use crate::parties::names::Names;
 
 const CLAIMS: &str =
     "pending orders and claims: dgt dec approvals. `dgt dec account claim` gives an account other owners";

@@ -8,7 +8,7 @@ use ledger_types::setting;
 use txfamilies::topology::{ChangeStep, TopologyChange};
 
 use crate::ask::confirm;
-use crate::client::Connection;
+use crate::connection::client::Connection;
 use crate::membership::{cautions, check_addresses, evidence, read_changeable, read_membership, words};
 use crate::output::printable;
 

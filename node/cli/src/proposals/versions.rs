@@ -3,7 +3,7 @@
 use anyhow::Result;
 use ledger_types::{Protocol, Quorum, ValidatorId, setting};
 
-use crate::client::Connection;
+use crate::connection::client::Connection;
 use crate::membership::read_membership;
 use dgt::home::names;
 

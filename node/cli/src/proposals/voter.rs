@@ -4,8 +4,8 @@ use anyhow::Result;
 use ledger_types::{Protocol, setting};
 use txfamilies::settings::{authorized_keys, needs_a_majority, votes_to_replace};
 
-use crate::client::Connection;
-use crate::governance::read_setting;
+use crate::connection::client::Connection;
+use crate::writing::governance::read_setting;
 
 pub(crate) struct Voters {
     /// Public keys in hex.

@@ -17,13 +17,13 @@ use super::open::{self, OpenProposal, open_changes};
 use super::replacement;
 use super::topology::{self, change_in};
 use super::voter::Voters;
-use crate::admin_key::AdminKey;
-use crate::client::Connection;
-use crate::member_ids::id_of;
+use crate::connection::client::Connection;
 use crate::membership::words;
 use crate::outcome::{self, Outcome};
 use crate::output::printable;
-use crate::submit::BatchRejected;
+use crate::parties::admin_key::AdminKey;
+use crate::parties::member_ids::id_of;
+use crate::writing::submit::BatchRejected;
 use dgt::home::signing_key::SigningKey;
 
 #[derive(Debug, Args)]

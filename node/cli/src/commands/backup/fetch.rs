@@ -20,7 +20,7 @@ use ledger_types::Hash;
 
 use super::remote;
 use super::report::with_progress;
-use crate::admin_client::AdminClient;
+use crate::connection::admin_client::AdminClient;
 use dgt::reason::reason;
 use dgt::{backup, clock};
 

@@ -16,7 +16,7 @@ use anyhow::Result;
 use clap::Subcommand;
 use ledger::backup::{StoredSet, check_set};
 
-use crate::admin_client::OptionalAdmin;
+use crate::connection::admin_client::OptionalAdmin;
 use report::{print_configuration, print_manifest, with_progress};
 use unpack::Unpacked;
 

@@ -8,9 +8,9 @@ use std::time::Duration;
 use anyhow::{Result, anyhow};
 use api::{BackupOptions, BackupProgress, BackupRequest, CreatedBackup, SafeName};
 
-use crate::admin_client::AdminClient;
+use crate::connection::admin_client::AdminClient;
 use crate::output::printable;
-use crate::progress::Progress;
+use crate::output::progress::Progress;
 use dgt::reason::reason;
 
 const POLL: Duration = Duration::from_millis(250);

@@ -7,7 +7,7 @@ use ledger::backup::{Manifest, OnProgress};
 use ledger::private::PRIVATE_FILE;
 
 use crate::output::printable;
-use crate::progress::Progress;
+use crate::output::progress::Progress;
 
 /// Shows a progress bar while `work` runs.
 pub(super) fn with_progress<T>(work: impl FnOnce(&mut OnProgress<'_>) -> T) -> T {

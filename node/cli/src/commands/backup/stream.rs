@@ -13,7 +13,7 @@ use ledger::private::mode_of_copy;
 
 use super::remote;
 use super::report::with_progress;
-use crate::admin_client::AdminClient;
+use crate::connection::admin_client::AdminClient;
 use dgt::clock;
 
 const MANIFEST: &str = "manifest.json";

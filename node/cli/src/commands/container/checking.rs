@@ -11,8 +11,8 @@ use super::holding::SlipGuard;
 use super::omitted::{Omission, OmissionFlags};
 use super::rejects::RejectsFile;
 use crate::ask::{confirm, tell, unasked};
+use crate::output::progress::Progress;
 use crate::output::{printable, rows_text};
-use crate::progress::Progress;
 
 /// The maximum number of bad lines to report when the import fails.
 const EXPLAINED: u64 = 20;

@@ -10,8 +10,8 @@ use txfamilies::container::Definition;
 
 use super::writer::ContainerWriter;
 use crate::ask::tell;
-use crate::holders::confirmations;
 use crate::output::printable;
+use crate::parties::holders::confirmations;
 
 /// How long a write waits for all holders if no number was asked for.
 const PATIENCE: Duration = Duration::from_secs(5);

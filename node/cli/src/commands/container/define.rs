@@ -20,13 +20,13 @@ use super::erasure::{Erasure, age_in_words};
 use super::holding;
 use super::names::new_name;
 use super::writer::ContainerWriter;
-use crate::acting;
 use crate::ask::tell;
-use crate::client::Connection;
-use crate::member_ids::as_id;
+use crate::connection::client::Connection;
 use crate::output::printable;
-use crate::signing::Signing;
-use crate::{contract_keys, names};
+use crate::parties::acting;
+use crate::parties::member_ids::as_id;
+use crate::parties::{contract_keys, names};
+use crate::writing::signing::Signing;
 use dgt::home::keys::read_public;
 
 #[derive(Debug, Args)]

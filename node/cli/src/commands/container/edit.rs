@@ -23,8 +23,8 @@ use super::omitted::{Omission, OmissionFlags};
 use super::writer::{ContainerWriter, Needs, back_off};
 use crate::ask::{confirm, doubt, tell};
 use crate::outcome;
-use crate::signing::Signing;
-use crate::submit::NotCommitted;
+use crate::writing::signing::Signing;
+use crate::writing::submit::NotCommitted;
 
 pub(super) const VALUE_ONLY: &str = "give the key as its value only, without COLUMN=";
 

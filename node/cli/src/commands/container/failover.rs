@@ -7,9 +7,9 @@ use clap::Args;
 use dgt_client::api::NodeState;
 use dgt_client::{Client, Error};
 
-use crate::client::Connection;
-use crate::in_flight;
-use crate::signing::Signing;
+use crate::connection::client::Connection;
+use crate::writing::in_flight;
+use crate::writing::signing::Signing;
 
 // The options of commands that send many batches.
 #[derive(Debug, Args)]

@@ -13,11 +13,11 @@ use txfamilies::container::{Column, Definition, Identifier, Privacy, RowError, S
 
 use super::writer::ContainerWriter;
 use crate::ask::{confirm, tell, unasked};
-use crate::client::Connection;
-use crate::holders::{confirmations, member_key, record_of};
-use crate::member_ids::as_id;
-use crate::names;
+use crate::connection::client::Connection;
 use crate::output::printable;
+use crate::parties::holders::{confirmations, member_key, record_of};
+use crate::parties::member_ids::as_id;
+use crate::parties::names;
 
 const COMPARED_CONTAINERS: usize = 10_000;
 /// The gist of the key that `--create` adds to some files, and not to others.

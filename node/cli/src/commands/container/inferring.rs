@@ -8,7 +8,7 @@ use query::ColumnList;
 use txfamilies::container::{ColumnType, Identifier, TableSchema};
 
 use super::writer::ContainerWriter;
-use crate::client::Connection;
+use crate::connection::client::Connection;
 
 #[derive(Debug, Args)]
 #[command(next_help_heading = "A new container")]

@@ -14,8 +14,8 @@ use txfamilies::container::{Condition, Definition, Groups, Payload, Row, Verb};
 
 use super::checking::Guard;
 use super::writer::ContainerWriter;
-use crate::in_flight;
-use crate::submit::BatchRejected;
+use crate::writing::in_flight;
+use crate::writing::submit::BatchRejected;
 
 /// The maximum number of batches in flight. This is enough to fill three blocks, so that the network never waits for
 /// the client, and still leaves room in the pool for other clients.

@@ -11,14 +11,14 @@ use txfamilies::container::{BodyStatus, COMMITMENT, Identifier, STATUS_COLUMN};
 
 use super::edit::{VALUE_ONLY, names_column, no_row};
 use crate::ask::is_strict;
-use crate::chosen_block::BlockFlag;
-use crate::client::{Connection, typed};
-use crate::holders::warn_of_unreadable;
-use crate::names::{Names, in_column};
+use crate::connection::client::{Connection, typed};
+use crate::connection::pages::{End, Window, read_list};
 use crate::output::{
     Cell, Column, DocumentFormat, DocumentStyle, Format, List, ListStyle, Row, print_document, printable,
 };
-use crate::pages::{End, Window, read_list};
+use crate::parties::holders::warn_of_unreadable;
+use crate::parties::names::{Names, in_column};
+use crate::reading::chosen_block::BlockFlag;
 
 const CONTAINERS: &[Column] = &[
     Column { key: "name", heading: "NAME" },

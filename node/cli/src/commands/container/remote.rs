@@ -6,7 +6,7 @@ use dgt_client::api::{List, StateValue};
 use ledger_types::{Address, AddressPrefix, Hash};
 use txfamilies::container::{Definition, DefinitionSlot, Identifier, Row, StoredRow, row_version};
 
-use crate::client::Connection;
+use crate::connection::client::Connection;
 
 /// The largest number of values that a node returns per page, with its default settings.
 pub(super) const LARGEST_PAGE: usize = 1_000;

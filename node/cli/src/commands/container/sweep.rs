@@ -13,8 +13,8 @@ use super::failover::{BulkSigning, Failover};
 use super::pipeline::BatchPipeline;
 use super::writer::ContainerWriter;
 use super::{edit, remote};
+use crate::output::progress::Progress;
 use crate::output::rows_text;
-use crate::progress::Progress;
 use dgt::containers::sweepable;
 
 #[derive(Debug, Args)]

@@ -12,7 +12,7 @@ use super::holding::similar_container;
 use super::pipeline::BatchPipeline;
 use super::remote;
 use super::writer::ContainerWriter;
-use crate::users;
+use crate::parties::users;
 
 /// A container that the signing key may write to. It might not exist on the ledger yet.
 pub(super) struct ImportTarget {

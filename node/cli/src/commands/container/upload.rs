@@ -14,8 +14,8 @@ use super::checking::{CheckedRows, Guard, SkippedRows};
 use super::pipeline::BatchPipeline;
 use super::writer::{ContainerWriter, back_off};
 use crate::outcome;
+use crate::output::progress::Progress;
 use crate::output::rows_text;
-use crate::progress::Progress;
 
 /// Once a `Put` payload reaches this size, no more rows are added to it.
 const PUT_BYTES: usize = PAYLOAD_BYTES / 4;

@@ -14,10 +14,10 @@ use txfamilies::container::{ColumnType, Condition, Definition, Groups, Identifie
 
 use super::failover::Failover;
 use super::remote;
-use crate::acting::Signer;
-use crate::client::Connection;
-use crate::signing::Signing;
-use crate::submit;
+use crate::connection::client::Connection;
+use crate::parties::acting::Signer;
+use crate::writing::signing::Signing;
+use crate::writing::submit;
 
 /// How long a signed transaction stays valid. Before protocol 5, anyone can post a rejected one again until then.
 const VALID_MS: u64 = 3_600_000;

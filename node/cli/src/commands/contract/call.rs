@@ -19,15 +19,15 @@ use txfamilies::dec::ContractCall;
 use self::payment::{Payment, PaymentFlags};
 use super::outcome::Outcome;
 use super::payload::PayloadFlags;
-use crate::acting::Signer;
 use crate::ask::tell;
-use crate::attempt::Attempt;
-use crate::call_approval::Approver;
 use crate::families::{contract_named, require_protocol, unpermitted};
-use crate::governance::deadline_ms;
-use crate::in_flight;
 use crate::output::{DocumentFormat, DocumentStyle, printable};
-use crate::signing::Signing;
+use crate::parties::acting::Signer;
+use crate::writing::attempt::Attempt;
+use crate::writing::call_approval::Approver;
+use crate::writing::governance::deadline_ms;
+use crate::writing::in_flight;
+use crate::writing::signing::Signing;
 
 #[derive(Debug, Args)]
 #[command(override_usage = "dgt contract call [OPTIONS] <NAME> <JSON|--file <FILE>|--binary <FILE>>")]

@@ -17,10 +17,10 @@ use dgt_client::{Client, EventSubscription};
 
 use super::outcome;
 use crate::ask::tell;
-use crate::chosen_block::{self, Timeline as _};
-use crate::client::Connection;
-use crate::in_flight::warn_of_retry;
+use crate::connection::client::Connection;
 use crate::output::printable;
+use crate::reading::chosen_block::{self, Timeline as _};
+use crate::writing::in_flight::warn_of_retry;
 use dgt::clock::utc;
 use journal::{Journal, Start};
 

@@ -18,12 +18,12 @@ use anyhow::Result;
 use clap::{Args, Subcommand};
 
 use crate::ask::confirm;
-use crate::call_approval::Approver;
-use crate::client::{Connection, UrlFlag};
+use crate::connection::client::{Connection, UrlFlag};
 use crate::families::{Definition, Review, contract_named};
-use crate::local_node::HomeFlag;
+use crate::local::local_node::HomeFlag;
 use crate::output::{DocumentStyle, ListStyle};
 use crate::proposals::Voting;
+use crate::writing::call_approval::Approver;
 
 #[derive(Debug, Subcommand)]
 pub(super) enum Contracts {

@@ -7,10 +7,10 @@ use dgt_client::api::{Base64, Batch, BatchState, Event, Simulation};
 use ledger_types::contract::CALL_EVENT;
 use serde_json::{Value, json};
 
-use crate::client::Connection;
+use crate::connection::client::Connection;
+use crate::connection::pages::path_of;
 use crate::families::print_facts;
 use crate::output::{DocumentFormat, python_bytes};
-use crate::pages::path_of;
 
 pub(super) struct Outcome {
     /// The simulation or the receipt, as the node describes them.

@@ -9,7 +9,7 @@ use ledger_types::contract;
 use serde_json::json;
 
 use super::schema;
-use crate::client::Connection;
+use crate::connection::client::Connection;
 use crate::families::{Code, Families, blocked, contract_named, fields, print_facts, unpermitted};
 use crate::output::{Cell, Column, DocumentFormat, Format, List, Row, print_document, printable};
 

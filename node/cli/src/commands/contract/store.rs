@@ -11,10 +11,10 @@ use ledger_types::{Hash, identity, limits};
 use txfamilies::{UnsignedTransaction, code};
 
 use crate::ask::tell;
-use crate::client::{Connection, PATIENCE};
+use crate::connection::client::{Connection, PATIENCE};
 use crate::families::{Code, unpermitted};
-use crate::governance::{self, read_setting};
-use crate::submit::commit;
+use crate::writing::governance::{self, read_setting};
+use crate::writing::submit::commit;
 use dgt::home::signing_key::SigningKey;
 
 /// More than the headers and signatures of a part's batch.

@@ -12,7 +12,7 @@ use ledger_types::{AddressPrefix, Hash, TransactionId};
 use serde_json::json;
 use txfamilies::container::Opener;
 
-use crate::client::Connection;
+use crate::connection::client::Connection;
 use crate::families::{Families, Needs, slot_of};
 
 /// In place of a list, this empties it.

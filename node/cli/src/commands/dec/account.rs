@@ -14,9 +14,9 @@ use super::lookup::Lookup;
 use super::reports::{Listing, Source, Whose};
 use super::wallet::{AsKey, AsOwner, Wallet};
 use crate::ask::confirm;
-use crate::client::Connection;
+use crate::connection::client::Connection;
 use crate::output::{Cell, Column, DocumentStyle, Row, print_document};
-use crate::users;
+use crate::parties::users;
 
 const COLUMNS: &[Column] = &[
     Column { key: "account", heading: "ACCOUNT" },
@@ -54,7 +54,7 @@ pub(crate) enum Accounts {
         #[command(flatten)]
         whose: Whose,
         #[command(flatten)]
-        block: crate::chosen_block::BlockFlag,
+        block: crate::reading::chosen_block::BlockFlag,
         #[command(flatten)]
         style: DocumentStyle,
     },

@@ -19,10 +19,10 @@ use super::outcome::{Hidden, SignedCommand};
 use super::payers::{approvals_in, begun};
 use super::reports::Whose;
 use crate::ask::tell;
-use crate::names;
+use crate::connection::pages::{Outliving, Window};
+use crate::output::readable::{order_document, order_shape};
 use crate::output::{DocumentStyle, print_document, printable};
-use crate::pages::{Outliving, Window};
-use crate::readable::{order_document, order_shape};
+use crate::parties::names;
 use dgt::clock::utc;
 
 const OWNER_HELP: &str = "Show only the commands that this owner can still approve";

@@ -19,10 +19,10 @@ use super::payers::{EXAMINED, KnownId, Stage};
 use super::standing::{command_line, describe, payer_flag};
 use super::wallet::{AsKey, Wallet};
 use crate::ask::{is_strict, tell};
-use crate::names::with_names;
+use crate::connection::pages::Window;
 use crate::outcome::{self, RefusalCode};
 use crate::output::shell_word;
-use crate::pages::Window;
+use crate::parties::names::with_names;
 use dgt::clock::utc;
 
 #[derive(Debug, Args)]

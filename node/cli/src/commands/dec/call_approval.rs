@@ -13,9 +13,9 @@ use super::deadline::Deadline;
 use super::delivery::Delivery;
 use super::lookup::Lookup;
 use super::wallet::Wallet;
-use crate::call_approval::CallApproval;
 use crate::families::require_protocol;
-use crate::signing::Signing;
+use crate::writing::call_approval::CallApproval;
+use crate::writing::signing::Signing;
 
 /// Approvals lapse after a week, so a longer hold would give the owners no more time.
 const LASTS: &str = "7d";

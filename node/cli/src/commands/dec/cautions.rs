@@ -11,9 +11,9 @@ use txfamilies::dec::{
 use super::claim;
 use super::lookup::Lookup;
 use crate::ask::{confirm, doubt, tell};
-use crate::contract_keys;
-use crate::names::Names;
 use crate::output::printable;
+use crate::parties::contract_keys;
+use crate::parties::names::Names;
 
 const GO_ON: &str = "Go on anyway?";
 /// How many of an account's pending orders, and of its offers, a warning names.

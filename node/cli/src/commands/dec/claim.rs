@@ -14,13 +14,14 @@ use txfamilies::dec::{AccountId, ClaimPayload, ClaimVerb, PendingClaim, SideReco
 
 use super::lookup::Lookup;
 use crate::ask::{confirm_routine, tell};
+use crate::connection::pages::{Window, read_list, read_values};
 use crate::families::require_protocol;
-use crate::names::{self, Names, with_names};
 use crate::outcome::{self, Outcome};
 use crate::output::printable;
-use crate::pages::{Window, read_list, read_values};
-use crate::signing::Signing;
-use crate::{governance, submit, users};
+use crate::parties::names::{self, Names, with_names};
+use crate::parties::users;
+use crate::writing::signing::Signing;
+use crate::writing::{governance, submit};
 use dgt::clock::utc;
 
 /// How many claims a list of all accounts' approvals looks at.

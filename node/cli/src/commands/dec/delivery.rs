@@ -14,10 +14,10 @@ use txfamilies::dec::{BalanceChange, ContractCall, Order};
 
 use super::lookup::Lookup;
 use super::outcome::SignedCommand;
-use crate::acting::Signer;
-use crate::contract_keys;
 use crate::families::unsimulated_call;
 use crate::output::{printable, python_bytes};
+use crate::parties::acting::Signer;
+use crate::parties::contract_keys;
 
 pub(super) enum Delivery {
     /// The call of `dgt dec hold --call`, which only its signer has seen.

@@ -21,9 +21,9 @@ use super::cautions::check_exchange;
 use super::lookup::{Lookup, unless_pruned};
 use super::token::Lot;
 use super::wallet::{AsOwner, Wallet};
-use crate::client::Connection;
-use crate::in_flight;
-use crate::signing::Signing;
+use crate::connection::client::Connection;
+use crate::writing::in_flight;
+use crate::writing::signing::Signing;
 use dgt::clock::utc;
 use dgt::text_file::read_text_file;
 

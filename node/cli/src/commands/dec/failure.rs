@@ -8,12 +8,12 @@ use txfamilies::dec::{AccountId, Label, Payer, PendingTransfer, Ticket, Transfer
 use super::outcome::{Failure, SignedCommand, has_price, is_payment};
 use super::standing::{self, command_line};
 use super::wallet::Wallet;
-use crate::attempt::AlreadyDone;
-use crate::client::postdated_ms;
-use crate::in_flight;
-use crate::open_orders::OpenOrders;
+use crate::connection::client::postdated_ms;
 use crate::outcome::{self, Outcome};
-use crate::submit::{Fate, NotCommitted};
+use crate::writing::attempt::AlreadyDone;
+use crate::writing::in_flight;
+use crate::writing::open_orders::OpenOrders;
+use crate::writing::submit::{Fate, NotCommitted};
 use dgt::clock::utc;
 
 impl Wallet<'_> {

@@ -11,7 +11,7 @@ use super::charter;
 use super::lookup::direct_account;
 use super::wallet::{AsKey, AsSigner, Wallet};
 use crate::ask::tell;
-use crate::contract_keys;
+use crate::parties::contract_keys;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Governance {

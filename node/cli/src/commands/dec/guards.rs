@@ -11,10 +11,10 @@ use txfamilies::dec::{
 use super::lookup::Lookup;
 use super::payers::{EXAMINED, KnownId, Stage, approvals_in, begun};
 use super::standing::{command_line, payer_flag};
-use crate::acting::Signer;
 use crate::ask::{confirm, tell};
-use crate::pages::Window;
-use crate::users;
+use crate::connection::pages::Window;
+use crate::parties::acting::Signer;
+use crate::parties::users;
 
 /// How many accounts a payment searches for its transfer id. No index leads from a key to the accounts it signs for.
 const SEARCHED_ACCOUNTS: u64 = 5_000;

@@ -15,12 +15,12 @@ use txfamilies::dec::{
 };
 
 use crate::ask::{confirm, tell};
-use crate::client::Connection;
-use crate::contract_keys;
-use crate::member_ids::as_id;
-use crate::pages::{End, Window, read_values};
-use crate::readable::events_of;
-use crate::{acting, names, users};
+use crate::connection::client::Connection;
+use crate::connection::pages::{End, Window, read_values};
+use crate::output::readable::events_of;
+use crate::parties::contract_keys;
+use crate::parties::member_ids::as_id;
+use crate::parties::{acting, names, users};
 use dgt::home::keys::read_public;
 
 #[derive(Clone, Copy)]

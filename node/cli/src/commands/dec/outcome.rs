@@ -11,7 +11,7 @@ use txfamilies::dec::{
 };
 
 use super::lookup::{Lookup, unless_pruned};
-use crate::decodable::has_tickets;
+use crate::connection::decodable::has_tickets;
 use dgt::clock::utc;
 
 /// Why the command in a committed transaction cannot be read. The text stands for the command.

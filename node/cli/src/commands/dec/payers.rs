@@ -10,7 +10,7 @@ use super::lookup::Lookup;
 use super::outcome::{Hidden, Request, SignedCommand};
 use super::standing;
 use crate::ask::doubt;
-use crate::pages::Window;
+use crate::connection::pages::Window;
 
 /// How many payers with the same id are examined. Anyone can open accounts that name a key as an owner.
 pub(super) const EXAMINED: usize = 10;

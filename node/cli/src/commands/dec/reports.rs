@@ -13,16 +13,16 @@ use serde_json::json;
 use txfamilies::dec::{Account, AccountId, Decimal, NAMESPACE, RecordName, Supply, TokenId};
 
 use super::lookup::{Lookup, direct_account, direct_key};
-use crate::acting::Signer;
-use crate::chosen_block::BlockFlag;
-use crate::client::Connection;
+use crate::connection::client::Connection;
+use crate::connection::pages::{Window, read_list};
 use crate::families::require_protocol;
-use crate::member_ids::{as_id, as_id_if_known};
-use crate::names;
 use crate::output::{
     Cell, Column, DocumentFormat, DocumentStyle, Format, List, ListStyle, Row, print_document, printable,
 };
-use crate::pages::{Window, read_list};
+use crate::parties::acting::Signer;
+use crate::parties::member_ids::{as_id, as_id_if_known};
+use crate::parties::names;
+use crate::reading::chosen_block::BlockFlag;
 use dgt::clock::utc;
 use dgt::home::keys::{KeyFiles, client_folder, read_private};
 

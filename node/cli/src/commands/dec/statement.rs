@@ -13,9 +13,9 @@ use serde_json::{Value, json};
 use txfamilies::dec::TokenId;
 
 use super::reports::{Whose, chosen_text};
-use crate::chosen_block::spelt;
+use crate::output::progress::Progress;
 use crate::output::{Cell, Column, Format, List, Row};
-use crate::progress::Progress;
+use crate::reading::chosen_block::spelt;
 use dgt::clock::utc;
 
 const COLUMNS: &[Column] = &[

@@ -13,7 +13,7 @@ use txfamilies::dec::{
 use super::lookup::Lookup;
 use super::reports::{Listing, Source};
 use super::wallet::AsOwner;
-use crate::client::Connection;
+use crate::connection::client::Connection;
 use crate::output::{Cell, Column, DocumentStyle, Format, List, Row, print_document};
 
 const TOKENS: &[Column] = &[
@@ -83,7 +83,7 @@ pub(crate) enum Tokens {
         /// The token's id.
         token: TokenId,
         #[command(flatten)]
-        block: crate::chosen_block::BlockFlag,
+        block: crate::reading::chosen_block::BlockFlag,
         #[command(flatten)]
         connection: Connection,
         #[command(flatten)]

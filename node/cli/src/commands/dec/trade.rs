@@ -13,7 +13,7 @@ use super::lookup::Lookup;
 use super::reports::{Listing, Source, chosen_text};
 use super::token::Lot;
 use super::wallet::{AsOwner, Wallet};
-use crate::client::Connection;
+use crate::connection::client::Connection;
 use crate::families::require_protocol;
 use crate::output::{Cell, Column, Format, Row};
 use dgt::clock::utc;

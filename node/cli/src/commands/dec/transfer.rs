@@ -14,9 +14,9 @@ use super::reports::Whose;
 use super::standing::status;
 use super::wallet::check_spelling;
 use crate::ask::tell;
+use crate::output::readable::{execution_document, order_document, order_shape};
 use crate::output::{DocumentFormat, DocumentStyle, print_document};
 use crate::proof::{fetch_proof, fetch_state_proof};
-use crate::readable::{execution_document, order_document, order_shape};
 use dgt::clock::utc;
 
 #[derive(Debug, Args)]
@@ -33,7 +33,7 @@ pub(crate) struct ShowTransfer {
     #[arg(long)]
     proof: bool,
     #[command(flatten)]
-    block: crate::chosen_block::BlockFlag,
+    block: crate::reading::chosen_block::BlockFlag,
     #[command(flatten)]
     style: DocumentStyle,
 }

@@ -22,15 +22,15 @@ use super::lookup::Lookup;
 use super::outcome::{Outcome, SignedCommand, has_price, is_payment};
 use super::payers::has_records;
 use super::standing::{self, acceptance_line, command_line};
-use crate::acting::Signer;
 use crate::ask::{confirm, tell};
-use crate::attempt::{Attempt, Run, Token};
 use crate::families::require_protocol;
-use crate::in_flight;
-use crate::open_orders::OpenOrders;
 use crate::outcome;
-use crate::signing::Signing;
-use crate::submit::{self, NotCommitted};
+use crate::parties::acting::Signer;
+use crate::writing::attempt::{Attempt, Run, Token};
+use crate::writing::in_flight;
+use crate::writing::open_orders::OpenOrders;
+use crate::writing::signing::Signing;
+use crate::writing::submit::{self, NotCommitted};
 
 /// How long a command keeps asking what its rejection means. That lets a balancer find a node that has the block.
 const LOOKUP_PATIENCE: Duration = Duration::from_secs(5);

@@ -9,7 +9,7 @@ use ledger_types::hash::sha256;
 
 use super::deployment::{DeployedNode, Deployment};
 use super::site::SiteFile;
-use crate::compose_file::{FILE, container_anchors};
+use crate::local::compose_file::{FILE, container_anchors};
 use dgt::home::network_file::read_network;
 
 /// The ports in the container.

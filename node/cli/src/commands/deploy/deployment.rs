@@ -9,7 +9,7 @@ use ledger_types::{NetworkId, PublicKey, Topology};
 use txfamilies::topology::TopologyChange;
 
 use super::flags::DeployFlags;
-use crate::client::Connection;
+use crate::connection::client::Connection;
 use crate::joining::{NewValidator, ServedNetwork, peers};
 use crate::membership::{cautions, check_addresses, read_changeable};
 use crate::output::printable;

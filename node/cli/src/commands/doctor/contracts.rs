@@ -6,7 +6,7 @@ use dgt_client::api::DeployedContract;
 
 use super::report::Finding;
 use super::running::PATIENCE;
-use crate::client::Connection;
+use crate::connection::client::Connection;
 use crate::families::{Families, blocked, unpermitted};
 
 /// Returns the number of contracts, too. The findings are warnings, because the node itself is sound.

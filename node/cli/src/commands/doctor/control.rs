@@ -3,7 +3,7 @@
 use genesis::NetworkFile;
 
 use super::report::Finding;
-use crate::setting_slips::{judging, without_effect};
+use crate::proposals::setting_slips::{judging, without_effect};
 use dgt::config::Settings;
 use dgt::home::Home;
 use dgt::home::keys::{KeyFiles, read_public};

@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use api::{EXPIRY_NOTICE_MS, expires_soon};
 
 use super::report::{Finding, Report};
-use crate::client::Connection;
-use crate::names::Names;
-use crate::users;
+use crate::connection::client::Connection;
+use crate::parties::names::Names;
+use crate::parties::users;
 use dgt::backup::last_backup::LastBackup;
 use dgt::clock::{utc, wall_ms};
 use dgt::home::Home;

@@ -4,7 +4,7 @@ use dgt_client::api::{NodeState, ProcessorFamily, ProcessorState};
 use ledger_types::external::check_cased_name;
 
 use super::report::Finding;
-use crate::node_status::last_failure;
+use crate::reading::node_status::last_failure;
 
 /// How long a failure is reported.
 const RECENT_MS: u64 = 10 * 60 * 1000;
@@ -80,7 +80,7 @@ mod tests {
 
     use super::findings;
     use crate::commands::doctor::report::Severity;
-    use crate::node_status::with_families;
+    use crate::reading::node_status::with_families;
 
     #[test]
     fn an_unserved_family_is_an_error_with_its_cause() {

@@ -14,7 +14,7 @@ use txfamilies::topology::Membership;
 use super::forecast::Chain;
 use super::machine::chain_ahead;
 use super::report::Finding;
-use crate::place::next_start;
+use crate::local::place::next_start;
 use dgt::clock::wall_ms;
 use dgt::config::Settings;
 use dgt::home::Home;

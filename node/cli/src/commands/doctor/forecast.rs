@@ -12,9 +12,9 @@ use ledger::{Reader, ids};
 use ledger_types::setting;
 
 use super::report::{Finding, Report};
-use crate::block_rate::{BlockRate, BlockTimes, rough_time};
-use crate::client::Connection;
-use crate::kept_states::{CONSEQUENCE, KeptStates};
+use crate::connection::client::Connection;
+use crate::reading::block_rate::{BlockRate, BlockTimes, rough_time};
+use crate::reading::kept_states::{CONSEQUENCE, KeptStates};
 use dgt::reason::reason;
 
 const DAY_SECONDS: f64 = 86_400.0;

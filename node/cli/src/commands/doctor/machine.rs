@@ -7,7 +7,7 @@ use std::path::Path;
 use ledger::store::{FileKind, FileName, RESERVE_BYTES, free_bytes};
 
 use super::report::Finding;
-use crate::node_status::time_ahead;
+use crate::reading::node_status::time_ahead;
 use dgt::admin;
 use dgt::clock::{utc, wall_ms};
 use dgt::config::Settings;

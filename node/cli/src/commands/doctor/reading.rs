@@ -8,7 +8,7 @@ use ledger::private::PRIVATE_FILE;
 use ledger::store::FileName;
 
 use crate::ask::tell;
-use crate::progress::Progress;
+use crate::output::progress::Progress;
 
 /// Smaller files are read before anybody wonders.
 const ANNOUNCED_BYTES: u64 = 1 << 30;

@@ -15,12 +15,12 @@ use txfamilies::topology::Membership;
 
 use super::machine::{CLOCK_FIX, CLOCK_MS, chain_ahead};
 use super::report::Finding;
-use crate::client::Connection;
-use crate::member_ids::admin_keys;
-use crate::node_status::{saturated, why_not_voting};
+use crate::connection::client::Connection;
+use crate::parties::member_ids::admin_keys;
 use crate::proposals::Voters;
 use crate::proposals::replacement::name_of;
-use crate::setting_slips::{WITHOUT_EFFECT, without_effect};
+use crate::proposals::setting_slips::{WITHOUT_EFFECT, without_effect};
+use crate::reading::node_status::{saturated, why_not_voting};
 use dgt::clock::wall_ms;
 use dgt::home::names::with_place;
 use dgt::reason::reason;
@@ -320,8 +320,8 @@ mod tests {
     use serde_json::{Value, json};
 
     use super::offset;
-    use crate::client::typed;
     use crate::commands::doctor::report::Severity;
+    use crate::connection::client::typed;
 
     fn links(links: &Value) -> Vec<super::Finding> {
         super::links(&typed::<Vec<_>>(links).unwrap())

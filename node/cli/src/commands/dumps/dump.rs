@@ -8,8 +8,8 @@ use clap::Args;
 use ledger::backup::{Encoding, dump_with_progress};
 use ledger::private::mode_of_copy;
 
-use crate::files::{lock_to_read, write_output_as};
-use crate::progress::Progress;
+use crate::local::files::{lock_to_read, write_output_as};
+use crate::output::progress::Progress;
 
 #[derive(Debug, Args)]
 pub(crate) struct Dump {

@@ -7,8 +7,8 @@ use anyhow::{Context as _, Result};
 use clap::Args;
 use ledger::backup::{LoadReport, Replace, load, open_dump};
 
-use crate::files::lock_to_write;
-use crate::progress::Progress;
+use crate::local::files::lock_to_write;
+use crate::output::progress::Progress;
 
 #[derive(Debug, Args)]
 pub(crate) struct Load {

@@ -6,9 +6,9 @@ use ledger_types::BatchId;
 use serde_json::Value;
 
 use super::choices::What;
-use crate::client::typed;
+use crate::connection::client::typed;
+use crate::output::readable::{OUTCOME, SUMMARY, TIME};
 use crate::output::{Cell, Column, Row};
-use crate::readable::{OUTCOME, SUMMARY, TIME};
 
 macro_rules! columns {
     ($($name:literal),+) => { &[$(Column { key: $name, heading: $name }),+] };

@@ -8,11 +8,11 @@ use ledger::{Epochs, LedgerError, Reader};
 use ledger_types::AddressPrefix;
 use serde_json::Value;
 
-use crate::chosen_block::Timeline;
-use crate::client::Connection;
-use crate::pages::{End, Outliving, Window, read_list};
-use crate::place::{Place, read_network};
-use crate::readable::ReceiptSource;
+use crate::connection::client::Connection;
+use crate::connection::pages::{End, Outliving, Window, read_list};
+use crate::local::place::{Place, read_network};
+use crate::output::readable::ReceiptSource;
+use crate::reading::chosen_block::Timeline;
 use dgt::home::unused::has_ledger;
 
 /// How many state values are read from the files at a time.

@@ -14,7 +14,7 @@ use tokio::runtime::Handle;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 
 use super::plan::FeedPlan;
-use crate::sources::SourceTracker;
+use crate::connection::sources::SourceTracker;
 use dgt::runs::{Cursor, RunReader, RunVerifier, VerifiedRun};
 use dgt::thread;
 
@@ -49,7 +49,7 @@ pub(super) fn start(
 ) -> Result<mpsc::Receiver<Result<Arrival>>> {
     let mut reader = RunReader::new(
         &plan.sources,
-        &crate::credentials::all(),
+        &crate::connection::credentials::all(),
         RunVerifier::new(&plan.lineage, epoch),
         cursor,
     )?

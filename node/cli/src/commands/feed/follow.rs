@@ -15,7 +15,7 @@ use super::plan::FeedPlan;
 use super::post::PostResult;
 use super::publish::Publisher;
 use super::report::FeedReport;
-use crate::sources::check_copied;
+use crate::connection::sources::check_copied;
 use dgt::home::signing_key::SigningKey;
 use dgt::runs::Cursor;
 

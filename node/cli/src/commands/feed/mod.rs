@@ -32,7 +32,7 @@ use ledger_types::signature::Curve;
 use mirror::MirrorScope;
 use mirror::connect::Destination;
 
-use crate::sources::NetworkChoice;
+use crate::connection::sources::NetworkChoice;
 use dgt::home::keys::read_private;
 use dgt::runs::ChainSource;
 use plan::FeedPlan;

@@ -10,8 +10,8 @@ use ledger_types::{Epoch, Lineage};
 use mirror::connect::Destination;
 use mirror::{MirrorScope, RunRows};
 
-use crate::block_0::with_block_0;
-use crate::client::Connection;
+use crate::connection::client::Connection;
+use crate::local::block_0::with_block_0;
 use dgt::home::signing_key::SigningKey;
 use dgt::runs::{ChainSource, Cursor};
 
@@ -76,7 +76,7 @@ mod tests {
     use mirror::{MirrorError, MirrorScope, RunRows};
     use prost::Message as _;
 
-    use crate::block_0::with_block_0;
+    use crate::local::block_0::with_block_0;
 
     /// No node of this version serves such a block, because the node stops at the vote, too.
     #[test]

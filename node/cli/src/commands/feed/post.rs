@@ -36,7 +36,7 @@ impl Poster {
     pub(super) fn start(sources: &[ChainSource]) -> Result<Self> {
         let nodes = Vec::from_iter(sources.iter().map(|source| match source {
             ChainSource::Node(url) => {
-                Some((source.to_string(), RemoteNode::new(url, &crate::credentials::all())))
+                Some((source.to_string(), RemoteNode::new(url, &crate::connection::credentials::all())))
             }
             ChainSource::Folder(_) => None,
         }));

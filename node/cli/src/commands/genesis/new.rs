@@ -11,8 +11,8 @@ use genesis::{Founder, NetworkFile, NetworkSettings};
 use ledger_types::PublicKey;
 use ledger_types::topology::{Cluster, Validator};
 
+use crate::membership::quorum::{QuorumChoice, print_quorum};
 use crate::output::printable;
-use crate::quorum::{QuorumChoice, print_quorum};
 use dgt::clock;
 use dgt::home::Home;
 use dgt::home::company::{Company, CompanyNode};

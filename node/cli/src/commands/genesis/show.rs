@@ -6,10 +6,10 @@ use anyhow::Result;
 use genesis::NetworkFile;
 use ledger_types::{Protocol, contract};
 
-use crate::block_0::execute_block_0;
+use crate::local::block_0::execute_block_0;
+use crate::membership::quorum::print_quorum;
 use crate::output::printable;
-use crate::quorum::print_quorum;
-use crate::setting_slips::{judging, slip};
+use crate::proposals::setting_slips::{judging, slip};
 use dgt::clock;
 use dgt::home::network_file::check_time;
 

@@ -9,7 +9,7 @@ use ledger_types::setting::AUTHORIZED_KEYS;
 use txfamilies::topology::{ChangeStep, Membership, TopologyChange};
 
 use super::flags::Join;
-use crate::client::Connection;
+use crate::connection::client::Connection;
 use crate::output::{printable, shell_word};
 use crate::proposals::open_changes;
 use dgt::home::{Home, unused};

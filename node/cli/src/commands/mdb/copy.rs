@@ -11,7 +11,7 @@ use ledger::private::mode_of_copy;
 use ledger::store::{self, Copying, pages};
 
 use super::{NO_PREVIOUS, Options, Tool};
-use crate::files::lock_to_read;
+use crate::local::files::lock_to_read;
 
 pub(super) const TOOL: Tool = Tool {
     name: "mdb_copy",

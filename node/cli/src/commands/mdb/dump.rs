@@ -8,8 +8,8 @@ use ledger::backup::{Encoding, dump_with_progress};
 use ledger::private::mode_of_copy;
 
 use super::{NO_NAMED, NO_PREVIOUS, Options, Tool};
-use crate::files::{is_stream, lock_to_read, write_output_as};
-use crate::progress::Progress;
+use crate::local::files::{is_stream, lock_to_read, write_output_as};
+use crate::output::progress::Progress;
 
 pub(super) const TOOL: Tool = Tool {
     name: "mdb_dump",

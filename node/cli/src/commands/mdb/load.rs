@@ -7,8 +7,8 @@ use anyhow::Result;
 use ledger::backup::{Existing, merge, open_dump};
 
 use super::{NO_NAMED, Options, Tool};
-use crate::files::lock_to_write;
-use crate::progress::Progress;
+use crate::local::files::lock_to_write;
+use crate::output::progress::Progress;
 
 pub(super) const TOOL: Tool = Tool {
     name: "mdb_load",

@@ -6,7 +6,7 @@ use anyhow::{Result, bail};
 use ledger::store::{File, FileStats, is_open_somewhere};
 
 use super::{NO_NAMED, NO_PREVIOUS, Options, Tool};
-use crate::files::lock_to_read;
+use crate::local::files::lock_to_read;
 
 pub(super) const TOOL: Tool = Tool {
     name: "mdb_stat",

@@ -11,14 +11,15 @@ use ledger_types::{Protocol, PublicKey};
 use txfamilies::container::timestamp;
 use txfamilies::user::{self, Payload, Terms, Verb};
 
-use crate::admin_key::AdminKey;
 use crate::ask::{confirm, tell};
-use crate::client::{Connection, UrlFlag};
+use crate::connection::client::{Connection, UrlFlag};
 use crate::families::{require_protocol, unpermitted};
-use crate::local_node::HomeFlag;
-use crate::member_ids::id_of;
-use crate::names::Names;
-use crate::{governance, submit, users};
+use crate::local::local_node::HomeFlag;
+use crate::parties::admin_key::AdminKey;
+use crate::parties::member_ids::id_of;
+use crate::parties::names::Names;
+use crate::parties::users;
+use crate::writing::{governance, submit};
 use dgt::home::signing_key::SigningKey;
 
 /// So many changes fit into the smallest block that a network can have.

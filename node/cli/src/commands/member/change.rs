@@ -12,7 +12,7 @@ use txfamilies::user::{Terms, Verb};
 
 use super::admin::{Admin, AdminFlags, TermFlags};
 use crate::ask::tell;
-use crate::{belongings, users};
+use crate::parties::{belongings, users};
 use dgt::home::keys::read_public;
 
 #[derive(Debug, Args)]

@@ -14,8 +14,8 @@ use txfamilies::user::Terms;
 
 use super::admin::{Admin, AdminFlags, TermFlags, label};
 use crate::ask::{confirm, tell};
-use crate::holders::member_key;
-use crate::users;
+use crate::parties::holders::member_key;
+use crate::parties::users;
 use dgt::home::keys::read_private;
 use dgt::home::signing_key::SigningKey;
 use dgt::text_file::{read_text, read_text_file};

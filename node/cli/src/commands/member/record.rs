@@ -14,12 +14,13 @@ use txfamilies::BatchSigner as _;
 use txfamilies::member::{self, MemberRecord};
 
 use crate::ask::{confirm, tell};
-use crate::client::Connection;
-use crate::holders::record_of;
-use crate::member_ids::{admin_keys, id_of};
+use crate::connection::client::Connection;
+use crate::connection::pages::{Window, read_values};
 use crate::output::{Cell, Column, List, ListStyle, printable};
-use crate::pages::{Window, read_values};
-use crate::{submit, users};
+use crate::parties::holders::record_of;
+use crate::parties::member_ids::{admin_keys, id_of};
+use crate::parties::users;
+use crate::writing::submit;
 use dgt::home::company::Company;
 use dgt::home::keys::{ADMIN, read_private, read_public};
 

@@ -11,13 +11,13 @@ use ledger_types::{Protocol, PublicKey, setting};
 use txfamilies::BatchSigner as _;
 
 use crate::ask::{confirm, tell};
-use crate::client::{Connection, UrlFlag};
+use crate::connection::client::{Connection, UrlFlag};
 use crate::families::require_protocol;
-use crate::local_node::HomeFlag;
-use crate::member_ids::{admin_keys, id_of};
+use crate::local::local_node::HomeFlag;
+use crate::parties::member_ids::{admin_keys, id_of};
+use crate::parties::{names, users};
 use crate::proposals::replacement::{name_of, warn_of_opening};
 use crate::proposals::{Voters, Voting};
-use crate::{names, users};
 use dgt::home::keys::{ADMIN, KeyFiles, generate, read_private};
 use dgt::home::signing_key::SigningKey;
 

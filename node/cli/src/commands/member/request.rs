@@ -10,12 +10,12 @@ use ledger_types::Protocol;
 
 use super::admin::label;
 use crate::ask::tell;
-use crate::client::Connection;
+use crate::connection::client::Connection;
 use crate::families::require_protocol;
-use crate::member_ids::admin_keys;
-use crate::names::{self, Names};
-use crate::signing::client_key;
-use crate::users;
+use crate::parties::member_ids::admin_keys;
+use crate::parties::names::{self, Names};
+use crate::parties::users;
+use crate::writing::signing::client_key;
 
 #[derive(Debug, Args)]
 pub(crate) struct RequestEnrolment {

@@ -10,10 +10,10 @@ use ledger_types::user::{Lapse, UserRecord};
 use serde_json::Value;
 
 use crate::ask::doubt;
-use crate::client::Connection;
-use crate::names::{self, Names};
+use crate::connection::client::Connection;
 use crate::output::{Cell, Column, Format, List, ListStyle, Row};
-use crate::users;
+use crate::parties::names::{self, Names};
+use crate::parties::users;
 use dgt::clock::utc;
 
 const COLUMNS: &[Column] = &[

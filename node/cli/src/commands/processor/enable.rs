@@ -114,7 +114,7 @@ mod tests {
     use serde_json::json;
 
     use super::{Addition, Families};
-    use crate::node_status::with_families;
+    use crate::reading::node_status::with_families;
 
     /// The definition or the refusal, if the family `jar` has registered these versions and namespaces.
     fn proposed(name: &str, writes: &[&str], registered: &[(&str, &[&str])]) -> String {

@@ -11,12 +11,12 @@ use ledger_types::external::{ExternalFamily, check_name};
 use serde_json::json;
 
 use self::enable::Addition;
-use crate::client::{Connection, UrlFlag};
+use crate::connection::client::{Connection, UrlFlag};
 use crate::families::{Definition, Families, require_protocol, suggestion};
-use crate::local_node::HomeFlag;
-use crate::node_status::print_processors;
+use crate::local::local_node::HomeFlag;
 use crate::output::{DocumentFormat, Format, ListStyle, print_document};
 use crate::proposals::Voting;
+use crate::reading::node_status::print_processors;
 
 #[derive(Debug, Args)]
 pub(super) struct Processor {

@@ -5,11 +5,11 @@ use std::io::Write;
 use anyhow::Result;
 use ledger_types::proto::families::setting_vote::Vote;
 
-use crate::client::Connection;
+use crate::connection::client::Connection;
 use crate::families::print_facts;
 use crate::membership::words;
-use crate::names::Names;
 use crate::output::{Cell, Column, Format, List, ListStyle, Row, printable, terminal_width};
+use crate::parties::names::Names;
 use crate::proposals::open::{self, OpenProposal};
 use crate::proposals::{Voters, change_in, print_notes, review_of};
 

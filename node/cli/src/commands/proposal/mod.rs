@@ -7,8 +7,8 @@ use std::io::Write;
 use anyhow::Result;
 use clap::{Args, Subcommand, ValueEnum};
 
-use crate::client::UrlFlag;
-use crate::local_node::HomeFlag;
+use crate::connection::client::UrlFlag;
+use crate::local::local_node::HomeFlag;
 use crate::output::ListStyle;
 use crate::proposals::{VoteChecks, Voting, open};
 

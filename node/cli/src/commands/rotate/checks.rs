@@ -9,11 +9,11 @@ use ledger_types::{VoteKey, setting};
 use rustix::fs::{Access, access};
 use txfamilies::topology::Membership;
 
-use crate::client::Connection;
-use crate::governance::read_setting;
-use crate::member_ids::id_of;
+use crate::connection::client::Connection;
+use crate::local::process::holder;
 use crate::membership::signer::NodeSigner;
-use crate::process::holder;
+use crate::parties::member_ids::id_of;
+use crate::writing::governance::read_setting;
 use dgt::home::Home;
 use dgt::home::keys::{KeyFiles, read_private};
 use dgt::home::signing_key::SigningKey;

@@ -17,12 +17,12 @@ use txfamilies::BatchSigner as _;
 use txfamilies::topology::{Declaration, ROTATION_INTERVAL_MS, TopologyChange};
 
 use crate::ask::{confirm, tell};
-use crate::client::Connection;
-use crate::local_node::Port;
+use crate::connection::client::Connection;
+use crate::local::local_node::Port;
+use crate::local::process::{holder, wait_until};
 use crate::membership::read_membership;
 use crate::membership::signer::NodeSigner;
 use crate::output::shell_word;
-use crate::process::{holder, wait_until};
 use crate::proposals::open_changes;
 use dgt::home::Home;
 use dgt::home::node_keys::ed25519;

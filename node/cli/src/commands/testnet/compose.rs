@@ -14,7 +14,7 @@ use ledger_types::ValidatorId;
 
 use super::plan::{Plan, USUAL_COMPONENT};
 use super::site;
-use crate::compose_file::{FILE, container_anchors};
+use crate::local::compose_file::{FILE, container_anchors};
 use dgt::home::network_file::write_whole;
 
 /// The user id in the image (`docker/Dockerfile`).

@@ -12,8 +12,8 @@ use txfamilies::settings::AUTHORIZED_KEYS_MAX;
 use super::keys::{admin_file, is_delegate, make_keys};
 use super::plan::Plan;
 use super::{compose, site, volumes};
+use crate::membership::quorum::{QuorumChoice, print_advice, tolerance};
 use crate::output::{Cell, Column, Format, List};
-use crate::quorum::{QuorumChoice, print_advice, tolerance};
 use dgt::home::Home;
 use dgt::home::network_file::write_whole;
 

@@ -8,8 +8,8 @@ use clap::Args;
 use rustix::process::Signal;
 
 use super::site::{Member, Selection};
+use crate::local::process::{self, Pid};
 use crate::output::{Cell, Column, List, ListStyle};
-use crate::process::{self, Pid};
 
 const COLUMNS: &[Column] =
     &[Column { key: "node", heading: "NODE" }, Column { key: "state", heading: "STATE" }];

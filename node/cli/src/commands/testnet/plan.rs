@@ -5,7 +5,7 @@ use std::net::{Ipv4Addr, SocketAddr};
 use anyhow::{Result, bail};
 use ledger_types::{ValidatorId, limits};
 
-use crate::quorum::QuorumChoice;
+use crate::membership::quorum::QuorumChoice;
 
 /// The largest network that the fixed (default) port plan supports. In that plan, cluster 1 starts at port 8101,
 /// cluster 2 at 8201, and so on.

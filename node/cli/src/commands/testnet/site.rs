@@ -7,9 +7,9 @@ use anyhow::{Context as _, Result, bail};
 use clap::Args;
 use ledger_types::ValidatorId;
 
-use crate::client::Connection;
-use crate::local_node::Port;
-use crate::process;
+use crate::connection::client::Connection;
+use crate::local::local_node::Port;
+use crate::local::process;
 use dgt::config::Transport;
 use dgt::config::{parse_validator, resolve};
 use dgt::home::Home;

@@ -12,9 +12,9 @@ use dgt_client::api::Health;
 use dgt_client::{Client, Request};
 
 use super::site::{Member, Selection};
+use crate::local::ports::is_taken;
+use crate::local::process;
 use crate::output::{Cell, Column, List, ListStyle, Row};
-use crate::ports::is_taken;
-use crate::process;
 use dgt::config::KEYS;
 
 const COLUMNS: &[Column] = &[

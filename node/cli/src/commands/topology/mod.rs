@@ -13,13 +13,13 @@ use ledger_types::VoteKey;
 use ledger_types::topology::NetKey;
 use txfamilies::topology::{ChangeStep, Declaration, TopologyChange};
 
-use crate::client::{Connection, UrlFlag};
-use crate::local_node::HomeFlag;
+use crate::connection::client::{Connection, UrlFlag};
+use crate::local::local_node::HomeFlag;
+use crate::membership::quorum::{QuorumBy, print_quorum};
 use crate::membership::signer::NodeSigner;
 use crate::membership::{check_address, evidence, read_changeable, read_membership};
 use crate::output::ListStyle;
 use crate::proposals::{Voting, propose_change};
-use crate::quorum::{QuorumBy, print_quorum};
 use dgt::config::parse_endpoint;
 use dgt::home::Home;
 use dgt::text_file::read_text_file;

@@ -6,13 +6,13 @@ use anyhow::Result;
 use dgt_client::api::Network;
 use serde_json::Value;
 
-use crate::client::{Connection, typed};
+use crate::connection::client::{Connection, typed};
 use crate::membership::{read_membership, words};
-use crate::node_status::network_state;
 use crate::output::{
     Cell, Column, DocumentFormat, Format, List, ListStyle, Row, print_document, printable, terminal_width,
 };
 use crate::proposals::open_changes;
+use crate::reading::node_status::network_state;
 
 const COLUMNS: &[Column] = &[
     Column { key: "cluster", heading: "CLUSTER" },

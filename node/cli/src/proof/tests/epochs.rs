@@ -10,8 +10,8 @@ use serde_json::{Value, json};
 
 use super::super::answer::final_block;
 use super::network::{ANCHOR, GENESIS, certificate_in, header};
-use crate::claimed_history;
-use crate::client::typed;
+use crate::connection::client::typed;
+use crate::reading::claimed_history;
 
 /// The committee of an epoch. Epoch 0 has both clusters. Later epochs alternate between the two clusters, so that from
 /// epoch 1 onward, consecutive committees share no key.

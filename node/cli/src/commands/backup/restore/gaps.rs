@@ -2,7 +2,7 @@
 
 use ledger::private::PrivateFile;
 
-use crate::node_flags::settings_of;
+use crate::local::node_flags::settings_of;
 use dgt::home::Home;
 use dgt::login::ClientFile;
 use dgt::reason::reason;

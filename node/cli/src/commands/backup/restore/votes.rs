@@ -7,7 +7,7 @@ use consensus::RecordKey;
 use consensus::record::ARCHIVE_TAG;
 use genesis::Genesis;
 
-use crate::place::committee_in;
+use crate::local::place::committee_in;
 use dgt::home::vote_keys::VoteKeys;
 use dgt::home::{Home, unused};
 

@@ -10,13 +10,13 @@ use ledger_types::proto::client as proto;
 use txfamilies::dec::{AccountId, Decimal, Label, Order, Payload, RecordName, Reuse};
 use txfamilies::{BatchSigner as _, UnsignedTransaction};
 
-use crate::acting::Signer;
 use crate::ask::tell;
-use crate::call_approval::CallApproval;
-use crate::client::Connection;
+use crate::connection::client::Connection;
 use crate::families::unsimulated_call;
-use crate::governance::LIFETIME_MS;
-use crate::submit::NotCommitted;
+use crate::parties::acting::Signer;
+use crate::writing::call_approval::CallApproval;
+use crate::writing::governance::LIFETIME_MS;
+use crate::writing::submit::NotCommitted;
 use dgt::clock::utc;
 
 #[derive(Debug, Args)]

@@ -23,7 +23,7 @@ use super::position_file::{PositionFile, Written};
 use super::tail::{BlockLine, Tail};
 use super::watched::WatchedFile;
 use crate::ask::{confirm, tell};
-use crate::files::is_stream;
+use crate::local::files::is_stream;
 
 /// The time for an editor or logrotate to finish what it has begun.
 const SETTLING: Duration = Duration::from_millis(500);

@@ -16,7 +16,7 @@ use super::record::{SCHEMA_VARIABLE, TABLES_VARIABLE};
 use super::sdk;
 use super::toolchain::{TARGET, Toolchain, stdout_of};
 use crate::families::Needs;
-use crate::files::write_output;
+use crate::local::files::write_output;
 use crate::output::printable;
 
 const PROFILE: [&str; 10] = [

@@ -1,0 +1,178 @@
+//! A client for a node's admin port, and the flags that specify its URL and the operator token.
+
+use std::path::PathBuf;
+
+use anyhow::{Context as _, Result, bail, ensure};
+use clap::Args;
+use dgt_client::api::{Data, ErrorAnswer, ErrorKind};
+use dgt_client::{Client, Method, Request, Response, StatusCode};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use serde_json::Value;
+
+use crate::connection::client::PATIENCE;
+use crate::connection::credentials::pins_of;
+use crate::local::local_node::{HomeFlag, Port};
+use crate::local::own_node::OwnNode;
+use crate::local::process::may_be_held;
+use crate::output::printable;
+use crate::writing::in_flight::warn_of_retry;
+use dgt::home::Home;
+use dgt::text_file::read_text_file;
+
+const TOKEN_VARIABLE: &str = "DGT_TOKEN";
+
+/// Arguments of commands that always use the admin port. There is no flag for the token itself, because `ps` would
+/// reveal the token.
+#[derive(Clone, Debug, Args)]
+pub(crate) struct AdminConnection {
+    #[command(flatten)]
+    home: HomeFlag,
+    /// URL of the node's admin port [default: that of the node that runs in $DGT_HOME, else http://127.0.0.1:8115].
+    #[arg(long, env = "DGT_ADMIN_URL", hide_env_values = true)]
+    #[allow(rustdoc::bare_urls, reason = "this is help text")]
+    url: Option<String>,
+    /// A file with your operator token [default: the token in $DGT_TOKEN].
+    #[arg(long, value_name = "FILE")]
+    token_file: Option<PathBuf>,
+}
+
+/// Arguments of commands that work on local files unless they are given a URL.
+#[derive(Debug, Args)]
+pub(crate) struct OptionalAdmin {
+    /// Send the request to a running node's admin port, such as http://127.0.0.1:8115.
+    #[arg(long)]
+    #[allow(rustdoc::bare_urls, reason = "this is help text")]
+    url: Option<String>,
+    /// A file with your operator token [default: the token in $DGT_TOKEN].
+    #[arg(long, value_name = "FILE")]
+    token_file: Option<PathBuf>,
+}
+
+impl OptionalAdmin {
+    /// A client for `--url`, if that is given.
+    pub(crate) fn client(&self) -> Result<Option<AdminClient>> {
+        ensure!(self.url.is_some() || self.token_file.is_none(), "--token-file needs --url");
+        self.client_or_running(None)
+    }
+
+    /// A client for `--url`, or else for the node that runs in `home`. `None` if there is neither.
+    pub(crate) fn client_or_running(&self, home: Option<&Home>) -> Result<Option<AdminClient>> {
+        let url = match (&self.url, home) {
+            (Some(url), _) => url.clone(),
+            (None, Some(home)) if may_be_held(&home.vote_lock()) => Port::Admin.url_in(home, true)?,
+            (None, _) => return Ok(None),
+        };
+        let token_file = self.token_file.clone();
+        AdminConnection { home: HomeFlag::default(), url: Some(url), token_file }.client_with(home).map(Some)
+    }
+}
+
+impl AdminConnection {
+    pub(crate) fn client(&self) -> Result<AdminClient> {
+        self.client_with(None)
+    }
+
+    /// Knows the certificate from `home`, or else from the command's folder.
+    fn client_with(&self, home: Option<&Home>) -> Result<AdminClient> {
+        let token = self.token()?;
+        let pins = home.or(OwnNode::noted().map(|own| &own.home)).map(pins_of).unwrap_or_default();
+        let url = self.home.url_or(Port::Admin, self.url.as_deref())?;
+        let builder =
+            Client::builder(&url).stall_timeout(PATIENCE).no_redirects().without_position().credentials(pins);
+        let builder = builder.repeating_stalled_reads().on_retry(warn_of_retry);
+        let client = token.iter().fold(builder, |builder, token| builder.token(token)).build()?;
+        Ok(AdminClient { client, has_token: token.is_some() })
+    }
+
+    fn token(&self) -> Result<Option<String>> {
+        let variable = std::env::var_os(TOKEN_VARIABLE).filter(|text| !text.is_empty());
+        let (source, text) = match (&self.token_file, variable) {
+            (Some(file), _) => (file.display().to_string(), read_text_file(file)?),
+            (None, Some(text)) => (TOKEN_VARIABLE.to_owned(), text.to_string_lossy().into_owned()),
+            (None, None) => return Ok(None),
+        };
+        let token = text.trim();
+        let is_word = !token.is_empty() && token.bytes().all(|byte| byte.is_ascii_graphic());
+        ensure!(is_word, "{source} must contain only the token that `dgt operator add` printed");
+        Ok(Some(token.to_owned()))
+    }
+}
+
+/// A client for the admin port. Its requests return the `data` field of the response.
+pub(crate) struct AdminClient {
+    client: Client,
+    has_token: bool,
+}
+
+impl AdminClient {
+    pub(crate) fn url(&self) -> &str {
+        self.client.url()
+    }
+
+    pub(crate) fn get<T: DeserializeOwned>(&self, path: &str) -> Result<T> {
+        self.send(&Request::get(path))
+    }
+
+    /// Fetches a response that is not JSON.
+    pub(crate) fn bytes(&self, path: &str) -> Result<Vec<u8>> {
+        let response = self.client.send(&Request::get(path))?;
+        if response.status.is_success() {
+            return Ok(response.body);
+        }
+        self.data_of(response).map(|_| Vec::new())
+    }
+
+    pub(crate) fn put<T: DeserializeOwned>(&self, path: &str, text: &str) -> Result<T> {
+        self.send(&Request::new(Method::PUT, path).body(text))
+    }
+
+    /// Sends a POST request and waits for the response for as long as the node exists.
+    pub(crate) fn post<T: DeserializeOwned>(&self, path: &str, document: &impl Serialize) -> Result<T> {
+        self.send(&Request::new(Method::POST, path).body(serde_json::to_string(document)?).timeout(None))
+    }
+
+    pub(crate) fn delete(&self, path: &str) -> Result<()> {
+        self.send(&Request::new(Method::DELETE, path).timeout(None))
+    }
+
+    fn send<T: DeserializeOwned>(&self, request: &Request) -> Result<T> {
+        let data = self.data_of(self.client.send(request)?)?;
+        serde_json::from_value(data).context("unexpected response; is --url a node's admin port?")
+    }
+
+    fn data_of(&self, Response { url, status, body }: Response) -> Result<Value> {
+        match (status, serde_json::from_slice(&body), serde_json::from_slice(&body)) {
+            (_, Ok(Data { data, .. }), _) if status.is_success() => Ok(data),
+            (.., Ok(ErrorAnswer { error })) if error.code == ErrorKind::LoginRequired.code() => {
+                bail!(
+                    "{url} is a node's REST interface; --url must be its admin port (setting admin.address)"
+                )
+            }
+            (StatusCode::UNAUTHORIZED, ..) if self.has_token => bail!("{url}: the token was rejected"),
+            (StatusCode::UNAUTHORIZED, ..) => {
+                bail!("{url} requires an operator's token: set {TOKEN_VARIABLE} or pass --token-file")
+            }
+            (.., Ok(ErrorAnswer { error })) => bail!("{}", printable(&error.message)),
+            _ => bail!("{url}: {status}; --url must be a node's admin port (setting admin.address)"),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{AdminConnection, HomeFlag};
+
+    #[test]
+    fn a_token_never_leaves_the_machine_unencrypted() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(&file, "test-token").unwrap();
+        let urls = ["http://node.example", "node.example:1", "https://node.example", "localhost:1"];
+        let connections = urls.map(|url| AdminConnection {
+            home: HomeFlag::default(),
+            url: Some(url.into()),
+            token_file: Some(file.path().into()),
+        });
+        assert_eq!(connections.map(|connection| connection.client().is_ok()), [false, false, true, true]);
+    }
+}

@@ -1,0 +1,35 @@
+//! Lets a command's first read at each node be fresh, and its later ones go no further back.
+
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use dgt_client::{Builder, Error, Session};
+use parking_lot::Mutex;
+
+use crate::ask::{is_strict, tell};
+
+/// By URL. A command builds many clients, and some commands compare nodes.
+static SESSIONS: Mutex<BTreeMap<String, Session>> = Mutex::new(BTreeMap::new());
+static IS_EXAMINING: AtomicBool = AtomicBool::new(false);
+
+/// For the commands that ask what a node has, and not what the network has.
+pub(crate) fn examine_nodes() {
+    IS_EXAMINING.store(true, Ordering::Relaxed);
+}
+
+pub(crate) fn is_examining() -> bool {
+    IS_EXAMINING.load(Ordering::Relaxed)
+}
+
+pub(crate) fn of_command(builder: Builder, url: &str) -> Builder {
+    if is_examining() {
+        return builder.without_position();
+    }
+    let warn = |error: &Error| {
+        tell(format_args!(
+            "warning: what this command reads may be out of date. {error} (--strict refuses this)"
+        ));
+    };
+    let open = || if is_strict() { Session::strict() } else { Session::opening_fresh(warn) };
+    builder.session(SESSIONS.lock().entry(url.to_owned()).or_insert_with(open).clone())
+}

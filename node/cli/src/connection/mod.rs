@@ -1,0 +1,11 @@
+//! The connection to a node's REST interface and admin port: addresses, logins, fresh reads and paging.
+
+pub(super) mod admin_client;
+pub(super) mod client;
+pub(super) mod credentials;
+pub(super) mod decodable;
+pub(super) mod default_node;
+pub(super) mod freshness;
+pub(super) mod pages;
+pub(super) mod sources;
+pub(super) mod url_flag;

@@ -1,0 +1,232 @@
+//! Reads lists from the REST interface, page by page.
+
+use anyhow::{Result, anyhow, bail};
+use clap::Args;
+use dgt_client::api::{ErrorKind, Query, StateValue};
+use dgt_client::{Error, Items, Page};
+use serde::de::DeserializeOwned;
+
+use crate::ask::{doubt, tell};
+use crate::connection::client::Connection;
+use crate::output::{Format, List, printable, terminal_width};
+use crate::reading::chosen_block::BlockFlag;
+
+/// How many items are shown by default when the output is a terminal.
+const SHOWN: u64 = 20;
+/// The items in each request of an export: the most that a node gives.
+const EXPORT_PAGE: u64 = 1_000;
+
+/// What a command does when its list outlives the state of its block. By default it fails, and names no flag.
+#[derive(Clone, Copy, Debug, Default, Args)]
+pub(crate) struct Outliving {
+    /// If the network deletes the state that is being read (dgt.state.keep_versions), continue after the last item at
+    /// the newest block instead of failing. The result is then no snapshot of one block.
+    #[arg(long)]
+    allow_newer: bool,
+    /// Whether the command has that flag. A sum of balances, for example, is worthless unless it is of one block.
+    #[arg(skip = true)]
+    is_offered: bool,
+}
+
+/// The part of a list to read.
+#[derive(Clone, Debug, Default, Args)]
+pub(crate) struct Window {
+    /// Start at this item: an id, an address or a block number (0x...).
+    #[arg(short, long, value_name = "POSITION")]
+    pub(crate) start: Option<String>,
+    /// List at most this many items [default: all, or 20 when a table is printed to a terminal].
+    #[arg(short, long, visible_short_alias = 'n', visible_alias = "count", value_name = "ITEMS")]
+    pub(crate) limit: Option<u64>,
+    /// Reverse the order.
+    #[arg(short, long)]
+    reverse: bool,
+    #[command(flatten)]
+    pub(crate) block: BlockFlag,
+    #[command(flatten)]
+    outliving: Outliving,
+    #[arg(skip)]
+    page_size: Option<u64>,
+}
+
+impl Window {
+    /// Applies the default limit if the output is a table in a terminal and the user has set no limit.
+    #[must_use]
+    pub(crate) fn printed(self, format: Format) -> Self {
+        let is_read = format == Format::Default && terminal_width().is_some();
+        Self { limit: self.limit.or(is_read.then_some(SHOWN)), ..self }
+    }
+
+    /// At most `limit` items starting at `start`, in reverse order, as of the block `head`.
+    pub(crate) fn reversed(start: Option<String>, limit: Option<u64>, head: String) -> Self {
+        Self { start, limit, reverse: true, block: BlockFlag { head: Some(head) }, ..Self::default() }
+    }
+
+    pub(crate) fn starting(start: Option<String>, limit: Option<u64>) -> Self {
+        Self { start, limit, ..Self::default() }
+    }
+
+    pub(crate) fn first(limit: u64) -> Self {
+        Self { limit: Some(limit), ..Self::default() }
+    }
+
+    /// All items as of the block `head`, in few requests.
+    pub(crate) fn exported(head: String, outliving: Outliving) -> Self {
+        Self {
+            block: BlockFlag { head: Some(head) },
+            outliving,
+            page_size: Some(EXPORT_PAGE),
+            ..Self::default()
+        }
+    }
+
+    /// All items.
+    pub(crate) fn whole(outliving: Outliving) -> Self {
+        Self { outliving, ..Self::default() }
+    }
+}
+
+#[derive(Default)]
+pub(crate) struct End {
+    /// The id of the block at which the list was read.
+    pub(crate) head: Option<String>,
+    /// Whether the list went on at a newer block than it began at.
+    has_moved_on: bool,
+    /// The value to pass as `--start` to get the rest of the list.
+    next: Option<String>,
+    /// For a history query, the height below which the state was pruned.
+    oldest_state: Option<u64>,
+    /// The node's base, if the list ends there.
+    base: Option<u64>,
+}
+
+impl End {
+    /// Ends the printed list, and tells the user how to continue if there are more items.
+    pub(crate) fn finish(self, list: List<'_>) -> Result<()> {
+        list.finish(self.head.as_deref().filter(|_| !self.has_moved_on))?;
+        self.warn_unless_snapshot();
+        if let Some(next) = &self.next {
+            eprintln!("more items: use --start {}", printable(next));
+        } else if let Some(base) = self.base.filter(|base| Some(*base) >= self.oldest_state) {
+            doubt(format_args!(
+                "the list may be incomplete: this node no longer has the blocks up to {base}"
+            ))?;
+        } else if let Some(oldest) = &self.oldest_state {
+            doubt(format_args!(
+                "the history may be incomplete: the state before block {oldest} is no longer kept"
+            ))?;
+        }
+        Ok(())
+    }
+
+    pub(crate) fn warn_unless_snapshot(&self) {
+        if self.has_moved_on {
+            tell(
+                "warning: this is no snapshot: the state of its first block was deleted, so it went on at newer \
+                 blocks. What existed throughout is listed once",
+            );
+        }
+    }
+}
+
+/// Reads a list and passes the items of each page to `take`. All pages are read as of the same block as the first page,
+/// unless the window allows newer ones.
+pub(crate) fn read_list<T: DeserializeOwned>(
+    connection: &Connection,
+    path: &str,
+    query: &[(&str, &str)],
+    window: &Window,
+    take: impl FnMut(Vec<T>) -> Result<()>,
+) -> Result<End> {
+    let mut query = query.to_vec();
+    query.extend(window.reverse.then_some(("reverse", "")));
+    query.extend(window.block.head.as_deref().map(|head| ("head", head)));
+    query.extend(window.start.as_deref().map(|start| ("start", start)));
+    let pages = connection.client()?.list(connection.reading(path, &query)?);
+    let pages = pages.matching(&Query { limit: window.page_size, ..Query::default() });
+    window.outliving.read_pages(connection, pages.at_most(window.limit.unwrap_or(u64::MAX)), take)
+}
+
+/// Like [`read_list`], for a list of the client library.
+pub(crate) fn read_pages<T: DeserializeOwned>(
+    connection: &Connection,
+    pages: Items<T>,
+    take: impl FnMut(Vec<T>) -> Result<()>,
+) -> Result<End> {
+    Outliving::default().read_pages(connection, pages, take)
+}
+
+impl Outliving {
+    pub(crate) fn read_pages<T: DeserializeOwned>(
+        self,
+        connection: &Connection,
+        pages: Items<T>,
+        mut take: impl FnMut(Vec<T>) -> Result<()>,
+    ) -> Result<End> {
+        let mut pages = if self.allow_newer { pages.allow_newer() } else { pages };
+        let connection = connection.kept()?;
+        let mut end = End::default();
+        loop {
+            let page = match connection.ask(|_| pages.next_page().transpose()) {
+                Ok(Some(page)) => page,
+                Ok(None) => return Ok(end),
+                Err(error) if end.head.is_some() => return Err(self.explained(error, pages.is_snapshot())),
+                Err(error) => return Err(error),
+            };
+            let Page { items, head, next, oldest_state, base } = page;
+            take(items)?;
+            end = End {
+                head: Some(head.to_string()),
+                has_moved_on: !pages.is_snapshot(),
+                next,
+                oldest_state: oldest_state.filter(|height| *height > 0),
+                base,
+            };
+        }
+    }
+
+    /// Adds what the user can do about a list that has failed after its first page.
+    fn explained(self, error: anyhow::Error, is_snapshot: bool) -> anyhow::Error {
+        let is = |kind| error.downcast_ref().is_some_and(|error: &Error| error.is(kind));
+        let hint = if is(ErrorKind::StateNotKept) && self.is_offered && !self.allow_newer {
+            "the list has outlived its block. With --allow-newer it continues at a newer one, but is then no snapshot"
+        } else if is(ErrorKind::PagingInvalid) && !is_snapshot {
+            "the list cannot continue at a newer block: its container was replaced, or the node has version 0.4.0 or \
+             older"
+        } else {
+            return error;
+        };
+        anyhow!("{error:#}\nhint: {hint}")
+    }
+}
+
+/// Like [`read_list`], for the state values under a prefix. Each has passed [`Connection::check_record`].
+pub(crate) fn read_values(
+    connection: &Connection,
+    prefix: &str,
+    window: &Window,
+    mut take: impl FnMut(Vec<StateValue>) -> Result<()>,
+) -> Result<End> {
+    read_raw_values(connection, prefix, window, |values| {
+        values.iter().try_for_each(|value| connection.check_record(&value.address, &value.data.0))?;
+        take(values)
+    })
+}
+
+/// Like [`read_values`], for a command that prints the values without interpreting them.
+pub(crate) fn read_raw_values(
+    connection: &Connection,
+    prefix: &str,
+    window: &Window,
+    take: impl FnMut(Vec<StateValue>) -> Result<()>,
+) -> Result<End> {
+    read_list(connection, "/state", &[("address", prefix)], window, take)
+}
+
+/// The URL path of an item. An id that is not alphanumeric is refused, because it could make the URL point to a
+/// different resource.
+pub(crate) fn path_of(resource: &str, id: &str) -> Result<String> {
+    match !id.is_empty() && id.bytes().all(|byte| byte.is_ascii_alphanumeric()) {
+        true => Ok(format!("/{resource}/{id}")),
+        false => bail!("{id:?} is not a valid id"),
+    }
+}

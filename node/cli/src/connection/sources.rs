@@ -1,0 +1,110 @@
+//! Code shared by the commands that copy the chain.
+
+use std::path::PathBuf;
+
+use anyhow::{Result, ensure};
+use clap::Args;
+use genesis::Genesis;
+use ledger_types::BlockId;
+
+use crate::connection::client::certificate_hint;
+use crate::local::place::read_network;
+use dgt::clock::wall_ms;
+use dgt::home::Home;
+use dgt::runs::{ChainSource, Checkpoint, Cursor, Fetched, VerifiedRun};
+
+#[derive(Debug, Args)]
+pub(crate) struct NetworkChoice {
+    /// The network file used to verify blocks [default: etc/network.toml in --home].
+    #[arg(long, value_name = "FILE")]
+    network: Option<PathBuf>,
+    /// The folder of a node of this network. Only its network file is read.
+    #[arg(long, env = "DGT_HOME", default_value = "dgt_clust/c1/dgt1", value_name = "DIR")]
+    home: PathBuf,
+    /// A recent block, from a member you trust. Only a chain that contains it is copied, which protects against one forged
+    /// with the keys of former validators.
+    #[arg(long, value_name = "HEIGHT:ID")]
+    checkpoint: Option<Checkpoint>,
+}
+
+impl NetworkChoice {
+    pub(crate) fn read(&self) -> Result<Genesis> {
+        if let Some(given) = &self.network {
+            return read_network(given);
+        }
+        let path = Home::new(&self.home)?.network_file();
+        ensure!(path.exists(), "a network file is needed to verify blocks: pass it with --network FILE");
+        read_network(&path)
+    }
+
+    pub(crate) fn checkpoint(&self, genesis: &Genesis) -> Result<Option<Cursor>> {
+        self.checkpoint.map_or(Ok(None), |checkpoint| checkpoint.in_force(&genesis.lineage))
+    }
+}
+
+/// Tracks the responses from sources, and warns when a source fails.
+pub(crate) struct SourceTracker {
+    sources: Vec<ChainSource>,
+    /// The result of the last request to each source.
+    results: Vec<Option<Result<(), String>>>,
+    began_ms: u64,
+    newest_block_ms: u64,
+    requests_without_blocks: usize,
+}
+
+impl SourceTracker {
+    pub(crate) fn new(sources: &[ChainSource]) -> Self {
+        Self {
+            sources: sources.to_vec(),
+            results: vec![None; sources.len()],
+            began_ms: wall_ms(),
+            newest_block_ms: 0,
+            requests_without_blocks: 0,
+        }
+    }
+
+    /// Records a request's result and returns the fetched run, if any. If the same failure repeats, it is printed only
+    /// once.
+    pub(crate) fn note(&mut self, Fetched { source, result, .. }: Fetched) -> Option<VerifiedRun> {
+        let before = self.results[source].replace(result.as_ref().map(drop).map_err(String::clone));
+        if let Err(trouble) = &result
+            && before != self.results[source]
+        {
+            eprintln!("warning: {}: {trouble}{}", self.sources[source], certificate_hint(trouble));
+        }
+        self.requests_without_blocks += 1;
+        let run = result.ok()?.run?;
+        self.requests_without_blocks = 0;
+        self.newest_block_ms = run.last().time_ms;
+        Some(run)
+    }
+
+    /// Whether the sources have no more blocks. A busy network may never stop producing blocks, so this also returns
+    /// true after fetching a block whose timestamp is later than this tracker's creation.
+    pub(crate) fn has_reached_end(&self) -> bool {
+        self.requests_without_blocks >= self.sources.len() || self.newest_block_ms > self.began_ms
+    }
+
+    pub(crate) fn all_fail(&self) -> bool {
+        self.results.iter().all(|result| matches!(result, Some(Err(_))))
+    }
+
+    /// The indexes of the sources whose last request succeeded.
+    pub(crate) fn working(&self) -> Vec<usize> {
+        (0..self.results.len()).filter(|index| self.results[*index] == Some(Ok(()))).collect()
+    }
+}
+
+/// Compares the checkpoint with `own`, the block that an archive or a mirror has already copied at its height.
+pub(crate) fn check_copied(Cursor { height, block }: Cursor, own: Option<BlockId>) -> Result<()> {
+    match own {
+        Some(own) => ensure!(
+            own == block,
+            "this copy has another history: block {height} is {own} here, but the checkpoint is {block}"
+        ),
+        None => eprintln!(
+            "warning: this copy no longer has block {height}, so it cannot be compared with the checkpoint"
+        ),
+    }
+    Ok(())
+}

@@ -1,0 +1,109 @@
+//! Locks the files of a node for a command, and writes a command's output file.
+
+use std::fs::{File, Permissions};
+use std::io::{BufWriter, Seek as _, Write};
+use std::os::fd::AsRawFd as _;
+use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context as _, Result};
+use clap::ArgMatches;
+use ledger::durable::TempFile;
+use ledger::store::{FileLock, FileName, LockError, is_open_somewhere};
+use rustix::fs::{AtFlags, CWD, linkat};
+
+/// Writes an output file. One that exists is replaced only once the new one is complete.
+pub(crate) fn write_output<T>(path: &Path, write: impl FnOnce(&mut dyn Write) -> Result<T>) -> Result<T> {
+    write_output_as(path, 0o666, write)
+}
+
+/// Like [`write_output`], with at most these permissions.
+pub(crate) fn write_output_as<T>(
+    path: &Path,
+    mode: u32,
+    write: impl FnOnce(&mut dyn Write) -> Result<T>,
+) -> Result<T> {
+    let context = || format!("writing {}", path.display());
+    if is_stream(path) {
+        return write(&mut File::options().append(true).open(path).with_context(context)?);
+    }
+    // Nobody gains access.
+    let mode = path.metadata().map_or(mode, |found| mode & found.mode());
+    let mut file = TempFile::create(path, mode).with_context(context)?;
+    let written = write(&mut file)?;
+    file.publish().with_context(context)?;
+    Ok(written)
+}
+
+/// Writes a new file, with at most these permissions. It has no name until it is complete, so a process that is
+/// interrupted or killed leaves nothing of it.
+pub(crate) fn write_new(
+    path: &Path,
+    mode: u32,
+    write: impl FnOnce(&mut dyn Write) -> Result<()>,
+) -> Result<()> {
+    let context = || format!("creating {}", path.display());
+    let folder = path.parent().filter(|it| !it.as_os_str().is_empty()).unwrap_or(Path::new("."));
+    let mut file = tempfile::tempfile_in(folder).with_context(context)?;
+    let mut buffered = BufWriter::new(&file);
+    write(&mut buffered)?;
+    buffered.flush().with_context(context)?;
+    drop(buffered);
+    let mut link = || {
+        let own = format!("/proc/self/fd/{}", file.as_raw_fd());
+        let limited = file.set_permissions(Permissions::from_mode(mode & file.metadata()?.mode()));
+        if limited.is_ok() && linkat(CWD, own, CWD, path, AtFlags::SYMLINK_FOLLOW).is_ok() {
+            return Ok(());
+        }
+        // Not every file system can name such a file. Its copy has a temporary name for a moment.
+        let mut copy =
+            tempfile::Builder::new().permissions(Permissions::from_mode(mode)).tempfile_in(folder)?;
+        file.rewind()?;
+        std::io::copy(&mut file, copy.as_file_mut())?;
+        copy.persist_noclobber(path).map(drop).map_err(|failed| failed.error)
+    };
+    link().with_context(context)
+}
+
+/// Whether this is a pipe, a device or one of this process's descriptors. It has no content to keep, and must not be
+/// replaced itself.
+pub(crate) fn is_stream(path: &Path) -> bool {
+    let descriptors = ["/dev/stdout", "/dev/stderr", "/dev/fd", "/proc/self/fd"];
+    descriptors.iter().any(|name| path.starts_with(name))
+        || path.metadata().is_ok_and(|found| !found.is_file())
+}
+
+/// Locks the data folder that contains the file, so that no node runs while the file is read. Returns `None` if no lock
+/// is needed: no node has ever used this folder, or the running node has closed the file.
+pub(crate) fn lock_to_read(file: &Path) -> Result<Option<FileLock>, LockError> {
+    let lock = file.with_file_name("node.lock");
+    match lock.exists().then(|| FileLock::take_to_read(&lock)).transpose() {
+        Err(LockError::Held { .. }) if is_closed(file) => Ok(None),
+        taken => taken,
+    }
+}
+
+/// Whether this file is closed: the file with the next number exists, and no process has this one open for writing.
+fn is_closed(file: &Path) -> bool {
+    let name = file.file_name().and_then(|name| FileName::parse(name.to_str()?));
+    name.is_some_and(|name| file.with_file_name(name.next().to_string()).exists())
+        && is_open_somewhere(file).is_ok_and(|is_open| !is_open)
+}
+
+/// Locks the folder that contains the file, so that no node starts while the file changes.
+pub(crate) fn lock_to_write(file: &Path) -> Result<FileLock, LockError> {
+    FileLock::take(&file.with_file_name("node.lock"))
+}
+
+/// An argument that is taken for a path, but is a URL. `s3://bucket/sets` would become a local folder named `s3:`.
+pub(crate) fn url_among_paths(matches: &ArgMatches) -> Option<String> {
+    let is_url = |text: &str| {
+        text.split_once("://").is_some_and(|(scheme, _)| {
+            !scheme.is_empty()
+                && scheme.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"+-.".contains(&byte))
+        })
+    };
+    let paths = matches.ids().filter_map(|id| matches.try_get_many::<PathBuf>(id.as_str()).ok()?).flatten();
+    let own = paths.map(|path| path.to_string_lossy()).find(|text| is_url(text)).map(String::from);
+    own.or_else(|| url_among_paths(matches.subcommand()?.1))
+}

@@ -1,0 +1,101 @@
+//! Flags for a node's folder and settings, shared by all commands that read them.
+
+use std::net::SocketAddr;
+use std::path::PathBuf;
+
+use anyhow::{Result, bail};
+use clap::Args;
+use clap::builder::PossibleValue;
+use dgt_client::url::masked;
+
+use dgt::config::{Flag, ResolvedSettings, Settings, resolve};
+use dgt::home::Home;
+
+/// A node's folder, and flags that override its settings file.
+#[derive(Clone, Debug, Args)]
+pub(crate) struct NodeFlags {
+    /// The node's folder, which contains the subfolders etc, keys, data, logs and backup.
+    #[arg(long, env = "DGT_HOME", default_value = "dgt_clust/c1/dgt1", value_name = "DIR")]
+    pub(crate) home: PathBuf,
+    /// The settings file [default: etc/dgt.toml in the node's folder, if it exists].
+    #[arg(long, env = "DGT_CONFIG", value_name = "FILE")]
+    config: Option<PathBuf>,
+    /// Address of the REST interface [setting: api.address].
+    #[arg(long, value_name = "ADDRESS")]
+    pub(crate) api: Option<SocketAddr>,
+    /// Address of the admin port [setting: admin.address].
+    #[arg(long, value_name = "ADDRESS")]
+    admin: Option<SocketAddr>,
+    /// Open the port for transaction processors and ZeroMQ clients, for example at tcp://127.0.0.1:4004 [setting:
+    /// component.address].
+    #[arg(long, value_name = "ADDRESS")]
+    component: Option<String>,
+    /// Run as a non-voting replica, copying the chain from these comma-separated URLs or folders [setting:
+    /// network.follow].
+    #[arg(long, value_name = "SOURCE", value_parser = clap::builder::NonEmptyStringValueParser::new())]
+    follow: Vec<String>,
+    /// Size limit of each LMDB file in GiB; by default, disk space is the only limit [setting: store.map_gib].
+    #[arg(long, value_parser = clap::value_parser!(u16).range(1..=4096))]
+    map_gib: Option<u16>,
+    /// Format of the log [setting: log.format].
+    #[arg(long, value_name = "FORMAT", value_parser = [
+        PossibleValue::new("text").help("Human-readable lines"),
+        PossibleValue::new("json").help("One JSON object per line"),
+    ])]
+    log_format: Option<String>,
+    /// Log level, or levels by target such as info,consensus=debug [setting: log.level].
+    #[arg(long, value_name = "LEVEL")]
+    log_level: Option<String>,
+    /// Override any setting by its name. Can be repeated.
+    #[arg(long, value_name = "KEY=VALUE")]
+    set: Vec<String>,
+}
+
+impl NodeFlags {
+    /// Merges the settings file, the environment and the flags.
+    pub(crate) fn resolve(&self) -> Result<ResolvedSettings> {
+        let file = match &self.config {
+            Some(file) => Some(file.clone()),
+            None => Some(Home::new(&self.home)?.settings_file()).filter(|file| file.exists()),
+        };
+        Ok(resolve(file.as_deref(), environment(), self.flags()?)?)
+    }
+
+    fn flags(&self) -> Result<Vec<Flag>> {
+        let flag = |flag, key: &str, value: Option<String>| {
+            value.map(|value| Flag { flag, key: key.to_owned(), value })
+        };
+        let named = [
+            flag("--api", "api.address", self.api.map(|api| api.to_string())),
+            flag("--admin", "admin.address", self.admin.map(|admin| admin.to_string())),
+            flag("--component", "component.address", self.component.clone()),
+            flag("--follow", "network.follow", (!self.follow.is_empty()).then(|| self.follow.join(","))),
+            flag("--map-gib", "store.map_gib", self.map_gib.map(|gib| gib.to_string())),
+            flag("--log-format", "log.format", self.log_format.clone()),
+            flag("--log-level", "log.level", self.log_level.clone()),
+        ];
+        let mut flags = Vec::new();
+        for text in &self.set {
+            let Some((key, value)) = text.split_once('=') else {
+                bail!("--set {}: expected KEY=VALUE", masked(text))
+            };
+            flags.push(Flag { flag: "--set", key: key.to_owned(), value: value.to_owned() });
+        }
+        // Dedicated flags come last, so that they override --set.
+        flags.extend(named.into_iter().flatten());
+        Ok(flags)
+    }
+}
+
+/// The settings that a node would have if it were started without flags.
+pub(crate) fn settings_of(home: &Home) -> Result<Settings> {
+    let named = std::env::var_os("DGT_CONFIG").filter(|file| !file.is_empty()).map(PathBuf::from);
+    let file = named.or_else(|| Some(home.settings_file()).filter(|file| file.exists()));
+    Ok(resolve(file.as_deref(), environment(), [])?.settings)
+}
+
+/// The environment variables. Non-Unicode text is converted lossily and then validated like any other value.
+pub(crate) fn environment() -> Vec<(String, String)> {
+    let text = |text: std::ffi::OsString| text.to_string_lossy().into_owned();
+    std::env::vars_os().map(|(name, value)| (text(name), text(value))).collect()
+}

@@ -1,0 +1,35 @@
+//! The ids behind members' later admin keys.
+
+use anyhow::Result;
+use dgt::home::signing_key::SigningKey;
+use ledger_types::admin_keys::AdminKeys;
+use ledger_types::{PublicKey, setting};
+
+use crate::ask::tell;
+use crate::connection::client::Connection;
+
+pub(crate) fn admin_keys(node: &Connection) -> Result<AdminKeys> {
+    Ok(AdminKeys::read(node.setting_value(setting::ADMIN_KEYS)?.as_deref()))
+}
+
+/// The key under which the ledger knows this signer: its member's id, if it is a later admin key.
+pub(crate) fn id_of(node: &Connection, key: &SigningKey) -> Result<PublicKey> {
+    Ok(admin_keys(node)?.id_of(&key.public_key()))
+}
+
+/// What a later admin key is given belongs to a key that its member uses only with `--as`. So its id gets it instead.
+pub(crate) fn as_id(node: &Connection, key: PublicKey) -> Result<PublicKey> {
+    let id = admin_keys(node)?.id_of(&key);
+    if id != key {
+        tell(format_args!("note: {key} is an admin key of the member {id}, which is meant instead"));
+    }
+    Ok(id)
+}
+
+/// Like [`as_id`], for a command that also works without a node.
+pub(crate) fn as_id_if_known(node: &Connection, key: PublicKey) -> PublicKey {
+    as_id(node, key).unwrap_or_else(|_| {
+        tell("note: no node was reached. If this key has replaced an admin key, give the member's first key instead");
+        key
+    })
+}

@@ -1,0 +1,10 @@
+//! Members, users, roles and contracts: their keys, their names, and what they own.
+
+pub(super) mod acting;
+pub(super) mod admin_key;
+pub(super) mod belongings;
+pub(super) mod contract_keys;
+pub(super) mod holders;
+pub(super) mod member_ids;
+pub(super) mod names;
+pub(super) mod users;

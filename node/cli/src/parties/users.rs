@@ -1,0 +1,64 @@
+//! Reads the members and their users from a node's state.
+
+use anyhow::{Context as _, Result, bail};
+use ledger_types::user::{self, Members, User, UserRecord};
+use ledger_types::{PublicKey, setting};
+
+use crate::connection::client::Connection;
+use crate::connection::pages::{Window, read_values};
+use crate::families::suggestion;
+use crate::writing::governance::read_setting;
+
+/// How many records a note or a warning is worth. Otherwise a member with millions could hold up another's command.
+pub(crate) const COUNTED: u64 = 100_000;
+
+pub(crate) fn members(node: &Connection) -> Result<Members> {
+    Ok(Members::parse(&read_setting(node, setting::AUTHORIZED_KEYS)?.unwrap_or_default()))
+}
+
+/// The member for which a key acts in a block of this time.
+pub(crate) fn find(node: &Connection, key: &PublicKey, time_ms: u64) -> Result<Option<User>> {
+    Ok(members(node)?.standing(key, time_ms, |address| node.state(address))?.into_user())
+}
+
+pub(crate) fn record(node: &Connection, key: &PublicKey) -> Result<Option<UserRecord>> {
+    node.state(&user::address(key))?.map(|value| decode(&value)).transpose()
+}
+
+/// Passes up to `limit` records to `take`, as of one block. Returns how many there were.
+pub(crate) fn scan(node: &Connection, limit: u64, mut take: impl FnMut(UserRecord)) -> Result<u64> {
+    let mut count = 0;
+    read_values(node, user::NAMESPACE, &Window::first(limit), |values| {
+        count += values.len() as u64;
+        values.iter().try_for_each(|value| decode(&value.data.0).map(&mut take))
+    })?;
+    Ok(count)
+}
+
+/// All records that one admin key has made, also of removed users.
+pub(crate) fn of_member(node: &Connection, member: &PublicKey) -> Result<Vec<UserRecord>> {
+    let mut records = Vec::new();
+    scan(node, u64::MAX, |record| records.extend(Some(record).filter(|it| it.member == *member)))?;
+    Ok(records)
+}
+
+/// The record with this label. A label can be given again after a removal, so one that is not removed comes first.
+pub(crate) fn labelled<'a>(records: &'a [UserRecord], label: &str) -> Result<&'a UserRecord> {
+    let (removed, kept): (Vec<_>, Vec<_>) =
+        records.iter().filter(|it| it.label == label).partition(|it| it.removed);
+    match (&kept[..], &removed[..]) {
+        ([record], _) | ([], [record]) => Ok(record),
+        ([], []) => bail!(
+            "this member has no user {label:?}{}",
+            suggestion(label, records.iter().filter(|it| !it.removed).map(|it| &it.label))
+        ),
+        ([], _) => {
+            bail!("several removed users had the label {label}; `dgt member users --all` has their keys")
+        }
+        _ => bail!("several users have the label {label}; give the key, which `dgt member users` has"),
+    }
+}
+
+fn decode(value: &[u8]) -> Result<UserRecord> {
+    dgt_client::decode_user(value).context("the node sent a user's record that this version cannot read")
+}

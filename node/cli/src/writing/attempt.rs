@@ -1,0 +1,464 @@
+//! Keeps a payment from being made twice by somebody who interrupts a command and runs it again.
+//!
+//! A payment has a token, from which its transfer id or its nonce is made. The token and the posted batches stay in a
+//! file until the command has reported an outcome. The next run of the same command finds them there.
+//!
+//! A rejection is final, so a command that signs the same transactions again puts them into a batch of the next round.
+//! That has another id, and only the ids of the transactions show whether an earlier round has taken effect.
+
+use std::fs::{File, TryLockError};
+use std::io::{Read as _, Write};
+use std::os::unix::fs::{FileExt as _, OpenOptionsExt as _};
+use std::path::PathBuf;
+use std::time::{Duration, Instant};
+
+use anyhow::{Result, bail, ensure};
+use data_encoding::HEXLOWER;
+use dgt_client::api::{BatchState, Match, MatchKind};
+use ledger_types::BatchId;
+use ledger_types::hash::sha256;
+use ledger_types::proto::client as proto;
+use txfamilies::BatchSigner as _;
+
+use crate::ask::{confirm, tell};
+use crate::connection::client::{Connection, postdated_ms};
+use crate::outcome::{self, Outcome};
+use crate::output::printable;
+use crate::reading::statuses::statuses;
+use crate::writing::in_flight;
+use crate::writing::open_orders::{OpenOrders, unfinished_folder};
+use crate::writing::submit::{self, Fate, NotCommitted};
+use dgt::clock::wall_ms;
+use dgt::home::signing_key::SigningKey;
+
+/// Within this time, the same command is a retry, and succeeds if the earlier run has paid. Later it may as well be
+/// meant as a second payment.
+const RETRY: Duration = Duration::from_secs(15 * 60);
+/// After this time, the same command is a new payment. It is less than a day, which daily jobs have between their runs.
+const REMEMBERED: Duration = Duration::from_secs(12 * 3_600);
+const NOTED_BATCHES: usize = 100;
+const MOST_ROUNDS: u64 = 10_000;
+const NOTE_BYTES: u64 = 16 << 10;
+/// In a note, this precedes a token that the user has given, in hex.
+const GIVEN: &str = "given-";
+/// In a note, this precedes [`Attempt::open_until_ms`].
+const OPEN_UNTIL: &str = "open-until-";
+
+#[derive(Debug, thiserror::Error)]
+#[error("already done, and not done again: {0}")]
+pub(crate) struct AlreadyDone(String);
+
+impl AlreadyDone {
+    fn declared(what: String) -> Self {
+        outcome::declare(Outcome::AlreadyDone);
+        Self(what)
+    }
+}
+
+/// Which run's batch was reported.
+#[derive(PartialEq, Eq)]
+pub(crate) enum Run {
+    This,
+    Earlier,
+}
+
+pub(crate) enum Token {
+    Made(String),
+    /// The user chose it, for this run or an unfinished one.
+    Given(String),
+}
+
+impl Token {
+    pub(crate) fn text(&self) -> &str {
+        let (Self::Made(text) | Self::Given(text)) = self;
+        text
+    }
+
+    fn to_line(&self) -> String {
+        match self {
+            Self::Made(text) => text.clone(),
+            Self::Given(text) => format!("{GIVEN}{}", HEXLOWER.encode(text.as_bytes())),
+        }
+    }
+
+    fn from_line(line: &str) -> Option<Self> {
+        match line.strip_prefix(GIVEN) {
+            Some(hex) => String::from_utf8(HEXLOWER.decode(hex.as_bytes()).ok()?).ok().map(Self::Given),
+            None => line
+                .bytes()
+                .all(|it| it.is_ascii_alphanumeric() || it == b'-')
+                .then(|| Self::Made(line.to_owned())),
+        }
+    }
+}
+
+pub(crate) struct Attempt {
+    pub(crate) token: Token,
+    /// Whether the token protects only a batch that is exactly the earlier run's.
+    pub(crate) must_be_equal: bool,
+    /// What must not be done twice, in messages.
+    pub(crate) verb: &'static str,
+    /// Where the batch of a payment with a transfer id is noted as well.
+    pub(crate) orders: Option<OpenOrders>,
+    is_given: bool,
+    /// The batches of unfinished runs.
+    earlier: Vec<String>,
+    /// Until this time a rejection does not end the attempt, because a batch is postdated or was posted twice, and so may
+    /// still commit. Without an end, a token that contains a deadline would make every later run fail.
+    open_until_ms: u64,
+    note: Option<Note>,
+    reminder: Reminder,
+}
+
+/// Tells of an unfinished run if this one fails before it has looked at that, for example because its key cannot sign.
+struct Reminder(Vec<String>);
+
+impl Drop for Reminder {
+    fn drop(&mut self) {
+        if !self.0.is_empty() {
+            tell(format_args!(
+                "warning: the last run of this command may have taken effect; repeat it unchanged, or see `dgt batch \
+                 status {}`",
+                self.0.join(",")
+            ));
+        }
+    }
+}
+
+impl Attempt {
+    /// Continues an unfinished run with the same `intent`, or begins with the token `fresh`. The intent names the
+    /// signer and all that is to be done.
+    pub(crate) fn begin(intent: &str, fresh: String) -> Result<Self> {
+        let note = match Note::open(intent) {
+            Ok(note) => Some(note),
+            Err(TryLockError::WouldBlock) => {
+                tell("warning: another process is running the same command; both will take effect");
+                confirm("Do it a second time?")?;
+                None
+            }
+            // Without a writable home folder, only the advice on interruption protects the user.
+            Err(TryLockError::Error(_)) => None,
+        };
+        let (token, earlier, open_until_ms) =
+            note.as_ref().and_then(Note::read).unwrap_or((Token::Made(fresh), Vec::new(), 0));
+        Ok(Self {
+            token,
+            must_be_equal: false,
+            verb: "pay",
+            orders: None,
+            is_given: false,
+            open_until_ms,
+            reminder: Reminder(earlier.clone()),
+            earlier,
+            note,
+        })
+    }
+
+    /// Uses the token that the user has given. If it is that of an unfinished run, this run finishes it.
+    pub(crate) fn with_token(intent: &str, given: &str) -> Result<Self> {
+        let mut note = Note::open(intent).ok();
+        let mut earlier = Vec::new();
+        match note.as_ref().and_then(Note::read) {
+            Some((noted, batches, _)) if noted.text() != given => {
+                note = None;
+                tell(format_args!(
+                    "warning: an unfinished run of the same payment had the id {}, so this is a second payment; \
+                     see `dgt batch status {}`",
+                    printable(noted.text()),
+                    batches.join(",")
+                ));
+                confirm("Pay a second time?")?;
+            }
+            Some((_, batches, _)) => earlier = batches,
+            None => {}
+        }
+        Ok(Self {
+            token: Token::Given(given.to_owned()),
+            must_be_equal: false,
+            verb: "pay",
+            orders: None,
+            is_given: true,
+            open_until_ms: 0,
+            reminder: Reminder(earlier.clone()),
+            earlier,
+            note,
+        })
+    }
+
+    /// Whether the next run will find the token by itself.
+    pub(crate) fn is_noted(&self) -> bool {
+        self.note.is_some()
+    }
+
+    /// Like [`submit::post`], unless an earlier run's batch is committed or pending. `make` is not called if an earlier run
+    /// has taken effect, since it may then fail. Also returns the id of the batch that it has reported.
+    pub(crate) fn post(
+        mut self,
+        out: &mut dyn Write,
+        connection: &Connection,
+        key: &SigningKey,
+        make: impl FnOnce() -> Result<Vec<proto::Transaction>>,
+        what: &str,
+        mut wait: Duration,
+    ) -> Result<(Run, String)> {
+        self.reminder.0.clear();
+        // If only the earlier batch may be posted again: how to get around that.
+        let mut way_out = None;
+        if let Some(note) = self.note.as_ref().filter(|_| !self.is_given && !self.earlier.is_empty()) {
+            let verb = self.verb;
+            tell(format_args!(
+                "the last run of this command ended without an outcome; this run finishes it, and does not {verb} twice"
+            ));
+            let otherwise = format!("to {verb} a second time, remove {}", note.path.display());
+            // If the node cannot tell, the token still keeps the payment from being made twice.
+            let known = statuses(connection, &self.earlier, Duration::ZERO).unwrap_or_default();
+            let find = |wanted| self.earlier.iter().zip(&known).find(|(_, it)| it.status == wanted);
+            let [committed, pending] =
+                [BatchState::Committed, BatchState::Pending].map(|word| find(word).map(|(id, _)| id.clone()));
+            if let Some(committed) = committed.as_ref().filter(|_| note.age() >= RETRY) {
+                outcome::add("batch_id", committed);
+                bail!(AlreadyDone::declared(format!("{what} (batch {committed})\n{otherwise}")));
+            }
+            if let Some(earlier) = committed.or(pending) {
+                let start = Instant::now();
+                if self.follow(out, connection, &earlier, what, wait)? {
+                    return Ok((Run::Earlier, earlier));
+                }
+                // With zero, the batch would count as done once it is posted.
+                wait = wait.saturating_sub(start.elapsed()).max(Duration::from_secs(1));
+            }
+            let is_over = !known.is_empty() && known.iter().all(|it| it.status == BatchState::Invalid);
+            let is_open = self.is_open() && !known.iter().all(|it| it.is_final);
+            way_out = (self.must_be_equal && (!is_over || is_open)).then_some(otherwise);
+        }
+        let transactions = make()?;
+        let (batch, mut rounds) = open_round(connection, key, &transactions)?;
+        let id = batch.header_signature.clone();
+        if self.is_given && is_any_committed(connection, std::slice::from_ref(&id))? {
+            self.finish();
+            outcome::add("batch_id", &id);
+            bail!(AlreadyDone::declared(format!("{what} (batch {id})")));
+        }
+        if let Some(otherwise) = way_out {
+            // That is how version 0.3.0 signed them.
+            rounds.push(key.batch_of(transactions.clone())?.header_signature);
+            ensure!(
+                rounds.iter().any(|round| self.earlier.contains(round)),
+                "the last run had other options, and may still be committed; repeat it unchanged, or, {otherwise}"
+            );
+        }
+        if let Some(time_ms) = postdated_ms() {
+            self.keep_open(time_ms);
+        }
+        self.record(&id);
+        if let Some(Err(error)) = self.orders.as_ref().map(|orders| orders.add(&id)) {
+            tell(format_args!("warning: cannot note the transfer id for later runs: {error}"));
+        }
+        let Err(mut error) = submit::post(out, connection, batch, what, wait) else {
+            self.finish();
+            return Ok((Run::This, id));
+        };
+        if is_refusal(&error) {
+            self.withdraw(&id);
+            return Err(error);
+        }
+        // A busy node has not taken the order. The note stays, so that the next run is a repeat all the same.
+        let is_untaken = error.is::<dgt_client::Error>() && in_flight::advice().is_none();
+        if let Some(orders) = self.orders.as_ref().filter(|_| is_untaken && !self.earlier.contains(&id)) {
+            orders.remove(&id);
+        }
+        if NotCommitted::rejection(&error).is_some() {
+            let first = transactions.first().map_or("", |it| &it.header_signature);
+            match has_transaction(connection, first) {
+                Ok(true) => {
+                    self.finish();
+                    bail!(AlreadyDone::declared(format!("{what} (transaction {first})")));
+                }
+                Ok(false) if self.are_others_over(connection, &id) => {}
+                _ => NotCommitted::reopen(&mut error),
+            }
+        }
+        if NotCommitted::fate(&error) == Fate::Open {
+            self.keep_open(wall_ms());
+            self.record(&id);
+        }
+        // An earlier batch may have overtaken this one. A retry must then find the note, or it would pay again.
+        let is_overtaken = || !self.is_given && is_any_committed(connection, &self.earlier).unwrap_or(true);
+        if self.is_ended_by(&error) && !is_overtaken() {
+            self.finish();
+        }
+        Err(error)
+    }
+
+    /// Whether the batches of unfinished runs, besides this one, are all finally rejected.
+    fn are_others_over(&self, connection: &Connection, id: &str) -> bool {
+        let others = Vec::from_iter(self.earlier.iter().filter(|it| *it != id).cloned());
+        statuses(connection, &others, Duration::ZERO).is_ok_and(|found| found.iter().all(|it| it.is_final))
+    }
+
+    /// Reports the batch of an earlier run as if this one had posted it. Returns `false` if the node has lost it.
+    fn follow(
+        &self,
+        out: &mut dyn Write,
+        connection: &Connection,
+        id: &str,
+        what: &str,
+        wait: Duration,
+    ) -> Result<bool> {
+        self.record(id);
+        tell(format_args!("following its batch {id}: {what}"));
+        let mut reported = submit::follow(out, connection, id, wait);
+        if let Err(error) = &mut reported
+            && !self.are_others_over(connection, id)
+        {
+            NotCommitted::reopen(error);
+        }
+        if reported.as_ref().map_or_else(|error| self.is_ended_by(error), |is_known| *is_known) {
+            self.finish();
+        }
+        if matches!(reported, Ok(true)) && !wait.is_zero() {
+            outcome::declare(Outcome::AlreadyDone);
+            tell(format_args!("already done by the last run, and not done again: {what}"));
+        }
+        reported
+    }
+
+    fn keep_open(&mut self, from_ms: u64) {
+        self.open_until_ms = self.open_until_ms.max(from_ms.saturating_add(RETRY.as_millis() as u64));
+    }
+
+    /// A user who has given the token repeats it without a note.
+    fn is_open(&self) -> bool {
+        !self.is_given && wall_ms() < self.open_until_ms
+    }
+
+    fn is_ended_by(&self, error: &anyhow::Error) -> bool {
+        NotCommitted::rejection(error).is_some()
+            && (NotCommitted::fate(error) == Fate::Never || !self.is_open())
+    }
+
+    fn record(&self, id: &str) {
+        let earlier = self.earlier.iter().map(String::as_str).filter(|it| *it != id).take(NOTED_BATCHES - 1);
+        let token = self.token.to_line();
+        let open = self.is_open().then(|| format!("{OPEN_UNTIL}{}", self.open_until_ms));
+        let words =
+            Vec::from_iter([token.as_str()].into_iter().chain(open.as_deref()).chain(earlier).chain([id]));
+        if let Some(Err(error)) = self.note.as_ref().map(|note| note.write(&words.join("\n"))) {
+            tell(format_args!(
+                "warning: cannot note the payment, so running it again may pay twice: {error}"
+            ));
+        }
+    }
+
+    /// Leaves the notes as they were before this batch.
+    fn withdraw(&self, id: &str) {
+        if let Some(orders) = &self.orders {
+            orders.remove(id);
+        }
+        match self.earlier.last() {
+            Some(last) => self.record(last),
+            None => self.finish(),
+        }
+    }
+
+    fn finish(&self) {
+        // If this fails, the next run says that the payment has been made.
+        let _ = self.note.as_ref().map(|note| note.write(""));
+    }
+}
+
+/// The batch of the first round that is not finally rejected, and the ids of all rounds up to it.
+fn open_round(
+    connection: &Connection,
+    key: &SigningKey,
+    transactions: &[proto::Transaction],
+) -> Result<(proto::Batch, Vec<String>)> {
+    let mut ids = Vec::new();
+    for round in 1..=MOST_ROUNDS {
+        let batch = key.round_of(transactions.to_vec(), round)?;
+        ids.push(batch.header_signature.clone());
+        // If the node cannot tell, the post will fail, too, or be answered with the earlier rejection.
+        let known = statuses(connection, &ids[ids.len() - 1..], Duration::ZERO).unwrap_or_default();
+        if !known.iter().any(|status| status.is_final) {
+            return Ok((batch, ids));
+        }
+    }
+    bail!("this command has been rejected {MOST_ROUNDS} times, and never took effect; give it another nonce")
+}
+
+/// Whether the node itself has turned the batch away for good, for example because of a policy.
+fn is_refusal(error: &anyhow::Error) -> bool {
+    let is_for_good =
+        |cause: &dgt_client::Error| matches!(cause, dgt_client::Error::Refused(_)) && !cause.is_temporary();
+    error.downcast_ref().is_some_and(is_for_good) && in_flight::advice().is_none()
+}
+
+fn has_transaction(connection: &Connection, id: &str) -> Result<bool> {
+    let found: Vec<Match> = connection.data("/find", &[("id", id)])?;
+    Ok(found.iter().any(|it| it.kind == MatchKind::Transaction))
+}
+
+fn is_any_committed(connection: &Connection, ids: &[String]) -> Result<bool> {
+    Ok(statuses(connection, ids, Duration::ZERO)?.iter().any(|status| status.status == BatchState::Committed))
+}
+
+/// The file of one intent, locked as long as its command runs.
+struct Note {
+    file: File,
+    path: PathBuf,
+}
+
+impl Note {
+    fn open(intent: &str) -> Result<Self, TryLockError> {
+        let open = || {
+            let path = unfinished_folder()?.join(sha256(&[intent.as_bytes()]).to_string());
+            let file = File::options()
+                .read(true)
+                .write(true)
+                .create(true)
+                .truncate(false)
+                .mode(0o600)
+                .open(&path)?;
+            Ok((file, path))
+        };
+        let (file, path) = open().map_err(TryLockError::Error)?;
+        file.try_lock()?;
+        Ok(Self { file, path })
+    }
+
+    fn age(&self) -> Duration {
+        let modified = self.file.metadata().and_then(|metadata| metadata.modified());
+        modified.ok().and_then(|time| time.elapsed().ok()).unwrap_or_default()
+    }
+
+    /// The token, the batches, and [`Attempt::open_until_ms`].
+    fn read(&self) -> Option<(Token, Vec<String>, u64)> {
+        let mut text = String::new();
+        File::open(&self.path).ok()?.take(NOTE_BYTES).read_to_string(&mut text).ok()?;
+        let mut lines = text.lines().map(str::to_owned);
+        let token = Token::from_line(&lines.next()?)?;
+        let batches = Vec::from_iter(lines.filter(|id| id.parse::<BatchId>().is_ok()));
+        let open_until_ms = text.lines().find_map(|line| line.strip_prefix(OPEN_UNTIL)?.parse().ok());
+        (!batches.is_empty() && self.age() < REMEMBERED).then_some((
+            token,
+            batches,
+            open_until_ms.unwrap_or(0),
+        ))
+    }
+
+    /// The note must outlive a power cut, as the batch does.
+    fn write(&self, text: &str) -> std::io::Result<()> {
+        self.file.write_all_at(text.as_bytes(), 0)?;
+        self.file.set_len(text.len() as u64)?;
+        self.file.sync_all()?;
+        self.path.parent().map_or(Ok(()), |folder| File::open(folder)?.sync_all())
+    }
+}
+
+impl Drop for Note {
+    fn drop(&mut self) {
+        if self.file.metadata().is_ok_and(|metadata| metadata.len() == 0) {
+            let _ = std::fs::remove_file(&self.path);
+        }
+    }
+}

@@ -1,0 +1,22 @@
+//! What `dgt contract call --pay --by` asks of the wallet of `dgt dec`, which gives all orders of an account.
+
+use std::io::Write;
+
+use anyhow::Result;
+use txfamilies::dec::{ContractCall, Decimal, Label, Reuse};
+
+use crate::writing::signing::Signing;
+
+/// An owner's approval of the hold that is named after a call.
+pub(crate) struct CallApproval<'a> {
+    pub(crate) amount: Decimal,
+    /// The account, as the user has named it.
+    pub(crate) by: &'a str,
+    pub(crate) tid: &'a Label,
+    pub(crate) reuse: Reuse,
+    /// A time or a duration, as for `dgt dec hold`.
+    pub(crate) until: Option<&'a str>,
+}
+
+/// Sends an approval, and the call with the last one. It prints the status and the id of each batch.
+pub(crate) type Approver = fn(&mut dyn Write, &Signing, &CallApproval<'_>, ContractCall) -> Result<()>;

@@ -1,0 +1,48 @@
+//! Signs governance transactions, so that they are valid on one network only, and not for long.
+
+use anyhow::Result;
+use dgt_client::api::History;
+use ledger_types::proto::client as proto;
+use ledger_types::{Protocol, nonce, setting};
+use txfamilies::{BatchSigner as _, UnsignedTransaction};
+
+use crate::connection::client::Connection;
+use dgt::home::signing_key::SigningKey;
+
+/// How long a transaction is valid. Until then, anybody can post it again if it was rejected.
+pub(crate) const LIFETIME_MS: u64 = 15 * 60 * 1000;
+
+/// When a transaction that is signed now expires.
+pub(crate) fn deadline_ms(connection: &Connection) -> Result<u64> {
+    Ok(connection.signing_ms()?.saturating_add(LIFETIME_MS))
+}
+
+/// The current value of one setting.
+pub(crate) fn read_setting(connection: &Connection, key: &str) -> Result<Option<String>> {
+    Ok(connection.setting_value(key)?.and_then(|value| setting::value_of(key, &value)))
+}
+
+/// Signs a batch in which each transaction names the network of the node. A nonce that it has becomes the end of the new one.
+pub(crate) fn sign(
+    connection: &Connection,
+    key: &SigningKey,
+    transactions: impl IntoIterator<Item = UnsignedTransaction>,
+) -> Result<proto::Batch> {
+    let network = connection.network_id()?;
+    if connection.protocol()? < Protocol::V3 && was_rolled_back(connection) {
+        eprintln!(
+            "warning: if this network is a trial copy, anybody can post this batch to the original. Only a network \
+             with dgt.protocol 3 rejects the batches of another"
+        );
+    }
+    let until_ms = deadline_ms(connection)?;
+    let named = |it: UnsignedTransaction| {
+        let unique = dgt_client::new_nonce()? + &it.nonce;
+        Ok(it.with_nonce(nonce::expiring(network, until_ms, unique)))
+    };
+    Ok(key.sign_round(&transactions.into_iter().map(named).collect::<Result<Vec<_>>>()?, 1)?)
+}
+
+fn was_rolled_back(connection: &Connection) -> bool {
+    connection.data("/network", &[]).is_ok_and(|network: History| !network.rollbacks.is_empty())
+}

@@ -1,0 +1,193 @@
+//! The batches that this process has posted without learning their outcome. If it ends early, by an error or a signal,
+//! it says that they may still be committed. Signals belong to the whole process, and so does this list.
+
+use std::collections::BTreeSet;
+use std::ffi::OsString;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Arc, Once, OnceLock};
+
+use anyhow::{Context as _, Result};
+use dgt_client::api::{BatchState, BatchStatus, LINKS_FULL};
+use dgt_client::url::masked;
+use dgt_client::{Client, Error};
+use parking_lot::Mutex;
+use procfs_core::FromRead as _;
+use procfs_core::process::Stat;
+use signal_hook::consts::{SIGINT, SIGTERM};
+use signal_hook::iterator::Signals;
+
+use crate::ask::tell;
+use crate::connection::url_flag::url_flag;
+use crate::outcome::{self, RefusalCode};
+use crate::output::{Stdout, printable, shell_word};
+use dgt::thread;
+
+/// How many batches the advice names.
+const NAMED: usize = 3;
+
+static IN_FLIGHT: Mutex<InFlight> =
+    Mutex::new(InFlight { batches: BTreeSet::new(), nodes: None, repeat: None });
+/// The number of the signal that has arrived, or 0. It is set up by [`watch_signals`].
+static SIGNAL: OnceLock<Arc<AtomicUsize>> = OnceLock::new();
+
+struct InFlight {
+    batches: BTreeSet<String>,
+    /// Where they were posted.
+    nodes: Option<Client>,
+    /// How to repeat the command safely.
+    repeat: Option<String>,
+}
+
+impl InFlight {
+    fn advice(&self) -> Option<String> {
+        let subject = match self.batches.len() {
+            0 => return None,
+            1 => "the batch may still be committed; check it".to_owned(),
+            count @ ..=NAMED => format!("{count} batches may still be committed; check them"),
+            count => format!("{count} batches may still be committed; check {NAMED} of them"),
+        };
+        let ids = Vec::from_iter(self.batches.iter().take(NAMED).map(|id| shell_word(id))).join(" ");
+        let url = url_flag(self.nodes.as_ref()?.last_working_url());
+        let check = format!("{subject} with:\n  dgt batch status {ids}{url}");
+        Some(self.repeat.iter().fold(check, |check, repeat| format!("{check}\n{repeat}")))
+    }
+}
+
+/// Notes batches that are about to be posted. Returns those that were not in flight before.
+pub(crate) fn add(ids: impl Iterator<Item = String>, nodes: Client) -> Result<Vec<String>> {
+    let mut in_flight = IN_FLIGHT.lock();
+    watch_signals()?;
+    in_flight.nodes = Some(nodes);
+    let new = Vec::from_iter(ids.filter(|id| in_flight.batches.insert(id.clone())));
+    new.iter().for_each(|id| outcome::note_posting(id));
+    Ok(new)
+}
+
+/// Forgets a batch that was committed, rejected or refused.
+fn remove(id: &str) {
+    IN_FLIGHT.lock().batches.remove(id);
+}
+
+/// Forgets the batches of a post that has failed, unless a node may have taken them.
+pub(crate) fn remove_unless_open<'a>(ids: impl IntoIterator<Item = &'a String>, failure: &Error) {
+    if !matches!(failure, Error::Undecided { .. }) {
+        for id in ids {
+            remove(id);
+            outcome::note_unsent(id);
+        }
+    }
+}
+
+/// Forgets a batch if this status is its outcome, and returns whether it is.
+pub(crate) fn is_settled_by(status: &BatchStatus) -> bool {
+    let is_decided = matches!(status.status, BatchState::Committed | BatchState::Invalid);
+    outcome::note_status(status);
+    if is_decided {
+        remove(&status.id.to_string());
+    }
+    is_decided
+}
+
+/// Names only what went wrong, because the advice on batches in flight follows.
+pub(crate) fn last_failure(error: Error) -> Error {
+    match error {
+        Error::Undecided { cause: Some(cause), .. } => *cause,
+        error => error,
+    }
+}
+
+pub(crate) fn warn_of_retry(error: &Error) {
+    yield_to_signal();
+    if error.is_backlog() {
+        note_backlog();
+    } else {
+        tell(format_args!("warning: {error}; trying again"));
+    }
+}
+
+/// Says once that the command is waiting. A long import would repeat it for every batch.
+pub(crate) fn note_backlog() {
+    static SAID: Once = Once::new();
+    SAID.call_once(|| tell(format_args!("note: waiting, because {LINKS_FULL}")));
+}
+
+/// Declares that this command takes effect only once if it is repeated with these further arguments.
+pub(crate) fn repeat_with(added: &[String]) {
+    IN_FLIGHT.lock().repeat = Some(match command_line(std::env::args_os().skip(1), added) {
+        Some(line) => format!("this repeats the command safely; it takes effect only once:\n  {line}"),
+        None => format!("to repeat the command safely, run it unchanged {}", added.join(" ")),
+    });
+}
+
+/// What to add to the error with which the command fails.
+pub(crate) fn advice() -> Option<String> {
+    yield_to_signal();
+    IN_FLIGHT.lock().advice()
+}
+
+/// A signal also breaks off the read that waits for the node. Its error must not overtake the signal.
+fn yield_to_signal() {
+    if let Some(signal @ 1..) = SIGNAL.get().map(|signal| signal.load(Ordering::SeqCst)) {
+        end_by(signal as i32);
+    }
+}
+
+/// From now on, a signal ends the process only after it has said what it knows.
+pub(crate) fn watch_signals() -> Result<()> {
+    if SIGNAL.get().is_some() { Ok(()) } else { start_watching().context("handling signals") }
+}
+
+fn start_watching() -> std::io::Result<()> {
+    let arrived = SIGNAL.get_or_init(Arc::default);
+    // A script's background jobs are told to ignore signals.
+    let ignored = Stat::from_file("/proc/self/stat").map_or(0, |stat| stat.sigignore);
+    let watched =
+        Vec::from_iter([SIGINT, SIGTERM].into_iter().filter(|signal| ignored >> (signal - 1) & 1 == 0));
+    let mut signals = Signals::new(&watched)?;
+    for signal in watched {
+        signal_hook::flag::register_usize(signal, Arc::clone(arrived), signal as usize)?;
+    }
+    thread::detach("signals", move || signals.forever().for_each(end_by))
+}
+
+/// Ends the process by the signal itself. After a mere exit code, a shell would go on with the rest of its script.
+fn end_by(signal: i32) {
+    // The lock is held to the end, so that the advice is printed once.
+    let in_flight = IN_FLIGHT.lock();
+    if let Some(advice) = in_flight.advice() {
+        tell(format_args!("\ninterrupted: {advice}"));
+    }
+    outcome::note_refusal(RefusalCode::Interrupted);
+    let message =
+        in_flight.advice().map_or("interrupted".to_owned(), |advice| format!("interrupted: {advice}"));
+    let _ = outcome::print(&mut Stdout::new(), &[], Some(&message));
+    let _ = signal_hook::low_level::emulate_default_handler(signal);
+}
+
+/// The command for a shell, without the password of its URL. Returns `None` if an argument cannot be printed exactly.
+fn command_line(arguments: impl Iterator<Item = OsString>, added: &[String]) -> Option<String> {
+    let mut words: Vec<String> = Vec::new();
+    for argument in arguments {
+        let word = argument.into_string().ok().filter(|word| printable(word) == *word)?;
+        let is_url = word.starts_with("--url=") || words.last().is_some_and(|last| last == "--url");
+        words.push(if is_url { masked(&word) } else { word });
+    }
+    let end_of_flags = words.iter().position(|word| word == "--").unwrap_or(words.len());
+    words.splice(end_of_flags..end_of_flags, added.iter().cloned());
+    Some(words.iter().fold("dgt".to_owned(), |line, word| format!("{line} {}", shell_word(word))))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::command_line;
+
+    #[test]
+    fn the_repeated_command_is_exact_or_not_shown() {
+        let line = |words: &[&str]| command_line(words.iter().map(Into::into), &["--tid".into(), "T".into()]);
+        assert_eq!(line(&["a:b@c", "it's $x"]).unwrap(), r"dgt 'a:b@c' 'it'\''s $x' --tid T");
+        assert_eq!(line(&["send", "--", "-b", "1"]).unwrap(), "dgt send --tid T -- -b 1");
+        assert_eq!(line(&["--url", "http://u:secret@h"]).unwrap(), "dgt --url 'http://***@h' --tid T");
+        assert_eq!(line(&["--url=http://u:secret@h"]).unwrap(), "dgt '--url=http://***@h' --tid T");
+        assert_eq!(line(&["two\nlines"]), None);
+    }
+}

@@ -1,0 +1,104 @@
+//! The orders with one transfer id that this user's commands have posted without learning their outcome.
+//!
+//! Such an order may wait at a node that is cut off, and pay after another with the same id was rejected. Unlike the note
+//! of an attempt, it counts whatever its amount, payee or key. Each has a file of its own, so that commands that run at
+//! the same time need no lock.
+
+use std::fs::File;
+use std::io::{self, Read as _, Write as _};
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use anyhow::Result;
+use dgt_client::Client;
+use dgt_client::api::BatchState;
+use ledger_types::BatchId;
+use ledger_types::hash::sha256;
+use txfamilies::dec::{Label, Payer, Ticket};
+
+use crate::connection::client::Connection;
+use crate::reading::statuses::statuses;
+use dgt::home::keys::client_folder;
+
+/// A file has a batch's id and its expiry.
+const FILE_BYTES: u64 = 256;
+
+/// `~/.dgt/unfinished`.
+pub(crate) fn unfinished_folder() -> io::Result<PathBuf> {
+    let folder = client_folder().map_err(io::Error::other)?.with_file_name("unfinished");
+    std::fs::create_dir_all(&folder)?;
+    Ok(folder)
+}
+
+#[derive(Clone)]
+pub(crate) struct OpenOrders {
+    folder: PathBuf,
+    /// How the names of this id's files begin.
+    prefix: String,
+    /// When this run's order expires.
+    expires_ms: u64,
+}
+
+impl OpenOrders {
+    /// `None` without a writable home folder.
+    pub(crate) fn of(payer: Payer, tid: &Label, ticket: &Ticket) -> Option<Self> {
+        let id = format!("{} {payer} {}", ticket.network?, tid.as_str());
+        let prefix = format!("order-{}-", sha256(&[id.as_bytes()]));
+        Some(Self { folder: unfinished_folder().ok()?, prefix, expires_ms: ticket.expires_ms() })
+    }
+
+    /// Notes this run's batch. That must outlive a power cut, as the batch does.
+    pub(crate) fn add(&self, batch: &str) -> io::Result<()> {
+        let mut file = File::create(self.path_of(batch))?;
+        file.write_all(format!("{batch} {}", self.expires_ms).as_bytes())?;
+        file.sync_all()?;
+        File::open(&self.folder)?.sync_all()
+    }
+
+    pub(crate) fn remove(&self, batch: &str) {
+        forget(&self.path_of(batch));
+    }
+
+    /// The ledger knows the id by now, and will tell later runs.
+    pub(crate) fn clear(&self) {
+        self.paths().iter().flatten().for_each(|path| forget(path));
+    }
+
+    /// Whether all are decided or have expired. Ask for the transfer id afterwards, because one may have paid.
+    pub(crate) fn are_over(&self, connection: &Connection) -> Result<bool> {
+        for path in self.paths()? {
+            // A batch is posted only once its file is complete.
+            let Some((batch, expires_ms)) = read(&path) else { continue };
+            let found = statuses(connection, &[batch.to_string()], Duration::ZERO)?;
+            let is_decided = found.iter().all(|it| it.is_final || it.status == BatchState::Committed);
+            if !is_decided && connection.ask(Client::head)?.time_ms.0 < expires_ms {
+                return Ok(false);
+            }
+            forget(&path);
+        }
+        Ok(true)
+    }
+
+    /// With the whole id, the name would be too long for some file systems.
+    fn path_of(&self, batch: &str) -> PathBuf {
+        self.folder.join(format!("{}{batch:.32}", self.prefix))
+    }
+
+    fn paths(&self) -> io::Result<Vec<PathBuf>> {
+        let entries = std::fs::read_dir(&self.folder)?.flatten();
+        let own = entries.filter(|entry| entry.file_name().to_string_lossy().starts_with(&self.prefix));
+        Ok(own.map(|entry| entry.path()).collect())
+    }
+}
+
+fn read(path: &Path) -> Option<(BatchId, u64)> {
+    let mut text = String::new();
+    File::open(path).ok()?.take(FILE_BYTES).read_to_string(&mut text).ok()?;
+    let (batch, expires_ms) = text.trim().split_once(' ')?;
+    Some((batch.parse().ok()?, expires_ms.parse().ok()?))
+}
+
+/// If the file stays, a later run only asks about its batch again.
+fn forget(path: &Path) {
+    let _ = std::fs::remove_file(path);
+}
