@@ -1,5 +1,8 @@
 //! Talks to the user on standard error, and decides what becomes of a step that is probably a mistake: a person is asked,
 //! a script goes on, and `--strict` refuses.
+//!
+//! Only this file prints warnings, which `tests/quick/house` checks. If a lookup failed, a search was cut short or data
+//! may be stale, call [`doubt`]. [`warn`] is for the few cases that [`NoDoubt`] lists.
 
 use std::fmt::Display;
 use std::io::{BufRead as _, IsTerminal as _, Read as _, Write as _, stderr, stdin};
@@ -61,13 +64,32 @@ pub(super) fn unasked(question: &str) -> Result<()> {
     Ok(())
 }
 
-/// Warns of data that may be misread, stale or incomplete, where nobody is asked.
+/// Warns that the command goes on with incomplete knowledge: data may be misread, stale or missing, or a check could not
+/// finish. `--strict` refuses instead. Nobody is asked.
 pub(super) fn doubt(warning: impl Display) -> Result<()> {
     if is_strict() {
         return refuse(format_args!("--strict refuses this: {warning}"));
     }
     tell(format_args!("warning: {warning} (--strict refuses this)"));
     Ok(())
+}
+
+/// Why `--strict` need not refuse at a warning. If none of these is true, the warning is a [`doubt`].
+#[derive(Clone, Copy, Debug)]
+pub(super) enum NoDoubt {
+    /// The warning states a fact or a consequence that was fully checked.
+    Certain,
+    /// The caller goes on to [`confirm`] or [`unasked`], where `--strict` refuses.
+    Asked,
+    /// The command has already taken effect or failed. An error now would misreport that, and invite a retry.
+    TooLate,
+    /// The command retries or takes another way, and so still ends with the whole result or with an error.
+    Recovering,
+}
+
+/// Prints a warning that `--strict` does not refuse. The reason is not printed: it makes the author rule out a [`doubt`].
+pub(super) fn warn(_reason: NoDoubt, warning: impl Display) {
+    tell(format_args!("warning: {warning}"));
 }
 
 fn refuse(reason: impl Display) -> Result<()> {

@@ -6,7 +6,7 @@ use dgt_client::api::{ErrorKind, Query, StateValue};
 use dgt_client::{Error, Items, Page};
 use serde::de::DeserializeOwned;
 
-use crate::ask::{doubt, tell};
+use crate::ask::{NoDoubt, doubt, warn};
 use crate::connection::client::Connection;
 use crate::output::{Format, List, printable, terminal_width};
 use crate::reading::chosen_block::BlockFlag;
@@ -85,8 +85,13 @@ impl Window {
     }
 }
 
+/// How a list ended. Pass it to [`End::finish`] if the list is printed, and otherwise to [`End::whole`], so that a list
+/// that was cut short is never taken for complete.
 #[derive(Default)]
+#[must_use = "the list may be incomplete: call `whole` or `finish`"]
 pub(crate) struct End {
+    /// How many items were read.
+    count: u64,
     /// The id of the block at which the list was read.
     pub(crate) head: Option<String>,
     /// Whether the list went on at a newer block than it began at.
@@ -106,7 +111,22 @@ impl End {
         self.warn_unless_snapshot();
         if let Some(next) = &self.next {
             eprintln!("more items: use --start {}", printable(next));
-        } else if let Some(base) = self.base.filter(|base| Some(*base) >= self.oldest_state) {
+            return Ok(());
+        }
+        self.doubt_pruned()
+    }
+
+    /// Raises a doubt unless the list was read to its end. `items` names them, as in "containers".
+    pub(crate) fn whole(self, items: &str) -> Result<()> {
+        self.warn_unless_snapshot();
+        if self.next.is_some() {
+            return doubt(format_args!("only the first {} {items} were searched", self.count));
+        }
+        self.doubt_pruned()
+    }
+
+    fn doubt_pruned(&self) -> Result<()> {
+        if let Some(base) = self.base.filter(|base| Some(*base) >= self.oldest_state) {
             doubt(format_args!(
                 "the list may be incomplete: this node no longer has the blocks up to {base}"
             ))?;
@@ -120,8 +140,10 @@ impl End {
 
     pub(crate) fn warn_unless_snapshot(&self) {
         if self.has_moved_on {
-            tell(
-                "warning: this is no snapshot: the state of its first block was deleted, so it went on at newer \
+            // Only --allow-newer gets here, so the user has chosen this.
+            warn(
+                NoDoubt::Certain,
+                "this is no snapshot: the state of its first block was deleted, so it went on at newer \
                  blocks. What existed throughout is listed once",
             );
         }
@@ -173,8 +195,10 @@ impl Outliving {
                 Err(error) => return Err(error),
             };
             let Page { items, head, next, oldest_state, base } = page;
+            let count = end.count + items.len() as u64;
             take(items)?;
             end = End {
+                count,
                 head: Some(head.to_string()),
                 has_moved_on: !pages.is_snapshot(),
                 next,
