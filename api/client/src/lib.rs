@@ -71,4 +71,6 @@ pub mod url;
 #[doc(hidden)]
 pub use {containers::PlannedAlteration, users::UserPlan, users::check_user_label, users::decode_user};
 #[doc(hidden)]
-pub use {runs::Run, session::Session, transport::pinned::Pins, wallet::Standing, wallet::check_transfer_id};
+pub use {runs::Run, session::Session, transport::pinned::Pins, wallet::check_transfer_id};
+#[doc(hidden)]
+pub use {submit::rejection_in, wallet::OpenAttempt, wallet::Standing};

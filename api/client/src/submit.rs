@@ -371,7 +371,7 @@ fn committed(status: BatchStatus) -> Result<BatchStatus> {
 }
 
 /// The reason, unless this decided batch is committed.
-pub(crate) fn rejection_in(status: &BatchStatus) -> Option<&str> {
+pub fn rejection_in(status: &BatchStatus) -> Option<&str> {
     let mut reasons = status.invalid_transactions.iter().map(|it| it.message.as_str());
     let reason = reasons.find(|it| !it.is_empty()).unwrap_or("no reason given");
     (status.status != BatchState::Committed).then_some(reason)

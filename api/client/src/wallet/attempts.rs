@@ -1,7 +1,7 @@
 //! The orders that this process has posted without learning their outcome.
 //!
 //! Such an order may wait at a node that is cut off, and pay after its repeat was rejected elsewhere. The list is shared
-//! by all wallets, because many programs make a new one for each call.
+//! by all wallets, because many programs make a new one for each call. `dgt dec` stores its own list in files.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
@@ -12,39 +12,43 @@ use txfamilies::dec::{AccountId, Label};
 /// order is accepted while it is more than 5 minutes behind.
 const KEPT_MS: u64 = 3_600_000;
 
-static OPEN: Mutex<Vec<Attempt>> = Mutex::new(Vec::new());
+static OPEN: Mutex<Vec<(QualifiedId, OpenAttempt)>> = Mutex::new(Vec::new());
 
-#[derive(Clone)]
-pub(super) struct Attempt {
+/// A transfer id, with the network and the account that it belongs to.
+#[derive(PartialEq, Eq)]
+pub(super) struct QualifiedId {
     pub(super) network: Option<NetworkId>,
     pub(super) account: AccountId,
     pub(super) tid: Label,
-    pub(super) batch: String,
-    pub(super) expires_ms: u64,
 }
 
-impl Attempt {
+/// A posted order whose outcome is not known.
+#[derive(Clone, Debug)]
+pub struct OpenAttempt {
+    pub batch: String,
+    pub expires_ms: u64,
+}
+
+impl OpenAttempt {
     /// Notes the attempt before it is posted, and returns the open ones with the same transfer id.
-    pub(super) fn begin(&self, now_ms: u64) -> Vec<Self> {
+    pub(super) fn begin(&self, id: QualifiedId, now_ms: u64) -> Vec<Self> {
         let mut open = lock();
         // Each network has its own time.
-        open.retain(|other| {
-            other.network != self.network || now_ms < other.expires_ms.saturating_add(KEPT_MS)
+        open.retain(|(other, attempt)| {
+            other.network != id.network || now_ms < attempt.expires_ms.saturating_add(KEPT_MS)
         });
-        let is_same = |other: &&Self| {
-            other.tid == self.tid && other.account == self.account && other.network == self.network
-        };
-        let earlier = open.iter().filter(is_same).cloned().collect();
-        open.push(self.clone());
+        let earlier =
+            open.iter().filter(|(other, _)| *other == id).map(|(_, attempt)| attempt.clone()).collect();
+        open.push((id, self.clone()));
         earlier
     }
 
     /// The batch is decided, or has reached no node.
     pub(super) fn end(&self) {
-        lock().retain(|other| other.batch != self.batch);
+        lock().retain(|(_, other)| other.batch != self.batch);
     }
 }
 
-fn lock() -> MutexGuard<'static, Vec<Attempt>> {
+fn lock() -> MutexGuard<'static, Vec<(QualifiedId, OpenAttempt)>> {
     OPEN.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -2,10 +2,9 @@
 
 use std::time::Duration;
 
-use dgt_api_types::ErrorKind;
 use ledger_types::contract::{Callee, ContractSetting};
 use ledger_types::proto::client::Transaction;
-use txfamilies::dec::{ContractCall, Decimal, PendingTransfer, RecordName, Ticket};
+use txfamilies::dec::{ContractCall, Decimal, PendingTransfer, Ticket};
 
 use super::giving::unknown;
 use super::{Approval, Payment, PaymentError, Wallet};
@@ -56,11 +55,7 @@ impl Wallet {
         if let Some(pending) = self.pending_like(&ticket)? {
             return self.approve_pending(&PendingTransfer { call: Some(call.clone()), ..pending });
         }
-        let needed = match client.account(&self.account()) {
-            Err(error) if error.is(ErrorKind::AccountNotFound) => 1,
-            account => account?.owners.needed,
-        };
-        self.give_for_call(ticket, call, needed == 1)
+        self.give_for_call(ticket, call, self.is_last_approval(None)?)
     }
 
     /// The call that takes the hold in a ticket. It acts for no role, since the contract must not care who makes it.
@@ -88,23 +83,11 @@ impl Wallet {
         let ticket = Ticket { call: Some(call.clone()), ..ticket };
         let has_call = is_last || !self.companions.is_empty();
         match self.give(ticket, Vec::from_iter(has_call.then(|| signed.clone())))? {
-            Approval::Paid(payment) if payment.is_repeat => {
-                self.check_taken(call).map(|()| Approval::Paid(payment))
-            }
             // Another owner's approval came in between, so this one was the last.
-            Approval::Paid(payment) if !has_call => self.call_late(signed, &payment).map(Approval::Paid),
+            Approval::Paid(payment) if !has_call && !payment.is_repeat => {
+                self.call_late(signed, &payment).map(Approval::Paid)
+            }
             approval => Ok(approval),
-        }
-    }
-
-    /// The transfer id stands only for the hold, which may have been made without its call.
-    fn check_taken(&self, call: &ContractCall) -> Result<(), PaymentError> {
-        let hold = RecordName::Hold(self.account(), call.hold_name()).address();
-        match self.client().state(&hold).map_err(unknown)? {
-            None => Ok(()),
-            Some(_) => Err(PaymentError::HeldWithoutCall {
-                reason: "an earlier approval has made the hold, and nothing has taken it".to_owned(),
-            }),
         }
     }
 

@@ -1,14 +1,13 @@
 //! Posts an order, and finds out what its batch's verdict means for its transfer id.
 
 use std::fmt::Display;
-use std::time::Duration;
 
 use dgt_api_types::{BatchStatus, RejectionCode};
 use ledger_types::TransactionId;
 use ledger_types::proto::client::{Batch, Transaction};
-use txfamilies::dec::{Execution, Instruction, Label, Order, Tally, Ticket, TransferStatus, Violation};
+use txfamilies::dec::{Execution, Label, Order, Tally, Ticket, Violation};
 
-use super::attempts::Attempt;
+use super::attempts::{OpenAttempt, QualifiedId};
 use super::{Approval, Payment, PaymentError, Standing, Wallet};
 use crate::error::{Error, Result};
 use crate::submit::rejection_in;
@@ -40,14 +39,9 @@ impl Wallet {
             transactions.push(self.signer.sign_transaction(companion.clone())?);
         }
         let batch = self.signer.batch_of(transactions)?;
-        let attempt = Attempt {
-            network: ticket.network,
-            account: self.account(),
-            tid: tid.clone(),
-            batch: batch.header_signature.clone(),
-            expires_ms: ticket.expires_ms(),
-        };
-        let earlier = attempt.begin(ticket.timestamp_ms);
+        let attempt = OpenAttempt { batch: batch.header_signature.clone(), expires_ms: ticket.expires_ms() };
+        let id = QualifiedId { network: ticket.network, account: self.account(), tid: tid.clone() };
+        let earlier = attempt.begin(id, ticket.timestamp_ms);
         let decided = self.decide(&batch);
         if !matches!(decided, Err(PaymentError::Unknown { .. })) {
             attempt.end();
@@ -88,35 +82,30 @@ impl Wallet {
         ticket: &Ticket,
         tid: &Label,
         (reason, status): (&str, &BatchStatus),
-        earlier: &[Attempt],
+        earlier: &[OpenAttempt],
     ) -> Result<Approval, PaymentError> {
         let doubt =
             |cause: &dyn Display| unknown(format_args!("this call was rejected ({reason}), but {cause}"));
-        let transfer = self.transfer_after(self.account().into(), tid, status);
-        let transfer =
-            transfer.map_err(|error| doubt(&format_args!("an earlier one may have paid: {error}")))?;
-        let is_same = |earlier: &Instruction| ticket.instruction.repeats(earlier);
-        match Self::standing(&transfer, ticket, status.rejected_for()) {
-            Standing::Executed(first) if is_same(&first.instruction) => Ok(Approval::Paid(repeated(first))),
-            Standing::Offered(opening)
-                if is_same(&opening.instruction) && transfer.status() == TransferStatus::Offered =>
-            {
-                Ok(Approval::Offered(repeated(opening)))
-            }
+        let (standing, transfer) = self
+            .look_up((self.account().into(), tid), ticket, Some(status), earlier)
+            .map_err(|error| doubt(&format_args!("an earlier one may have paid: {error}")))?;
+        match standing {
+            Standing::Repeated(first) => Ok(Approval::Paid(repeated(&first))),
+            Standing::StillOffered(opening) => Ok(Approval::Offered(repeated(&opening))),
+            Standing::HeldWithoutCall(_) => Err(PaymentError::HeldWithoutCall {
+                reason: "an earlier approval has made the hold, and nothing has taken it".to_owned(),
+            }),
             Standing::Executed(_) | Standing::Offered(_) | Standing::Cancelled(_) => {
                 Err(PaymentError::TransferIdUsed(transfer.into()))
             }
-            Standing::Pending(pending) => {
-                let is_approved = pending.approved_by.contains(&self.signer.account())
-                    && pending.instruction.as_ref().is_some_and(is_same)
-                    && pending.reuse >= ticket.reuse;
-                if is_approved && !ticket.now {
-                    return Ok(Approval::Pending(pending.tally()));
-                }
+            Standing::Approved(tally) | Standing::Blocked { tally, is_approved: true } if !ticket.now => {
+                Ok(Approval::Pending(tally))
+            }
+            Standing::Approved(_) | Standing::Blocked { .. } | Standing::Pending(_) => {
                 Err(PaymentError::StillPending { reason: reason.to_owned(), transfer: transfer.into() })
             }
             Standing::Unknown => Err(used_for_unknown(tid)),
-            Standing::Unused if self.may_commit(earlier, transfer.time_ms) => {
+            Standing::Contested => {
                 Err(doubt(&"an earlier one may still pay; cancel the transfer id to be certain"))
             }
             Standing::Unused => {
@@ -130,15 +119,6 @@ impl Wallet {
                 })
             }
         }
-    }
-
-    /// Whether one of these attempts can commit after the block of this time.
-    fn may_commit(&self, attempts: &[Attempt], time_ms: u64) -> bool {
-        let is_over = |attempt: &Attempt| {
-            let status = || self.signer.client.statuses(&[&attempt.batch], Duration::ZERO);
-            attempt.expires_ms <= time_ms || status().is_ok_and(|found| found.iter().all(|it| it.is_final))
-        };
-        !attempts.iter().all(is_over)
     }
 }
 

@@ -11,21 +11,24 @@ mod giving;
 mod holds;
 mod outcome;
 mod pending;
+mod standing;
 mod tokens;
 mod transfer_id;
 
 use std::time::Duration;
 
-use dgt_api_types::{BalanceChange, BatchStatus, ErrorKind, RejectionCode};
+use dgt_api_types::{BalanceChange, ErrorKind, RejectionCode};
 use ledger_types::proto::client::Transaction;
 use txfamilies::UnsignedTransaction;
 use txfamilies::dec::{
-    AccountId, Command, Decimal, Instruction, Label, Order, Payer, Reuse, Ticket, Trade, TradeTerms,
-    Transfer, Violation,
+    AccountId, Command, Decimal, Instruction, Label, Order, Reuse, Ticket, Trade, TradeTerms, Transfer,
+    Violation,
 };
 
+pub use self::attempts::OpenAttempt;
 use self::giving::{unknown, used_for_unknown};
-pub use self::outcome::{Approval, Payment, PaymentError, Standing};
+pub use self::outcome::{Approval, Payment, PaymentError};
+pub use self::standing::Standing;
 pub use self::transfer_id::check_transfer_id;
 use crate::client::Client;
 use crate::error::Result;
@@ -183,23 +186,26 @@ impl Wallet {
         // It voids only what was signed with an earlier time, perhaps by another process. So it reads the time.
         let ticket = self.ticket(Command::Cancel.into(), Some(tid.clone()), self.client().now_ms()?)?;
         let status = self.decide(&self.signer.sign([ticket.transaction(self.account())])?)?;
-        let transfer = self.transfer_after(self.account().into(), &tid, &status).map_err(unknown)?;
+        let found = self.look_up((self.account().into(), &tid), &ticket, Some(&status), &[]);
+        let (standing, transfer) = found.map_err(unknown)?;
         let rejection = rejection_in(&status);
         let code = status.rejected_for().unwrap_or(RejectionCode::Rule);
-        match (Self::standing(&transfer, &ticket, status.rejected_for()), rejection) {
-            (Standing::Cancelled(_), _) | (Standing::Unused, None) => Ok(transfer),
-            (Standing::Executed(_), _) => Err(PaymentError::AlreadyPaid(transfer.into())),
-            (Standing::Pending(_), _) => {
+        match (standing, rejection) {
+            (Standing::Cancelled(_), _) | (Standing::Unused | Standing::Contested, None) => Ok(transfer),
+            (Standing::Executed(_) | Standing::Repeated(_) | Standing::HeldWithoutCall(_), _) => {
+                Err(PaymentError::AlreadyPaid(transfer.into()))
+            }
+            (Standing::Pending(_) | Standing::Approved(_) | Standing::Blocked { .. }, _) => {
                 let reason = rejection.unwrap_or("other owners have approved it").to_owned();
                 Err(PaymentError::StillPending { reason, transfer: transfer.into() })
             }
             (Standing::Unknown, _) => Err(used_for_unknown(&tid)),
-            (Standing::Offered(_), _) => {
+            (Standing::Offered(_) | Standing::StillOffered(_), _) => {
                 let reason = rejection.unwrap_or("other owners have opened the offer since").to_owned();
                 Err(PaymentError::Rejected { code, reason, is_final: false })
             }
             // Nothing was cancelled, so nothing about the payment is final.
-            (Standing::Unused, Some(reason)) => {
+            (Standing::Unused | Standing::Contested, Some(reason)) => {
                 Err(PaymentError::Rejected { code, reason: reason.to_owned(), is_final: false })
             }
         }
@@ -225,31 +231,6 @@ impl Wallet {
 
     pub fn sign(&self, ticket: &Ticket, nonce: String) -> Result<Transaction> {
         self.signer.sign_transaction(ticket.transaction(self.account()).with_nonce(nonce))
-    }
-
-    /// The transfer as of the block that decided a batch, or a later one. An older one may lack the payment.
-    pub fn transfer_after(&self, payer: Payer, tid: &Label, verdict: &BatchStatus) -> Result<Transfer> {
-        let client = match rejection_in(verdict) {
-            Some(_) => self.client(),
-            None => self.client().after(verdict.id),
-        };
-        // The client's position sees to that, unless a proxy drops it.
-        let transfer = client.transfer(payer, tid)?;
-        if verdict.block_num.is_some_and(|decided| transfer.height < decided.0) {
-            return Err(client.unexpected("/dec", "the node lacks the block that decided the batch"));
-        }
-        Ok(transfer)
-    }
-
-    pub fn standing<'t>(
-        transfer: &'t Transfer,
-        ticket: &Ticket,
-        rejection: Option<RejectionCode>,
-    ) -> Standing<'t> {
-        let names_id = rejection == Some(RejectionCode::TransferIdUsed);
-        // Whoever cancels wants to know that the id has never paid.
-        let reuse = if ticket.instruction.is_cancel() { Reuse::Never } else { ticket.reuse };
-        Standing::of(transfer, reuse, names_id || ticket.timestamp_ms < transfer.free_ms)
     }
 }
 

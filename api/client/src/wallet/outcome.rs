@@ -2,7 +2,7 @@
 
 use dgt_api_types::{Receipt, RejectionCode};
 use ledger_types::TransactionId;
-use txfamilies::dec::{Cancellation, Execution, PendingTransfer, Reuse, Tally, Transfer, TransferStatus};
+use txfamilies::dec::{PendingTransfer, Tally, Transfer, TransferStatus};
 
 use crate::error::{Error, escaped};
 
@@ -78,32 +78,4 @@ fn last_use(transfer: &Transfer) -> String {
 fn approvals(transfer: &Transfer) -> String {
     let tally = transfer.pending.as_ref().map(PendingTransfer::tally);
     tally.map(|Tally { approvals, needed }| format!("{approvals} of {needed}")).unwrap_or_default()
-}
-
-/// What the state of a transfer id means for a command that was not executed.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Standing<'t> {
-    Executed(&'t Execution),
-    Cancelled(&'t Cancellation),
-    Pending(&'t PendingTransfer),
-    /// The id has opened this offer, which was neither accepted nor cancelled. It may have expired.
-    Offered(&'t Execution),
-    /// The id is in use, perhaps for this very command.
-    Unknown,
-    /// The command failed for a reason of its own.
-    Unused,
-}
-
-impl<'t> Standing<'t> {
-    /// `was_used` is whether the id was in use for the command, although it may be free by now.
-    pub fn of(transfer: &'t Transfer, reuse: Reuse, was_used: bool) -> Self {
-        let is_used = was_used || transfer.time_ms < transfer.free_ms;
-        match (&transfer.execution, &transfer.cancellation) {
-            (Some(execution), _) if reuse == Reuse::Never => Self::Executed(execution),
-            _ if !is_used => transfer.pending.as_ref().map_or(Self::Unused, Self::Pending),
-            (_, Some(cancellation)) => Self::Cancelled(cancellation),
-            (Some(execution), None) => Self::Executed(execution),
-            (None, None) => transfer.offer.as_ref().map_or(Self::Unknown, Self::Offered),
-        }
-    }
 }

@@ -1,6 +1,7 @@
 //! The orders that await approval, and how a further owner approves one.
 
-use txfamilies::dec::{Instruction, Order, PendingTransfer, Ticket, Trade, is_hold_name};
+use dgt_api_types::ErrorKind;
+use txfamilies::dec::{AccountId, Instruction, Order, PendingTransfer, Ticket, Trade, is_hold_name};
 
 use super::{Approval, PaymentError, Wallet};
 use crate::error::Result;
@@ -43,9 +44,7 @@ impl Wallet {
         let ticket = Ticket { reuse: ticket.reuse.max(pending.reuse), ..ticket };
         match (&pending.call, ticket.instruction.order()) {
             (Some(call), Some(hold)) if call.is_for(hold) => {
-                let others =
-                    pending.approved_by.iter().filter(|owner| **owner != self.signer.account()).count();
-                self.give_for_call(ticket, call, others + 1 >= pending.needed)
+                self.give_for_call(ticket, call, self.is_last_approval(Some(pending))?)
             }
             (Some(_), _) => refused("the order is not the hold for its call"),
             (None, Some(Order::Hold { name, .. })) if is_hold_name(name) => {
@@ -67,12 +66,28 @@ impl Wallet {
     }
 
     /// The same order, if it awaits approval and ends no later. Co-signers must repeat the first one's end.
-    pub(super) fn pending_like(&self, ticket: &Ticket) -> Result<Option<PendingTransfer>> {
+    #[doc(hidden)]
+    pub fn pending_like(&self, ticket: &Ticket) -> Result<Option<PendingTransfer>> {
         let Some(tid) = &ticket.tid else { return Ok(None) };
         let latest_ms = end_of(&ticket.instruction).saturating_add(CLOCK_SKEW_MS);
         let is_like = |first: &Instruction| ticket.instruction.repeats(first) && end_of(first) <= latest_ms;
         let pending = self.client().transfer(self.account(), tid)?.pending;
         Ok(pending.filter(|it| it.instruction.as_ref().is_some_and(is_like)))
+    }
+
+    /// Whether the signer's approval would execute a pending order, or else a new one.
+    #[doc(hidden)]
+    pub fn is_last_approval(&self, pending: Option<&PendingTransfer>) -> Result<bool> {
+        let Some(pending) = pending else { return Ok(self.approvals_needed(self.account())? == 1) };
+        let others = pending.approved_by.iter().filter(|owner| **owner != self.signer.account()).count();
+        Ok(others + 1 >= pending.needed)
+    }
+
+    pub(super) fn approvals_needed(&self, account: AccountId) -> Result<usize> {
+        match self.client().account(&account) {
+            Err(error) if error.is(ErrorKind::AccountNotFound) => Ok(1),
+            account => Ok(account?.owners.needed),
+        }
     }
 }
 

@@ -15,7 +15,7 @@ use crate::connection::client::Connection;
 use crate::connection::pages::{Window, read_values};
 use crate::output::{Cell, Column, DocumentFormat, List, ListStyle, Row, print_document, printable};
 use crate::reading::history::HistoryOptions;
-use crate::writing::attempt::{Attempt, Run};
+use crate::writing::attempt::{Attempt, Run, tell_of_repeat};
 use crate::writing::in_flight;
 use crate::writing::signing::Signing;
 
@@ -160,7 +160,7 @@ impl Posting {
         )?;
         match &payload.verb {
             _ if wait.is_zero() => tell("nothing is done until the batch is committed"),
-            _ if run == Run::Earlier => {}
+            _ if run == Run::Earlier => tell_of_repeat(&format!("{verb} {what}")),
             Verb::Trans { to } if *to == payload.name => {
                 tell("nothing was paid: payer and payee are the same wallet");
             }

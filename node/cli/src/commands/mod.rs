@@ -66,6 +66,7 @@ use super::output::{DocumentFormat, Stdout};
 use crate::local::files;
 use crate::local::own_node::OwnNode;
 use crate::output::log;
+use crate::writing::attempt::AlreadyDone;
 use crate::writing::in_flight;
 use crate::writing::submit::NotCommitted;
 use crate::{ask, help, outcome};
@@ -235,6 +236,9 @@ pub(crate) fn run() -> ExitCode {
     };
     let failure = done.err().filter(|error| !out.is_closed() || error.is::<NotCommitted>()).map(|error| {
         outcome::note_cause(&error);
+        if error.is::<AlreadyDone>() {
+            outcome::declare(outcome::Outcome::AlreadyDone);
+        }
         explained(&error)
     });
     // That nobody reads it is no reason to fail a command that has taken effect.

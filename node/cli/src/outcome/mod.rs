@@ -42,7 +42,12 @@ pub(super) fn note_status(status: &BatchStatus) {
     RECORD.lock().set(&status.id.to_string(), Delivery::of(status));
 }
 
-/// Says what the batches do not show. A later word replaces an earlier one.
+/// Notes that a copy of a rejected batch, or the batch of an earlier run, may still commit.
+pub(super) fn note_reopened() {
+    RECORD.lock().is_reopened = true;
+}
+
+/// Says what the batches do not show.
 pub(super) fn declare(outcome: Outcome) {
     RECORD.lock().declared = Some(outcome);
 }

@@ -95,6 +95,7 @@ pub(super) struct Record {
     pub(super) declared: Option<Outcome>,
     pub(super) foreseen: Option<RejectionCode>,
     pub(super) refusal: Option<RefusalCode>,
+    pub(super) is_reopened: bool,
     is_unreachable: bool,
     pub(super) details: BTreeMap<String, Value>,
 }
@@ -106,6 +107,7 @@ impl Record {
         declared: None,
         foreseen: None,
         refusal: None,
+        is_reopened: false,
         is_unreachable: false,
         details: BTreeMap::new(),
     };
@@ -159,7 +161,7 @@ impl Record {
         }
         let is_last_rejected = newest.is_some_and(|(_, it)| matches!(it, Delivery::Rejected { .. }));
         let is_stopped = matches!(self.refusal, Some(RefusalCode::Strict | RefusalCode::Cancelled));
-        match self.declared {
+        match self.declared.or(self.is_reopened.then_some(Outcome::Unknown)) {
             Some(Outcome::AlreadyDone) if open.is_none() => (Outcome::AlreadyDone, committed.or(newest)),
             _ if open.is_some() => (Outcome::Unknown, open),
             Some(outcome @ (Outcome::Unknown | Outcome::Incomplete)) => (outcome, newest),

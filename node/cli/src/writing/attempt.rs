@@ -25,9 +25,8 @@ use crate::connection::client::{Connection, postdated_ms};
 use crate::outcome::{self, Outcome};
 use crate::output::printable;
 use crate::reading::statuses::statuses;
-use crate::writing::in_flight;
 use crate::writing::open_orders::{OpenOrders, unfinished_folder};
-use crate::writing::submit::{self, Fate, NotCommitted};
+use crate::writing::submit::{self, Fate, NotCommitted, Reach};
 use dgt::clock::wall_ms;
 use dgt::home::signing_key::SigningKey;
 
@@ -48,11 +47,14 @@ const OPEN_UNTIL: &str = "open-until-";
 #[error("already done, and not done again: {0}")]
 pub(crate) struct AlreadyDone(String);
 
-impl AlreadyDone {
-    fn declared(what: String) -> Self {
-        outcome::declare(Outcome::AlreadyDone);
-        Self(what)
-    }
+pub(crate) fn done_by_last_run(what: &str) -> String {
+    format!("already done by the last run, and not done again: {what}")
+}
+
+/// Reports a [`Run::Earlier`] of a command that has no transfer id.
+pub(crate) fn tell_of_repeat(what: &str) {
+    outcome::declare(Outcome::AlreadyDone);
+    tell(done_by_last_run(what));
 }
 
 /// Which run's batch was reported.
@@ -141,17 +143,7 @@ impl Attempt {
         };
         let (token, earlier, open_until_ms) =
             note.as_ref().and_then(Note::read).unwrap_or((Token::Made(fresh), Vec::new(), 0));
-        Ok(Self {
-            token,
-            must_be_equal: false,
-            verb: "pay",
-            orders: None,
-            is_given: false,
-            open_until_ms,
-            reminder: Reminder(earlier.clone()),
-            earlier,
-            note,
-        })
+        Ok(Self { open_until_ms, ..Self::new(token, earlier, note) })
     }
 
     /// Uses the token that the user has given. If it is that of an unfinished run, this run finishes it.
@@ -172,17 +164,21 @@ impl Attempt {
             Some((_, batches, _)) => earlier = batches,
             None => {}
         }
-        Ok(Self {
-            token: Token::Given(given.to_owned()),
+        Ok(Self { is_given: true, ..Self::new(Token::Given(given.to_owned()), earlier, note) })
+    }
+
+    fn new(token: Token, earlier: Vec<String>, note: Option<Note>) -> Self {
+        Self {
+            token,
             must_be_equal: false,
             verb: "pay",
             orders: None,
-            is_given: true,
+            is_given: false,
             open_until_ms: 0,
             reminder: Reminder(earlier.clone()),
             earlier,
             note,
-        })
+        }
     }
 
     /// Whether the next run will find the token by itself.
@@ -217,7 +213,7 @@ impl Attempt {
                 [BatchState::Committed, BatchState::Pending].map(|word| find(word).map(|(id, _)| id.clone()));
             if let Some(committed) = committed.as_ref().filter(|_| note.age() >= RETRY) {
                 outcome::add("batch_id", committed);
-                bail!(AlreadyDone::declared(format!("{what} (batch {committed})\n{otherwise}")));
+                bail!(AlreadyDone(format!("{what} (batch {committed})\n{otherwise}")));
             }
             if let Some(earlier) = committed.or(pending) {
                 let start = Instant::now();
@@ -237,7 +233,7 @@ impl Attempt {
         if self.is_given && is_any_committed(connection, std::slice::from_ref(&id))? {
             self.finish();
             outcome::add("batch_id", &id);
-            bail!(AlreadyDone::declared(format!("{what} (batch {id})")));
+            bail!(AlreadyDone(format!("{what} (batch {id})")));
         }
         if let Some(otherwise) = way_out {
             // That is how version 0.3.0 signed them.
@@ -254,25 +250,23 @@ impl Attempt {
         if let Some(Err(error)) = self.orders.as_ref().map(|orders| orders.add(&id)) {
             tell(format_args!("warning: cannot note the transfer id for later runs: {error}"));
         }
-        let Err(mut error) = submit::post(out, connection, batch, what, wait) else {
+        let posted = submit::post(out, connection, batch, what, wait);
+        self.orders.iter().for_each(|orders| orders.end(&id, posted.as_ref().err(), wait));
+        let Err(mut error) = posted else {
             self.finish();
             return Ok((Run::This, id));
         };
+        // After a busy node's refusal the note stays, so that the next run is a repeat all the same.
         if is_refusal(&error) {
-            self.withdraw(&id);
+            self.withdraw();
             return Err(error);
-        }
-        // A busy node has not taken the order. The note stays, so that the next run is a repeat all the same.
-        let is_untaken = error.is::<dgt_client::Error>() && in_flight::advice().is_none();
-        if let Some(orders) = self.orders.as_ref().filter(|_| is_untaken && !self.earlier.contains(&id)) {
-            orders.remove(&id);
         }
         if NotCommitted::rejection(&error).is_some() {
             let first = transactions.first().map_or("", |it| &it.header_signature);
             match has_transaction(connection, first) {
                 Ok(true) => {
                     self.finish();
-                    bail!(AlreadyDone::declared(format!("{what} (transaction {first})")));
+                    bail!(AlreadyDone(format!("{what} (transaction {first})")));
                 }
                 Ok(false) if self.are_others_over(connection, &id) => {}
                 _ => NotCommitted::reopen(&mut error),
@@ -316,9 +310,8 @@ impl Attempt {
         if reported.as_ref().map_or_else(|error| self.is_ended_by(error), |is_known| *is_known) {
             self.finish();
         }
-        if matches!(reported, Ok(true)) && !wait.is_zero() {
-            outcome::declare(Outcome::AlreadyDone);
-            tell(format_args!("already done by the last run, and not done again: {what}"));
+        if let Some(orders) = self.orders.as_ref().filter(|_| !matches!(reported, Ok(false))) {
+            orders.end(id, reported.as_ref().err(), wait);
         }
         reported
     }
@@ -350,11 +343,8 @@ impl Attempt {
         }
     }
 
-    /// Leaves the notes as they were before this batch.
-    fn withdraw(&self, id: &str) {
-        if let Some(orders) = &self.orders {
-            orders.remove(id);
-        }
+    /// Leaves the note as it was before this run's batch.
+    fn withdraw(&self) {
         match self.earlier.last() {
             Some(last) => self.record(last),
             None => self.finish(),
@@ -390,7 +380,7 @@ fn open_round(
 fn is_refusal(error: &anyhow::Error) -> bool {
     let is_for_good =
         |cause: &dgt_client::Error| matches!(cause, dgt_client::Error::Refused(_)) && !cause.is_temporary();
-    error.downcast_ref().is_some_and(is_for_good) && in_flight::advice().is_none()
+    error.downcast_ref().is_some_and(is_for_good) && matches!(Reach::of(error), Reach::Untaken)
 }
 
 fn has_transaction(connection: &Connection, id: &str) -> Result<bool> {

@@ -18,5 +18,7 @@ pub(crate) struct CallApproval<'a> {
     pub(crate) until: Option<&'a str>,
 }
 
-/// Sends an approval, and the call with the last one. It prints the status and the id of each batch.
-pub(crate) type Approver = fn(&mut dyn Write, &Signing, &CallApproval<'_>, ContractCall) -> Result<()>;
+/// Sends an approval, and the call with the last one. It prints the status and the id of each batch, and returns
+/// the last id.
+pub(crate) type Approver =
+    fn(&mut dyn Write, &Signing, &CallApproval<'_>, ContractCall) -> Result<Option<String>>;

@@ -119,6 +119,12 @@ pub(crate) fn repeat_with(added: &[String]) {
     });
 }
 
+/// Whether every batch is decided, or has reached no node.
+pub(crate) fn is_empty() -> bool {
+    yield_to_signal();
+    IN_FLIGHT.lock().batches.is_empty()
+}
+
 /// What to add to the error with which the command fails.
 pub(crate) fn advice() -> Option<String> {
     yield_to_signal();

@@ -2,22 +2,20 @@
 //!
 //! Such an order may wait at a node that is cut off, and pay after another with the same id was rejected. Unlike the note
 //! of an attempt, it counts whatever its amount, payee or key. Each has a file of its own, so that commands that run at
-//! the same time need no lock.
+//! the same time need no lock. This only stores them: the library's wallet decides whether they can still pay.
 
 use std::fs::File;
 use std::io::{self, Read as _, Write as _};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use anyhow::Result;
-use dgt_client::Client;
-use dgt_client::api::BatchState;
+use dgt_client::OpenAttempt;
+use dgt_client::api::RejectionCode;
 use ledger_types::BatchId;
 use ledger_types::hash::sha256;
 use txfamilies::dec::{Label, Payer, Ticket};
 
-use crate::connection::client::Connection;
-use crate::reading::statuses::statuses;
+use crate::writing::submit::Reach;
 use dgt::home::keys::client_folder;
 
 /// A file has a batch's id and its expiry.
@@ -30,7 +28,6 @@ pub(crate) fn unfinished_folder() -> io::Result<PathBuf> {
     Ok(folder)
 }
 
-#[derive(Clone)]
 pub(crate) struct OpenOrders {
     folder: PathBuf,
     /// How the names of this id's files begin.
@@ -59,24 +56,24 @@ impl OpenOrders {
         forget(&self.path_of(batch));
     }
 
-    /// The ledger knows the id by now, and will tell later runs.
-    pub(crate) fn clear(&self) {
-        self.paths().iter().flatten().for_each(|path| forget(path));
+    /// Forgets the batches that later runs need not know, once this one has waited `wait` for `batch`.
+    pub(crate) fn end(&self, batch: &str, failure: Option<&anyhow::Error>, wait: Duration) {
+        let is_id_used = match failure.map(Reach::of) {
+            Some(Reach::Undecided) => return,
+            Some(Reach::Rejected(verdict)) => verdict.rejected_for() == Some(RejectionCode::TransferIdUsed),
+            Some(Reach::Untaken) => false,
+            // Without waiting, no run will learn the batch's outcome, so a long script would fill the folder.
+            None => !wait.is_zero(),
+        };
+        self.remove(batch);
+        if is_id_used {
+            self.paths().iter().flatten().for_each(|path| forget(path));
+        }
     }
 
-    /// Whether all are decided or have expired. Ask for the transfer id afterwards, because one may have paid.
-    pub(crate) fn are_over(&self, connection: &Connection) -> Result<bool> {
-        for path in self.paths()? {
-            // A batch is posted only once its file is complete.
-            let Some((batch, expires_ms)) = read(&path) else { continue };
-            let found = statuses(connection, &[batch.to_string()], Duration::ZERO)?;
-            let is_decided = found.iter().all(|it| it.is_final || it.status == BatchState::Committed);
-            if !is_decided && connection.ask(Client::head)?.time_ms.0 < expires_ms {
-                return Ok(false);
-            }
-            forget(&path);
-        }
-        Ok(true)
+    pub(crate) fn attempts(&self) -> io::Result<Vec<OpenAttempt>> {
+        // A batch is posted only once its file is complete.
+        Ok(self.paths()?.iter().filter_map(|path| read(path)).collect())
     }
 
     /// With the whole id, the name would be too long for some file systems.
@@ -91,11 +88,14 @@ impl OpenOrders {
     }
 }
 
-fn read(path: &Path) -> Option<(BatchId, u64)> {
+fn read(path: &Path) -> Option<OpenAttempt> {
     let mut text = String::new();
     File::open(path).ok()?.take(FILE_BYTES).read_to_string(&mut text).ok()?;
     let (batch, expires_ms) = text.trim().split_once(' ')?;
-    Some((batch.parse().ok()?, expires_ms.parse().ok()?))
+    Some(OpenAttempt {
+        batch: batch.parse::<BatchId>().ok()?.to_string(),
+        expires_ms: expires_ms.parse().ok()?,
+    })
 }
 
 /// If the file stays, a later run only asks about its batch again.

@@ -15,7 +15,7 @@ use prost::Message as _;
 
 use crate::ask::tell;
 use crate::connection::client::{Connection, PATIENCE};
-use crate::outcome::{self, Outcome};
+use crate::outcome;
 use crate::output::printable;
 use crate::reading::node_status::time_ahead;
 use crate::reading::statuses::statuses;
@@ -276,6 +276,23 @@ pub(crate) enum Fate {
     Open,
 }
 
+/// How far the batch of a failed post has come.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Reach<'e> {
+    /// No node has taken it.
+    Untaken,
+    /// It may be committed, now or later.
+    Undecided,
+    Rejected(&'e BatchStatus),
+}
+
+impl<'e> Reach<'e> {
+    pub(crate) fn of(error: &'e anyhow::Error) -> Self {
+        let unrejected = || if in_flight::is_empty() { Self::Untaken } else { Self::Undecided };
+        NotCommitted::verdict(error).map_or_else(unrejected, Self::Rejected)
+    }
+}
+
 impl NotCommitted {
     /// Adds lines to the text of an error.
     pub(crate) fn explained(error: &anyhow::Error, lines: &str) -> anyhow::Error {
@@ -291,14 +308,14 @@ impl NotCommitted {
     /// For a rejection beside which another batch of the same command may still commit.
     pub(crate) fn reopen(error: &mut anyhow::Error) {
         error.downcast_mut::<Self>().into_iter().for_each(|it| it.fate = Fate::Open);
-        outcome::declare(Outcome::Unknown);
+        outcome::note_reopened();
     }
 
     pub(crate) fn is_conflict(error: &anyhow::Error) -> bool {
         Self::rejection(error) == Some(RejectionCode::Conflict)
     }
 
-    pub(crate) fn verdict(error: &anyhow::Error) -> Option<&BatchStatus> {
+    fn verdict(error: &anyhow::Error) -> Option<&BatchStatus> {
         error.downcast_ref::<Self>()?.verdict.as_ref()
     }
 
@@ -328,7 +345,7 @@ fn report(out: &mut dyn Write, statuses: &[BatchStatus], start: Instant, is_repe
         false => Fate::IfPostedAgain,
     };
     if fate == Fate::Open {
-        outcome::declare(Outcome::Unknown);
+        outcome::note_reopened();
     }
     Err(NotCommitted { text: failures.join("\n"), verdict, fate }.into())
 }
@@ -343,11 +360,7 @@ fn print(out: &mut dyn Write, statuses: impl IntoIterator<Item = (BatchState, im
 
 /// A contract or a processor may have written it, so it is escaped.
 fn reason(status: &BatchStatus) -> String {
-    status
-        .invalid_transactions
-        .first()
-        .filter(|it| !it.message.is_empty())
-        .map_or_else(|| "no reason given".to_owned(), |it| printable(&it.message))
+    printable(dgt_client::rejection_in(status).unwrap_or_default())
 }
 
 fn read_file(file: &Path) -> Result<Vec<u8>> {

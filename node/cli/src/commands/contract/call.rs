@@ -2,7 +2,7 @@
 
 mod payment;
 
-use std::io::Write;
+use std::io::{Sink, Write, sink};
 use std::time::Duration;
 
 use anyhow::{Context as _, Error, Result, anyhow, ensure};
@@ -12,7 +12,7 @@ use dgt_client::{Declare, Prepared};
 use ledger_types::contract::{Callee, Contract, ContractSetting};
 use ledger_types::hash::sha256;
 use ledger_types::proto::client as proto;
-use ledger_types::{BatchId, Protocol, nonce};
+use ledger_types::{Protocol, nonce};
 use txfamilies::BatchSigner as _;
 use txfamilies::dec::ContractCall;
 
@@ -23,7 +23,7 @@ use crate::ask::tell;
 use crate::families::{contract_named, require_protocol, unpermitted};
 use crate::output::{DocumentFormat, DocumentStyle, printable};
 use crate::parties::acting::Signer;
-use crate::writing::attempt::Attempt;
+use crate::writing::attempt::{Attempt, Run, tell_of_repeat};
 use crate::writing::call_approval::Approver;
 use crate::writing::governance::deadline_ms;
 use crate::writing::in_flight;
@@ -65,7 +65,9 @@ impl Call {
         }
         if let Some(approval) = self.payment.of_owners() {
             let call = ContractCall { contract: self.name.clone(), version: version.to_owned(), payload };
-            return self.print_approval(out, |printed| approver(printed, &self.signing, &approval, call));
+            let batch = approver(self.statuses(out, &mut sink()), &self.signing, &approval, call)?;
+            // The last batch has the call, if that was made.
+            return batch.map_or(Ok(()), |batch| self.print_outcome(out, &batch));
         }
         let key = self.signing.signer()?;
         let request = SimulationRequest::new(&self.name, version, payload, &key.public_key());
@@ -135,44 +137,31 @@ impl Call {
         let until_ms = token.split_once('-').and_then(|(time, _)| time.parse().ok()).unwrap_or(0);
         let nonce = nonce::expiring(network, until_ms, token);
 
-        let format = self.style.format;
         let wait = Duration::from_secs(self.signing.wait);
-        let statuses: &mut dyn Write =
-            if format == DocumentFormat::Default { out } else { &mut std::io::sink() };
         let call = || match &payment {
             Some(payment) => payment.transactions(contract, request, key, (network, until_ms, &nonce)),
             None => Ok(vec![self.transaction(contract, request, key, &nonce)?]),
         };
-        let posted =
-            attempt.post(statuses, connection, &key.key, call, &format!("call {family}{paid}"), wait);
-        let (_, id) = match payment {
+        let what = format!("call {family}{paid}");
+        let posted = attempt.post(self.statuses(out, &mut sink()), connection, &key.key, call, &what, wait);
+        let (run, id) = match payment {
             Some(_) => posted.map_err(|error| Payment::explain(connection, key, error))?,
             None => posted?,
         };
         if wait.is_zero() {
             tell("nothing is done until the batch is committed");
-        } else if let Some(payment) = payment {
-            payment.warn_if_left(connection, key, until_ms);
+        } else {
+            if run == Run::Earlier {
+                tell_of_repeat(&what);
+            }
+            payment.iter().for_each(|payment| payment.warn_if_left(connection, key, until_ms));
         }
         self.print_outcome(out, &id)
     }
 
-    fn print_approval(
-        &self,
-        out: &mut dyn Write,
-        send: impl FnOnce(&mut dyn Write) -> Result<()>,
-    ) -> Result<()> {
-        let mut printed = Vec::new();
-        let sent = send(&mut printed);
-        let shown =
-            if self.style.format == DocumentFormat::Default { out.write_all(&printed) } else { Ok(()) };
-        sent?;
-        // The last batch has the call, if that was made.
-        let batch = String::from_utf8_lossy(&printed)
-            .split_whitespace()
-            .rev()
-            .find_map(|it| it.parse::<BatchId>().ok());
-        batch.map_or(Ok(shown?), |batch| self.print_outcome(out, &batch.to_string()))
+    /// Where the statuses of batches are printed. A document has them as fields instead.
+    fn statuses<'a>(&self, out: &'a mut dyn Write, nowhere: &'a mut Sink) -> &'a mut dyn Write {
+        if self.style.format == DocumentFormat::Default { out } else { nowhere }
     }
 
     /// Prints the receipt of a batch's last transaction, unless the command has not waited for it.

@@ -7,16 +7,17 @@ use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use clap::Args;
 use ledger_types::TransactionId;
 use txfamilies::dec::{
-    AccountId, Coin, Command, Hold, Instruction, Label, Order, Payer, PendingCommand, RecordName, Trade,
-    is_hold_name,
+    AccountId, Coin, Command, Hold, Instruction, Label, Order, Payer, PendingCommand, RecordName, Tally,
+    Trade, is_hold_name,
 };
 
 use super::cautions::EXPECTED_ISSUER;
+use super::conclusion::Conclusion;
 use super::delivery::{Delivery, call_words};
 use super::lookup::Lookup;
 use super::outcome::SignedCommand;
 use super::payers::{EXAMINED, KnownId, Stage};
-use super::standing::{command_line, describe, payer_flag};
+use super::standing::{command_line, payer_flag};
 use super::wallet::{AsKey, Wallet};
 use crate::ask::{is_strict, tell};
 use crate::connection::pages::Window;
@@ -59,7 +60,9 @@ impl Approve {
             Some(checked) => is_order_of(node, checked, (payer, tid), executed, named.is_some()),
             None => named.is_some(),
         };
-        let (transfer, pending) = choose(node, &found, (signer, tid), is_meant)?;
+        let Some((transfer, pending)) = choose(node, &found, (signer, tid))? else {
+            return nothing_to_approve(&wallet, &found, tid, is_meant)?.publish();
+        };
         let first = TransactionId(pending.transaction);
         ensure!(
             self.transaction.is_none_or(|expected| expected == first),
@@ -92,11 +95,11 @@ impl Approve {
         }
         // After an appointment has lowered the threshold, a repeated approval executes the command.
         if count < needed && pending.approved_by.contains_key(&signer) {
-            super::wallet::declare_approval(txfamilies::dec::Tally { approvals: count, needed });
-            bail!(
+            let error = anyhow!(
                 "this key has already approved {tid}, which is still pending, {count} of {needed}; another signer must run:\n  {}",
                 command_line(node, "approve", transfer.payer, tid)
             );
+            return Conclusion::awaiting(Tally { approvals: count, needed }).failing(error).publish();
         }
         let mut repeat_with = if named.is_some() { Vec::new() } else { payer_flag(transfer.payer) };
         if self.transaction.is_none() {
@@ -148,54 +151,66 @@ fn is_order_of(
     has_payer && ticket.tid.as_ref() == Some(tid) && ticket.instruction.repeats(executed)
 }
 
-/// The one pending command that the signer can approve, or the reason why there is not exactly one. If an order that
-/// `is_meant` has been executed, this run is a repeat.
+/// The one pending command that the signer can approve. It fails if there are several.
 fn choose<'a>(
     node: Lookup<'_>,
     found: &'a [KnownId],
     (signer, tid): (AccountId, &Label),
-    is_meant: impl Fn(Payer, &Instruction) -> bool,
-) -> Result<(&'a KnownId, &'a PendingCommand)> {
-    let pending = found.iter().filter_map(|transfer| match &transfer.stage {
-        Stage::Pending(pending) => Some((transfer, pending)),
+) -> Result<Option<(&'a KnownId, &'a PendingCommand)>> {
+    let own = Vec::from_iter(found.iter().filter_map(|transfer| match &transfer.stage {
+        Stage::Pending(pending) if transfer.has_signer(signer) => Some((transfer, pending)),
         _ => None,
-    });
-    let (own, foreign): (Vec<_>, Vec<_>) = pending.partition(|(transfer, _)| transfer.has_signer(signer));
-    if let [only] = own[..] {
-        return Ok(only);
+    }));
+    if own.len() <= 1 {
+        return Ok(own.first().copied());
     }
     let mut lines = Vec::new();
     for (transfer, _) in own.iter().take(EXAMINED) {
         let request = transfer.request(node)?.map_or_else(|why| why.to_string(), |it| it.asks(None));
         lines.push(format!("{request}\n  {}", command_line(node, "approve", transfer.payer, tid)));
     }
-    ensure!(
-        own.is_empty(),
+    bail!(
         "nothing was approved: {tid} is pending for {} payers; choose one with --by or --payout:\n{}",
         own.len(),
         lines.join("\n")
-    );
+    )
+}
+
+/// Why the signer can approve nothing under this id. If an order that `is_meant` has been executed, this run is a repeat.
+fn nothing_to_approve(
+    wallet: &Wallet<'_>,
+    found: &[KnownId],
+    tid: &Label,
+    is_meant: impl Fn(Payer, &Instruction) -> bool,
+) -> Result<Conclusion> {
+    let (signer, mut conclusion, mut lines) = (wallet.account(), Conclusion::default(), Vec::new());
     for KnownId { payer, stage, .. } in found.iter().filter(|it| it.has_signer(signer)).take(EXAMINED) {
-        lines.extend(match stage {
-            Stage::Used => describe(node, (*payer, tid), |executed| is_meant(*payer, executed))?,
-            _ => Some(format!(
+        if !matches!(stage, Stage::Used) {
+            lines.push(format!(
                 "the approvals of {tid} for {payer} have lapsed, and nothing was paid; begin it again"
-            )),
-        });
+            ));
+            continue;
+        }
+        let mut earlier =
+            wallet.earlier_use((*payer, tid), |first| is_meant(*payer, first).then(|| first.clone()))?;
+        lines.append(&mut earlier.lines);
+        if conclusion.outcome.is_none() {
+            conclusion = earlier;
+        }
     }
-    lines.extend(foreign.iter().take(EXAMINED).map(|(KnownId { payer, .. }, _)| {
+    let foreign = found.iter().filter(|known| matches!(known.stage, Stage::Pending(_)));
+    lines.extend(foreign.take(EXAMINED).map(|KnownId { payer, .. }| {
         format!(
             "{tid} is pending for {payer}, but the key of {signer} is not one of its signers; check --key and --as"
         )
     }));
-    if lines.is_empty() {
-        bail!(
-            "no command with the transfer id {tid} is pending for this key: it was never begun, was cancelled, has \
-             lapsed, or was executed over 7 days ago. `dgt dec transfer` with --by tells, and `dgt dec approvals` \
-             lists all that are pending"
-        );
-    }
-    bail!("nothing to approve: {}", lines.join("\n"))
+    ensure!(
+        !lines.is_empty(),
+        "no command with the transfer id {tid} is pending for this key: it was never begun, was cancelled, has \
+         lapsed, or was executed over 7 days ago. `dgt dec transfer` with --by tells, and `dgt dec approvals` \
+         lists all that are pending"
+    );
+    Ok(conclusion.failing(anyhow!("nothing to approve: {}", lines.join("\n"))))
 }
 
 /// Checks the payee as if the command had been typed. A settlement is bound to the hold as it is now, whose amount is

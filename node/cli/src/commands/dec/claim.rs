@@ -10,13 +10,13 @@ use dgt_client::api::{self as shape, KeyKind};
 use ledger_types::transfer::SIDE_NAMESPACE_BYTES;
 use ledger_types::user::Group;
 use ledger_types::{Protocol, PublicKey};
-use txfamilies::dec::{AccountId, ClaimPayload, ClaimVerb, PendingClaim, SideRecord, Signers};
+use txfamilies::dec::{AccountId, ClaimPayload, ClaimVerb, PendingClaim, SideRecord, Signers, Tally};
 
+use super::conclusion::Conclusion;
 use super::lookup::Lookup;
 use crate::ask::{confirm_routine, tell};
 use crate::connection::pages::{Window, read_list, read_values};
 use crate::families::require_protocol;
-use crate::outcome::{self, Outcome};
 use crate::output::printable;
 use crate::parties::names::{self, Names, with_names};
 use crate::parties::users;
@@ -80,11 +80,7 @@ impl Claim {
         }
         match node.0.data(&format!("/dec/accounts/{}", claimable.account()), &[("after", &id)]) {
             Ok(after) => claimable.report(out, node, &before, &after),
-            Err(error) => {
-                outcome::declare(Outcome::Unknown);
-                tell(format_args!("warning: cannot tell whether more votes are needed: {error:#}"));
-                Ok(())
-            }
+            Err(error) => Conclusion::unknown("whether more votes are needed", &error).publish(),
         }
     }
 }
@@ -199,9 +195,7 @@ impl Claimable {
             }
             return Ok(());
         };
-        outcome::declare(Outcome::AwaitingApproval);
-        outcome::add("approvals", claim.votes.len());
-        outcome::add("approvals_needed", claim.needed);
+        Conclusion::awaiting(Tally { approvals: claim.votes.len(), needed: claim.needed }).publish()?;
         tell(format_args!(
             "vote {} of {}, nothing changed yet. Until {}, another member votes, with its admin key as --key, by:\n  {}",
             claim.votes.len(),

@@ -157,7 +157,7 @@ fn settle(out: &mut dyn Write, wallet: &Wallet<'_>, file: &Path, deal: &Deal) ->
     paid.map_err(|problem| anyhow!("the payment is refused: {problem}"))?;
     // The same file gives the same batch.
     in_flight::repeat_with(&[]);
-    wallet.submit(out, vec![transfer, payment], None)
+    wallet.submit(out, vec![transfer, payment], None)?.publish()
 }
 
 fn checked(node: Lookup<'_>, transfer: &proto::Transaction) -> Result<Offer> {

@@ -1,174 +1,108 @@
 //! Says what a command's error means for its payment, which may have been made before, or may still be.
 
-use anyhow::Result;
+use anyhow::{Error, Result};
 use dgt_client::Standing;
-use dgt_client::api::{ErrorKind, RejectionCode};
-use txfamilies::dec::{AccountId, Label, Payer, PendingTransfer, Ticket, Transfer};
+use dgt_client::api::RejectionCode;
+use txfamilies::dec::Transfer;
 
-use super::outcome::{Failure, SignedCommand, has_price, is_payment};
+use super::conclusion::Conclusion;
+use super::outcome::{SignedCommand, has_price, is_payment};
 use super::standing::{self, command_line};
 use super::wallet::Wallet;
 use crate::connection::client::postdated_ms;
-use crate::outcome::{self, Outcome};
+use crate::outcome::Outcome;
 use crate::writing::attempt::AlreadyDone;
-use crate::writing::in_flight;
 use crate::writing::open_orders::OpenOrders;
-use crate::writing::submit::{Fate, NotCommitted};
+use crate::writing::submit::{Fate, NotCommitted, Reach};
 use dgt::clock::utc;
 
+const CHECK_KEY: &str =
+    "only an owner can approve, so check --key, --as and --by; `dgt dec account show` lists the owners";
+
 impl Wallet<'_> {
-    /// What has become of the transfer id of a command that has failed, unless it is free. The repeat of a payment that
-    /// was made may fail for any reason, for example because of a policy.
-    fn earlier_use(
-        &self,
-        ticket: &Ticket,
-        (payer, tid): (Payer, &Label),
-        error: &anyhow::Error,
-    ) -> Result<Option<String>> {
-        let wallet = self.of_library()?;
-        let explain = |transfer: &Transfer| {
-            let rejection = NotCommitted::rejection(error);
-            match dgt_client::Wallet::standing(transfer, ticket, rejection) {
-                Standing::Pending(pending)
-                    if rejection.is_some_and(|it| is_impossible(pending, ticket, it)) =>
-                {
-                    Some(standing::explain_impossible(self.node, transfer, pending.tally()))
-                }
-                standing => {
-                    if let Standing::Pending(pending) = standing
-                        && self.has_approved(pending, ticket, rejection)
-                    {
-                        super::wallet::declare_approval(pending.tally());
-                    }
-                    standing::explain(self.node, transfer, standing, Some(&ticket.instruction))
-                }
-            }
-        };
-        if let Some(verdict) = NotCommitted::verdict(error) {
-            return Ok(explain(&wallet.transfer_after(payer, tid, verdict)?));
-        }
-        if self.tid.is_none() || in_flight::advice().is_some() {
-            return Ok(None);
-        }
-        if let Some(known) = explain(&self.node.transfer(payer, tid)?) {
-            return Ok(Some(known));
-        }
-        // A node that refuses batches may also be behind, for example after a restore.
-        match self.node.0.client()?.fresh().transfer(payer, tid) {
-            Err(error) if error.is(ErrorKind::FreshUnsupported) => Ok(None),
-            confirmed => Ok(explain(&confirmed?)),
-        }
-    }
-
-    /// Whether an earlier run has approved this very order. A hold's duration gives each run another end, so the ledger
-    /// takes its repeat for another order.
-    fn has_approved(
-        &self,
-        pending: &PendingTransfer,
-        ticket: &Ticket,
-        rejection: Option<RejectionCode>,
-    ) -> bool {
-        let is_repeat = pending.instruction.as_ref().is_some_and(|first| ticket.instruction.repeats(first));
-        rejection == Some(RejectionCode::AlreadyApproved)
-            || (is_repeat && pending.approved_by.contains(&AccountId::of_key(&self.key.seen)))
-    }
-
-    /// Whether this run's order can still take effect, or that of another run with the same transfer id.
-    fn fate(&self, orders: Option<&OpenOrders>, error: &anyhow::Error) -> Fate {
-        let own = NotCommitted::fate(error);
-        let Some(orders) = orders.filter(|_| in_flight::advice().is_none()) else { return own };
-        if let Some(verdict) = NotCommitted::verdict(error) {
-            orders.remove(&verdict.id.to_string());
-        }
-        if orders.are_over(self.node.0).unwrap_or(false) { own } else { Fate::Open }
-    }
-
-    /// Adds to an error what it means for the payment.
-    pub(super) fn explain(
-        &self,
-        signed: &SignedCommand,
-        orders: Option<&OpenOrders>,
-        error: anyhow::Error,
-    ) -> anyhow::Error {
+    pub(super) fn after_failure(&self, signed: &SignedCommand, error: Error) -> Conclusion {
         if error.is::<AlreadyDone>() {
-            return error;
+            return Conclusion::of(Outcome::AlreadyDone).failing(error);
         }
-        let Ticket { instruction: command, tid, .. } = &signed.ticket;
-        let rejection = NotCommitted::rejection(&error);
-        let is = |code: RejectionCode| rejection == Some(code);
-        let transfer = Payer::of(command, signed.account).zip(tid.as_ref());
-        if let Some(orders) = orders.filter(|_| is(RejectionCode::TransferIdUsed)) {
-            orders.clear();
-        }
-        let fate = self.fate(orders, &error);
-        let earlier = transfer.map_or(Ok(None), |id| self.earlier_use(&signed.ticket, id, &error));
-        let words = Failure::of(command);
-        let check_key = match is(RejectionCode::NotAuthorized) {
-            true => {
-                "\nonly an owner can approve, so check --key, --as and --by; `dgt dec account show` lists the owners"
+        let mut conclusion = match self.look_up(signed, Reach::of(&error)) {
+            Ok(Some((standing, transfer))) if !standing.is_free() => {
+                standing::conclude(self.node, &transfer, &standing, Some(&signed.ticket.instruction))
             }
-            false => "",
+            Ok(Some((Standing::Contested, _))) => self.unexecuted(signed, &error, Fate::Open, true),
+            found => self.unexecuted(signed, &error, NotCommitted::fate(&error), found.is_ok()),
         };
-        let unpaid = match (earlier, fate) {
-            (Ok(Some(used)), _) => return NotCommitted::explained(&error, &format!("{check_key}\n{used}")),
-            (Err(_), _) => words.unknown,
-            (_, Fate::Never) => words.never,
-            (_, Fate::IfPostedAgain) if postdated_ms().is_none() => words.so_far,
-            _ => words.open,
-        };
-        if rejection.is_some() && (unpaid == words.unknown || fate == Fate::Open) {
-            outcome::declare(Outcome::Unknown);
+        if NotCommitted::rejection(&error) == Some(RejectionCode::NotAuthorized) {
+            conclusion.lines.insert(0, CHECK_KEY.to_owned());
         }
-        let hint = match transfer {
-            Some((_, tid)) if rejection.is_some() && command.is_cancel() => {
-                format!("\n{tid} was not cancelled, so a payment with this id can be made until it expires")
+        conclusion.failing(error)
+    }
+
+    /// The library's decision on the command's transfer id, unless there is nothing to learn from the node. The repeat of
+    /// a payment that was made may fail for any reason, for example because of a policy.
+    fn look_up(&self, signed: &SignedCommand, reach: Reach<'_>) -> Result<Option<(Standing, Transfer)>> {
+        let Some(id @ (payer, tid)) = signed.transfer() else { return Ok(None) };
+        let is_noted = is_payment(&signed.ticket.instruction, signed.account);
+        let orders = is_noted.then(|| OpenOrders::of(payer, tid, &signed.ticket)).flatten();
+        let earlier = orders.as_ref().map(OpenOrders::attempts).transpose()?.unwrap_or_default();
+        let verdict = match reach {
+            Reach::Rejected(verdict) => Some(verdict),
+            Reach::Untaken if self.tid.is_some() || !earlier.is_empty() => None,
+            Reach::Untaken | Reach::Undecided => return Ok(None),
+        };
+        let found = self.of_library()?.look_up(id, &signed.ticket, verdict, &earlier)?;
+        if let (Standing::Unused, Some(orders)) = (&found.0, orders) {
+            earlier.iter().for_each(|attempt| orders.remove(&attempt.batch));
+        }
+        Ok(Some(found))
+    }
+
+    /// For a command whose transfer id is free, or whose lookup has failed, in which case `is_known` is false.
+    fn unexecuted(&self, signed: &SignedCommand, error: &Error, fate: Fate, is_known: bool) -> Conclusion {
+        let (command, rejection) = (&signed.ticket.instruction, NotCommitted::rejection(error));
+        let (is_rejected, is_undecided) = (rejection.is_some(), matches!(Reach::of(error), Reach::Undecided));
+        let is_payment = is_payment(command, signed.account);
+        let [noun, made, paid] =
+            if command.is_offer() { ["offer", "opened", "offered"] } else { ["payment", "made", "paid"] };
+        let unpaid = match fate {
+            _ if !is_known => {
+                format!(
+                    "the outcome is unknown: an earlier {noun} with this transfer id may have been {made}"
+                )
             }
-            Some((payer, tid)) if fate == Fate::Open && rejection.is_some() && self.tid.is_some() => format!(
-                "\n{unpaid}. Repeat it with the same id, or stop it, with the same --key and --as, by:\n  {}",
+            Fate::Never => format!("nothing was {paid}"),
+            Fate::IfPostedAgain if postdated_ms().is_none() => format!("nothing is {paid} so far"),
+            _ => format!("this {noun} may still be {made}"),
+        };
+        let hint = match signed.transfer() {
+            Some((_, tid)) if is_rejected && command.is_cancel() => Some(format!(
+                "{tid} was not cancelled, so a payment with this id can be made until it expires"
+            )),
+            Some((payer, tid)) if fate == Fate::Open && is_rejected && self.tid.is_some() => Some(format!(
+                "{unpaid}. Repeat it with the same id, or stop it, with the same --key and --as, by:\n  {}",
                 command_line(self.node, "cancel", payer, tid)
-            ),
-            _ if unpaid != words.unknown && is(RejectionCode::OfferAccepted) => {
-                "\nit was paid for under another transfer id, and not paid again".to_owned()
+            )),
+            _ if is_known && rejection == Some(RejectionCode::OfferAccepted) => {
+                Some("it was paid for under another transfer id, and not paid again".to_owned())
             }
-            _ if is(RejectionCode::TransferIdMissing) && !has_price(command) => {
-                format!("\n{unpaid}: co-signers are needed, so choose an id with --tid")
+            _ if rejection == Some(RejectionCode::TransferIdMissing) && !has_price(command) => {
+                Some(format!("{unpaid}: co-signers are needed, so choose an id with --tid"))
             }
-            Some((_, tid))
-                if rejection.is_some()
-                    && fate != Fate::Never
-                    && self.tid.is_none()
-                    && is_payment(command, signed.account) =>
-            {
-                format!("\n{unpaid}; to pay at most once, try again with --tid {tid}")
-            }
-            _ if (rejection.is_some() || in_flight::advice().is_none())
-                && is_payment(command, signed.account) =>
-            {
-                format!("\n{unpaid}")
+            Some((_, tid)) if is_rejected && fate != Fate::Never && self.tid.is_none() && is_payment => {
+                Some(format!("{unpaid}; to pay at most once, try again with --tid {tid}"))
             }
             // A gateway's error reads like a refusal.
-            _ if error.is::<dgt_client::Error>() && in_flight::advice().is_some() => {
-                "\nthe outcome is unknown".to_owned()
-            }
-            _ => String::new(),
+            _ if is_undecided => error.is::<dgt_client::Error>().then(|| "the outcome is unknown".to_owned()),
+            _ => is_payment.then_some(unpaid),
         };
-        let hint = check_key.to_owned() + &hint;
-        if fate == Fate::Never {
-            return NotCommitted::explained(&error, &hint);
-        }
         // Even a batch that was refused may have been seen.
-        let expires = utc(signed.ticket.expires_ms());
-        let validity = format!(
-            "the signed command stays valid until {expires}, and anyone who has it can post it again"
-        );
-        NotCommitted::explained(&error, &format!("{hint}\n{validity}"))
+        let validity = (fate != Fate::Never).then(|| {
+            let expires = utc(signed.ticket.expires_ms());
+            format!("the signed command stays valid until {expires}, and anyone who has it can post it again")
+        });
+        Conclusion {
+            outcome: (is_rejected && (!is_known || fate == Fate::Open)).then_some(Outcome::Unknown),
+            lines: hint.into_iter().chain(validity).collect(),
+            ..Conclusion::default()
+        }
     }
-}
-
-/// Whether the very order that is pending was rejected for what it does, and not for who approved it or how.
-fn is_impossible(pending: &PendingTransfer, ticket: &Ticket, rejection: RejectionCode) -> bool {
-    use RejectionCode::{AlreadyApproved, ApprovalVoid, ApprovalsMissing, NotAuthorized};
-    pending.instruction.as_ref() == Some(&ticket.instruction)
-        && !matches!(rejection, AlreadyApproved | NotAuthorized | ApprovalVoid | ApprovalsMissing)
-        && !has_price(&ticket.instruction)
 }

@@ -76,10 +76,8 @@ impl Lookup<'_> {
     }
 
     /// The events of a committed transaction. A node that lags behind first waits for the batch `after`.
-    pub(super) fn events(self, transaction: &str, after: Option<&str>) -> Result<Vec<Event>> {
-        let query =
-            Vec::from_iter([("id", transaction)].into_iter().chain(after.map(|batch| ("after", batch))));
-        let [receipt]: [Receipt; 1] = self.0.data("/receipts", &query)?;
+    pub(super) fn events(self, transaction: &str, after: &str) -> Result<Vec<Event>> {
+        let [receipt]: [Receipt; 1] = self.0.data("/receipts", &[("id", transaction), ("after", after)])?;
         Ok(events_of(receipt))
     }
 

@@ -7,6 +7,7 @@ pub(super) mod call_approval;
 mod cautions;
 mod charter;
 mod claim;
+mod conclusion;
 mod deadline;
 mod delivery;
 mod exchange;

@@ -6,8 +6,7 @@ use anyhow::{Context as _, Result};
 use ledger_types::proto::client as proto;
 use ledger_types::{PublicKey, Transaction, TransactionId};
 use txfamilies::dec::{
-    AccountId, BalanceChange, Command, ContractCall, Instruction, Label, Order, Payer, Reuse, Settlement,
-    Tally, Ticket, Trade,
+    AccountId, Command, ContractCall, Instruction, Label, Order, Payer, Reuse, Settlement, Ticket, Trade,
 };
 
 use super::lookup::{Lookup, unless_pruned};
@@ -33,7 +32,7 @@ impl fmt::Display for Hidden {
 
 /// A command in a transaction.
 pub(super) struct SignedCommand {
-    id: TransactionId,
+    pub(super) id: TransactionId,
     pub(super) signer: PublicKey,
     pub(super) ticket: Ticket,
     /// The acting account.
@@ -48,44 +47,6 @@ pub(super) struct Request {
     pub(super) reuse: Reuse,
     /// The call that a hold is for, if it is known.
     pub(super) call: Option<ContractCall>,
-}
-
-/// The words for a command that has failed. An offer pays nothing, so it has its own.
-pub(super) struct Failure {
-    pub(super) unknown: &'static str,
-    pub(super) never: &'static str,
-    pub(super) so_far: &'static str,
-    pub(super) open: &'static str,
-}
-
-impl Failure {
-    pub(super) fn of(instruction: &Instruction) -> Self {
-        match instruction.is_offer() {
-            true => Self {
-                unknown: "the outcome is unknown: an earlier offer with this transfer id may have been opened",
-                never: "nothing was offered",
-                so_far: "nothing is offered so far",
-                open: "this offer may still be opened",
-            },
-            false => Self {
-                unknown: "the outcome is unknown: an earlier payment with this transfer id may have been made",
-                never: "nothing was paid",
-                so_far: "nothing is paid so far",
-                open: "this payment may still be made",
-            },
-        }
-    }
-}
-
-/// What a committed command did.
-pub(super) enum Outcome {
-    /// It only counted as an approval.
-    Approval(Tally),
-    /// It moved coins or tokens, as the text says.
-    Moved(String),
-    /// It opened an offer, which moves nothing.
-    Offered,
-    Other,
 }
 
 impl SignedCommand {
@@ -119,22 +80,14 @@ impl SignedCommand {
         Self { id, signer, account: ticket.by.unwrap_or_else(|| AccountId::of_key(&signer)), ticket }
     }
 
+    /// The transfer id and its payer, unless the ledger ignores the command's id.
+    pub(super) fn transfer(&self) -> Option<(Payer, &Label)> {
+        Payer::of(&self.ticket.instruction, self.account).zip(self.ticket.tid.as_ref())
+    }
+
     pub(super) fn request(&self) -> Request {
         let Ticket { instruction, tid, reuse, call, .. } = self.ticket.clone();
         Request { instruction, payer: self.account.into(), tid, reuse, call }
-    }
-
-    /// Reads the receipt. A node that lags behind first waits for the batch `after`.
-    pub(super) fn outcome(&self, node: Lookup<'_>, after: Option<&str>) -> Result<Outcome> {
-        let events = node.events(&self.id.to_string(), after)?;
-        if let Some(tally) = events.iter().find_map(Tally::of_event) {
-            return Ok(Outcome::Approval(tally));
-        }
-        if self.ticket.instruction.is_offer() {
-            return Ok(Outcome::Offered);
-        }
-        let change = events.iter().find_map(BalanceChange::of).map(|change| change.change);
-        Ok(self.request().moved(change.as_deref()).map_or(Outcome::Other, Outcome::Moved))
     }
 }
 

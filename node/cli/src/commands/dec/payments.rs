@@ -2,13 +2,12 @@
 
 use std::io::Write;
 
-use anyhow::{Context as _, Result, bail};
+use anyhow::{Result, anyhow, bail};
 use clap::{Args, Subcommand};
-use txfamilies::dec::{Command, Decimal, Hold, Label, Order, RecordName, Settlement};
+use txfamilies::dec::{Command, Decimal, Hold, Instruction, Label, Order, RecordName, Settlement};
 
 use super::deadline::Deadline;
 use super::delivery::Delivery;
-use super::standing::describe;
 use super::wallet::{AsKey, AsOwner, Wallet, check_spelling};
 
 #[derive(Debug, Subcommand)]
@@ -127,18 +126,22 @@ impl Settle {
         let payer = wallet.account_or_own(self.payer.as_deref())?;
         let name = self.name;
         let hold = wallet.node.record::<Hold>(&RecordName::Hold(payer, name.clone()))?;
-        let is_meant = |earlier: &txfamilies::dec::Instruction| matches!(earlier.order(), Some(Order::Settle { how: done, name: hold, .. }) if *done == how && *hold == name);
-        if let (None, Some(tid)) = (&hold, &wallet.tid)
-            && let Some(earlier) = describe(wallet.node, (wallet.account().into(), tid), is_meant)?
-        {
-            bail!("{payer} has no hold named {name}\n{earlier}");
+        if let Some(Hold { payee, made_by, .. }) = hold {
+            return wallet.send(out, Order::Settle { how, name, payer, payee, made_by: Some(made_by) });
         }
-        let hold = hold.with_context(|| {
-            format!(
-                "{payer} has no hold named {name}: it has already been released or refunded, or --payer must name \
-                 the account that created it"
-            )
-        })?;
-        wallet.send(out, Order::Settle { how, name, payer, payee: hold.payee, made_by: Some(hold.made_by) })
+        if let Some(tid) = &wallet.tid {
+            let meant = |earlier: &Instruction| {
+                matches!(earlier.order(), Some(Order::Settle { how: done, name: hold, .. }) if *done == how && *hold == name)
+                    .then(|| earlier.clone())
+            };
+            let earlier = wallet.earlier_use((wallet.account().into(), tid), meant)?;
+            if earlier.transfer_status.is_some() {
+                return earlier.failing(anyhow!("{payer} has no hold named {name}")).publish();
+            }
+        }
+        bail!(
+            "{payer} has no hold named {name}: it has already been released or refunded, or --payer must name the \
+             account that created it"
+        )
     }
 }

@@ -1,16 +1,21 @@
 //! Words what has become of a transfer id.
 
 use dgt_client::Standing;
+use ledger_types::TransactionId;
 use txfamilies::dec::{
-    AccountId, Command, Execution, Hold, Instruction, Label, Order, Payer, Quantity, RecordName, Reuse,
-    Tally, Trade, TradeTerms, Transfer, TransferStatus, is_hold_name,
+    AccountId, Command, Execution, Instruction, Label, Payer, Quantity, Reuse, Tally, Trade, TradeTerms,
+    Transfer, TransferStatus,
 };
 
+use super::conclusion::Conclusion;
 use super::lookup::Lookup;
 use super::outcome::{Request, has_price};
-use crate::outcome::{self, Outcome};
+use crate::outcome::Outcome;
 use crate::output::shell_word;
 use dgt::clock::utc;
+
+const NOT_TAKEN: &str = "but the contract has NOT taken these coins. Make the same call without --pay, or refund the \
+                         hold after its end";
 
 /// The arguments that select a payer in `approve`, `cancel` and `transfer`.
 pub(super) fn payer_flag(payer: Payer) -> Vec<String> {
@@ -82,110 +87,64 @@ pub(super) fn pending(transfer: &Transfer) -> Option<Request> {
     })
 }
 
-/// Says what has become of an id, unless it is free. If it has executed a command that `is_meant`, this run is a repeat.
-pub(super) fn describe(
-    node: Lookup<'_>,
-    (payer, tid): (Payer, &Label),
-    is_meant: impl Fn(&Instruction) -> bool,
-) -> anyhow::Result<Option<String>> {
-    let transfer = node.transfer(payer, tid)?;
-    let standing = Standing::of(&transfer, Reuse::AfterAWeek, false);
-    declare(&transfer, standing, is_meant);
-    Ok(explain(node, &transfer, standing, None))
-}
-
-/// Says what the standing of its id means for the command that was `sent`, unless the id is free.
-pub(super) fn explain(
+/// What the library's decision on a transfer id means for the command that was `sent`. A free id gives no text.
+pub(super) fn conclude(
     node: Lookup<'_>,
     transfer: &Transfer,
-    standing: Standing<'_>,
+    standing: &Standing,
     sent: Option<&Instruction>,
-) -> Option<String> {
+) -> Conclusion {
     let Transfer { payer, tid, .. } = transfer;
-    if let Some(sent) = sent {
-        declare(transfer, standing, |first| sent.repeats(first));
-    }
-    Some(match standing {
-        Standing::Unused => return None,
-        Standing::Executed(execution)
-            if sent.and_then(Instruction::command) == Some(&Command::Cancel)
-                && transfer.status() != TransferStatus::Done =>
-        {
-            format!(
-                "warning: the transfer id {tid} is {} now, but {}",
-                status(transfer),
-                earlier_execution(transfer, execution)
-            )
+    let is_cancel = sent.and_then(Instruction::command) == Some(&Command::Cancel);
+    let repeated = |first: &Execution| explain_execution(transfer, first, None);
+    let done_by = |first: &Execution, outcome, text: String| Conclusion {
+        transaction: Some(TransactionId(first.transaction)),
+        ..Conclusion::of(outcome).and(text)
+    };
+    let conclusion = match standing {
+        // A batch that is on its way may still use a free id, so its status is not reported.
+        Standing::Unused | Standing::Contested => return Conclusion::default(),
+        Standing::Repeated(first) => done_by(first, Outcome::AlreadyDone, repeated(first)),
+        Standing::HeldWithoutCall(first) => {
+            done_by(first, Outcome::Incomplete, repeated(first)).and(NOT_TAKEN)
         }
-        Standing::Executed(execution) => {
-            explain_execution(transfer, execution, sent) + untaken(node, *payer, execution)
+        Standing::StillOffered(first) => {
+            done_by(first, Outcome::AlreadyDone, explain_offer(transfer, first, None))
         }
+        Standing::Executed(first) if is_cancel && transfer.status() != TransferStatus::Done => {
+            let (status, earlier) = (status(transfer), earlier_execution(transfer, first));
+            let warning = Some(format!("the transfer id {tid} is {status} now, but {earlier}"));
+            Conclusion { warning, ..Conclusion::default() }
+        }
+        Standing::Executed(first) => Conclusion::saying(explain_execution(transfer, first, sent)),
+        Standing::Offered(opening) => Conclusion::saying(explain_offer(transfer, opening, sent)),
         Standing::Cancelled(_) if let Some(opening) = &transfer.offer => {
-            explain_offer(transfer, opening, sent)
+            Conclusion::saying(explain_offer(transfer, opening, sent))
         }
         Standing::Cancelled(cancellation) => {
-            if sent.and_then(Instruction::command) == Some(&Command::Cancel) {
-                outcome::declare(Outcome::AlreadyDone);
-            }
             let (from, until) = (utc(cancellation.time_ms), utc(transfer.free_ms));
             let cancelled =
                 format!("the transfer id {tid} was cancelled at {from}, and is void until {until}");
-            match &transfer.execution {
+            let text = match &transfer.execution {
                 Some(earlier) => format!("{cancelled}; {}", earlier_execution(transfer, earlier)),
                 None => format!("nothing was paid: {cancelled}"),
-            }
+            };
+            Conclusion { outcome: is_cancel.then_some(Outcome::AlreadyDone), ..Conclusion::saying(text) }
         }
-        Standing::Pending(first) => explain_pending(node, transfer, first.tally(), sent),
-        Standing::Offered(opening) => explain_offer(transfer, opening, sent),
-        Standing::Unknown => format!(
-            "the outcome is unknown: {payer} used the transfer id {tid} earlier, but this node cannot tell for what. \
-             Ask one with a longer history, and do not pay under another id"
-        ),
-    })
-}
-
-/// Tells a program what [`explain`] tells a person.
-fn declare(transfer: &Transfer, standing: Standing<'_>, is_repeat: impl Fn(&Instruction) -> bool) {
-    outcome::add("transfer_id", transfer.tid.as_str());
-    // A batch that is on its way may still use a free id.
-    if !matches!(standing, Standing::Unused) {
-        outcome::add("transfer_status", status(transfer));
-    }
-    let first = match standing {
-        Standing::Executed(first) => Some(first),
-        Standing::Offered(first) if transfer.status() == TransferStatus::Offered => Some(first),
-        Standing::Unknown => return outcome::declare(Outcome::Unknown),
-        _ => None,
+        Standing::Approved(tally) => {
+            Conclusion::awaiting(*tally).and(explain_pending(node, transfer, *tally, sent))
+        }
+        Standing::Blocked { tally, .. } => Conclusion::saying(explain_impossible(node, transfer, *tally)),
+        Standing::Pending(tally) => Conclusion::saying(explain_pending(node, transfer, *tally, sent)),
+        Standing::Unknown => Conclusion::of(Outcome::Unknown).and(format!(
+            "the outcome is unknown: {payer} used the transfer id {tid} earlier, but this node cannot tell \
+             for what. Ask one with a longer history, and do not pay under another id"
+        )),
     };
-    if let Some(first) = first.filter(|first| is_repeat(&first.instruction)) {
-        outcome::declare(Outcome::AlreadyDone);
-        outcome::add("transaction_id", ledger_types::TransactionId(first.transaction));
-    }
+    Conclusion { transfer_status: Some(status(transfer)), ..conclusion }
 }
 
-/// The transfer id of a contract's payment stands only for its hold, which may have been made without the call.
-fn untaken(node: Lookup<'_>, payer: Payer, execution: &Execution) -> &'static str {
-    let (Payer::Account(payer), Some(Order::Hold { name, .. })) = (payer, execution.instruction.order())
-    else {
-        return "";
-    };
-    if !is_hold_name(name) {
-        return "";
-    }
-    match node.record::<Hold>(&RecordName::Hold(payer, name.clone())) {
-        Ok(Some(hold)) if hold.made_by == execution.transaction => {
-            outcome::declare(Outcome::Incomplete);
-            "\nbut the contract has NOT taken these coins. Make the same call without --pay, or refund the hold after its end"
-        }
-        Ok(_) => "",
-        Err(_) => {
-            outcome::declare(Outcome::Unknown);
-            "\nbut whether the contract has taken these coins is unknown"
-        }
-    }
-}
-
-/// Says how an offer stands that was not accepted.
+/// Says how an offer stands that was not accepted, and that it is not what was `sent`, or has ended.
 fn explain_offer(transfer: &Transfer, opening: &Execution, sent: Option<&Instruction>) -> String {
     let (tid, what) = (&transfer.tid, executed(transfer, opening).asks(None));
     let state = match (&transfer.cancellation, transfer.status()) {
@@ -193,15 +152,13 @@ fn explain_offer(transfer: &Transfer, opening: &Execution, sent: Option<&Instruc
         (None, TransferStatus::Expired) => "has expired".to_owned(),
         (None, _) => format!("is open since {}", utc(opening.time_ms)),
     };
-    let standing = format!("the offer {tid} {state}, and has moved nothing: {what}");
+    let state = format!("the offer {tid} {state}, and has moved nothing: {what}");
     match sent.filter(|sent| !sent.is_cancel()) {
-        Some(other) if !other.repeats(&opening.instruction) => {
-            format!("this command was NOT executed, and needs another transfer id: {standing}")
+        Some(sent) if transfer.status() != TransferStatus::Offered && sent.repeats(&opening.instruction) => {
+            format!("{state}\nits id is used for ever, so a new offer needs another")
         }
-        Some(_) if transfer.status() != TransferStatus::Offered => {
-            format!("{standing}\nits id is used for ever, so a new offer needs another")
-        }
-        _ => standing,
+        Some(_) => format!("this command was NOT executed, and needs another transfer id: {state}"),
+        None => state,
     }
 }
 
@@ -214,7 +171,7 @@ fn closed_offer(node: Lookup<'_>, instruction: &Instruction) -> Option<&'static 
 }
 
 /// Says what to do about a pending order that cannot be executed now.
-pub(super) fn explain_impossible(node: Lookup<'_>, transfer: &Transfer, tally: Tally) -> String {
+fn explain_impossible(node: Lookup<'_>, transfer: &Transfer, tally: Tally) -> String {
     let first = pending(transfer).map(|request| request.instruction);
     if first.as_ref().is_some_and(|first| closed_offer(node, first).is_some()) {
         return explain_pending(node, transfer, tally, first.as_ref());
@@ -285,8 +242,9 @@ fn earlier_execution(transfer: &Transfer, execution: &Execution) -> String {
     format!("it was used at {} to {}", utc(execution.time_ms), executed(transfer, execution).asks(None))
 }
 
+/// Says what an id has executed, and that this is not what was `sent`.
 fn explain_execution(transfer: &Transfer, execution: &Execution, sent: Option<&Instruction>) -> String {
-    let time = utc(execution.time_ms);
+    let (tid, time) = (&transfer.tid, utc(execution.time_ms));
     let request = executed(transfer, execution);
     let (done, what) =
         request.moved(None).map_or_else(|| ("done", request.asks(None)), |what| ("paid", what));
@@ -295,17 +253,17 @@ fn explain_execution(transfer: &Transfer, execution: &Execution, sent: Option<&I
             format!("too late to cancel: already {done} at {time}: {what}")
         }
         // An offer is accepted only once, under whichever id.
-        Some(trade @ Instruction::Trade(_)) if !trade.repeats(&execution.instruction) => format!(
-            "this command was NOT executed, and needs another id in --tid. {} belongs to a different one, of {time}: \
-             {what}",
-            transfer.tid
+        Some(Instruction::Trade(_)) => format!(
+            "this command was NOT executed, and needs another id in --tid. {tid} belongs to a different one, of {time}: \
+             {what}"
         ),
-        Some(other) if !other.repeats(&execution.instruction) => format!(
-            "this command was NOT executed. {} belongs to a different one, of {time}: {what}\n\
-             check whether that was for the same invoice, before you pay under another id",
-            transfer.tid
+        Some(_) => format!(
+            "this command was NOT executed. {tid} belongs to a different one, of {time}: {what}\n\
+             check whether that was for the same invoice, before you pay under another id"
         ),
-        _ if execution.instruction.is_offer() => format!("the offer was accepted and paid at {time}: {what}"),
-        _ => format!("already {done} at {time}, and not {done} again: {what}"),
+        None if execution.instruction.is_offer() => {
+            format!("the offer was accepted and paid at {time}: {what}")
+        }
+        None => format!("already {done} at {time}, and not {done} again: {what}"),
     }
 }

@@ -2,7 +2,7 @@
 
 use std::io::Write;
 
-use anyhow::{Context as _, Result, bail, ensure};
+use anyhow::{Result, bail, ensure};
 use clap::{Args, Subcommand};
 use dgt_client::api::Offer;
 use ledger_types::Protocol;
@@ -153,16 +153,9 @@ fn trading(owner: &AsOwner) -> Result<Wallet<'_>> {
 /// Approvals must be for the same end, but a duration gives a co-signer a later one than the first signer. So it takes
 /// the pending offer's end, unless that would keep the offer open for longer than it has asked.
 fn offer(wallet: &Wallet<'_>, buyer: AccountId, terms: TradeTerms, until: Deadline) -> Result<Instruction> {
-    let own_end_ms = until.time_ms(wallet.node)?;
-    let own = Instruction::from(Trade::Offer { buyer, terms, until_ms: own_end_ms });
+    let own = Instruction::from(Trade::Offer { buyer, terms, until_ms: until.time_ms(wallet.node)? });
     let Deadline::After(_) = until else { return Ok(own) };
-    let tid = wallet.tid.as_ref().context("an offer needs --tid")?;
-    let pending = wallet.node.transfer(wallet.account().into(), tid)?.pending.and_then(|it| it.instruction);
-    let is_meant = |first: &Instruction| {
-        own.repeats(first)
-            && matches!(first, Instruction::Trade(Trade::Offer { until_ms, .. }) if *until_ms <= own_end_ms)
-    };
-    Ok(pending.filter(is_meant).unwrap_or(own))
+    Ok(wallet.pending_like(own.clone())?.and_then(|pending| pending.instruction).unwrap_or(own))
 }
 
 /// The ledger gives one rejection for a mistyped id, an offer that is not approved yet, and a forgotten `--by`.

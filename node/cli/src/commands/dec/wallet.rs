@@ -11,26 +11,27 @@ use ledger_types::Protocol;
 use ledger_types::proto::client as proto;
 use txfamilies::BatchSigner as _;
 use txfamilies::dec::{
-    Account, AccountId, ContractCall, Instruction, Label, Payer, Payload, RecordName, Reuse, Tally, Ticket,
-    Trade, Violation,
+    Account, AccountId, BalanceChange, ContractCall, Instruction, Label, Payer, Payload, PendingTransfer,
+    RecordName, Reuse, Tally, Ticket, Trade, Transfer, Violation,
 };
 
 use super::cautions;
+use super::conclusion::Conclusion;
 use super::delivery::Delivery;
 use super::guards::{check_own, check_twin};
 use super::lookup::Lookup;
-use super::outcome::{Outcome, SignedCommand, has_price, is_payment};
+use super::outcome::{SignedCommand, has_price, is_payment};
 use super::payers::has_records;
 use super::standing::{self, acceptance_line, command_line};
 use crate::ask::{confirm, tell};
 use crate::families::require_protocol;
-use crate::outcome;
+use crate::outcome::{self, Outcome};
 use crate::parties::acting::Signer;
-use crate::writing::attempt::{Attempt, Run, Token};
+use crate::writing::attempt::{Attempt, Run, Token, done_by_last_run};
 use crate::writing::in_flight;
 use crate::writing::open_orders::OpenOrders;
 use crate::writing::signing::Signing;
-use crate::writing::submit::{self, NotCommitted};
+use crate::writing::submit;
 
 /// How long a command keeps asking what its rejection means. That lets a balancer find a node that has the block.
 const LOOKUP_PATIENCE: Duration = Duration::from_secs(5);
@@ -156,7 +157,11 @@ impl<'a> Wallet<'a> {
     }
 
     pub(super) fn send(&self, out: &mut dyn Write, command: impl Into<Instruction>) -> Result<()> {
-        let command = command.into();
+        self.give(out, command.into())?.publish()
+    }
+
+    /// Checks, signs and posts a command. It fails only if it has posted nothing.
+    pub(super) fn give(&self, out: &mut dyn Write, command: Instruction) -> Result<Conclusion> {
         ensure!(
             self.reuse == Reuse::AfterAWeek || command.is_order(),
             "--once is only for an account's orders; the transfer id of a payout works once in 7 days"
@@ -242,6 +247,11 @@ impl<'a> Wallet<'a> {
         Ok(Ticket { now: self.now, valid: self.valid, call: self.approved_call().cloned(), ..ticket })
     }
 
+    /// The same order, if it awaits approval and ends no later.
+    pub(super) fn pending_like(&self, order: Instruction) -> Result<Option<PendingTransfer>> {
+        Ok(self.of_library()?.pending_like(&self.ticket(order)?)?)
+    }
+
     pub(super) fn approved_call(&self) -> Option<&ContractCall> {
         self.delivery.as_ref().and_then(Delivery::approved)
     }
@@ -250,13 +260,13 @@ impl<'a> Wallet<'a> {
         Ok(self.of_library()?.sign(ticket, nonce)?)
     }
 
-    /// Submits transactions in one batch, and says what they did.
+    /// Submits transactions in one batch, and finds out what they did.
     pub(super) fn submit(
         &self,
         out: &mut dyn Write,
         mut transactions: Vec<proto::Transaction>,
         attempt: Option<Attempt>,
-    ) -> Result<()> {
+    ) -> Result<Conclusion> {
         let commands = transactions.iter().map(SignedCommand::of).collect::<Result<Vec<_>>>()?;
         let requests = commands.iter().map(|command| command.request().asks(None));
         let what =
@@ -268,7 +278,6 @@ impl<'a> Wallet<'a> {
             .map(|delivery| delivery.sign(&self.key, &self.of_library()?, &transactions[0]))
             .transpose()?;
         transactions.extend(call.clone().filter(|_| self.now));
-        let orders = attempt.as_ref().and_then(|attempt| attempt.orders.clone());
         let posted = match attempt {
             Some(attempt) => {
                 attempt.post(out, self.node.0, &self.key.key, || Ok(transactions), &what, self.wait)
@@ -276,127 +285,152 @@ impl<'a> Wallet<'a> {
             None => {
                 // A rejection would not be final for another's payment: this key could put it into a new batch.
                 let is_own = commands.iter().all(|command| command.signer == self.key.public_key());
-                let batch = self.key.round_of(transactions, is_own.into())?;
-                let id = batch.header_signature.clone();
-                submit::post(out, self.node.0, batch, &what, self.wait).map(|()| (Run::This, id))
+                self.post(out, transactions, is_own.into(), &what).map(|batch| (Run::This, batch))
             }
         };
-        let (run, id) = posted.map_err(|error| self.explain(&commands[0], orders.as_ref(), error))?;
-        match orders {
-            // No run will learn its outcome, so a long script would fill the folder.
-            Some(orders) if self.wait.is_zero() => orders.remove(&id),
-            Some(orders) => orders.clear(),
-            None => {}
-        }
-        if self.wait.is_zero() {
-            tell("nothing is paid or changed until the batch is committed");
-            return Ok(());
-        }
-        if run == Run::Earlier {
-            // That run's approval may not have been the last.
-            if let Ok(Outcome::Approval(tally)) = commands[0].outcome(self.node, Some(&id)) {
-                declare_approval(tally);
+        let (run, batch) = match posted {
+            Ok(posted) => posted,
+            Err(error) => return Ok(self.after_failure(&commands[0], error)),
+        };
+        let mut conclusion = match run {
+            _ if self.wait.is_zero() => {
+                Conclusion::saying("nothing is paid or changed until the batch is committed")
             }
-            return Ok(());
-        }
-        // The batch is already committed, so a failure here is only a warning. Exiting with an error could make a
-        // script pay twice.
-        if let Err(error) = commands.iter().try_for_each(|command| self.report(out, command, &id)) {
-            outcome::declare(outcome::Outcome::Unknown);
-            tell(format_args!("warning: cannot tell whether more approvals are needed: {error:#}"));
-        }
-        match self.delivery.as_ref().zip(call) {
-            Some((delivery, call)) => self.finish_call(out, (&commands[0], id), delivery, call),
-            None => Ok(()),
-        }
+            Run::Earlier => Conclusion::of(Outcome::AlreadyDone).and(done_by_last_run(&what)),
+            Run::This => self
+                .after_commit(out, &commands, &batch, call)
+                .unwrap_or_else(|error| Conclusion::unknown("whether more approvals are needed", &error)),
+        };
+        conclusion.batch.get_or_insert(batch);
+        Ok(conclusion)
     }
 
-    /// Says what the call did with a hold that is committed in `batch`.
-    fn finish_call(
+    fn after_commit(
         &self,
         out: &mut dyn Write,
-        (hold, mut batch): (&SignedCommand, String),
-        delivery: &Delivery,
-        call: proto::Transaction,
-    ) -> Result<()> {
-        let id = call.header_signature.clone();
-        if !self.now {
-            // Another owner's approval may have come in between, so that this one was the last.
-            let Ok(Outcome::Moved(_)) = hold.outcome(self.node, Some(&batch)) else { return Ok(()) };
-            let late = self.key.round_of(vec![call], 1)?;
-            batch.clone_from(&late.header_signature);
-            submit::post(out, self.node.0, late, &delivery.request(), self.wait).map_err(|error| {
-                let held = "\nthe coins are held. Anybody can make the call, or the account refunds the hold after its end";
-                NotCommitted::explained(&error, held)
-            })?;
-        }
-        match self.node.events(&id, Some(&batch)) {
-            Ok(events) => tell(delivery.outcome(hold, &events)),
-            Err(error) => tell(format_args!("warning: cannot tell whether the hold is settled: {error:#}")),
-        }
-        Ok(())
-    }
-
-    fn report(&self, out: &mut dyn Write, signed: &SignedCommand, batch: &str) -> Result<()> {
-        let Ticket { instruction: command, tid, .. } = &signed.ticket;
-        let transfer = Payer::of(command, signed.account).zip(tid.as_ref());
-        match (signed.outcome(self.node, Some(batch))?, command, transfer) {
-            (Outcome::Moved(what), ..) => tell(what),
-            (Outcome::Approval(tally @ Tally { approvals, needed }), ..) => {
-                declare_approval(tally);
-                let done = match is_payment(command, signed.account) {
-                    true if command.is_offer() => "offered",
-                    true => "paid",
-                    false => "changed",
-                };
-                tell(format_args!(
-                    "approval {approvals} of {needed}, nothing {done} yet: {}",
-                    signed.request().asks(None)
-                ));
-                if let Some((payer, tid)) = transfer.filter(|_| !has_price(command)) {
-                    let approve = command_line(self.node, "approve", payer, tid);
-                    tell(format_args!(
-                        "a co-signer approves it, with its own --key and any --as, by:\n  {approve}"
+        commands: &[SignedCommand],
+        batch: &str,
+        call: Option<proto::Transaction>,
+    ) -> Result<Conclusion> {
+        let mut conclusion = Conclusion::default();
+        for signed in commands {
+            let events = self.node.events(&signed.id.to_string(), batch)?;
+            if let Some(tally) = events.iter().find_map(Tally::of_event) {
+                return Ok(self.after_approval(out, signed, tally));
+            }
+            match (&signed.ticket.instruction, signed.transfer()) {
+                (Instruction::Trade(Trade::Offer { buyer, terms, .. }), Some((_, tid))) => {
+                    conclusion.transfer_status = Some("offered");
+                    conclusion.lines.push(format!(
+                        "the offer is open: {}\nnothing moves until the buyer accepts, with its own --key and any --as, \
+                         by:\n  {}",
+                        signed.request().asks(None),
+                        acceptance_line((signed.account, tid), *buyer, terms)
                     ));
                 }
-                let subject = tid.as_ref().map_or_else(|| "this".to_owned(), Label::to_string);
-                writeln!(out, "{approvals} of {needed} have approved {subject}")?;
+                (command, Some((payer, tid))) if command.is_cancel() => {
+                    return self.after_cancel(&signed.ticket, &self.node.transfer(payer, tid)?);
+                }
+                _ => {
+                    let change = events.iter().find_map(BalanceChange::of).map(|change| change.change);
+                    conclusion.lines.extend(signed.request().moved(change.as_deref()));
+                }
             }
-            (Outcome::Offered, Instruction::Trade(Trade::Offer { buyer, terms, .. }), Some((_, tid))) => {
-                outcome::add("transfer_status", "offered");
-                tell(format_args!(
-                    "the offer is open: {}\nnothing moves until the buyer accepts, with its own --key and any --as, \
-                     by:\n  {}",
-                    signed.request().asks(None),
-                    acceptance_line((signed.account, tid), *buyer, terms)
-                ));
-            }
-            (_, _, Some((payer, tid))) if command.is_cancel() => {
-                tell(self.after_cancel(&signed.ticket, payer, tid)?);
-            }
-            (Outcome::Offered | Outcome::Other, ..) => {}
         }
-        Ok(())
+        let Some((delivery, call)) = self.delivery.as_ref().zip(call) else { return Ok(conclusion) };
+        let (id, mut batch) = (call.header_signature.clone(), batch.to_owned());
+        // Another owner's approval came in between, so that this one was the last.
+        if !self.now {
+            match self.post(out, vec![call], 1, &delivery.request()) {
+                Ok(late) => batch = late,
+                Err(error) => {
+                    let held = "the coins are held. Anybody can make the call, or the account refunds the hold after its end";
+                    return Ok(conclusion.and(held).failing(error));
+                }
+            }
+        }
+        match self.node.events(&id, &batch) {
+            Ok(events) => conclusion.lines.push(delivery.outcome(&commands[0], &events)),
+            Err(error) => {
+                conclusion.warning = Some(format!("cannot tell whether the hold is settled: {error:#}"));
+            }
+        }
+        Ok(Conclusion { batch: Some(batch), ..conclusion })
     }
 
-    fn after_cancel(&self, ticket: &Ticket, payer: Payer, tid: &Label) -> Result<String> {
-        let transfer = self.node.transfer(payer, tid)?;
-        let standing = dgt_client::Wallet::standing(&transfer, ticket, None);
-        outcome::add("transfer_status", standing::status(&transfer));
-        if matches!(standing, Standing::Cancelled(_)) && transfer.offer.is_none() {
-            return Ok(format!(
+    /// Posts a batch that no note remembers, and returns its id.
+    fn post(
+        &self,
+        out: &mut dyn Write,
+        transactions: Vec<proto::Transaction>,
+        round: u64,
+        what: &str,
+    ) -> Result<String> {
+        let batch = self.key.round_of(transactions, round)?;
+        let id = batch.header_signature.clone();
+        submit::post(out, self.node.0, batch, what, self.wait).map(|()| id)
+    }
+
+    fn after_approval(&self, out: &mut dyn Write, signed: &SignedCommand, tally: Tally) -> Conclusion {
+        let (Ticket { instruction: command, tid, .. }, Tally { approvals, needed }) = (&signed.ticket, tally);
+        let done = match command {
+            _ if command.is_offer() => "offered",
+            _ if is_payment(command, signed.account) => "paid",
+            _ => "changed",
+        };
+        let asks = signed.request().asks(None);
+        let mut conclusion = Conclusion::awaiting(tally)
+            .and(format!("approval {approvals} of {needed}, nothing {done} yet: {asks}"));
+        if let Some((payer, tid)) = signed.transfer().filter(|_| !has_price(command)) {
+            let approve = command_line(self.node, "approve", payer, tid);
+            conclusion
+                .lines
+                .push(format!("a co-signer approves it, with its own --key and any --as, by:\n  {approve}"));
+        }
+        let subject = tid.as_ref().map_or_else(|| "this".to_owned(), Label::to_string);
+        // That nobody reads it is no reason to fail a command that has taken effect.
+        let _ = writeln!(out, "{approvals} of {needed} have approved {subject}");
+        conclusion
+    }
+
+    fn after_cancel(&self, ticket: &Ticket, transfer: &Transfer) -> Result<Conclusion> {
+        let Transfer { payer, tid, .. } = transfer;
+        let conclusion = match self.of_library()?.standing(transfer, ticket, None, &[])? {
+            Standing::Cancelled(_) if transfer.offer.is_none() => Conclusion::saying(format!(
                 "{tid} is void for {payer} for 7 days; other payers can still use or complete it"
-            ));
-        }
-        let explained = standing::explain(self.node, &transfer, standing, Some(&ticket.instruction));
-        Ok(explained.unwrap_or_else(|| format!("{tid} is not pending for {payer}, and nothing was paid")))
+            )),
+            Standing::Unused => {
+                Conclusion::saying(format!("{tid} is not pending for {payer}, and nothing was paid"))
+            }
+            standing => standing::conclude(self.node, transfer, &standing, Some(&ticket.instruction)),
+        };
+        Ok(Conclusion { transfer_status: Some(standing::status(transfer)), ..conclusion })
     }
-}
 
-pub(super) fn declare_approval(Tally { approvals, needed }: Tally) {
-    outcome::declare(outcome::Outcome::AwaitingApproval);
-    outcome::add("approvals", approvals);
-    outcome::add("approvals_needed", needed);
+    /// What has become of a transfer id, for a command that has nothing left to post. `meant` turns the order that has
+    /// used the id into the one that the user means, if that is known.
+    pub(super) fn earlier_use(
+        &self,
+        (payer, tid): (Payer, &Label),
+        meant: impl FnOnce(&Instruction) -> Option<Instruction>,
+    ) -> Result<Conclusion> {
+        outcome::add("transfer_id", tid.as_str());
+        let transfer = self.node.transfer(payer, tid)?;
+        let first = transfer.execution.as_ref().or(transfer.offer.as_ref());
+        let ticket = first
+            .and_then(|first| meant(&first.instruction))
+            .map(|meant| Ticket::new(meant, transfer.time_ms));
+        let standing = match &ticket {
+            Some(ticket) => self.of_library()?.standing(&transfer, ticket, None, &[])?,
+            None => Standing::of(&transfer, Reuse::AfterAWeek, false),
+        };
+        Ok(standing::conclude(
+            self.node,
+            &transfer,
+            &standing,
+            ticket.as_ref().map(|ticket| &ticket.instruction),
+        ))
+    }
 }
 
 /// Whether a payment should get a transfer id that the user did not ask for.

@@ -1,0 +1,192 @@
+//! Decides what has become of an order whose own batch has not executed it. The wallet turns that decision into its
+//! result, and `dgt dec` into its text, JSON and exit code.
+
+use std::time::Duration;
+
+use dgt_api_types::{BatchStatus, ErrorKind, RejectionCode};
+use txfamilies::dec::{
+    Cancellation, DecRecord, Execution, Hold, Label, Order, Payer, PendingTransfer, RecordName, Reuse, Tally,
+    Ticket, Transfer, TransferStatus, is_hold_name,
+};
+
+use super::{OpenAttempt, Wallet};
+use crate::error::Result;
+use crate::submit::rejection_in;
+
+/// What the state of a transfer id means for an order or a cancellation.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Standing {
+    /// The id has executed this very order.
+    Repeated(Execution),
+    /// The id has opened this very offer, which is still open.
+    StillOffered(Execution),
+    /// The id has made this very hold, but the call that it is named after has not taken the coins.
+    HeldWithoutCall(Execution),
+    /// The id has executed another order.
+    Executed(Execution),
+    /// The id has opened another offer, or one that has expired. It was neither accepted nor cancelled.
+    Offered(Execution),
+    Cancelled(Cancellation),
+    /// This very order awaits approval, and the signer's approval counts.
+    Approved(Tally),
+    /// This very order awaits approval, and was rejected for what it does, not for who approved it or how.
+    Blocked {
+        tally: Tally,
+        is_approved: bool,
+    },
+    /// Another order awaits approval, or this one lacks the signer's.
+    Pending(Tally),
+    /// The id is in use, perhaps for this very order.
+    Unknown,
+    /// The id is free, but an earlier attempt can still use it.
+    Contested,
+    /// The id is free, so the order failed for a reason of its own.
+    Unused,
+}
+
+impl Standing {
+    /// The state of the id, as if it were used for none of the caller's orders. `was_used` is whether the id was in use
+    /// for the caller, although it may be free by now.
+    pub fn of(transfer: &Transfer, reuse: Reuse, was_used: bool) -> Self {
+        let is_used = was_used || transfer.time_ms < transfer.free_ms;
+        match (transfer.execution.clone(), transfer.cancellation) {
+            (Some(execution), _) if reuse == Reuse::Never => Self::Executed(execution),
+            _ if !is_used => {
+                transfer.pending.as_ref().map(PendingTransfer::tally).map_or(Self::Unused, Self::Pending)
+            }
+            (_, Some(cancellation)) => Self::Cancelled(cancellation),
+            (Some(execution), None) => Self::Executed(execution),
+            (None, None) => transfer.offer.clone().map_or(Self::Unknown, Self::Offered),
+        }
+    }
+
+    pub fn is_free(&self) -> bool {
+        matches!(self, Self::Contested | Self::Unused)
+    }
+}
+
+#[doc(hidden)]
+impl Wallet {
+    /// Reads the state of the ticket's id, and decides. `verdict` is `None` if no node has taken the ticket's batch.
+    pub fn look_up(
+        &self,
+        (payer, tid): (Payer, &Label),
+        ticket: &Ticket,
+        verdict: Option<&BatchStatus>,
+        earlier: &[OpenAttempt],
+    ) -> Result<(Standing, Transfer)> {
+        let rejection = verdict.and_then(BatchStatus::rejected_for);
+        let decide = |transfer: Transfer| {
+            self.standing(&transfer, ticket, rejection, earlier).map(|standing| (standing, transfer))
+        };
+        if let Some(verdict) = verdict {
+            return decide(self.transfer_after(payer, tid, verdict)?);
+        }
+        let known = decide(self.signer.client.transfer(payer, tid)?)?;
+        if !known.0.is_free() {
+            return Ok(known);
+        }
+        // A node that refuses batches may also be behind, for example after a restore.
+        match self.signer.client.fresh().transfer(payer, tid) {
+            Err(error) if error.is(ErrorKind::FreshUnsupported) => Ok(known),
+            confirmed => decide(confirmed?),
+        }
+    }
+
+    /// `rejection` is that of the ticket's batch, if it was posted, and `earlier` are the other attempts with its id.
+    /// After an error, the order's outcome is unknown.
+    pub fn standing(
+        &self,
+        transfer: &Transfer,
+        ticket: &Ticket,
+        rejection: Option<RejectionCode>,
+        earlier: &[OpenAttempt],
+    ) -> Result<Standing> {
+        let was_used =
+            rejection == Some(RejectionCode::TransferIdUsed) || ticket.timestamp_ms < transfer.free_ms;
+        // Whoever cancels wants to know that the id has never paid.
+        let reuse = if ticket.instruction.is_cancel() { Reuse::Never } else { ticket.reuse };
+        let is_same = |first: &Execution| ticket.instruction.repeats(&first.instruction);
+        Ok(match Standing::of(transfer, reuse, was_used) {
+            Standing::Executed(first) if is_same(&first) => self.with_call(transfer.payer, first)?,
+            Standing::Offered(opening)
+                if transfer.status() == TransferStatus::Offered && is_same(&opening) =>
+            {
+                Standing::StillOffered(opening)
+            }
+            Standing::Pending(_) if let Some(pending) = &transfer.pending => {
+                self.while_pending(pending, ticket, rejection)
+            }
+            Standing::Unused if self.may_commit(earlier, transfer.time_ms) => Standing::Contested,
+            standing => standing,
+        })
+    }
+}
+
+impl Wallet {
+    /// The transfer as of the block that decided a batch, or a later one. An older one may lack the payment.
+    fn transfer_after(&self, payer: Payer, tid: &Label, verdict: &BatchStatus) -> Result<Transfer> {
+        let client = match rejection_in(verdict) {
+            Some(_) => self.client(),
+            None => self.client().after(verdict.id),
+        };
+        // The client's position sees to that, unless a proxy drops it.
+        let transfer = client.transfer(payer, tid)?;
+        if verdict.block_num.is_some_and(|decided| transfer.height < decided.0) {
+            return Err(client.unexpected("/dec", "the node lacks the block that decided the batch"));
+        }
+        Ok(transfer)
+    }
+
+    fn while_pending(
+        &self,
+        pending: &PendingTransfer,
+        ticket: &Ticket,
+        rejection: Option<RejectionCode>,
+    ) -> Standing {
+        use RejectionCode::{AlreadyApproved, ApprovalVoid, ApprovalsMissing, NotAuthorized};
+        let is_same = match &pending.instruction {
+            Some(first) => ticket.instruction.repeats(first),
+            // The node cannot show the order, but the ledger has compared it.
+            None => rejection == Some(AlreadyApproved),
+        };
+        let is_approved =
+            is_same && pending.reuse >= ticket.reuse && pending.approved_by.contains(&self.signer.account());
+        let is_blocked = pending.instruction.as_ref() == Some(&ticket.instruction)
+            && !matches!(rejection, None | Some(AlreadyApproved | NotAuthorized | ApprovalVoid | ApprovalsMissing))
+            // One side of an exchange by files is not meant to be approved at all.
+            && !matches!(ticket.instruction.order(), Some(Order::TokenTransfer { price: Some(_), .. }));
+        if is_blocked {
+            Standing::Blocked { tally: pending.tally(), is_approved }
+        } else if is_approved {
+            Standing::Approved(pending.tally())
+        } else {
+            Standing::Pending(pending.tally())
+        }
+    }
+
+    /// The transfer id stands only for a hold, which may have been made without its call.
+    fn with_call(&self, payer: Payer, first: Execution) -> Result<Standing> {
+        if let (Payer::Account(payer), Some(Order::Hold { name, .. })) = (payer, first.instruction.order())
+            && is_hold_name(name)
+            && let Some(value) = self.client().state(&RecordName::Hold(payer, name.clone()).address())?
+        {
+            let hold = DecRecord::decode_as::<Hold>(&value);
+            let hold = hold.map_err(|_| self.signer.client.unexpected("/state", "expected a hold"))?;
+            if hold.made_by == first.transaction {
+                return Ok(Standing::HeldWithoutCall(first));
+            }
+        }
+        Ok(Standing::Repeated(first))
+    }
+
+    /// Whether one of these attempts can commit after the block of this time. It can if its status is not available.
+    fn may_commit(&self, attempts: &[OpenAttempt], time_ms: u64) -> bool {
+        let is_over = |attempt: &OpenAttempt| {
+            let status = || self.signer.client.statuses(&[&attempt.batch], Duration::ZERO);
+            attempt.expires_ms <= time_ms
+                || status().is_ok_and(|found| found.iter().all(|status| status.is_final))
+        };
+        !attempts.iter().all(is_over)
+    }
+}
