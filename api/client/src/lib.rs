@@ -73,4 +73,4 @@ pub use {containers::PlannedAlteration, users::UserPlan, users::check_user_label
 #[doc(hidden)]
 pub use {runs::Run, session::Session, transport::pinned::Pins, wallet::check_transfer_id};
 #[doc(hidden)]
-pub use {submit::rejection_in, wallet::OpenAttempt, wallet::Standing};
+pub use {submit::rejection_in, wallet::Intent, wallet::OpenAttempt, wallet::Standing};

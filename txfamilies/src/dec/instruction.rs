@@ -85,7 +85,8 @@ impl Instruction {
         }
     }
 
-    /// Whether it asks for the same as an earlier instruction with its transfer id.
+    /// Whether it asks for the same as an earlier instruction with its transfer id, apart from the end of a hold or an
+    /// offer. Only the caller knows whether that was given as a time or as a duration, so it must compare the ends itself.
     pub fn repeats(&self, earlier: &Self) -> bool {
         match (self, earlier) {
             (Self::Command(new), Self::Command(old)) => new.repeats(old),

@@ -7,7 +7,7 @@ use ledger_types::proto::client::Transaction;
 use txfamilies::dec::{ContractCall, Decimal, PendingTransfer, Ticket};
 
 use super::giving::unknown;
-use super::{Approval, Payment, PaymentError, Wallet};
+use super::{Approval, Intent, Payment, PaymentError, Wallet};
 use crate::error::Result;
 use crate::signer::{end_ms, hold_for};
 use crate::submit::rejection_in;
@@ -16,8 +16,9 @@ impl Wallet {
     /// Pays a contract: holds the coins for it, and makes a call, which is its name, a version and a payload. Both take
     /// effect or neither.
     ///
-    /// The hold's name is the transfer id, and repeats are as for [`Wallet::pay`], whatever their call's payload. If the
-    /// contract leaves the coins in the hold, the payer can refund them once the time `lasts` is over.
+    /// The hold's name is the transfer id, and repeats are as for [`Wallet::pay`]: one with another call is
+    /// [`PaymentError::TransferIdUsed`]. If the contract leaves the coins in the hold, the payer can refund them once the
+    /// time `lasts` is over.
     pub fn hold(
         &self,
         amount: Decimal,
@@ -28,8 +29,12 @@ impl Wallet {
         let tid = self.checked(transfer_id)?;
         let ticket =
             self.order(hold_for(contract, amount, tid, self.client().now_ms()?, lasts), transfer_id)?;
-        let call = self.signer.call_until(ticket.expires_ms(), (contract, version, call.into()))?;
-        self.give_now(ticket, vec![self.signer.sign_transaction(call)?])
+        let call =
+            ContractCall { contract: contract.to_owned(), version: version.to_owned(), payload: call.into() };
+        let unsigned =
+            self.signer.call_until(ticket.expires_ms(), (contract, version, call.payload.clone()))?;
+        let intent = Intent { call: Some(call), ..Intent::lasting(ticket, lasts) };
+        self.give_now(intent, vec![self.signer.sign_transaction(unsigned)?])
     }
 
     /// Approves a payment to a contract from an account with other owners, together with the call that it is for. The
@@ -52,10 +57,11 @@ impl Wallet {
                 .into());
         }
         let ticket = self.order(call.hold(amount, end_ms(client.now_ms()?, lasts)), transfer_id)?;
-        if let Some(pending) = self.pending_like(&ticket)? {
+        let intent = Intent::lasting(ticket, lasts);
+        if let Some(pending) = self.pending_like(&intent)? {
             return self.approve_pending(&PendingTransfer { call: Some(call.clone()), ..pending });
         }
-        self.give_for_call(ticket, call, self.is_last_approval(None)?)
+        self.give_for_call(intent, call, self.is_last_approval(None)?)
     }
 
     /// The call that takes the hold in a ticket. It acts for no role, since the contract must not care who makes it.
@@ -75,14 +81,14 @@ impl Wallet {
 
     pub(super) fn give_for_call(
         &self,
-        ticket: Ticket,
+        mut intent: Intent,
         call: &ContractCall,
         is_last: bool,
     ) -> Result<Approval, PaymentError> {
-        let signed = self.sign_approved_call(&ticket, call)?;
-        let ticket = Ticket { call: Some(call.clone()), ..ticket };
+        let signed = self.sign_approved_call(&intent.ticket, call)?;
+        intent.ticket.call = Some(call.clone());
         let has_call = is_last || !self.companions.is_empty();
-        match self.give(ticket, Vec::from_iter(has_call.then(|| signed.clone())))? {
+        match self.give(intent, Vec::from_iter(has_call.then(|| signed.clone())))? {
             // Another owner's approval came in between, so this one was the last.
             Approval::Paid(payment) if !has_call && !payment.is_repeat => {
                 self.call_late(signed, &payment).map(Approval::Paid)

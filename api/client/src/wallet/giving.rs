@@ -8,7 +8,7 @@ use ledger_types::proto::client::{Batch, Transaction};
 use txfamilies::dec::{Execution, Label, Order, Tally, Ticket, Violation};
 
 use super::attempts::{OpenAttempt, QualifiedId};
-use super::{Approval, Payment, PaymentError, Standing, Wallet};
+use super::{Approval, Intent, Payment, PaymentError, Standing, Wallet};
 use crate::error::{Error, Result};
 use crate::submit::rejection_in;
 
@@ -16,22 +16,34 @@ use crate::submit::rejection_in;
 const UNKNOWN_FAMILIES: [(&str, &str); 2] = [("family dec 1.1", "once"), ("family dgt_trade 1.0", "a trade")];
 
 impl Wallet {
-    pub(super) fn give_now(&self, ticket: Ticket, calls: Vec<Transaction>) -> Result<Payment, PaymentError> {
-        match self.give(Ticket { now: true, ..ticket }, calls)? {
+    pub(super) fn give_now(
+        &self,
+        intent: impl Into<Intent>,
+        calls: Vec<Transaction>,
+    ) -> Result<Payment, PaymentError> {
+        let mut intent: Intent = intent.into();
+        intent.ticket.now = true;
+        match self.give(intent, calls)? {
             Approval::Paid(payment) | Approval::Offered(payment) => Ok(payment),
             Approval::Pending(_) => Err(unknown("the receipt shows an approval, which was not asked for")),
         }
     }
 
     /// `calls` follow the order in its batch.
-    pub(super) fn give(&self, mut ticket: Ticket, calls: Vec<Transaction>) -> Result<Approval, PaymentError> {
+    pub(super) fn give(
+        &self,
+        intent: impl Into<Intent>,
+        calls: Vec<Transaction>,
+    ) -> Result<Approval, PaymentError> {
+        let mut intent: Intent = intent.into();
+        // The rest of the batch must not take effect after a mere approval.
+        intent.ticket.now |= !(calls.is_empty() && self.companions.is_empty());
+        let ticket = &intent.ticket;
         // The ledger would accept it, use the id, and move nothing.
         if matches!(ticket.instruction.order(), Some(Order::Pay { to, .. } | Order::TokenTransfer { to, .. }) if *to == self.account())
         {
             return Err(self.signer.client.unsigned(&"the payee is the payer").into());
         }
-        // The rest of the batch must not take effect after a mere approval.
-        ticket.now |= !(calls.is_empty() && self.companions.is_empty());
         let tid = ticket.tid.as_ref().ok_or_else(|| self.signer.client.unsigned(&Violation::NoTid))?;
         let mut transactions = vec![self.signer.sign_transaction(ticket.transaction(self.account()))?];
         transactions.extend(calls);
@@ -48,8 +60,8 @@ impl Wallet {
         }
         let status = decided?;
         match rejection_in(&status) {
-            Some(reason) => self.after_rejection(&ticket, tid, (reason, &status), &earlier),
-            None => self.after_commit(&ticket, &batch, status),
+            Some(reason) => self.after_rejection(&intent, tid, (reason, &status), &earlier),
+            None => self.after_commit(ticket, &batch, status),
         }
     }
 
@@ -79,7 +91,7 @@ impl Wallet {
 
     fn after_rejection(
         &self,
-        ticket: &Ticket,
+        intent: &Intent,
         tid: &Label,
         (reason, status): (&str, &BatchStatus),
         earlier: &[OpenAttempt],
@@ -87,7 +99,7 @@ impl Wallet {
         let doubt =
             |cause: &dyn Display| unknown(format_args!("this call was rejected ({reason}), but {cause}"));
         let (standing, transfer) = self
-            .look_up((self.account().into(), tid), ticket, Some(status), earlier)
+            .look_up((self.account().into(), tid), intent, Some(status), earlier)
             .map_err(|error| doubt(&format_args!("an earlier one may have paid: {error}")))?;
         match standing {
             Standing::Repeated(first) => Ok(Approval::Paid(repeated(&first))),
@@ -95,10 +107,13 @@ impl Wallet {
             Standing::HeldWithoutCall(_) => Err(PaymentError::HeldWithoutCall {
                 reason: "an earlier approval has made the hold, and nothing has taken it".to_owned(),
             }),
-            Standing::Executed(_) | Standing::Offered(_) | Standing::Cancelled(_) => {
-                Err(PaymentError::TransferIdUsed(transfer.into()))
-            }
-            Standing::Approved(tally) | Standing::Blocked { tally, is_approved: true } if !ticket.now => {
+            Standing::Executed(_)
+            | Standing::NotCalled(_)
+            | Standing::Offered(_)
+            | Standing::Cancelled(_) => Err(PaymentError::TransferIdUsed(transfer.into())),
+            Standing::Approved(tally) | Standing::Blocked { tally, is_approved: true }
+                if !intent.ticket.now =>
+            {
                 Ok(Approval::Pending(tally))
             }
             Standing::Approved(_) | Standing::Blocked { .. } | Standing::Pending(_) => {

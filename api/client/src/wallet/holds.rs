@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use txfamilies::dec::{AccountId, DecRecord, Decimal, Hold, Label, Order, RecordName, Settlement, Violation};
+use txfamilies::dec::{AccountId, Decimal, Label, Order, RecordName, Settlement, Violation};
 
 use super::{Approval, PaymentError, Wallet};
 use crate::error::Result;
@@ -20,7 +20,10 @@ impl Wallet {
         transfer_id: &str,
     ) -> Result<Approval, PaymentError> {
         let (name, until_ms) = (self.checked(transfer_id)?, end_ms(self.client().now_ms()?, lasts));
-        self.give_or_join(self.order(Order::Hold { name, payee, amount, until_ms, arbiter }, transfer_id)?)
+        self.give_or_join(
+            self.order(Order::Hold { name, payee, amount, until_ms, arbiter }, transfer_id)?,
+            lasts,
+        )
     }
 
     /// Pays the hold with this payer and name to its payee. `transfer_id` is a new one of this account.
@@ -47,9 +50,8 @@ impl Wallet {
     /// A repeat finds no hold any more, but the record of its transfer id has the payee.
     fn payee_of(&self, payer: AccountId, name: &Label, transfer_id: &str) -> Result<AccountId> {
         let client = self.client();
-        if let Some(value) = client.state(&RecordName::Hold(payer, name.clone()).address())? {
-            let hold = DecRecord::decode_as::<Hold>(&value);
-            return hold.map(|hold| hold.payee).map_err(|_| client.unexpected("/state", "expected a hold"));
+        if let Some(hold) = self.hold_at(&RecordName::Hold(payer, name.clone()).address())? {
+            return Ok(hold.payee);
         }
         let execution = client.transfer(self.account(), &self.checked(transfer_id)?)?.execution;
         match execution.as_ref().and_then(|it| it.instruction.order()) {

@@ -9,6 +9,7 @@ mod attempts;
 mod calls;
 mod giving;
 mod holds;
+mod intent;
 mod outcome;
 mod pending;
 mod standing;
@@ -27,6 +28,7 @@ use txfamilies::dec::{
 
 pub use self::attempts::OpenAttempt;
 use self::giving::{unknown, used_for_unknown};
+pub use self::intent::Intent;
 pub use self::outcome::{Approval, Payment, PaymentError};
 pub use self::standing::Standing;
 pub use self::transfer_id::check_transfer_id;
@@ -159,7 +161,7 @@ impl Wallet {
         transfer_id: &str,
     ) -> Result<Approval, PaymentError> {
         let until_ms = end_ms(self.client().now_ms()?, lasts);
-        self.give_or_join(self.order(Trade::Offer { buyer, terms, until_ms }, transfer_id)?)
+        self.give_or_join(self.order(Trade::Offer { buyer, terms, until_ms }, transfer_id)?, lasts)
     }
 
     /// Approves the acceptance of the offer that the seller has opened under its id `offer`. The last approval moves the
@@ -186,15 +188,19 @@ impl Wallet {
         // It voids only what was signed with an earlier time, perhaps by another process. So it reads the time.
         let ticket = self.ticket(Command::Cancel.into(), Some(tid.clone()), self.client().now_ms()?)?;
         let status = self.decide(&self.signer.sign([ticket.transaction(self.account())])?)?;
-        let found = self.look_up((self.account().into(), &tid), &ticket, Some(&status), &[]);
+        let found = self.look_up((self.account().into(), &tid), &ticket.into(), Some(&status), &[]);
         let (standing, transfer) = found.map_err(unknown)?;
         let rejection = rejection_in(&status);
         let code = status.rejected_for().unwrap_or(RejectionCode::Rule);
         match (standing, rejection) {
             (Standing::Cancelled(_), _) | (Standing::Unused | Standing::Contested, None) => Ok(transfer),
-            (Standing::Executed(_) | Standing::Repeated(_) | Standing::HeldWithoutCall(_), _) => {
-                Err(PaymentError::AlreadyPaid(transfer.into()))
-            }
+            (
+                Standing::Executed(_)
+                | Standing::Repeated(_)
+                | Standing::HeldWithoutCall(_)
+                | Standing::NotCalled(_),
+                _,
+            ) => Err(PaymentError::AlreadyPaid(transfer.into())),
             (Standing::Pending(_) | Standing::Approved(_) | Standing::Blocked { .. }, _) => {
                 let reason = rejection.unwrap_or("other owners have approved it").to_owned();
                 Err(PaymentError::StillPending { reason, transfer: transfer.into() })

@@ -38,7 +38,8 @@ pub enum PaymentError {
     /// process can still pay it. For the calls of a process that crashed, [cancel](crate::Wallet::cancel) the id.
     #[error("rejected: {}", escaped(reason))]
     Rejected { code: RejectionCode, reason: String, is_final: bool },
-    /// This order was not executed, and will not be: its transfer id was cancelled, or used for another order.
+    /// This order was not executed, and will not be: its transfer id was cancelled, or used for another order. That
+    /// includes an order with another end, and a hold that was made without this call.
     #[error("the transfer id {} {}", .0.tid, last_use(.0))]
     TransferIdUsed(Box<Transfer>),
     /// An order with this transfer id awaits approval, and so may still pay.

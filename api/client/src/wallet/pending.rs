@@ -1,14 +1,13 @@
 //! The orders that await approval, and how a further owner approves one.
 
-use dgt_api_types::ErrorKind;
-use txfamilies::dec::{AccountId, Instruction, Order, PendingTransfer, Ticket, Trade, is_hold_name};
+use std::time::Duration;
 
-use super::{Approval, PaymentError, Wallet};
+use dgt_api_types::ErrorKind;
+use txfamilies::dec::{AccountId, Order, PendingTransfer, Ticket, is_hold_name};
+
+use super::{Approval, Intent, PaymentError, Wallet};
 use crate::error::Result;
 use crate::transfers::typed_pending;
-
-/// How far the first signer's clock may be ahead. The ledger allows no more.
-const CLOCK_SKEW_MS: u64 = 300_000;
 
 impl Wallet {
     /// The account's orders that await approval, also those that this signer has approved.
@@ -44,7 +43,7 @@ impl Wallet {
         let ticket = Ticket { reuse: ticket.reuse.max(pending.reuse), ..ticket };
         match (&pending.call, ticket.instruction.order()) {
             (Some(call), Some(hold)) if call.is_for(hold) => {
-                self.give_for_call(ticket, call, self.is_last_approval(Some(pending))?)
+                self.give_for_call(ticket.into(), call, self.is_last_approval(Some(pending))?)
             }
             (Some(_), _) => refused("the order is not the hold for its call"),
             (None, Some(Order::Hold { name, .. })) if is_hold_name(name) => {
@@ -58,21 +57,21 @@ impl Wallet {
     }
 
     /// Gives an order whose end was asked for as a duration.
-    pub(super) fn give_or_join(&self, ticket: Ticket) -> Result<Approval, PaymentError> {
-        match self.pending_like(&ticket)? {
+    pub(super) fn give_or_join(&self, ticket: Ticket, lasts: Duration) -> Result<Approval, PaymentError> {
+        let intent = Intent::lasting(ticket, lasts);
+        match self.pending_like(&intent)? {
             Some(pending) => self.approve_pending(&pending),
-            None => self.give(ticket, Vec::new()),
+            None => self.give(intent, Vec::new()),
         }
     }
 
-    /// The same order, if it awaits approval and ends no later. Co-signers must repeat the first one's end.
+    /// The same order, if it awaits approval. After a duration, its end may be earlier.
     #[doc(hidden)]
-    pub fn pending_like(&self, ticket: &Ticket) -> Result<Option<PendingTransfer>> {
-        let Some(tid) = &ticket.tid else { return Ok(None) };
-        let latest_ms = end_of(&ticket.instruction).saturating_add(CLOCK_SKEW_MS);
-        let is_like = |first: &Instruction| ticket.instruction.repeats(first) && end_of(first) <= latest_ms;
+    pub fn pending_like(&self, intent: &Intent) -> Result<Option<PendingTransfer>> {
+        let Some(tid) = &intent.ticket.tid else { return Ok(None) };
         let pending = self.client().transfer(self.account(), tid)?.pending;
-        Ok(pending.filter(|it| it.instruction.as_ref().is_some_and(is_like)))
+        Ok(pending
+            .filter(|pending| pending.instruction.as_ref().is_some_and(|first| intent.is_pending_as(first))))
     }
 
     /// Whether the signer's approval would execute a pending order, or else a new one.
@@ -88,14 +87,5 @@ impl Wallet {
             Err(error) if error.is(ErrorKind::AccountNotFound) => Ok(1),
             account => Ok(account?.owners.needed),
         }
-    }
-}
-
-fn end_of(instruction: &Instruction) -> u64 {
-    match (instruction, instruction.order()) {
-        (Instruction::Trade(Trade::Offer { until_ms, .. }), _) | (_, Some(Order::Hold { until_ms, .. })) => {
-            *until_ms
-        }
-        _ => 0,
     }
 }

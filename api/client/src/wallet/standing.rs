@@ -5,11 +5,10 @@ use std::time::Duration;
 
 use dgt_api_types::{BatchStatus, ErrorKind, RejectionCode};
 use txfamilies::dec::{
-    Cancellation, DecRecord, Execution, Hold, Label, Order, Payer, PendingTransfer, RecordName, Reuse, Tally,
-    Ticket, Transfer, TransferStatus, is_hold_name,
+    Cancellation, Execution, Label, Order, Payer, PendingTransfer, Reuse, Tally, Transfer, TransferStatus,
 };
 
-use super::{OpenAttempt, Wallet};
+use super::{Intent, OpenAttempt, Wallet};
 use crate::error::Result;
 use crate::submit::rejection_in;
 
@@ -22,6 +21,8 @@ pub enum Standing {
     StillOffered(Execution),
     /// The id has made this very hold, but the call that it is named after has not taken the coins.
     HeldWithoutCall(Execution),
+    /// The id has made this very hold, but the call that it was asked with was never made for it.
+    NotCalled(Execution),
     /// The id has executed another order.
     Executed(Execution),
     /// The id has opened another offer, or one that has expired. It was neither accepted nor cancelled.
@@ -71,13 +72,13 @@ impl Wallet {
     pub fn look_up(
         &self,
         (payer, tid): (Payer, &Label),
-        ticket: &Ticket,
+        intent: &Intent,
         verdict: Option<&BatchStatus>,
         earlier: &[OpenAttempt],
     ) -> Result<(Standing, Transfer)> {
         let rejection = verdict.and_then(BatchStatus::rejected_for);
         let decide = |transfer: Transfer| {
-            self.standing(&transfer, ticket, rejection, earlier).map(|standing| (standing, transfer))
+            self.standing(&transfer, intent, rejection, earlier).map(|standing| (standing, transfer))
         };
         if let Some(verdict) = verdict {
             return decide(self.transfer_after(payer, tid, verdict)?);
@@ -98,24 +99,27 @@ impl Wallet {
     pub fn standing(
         &self,
         transfer: &Transfer,
-        ticket: &Ticket,
+        intent: &Intent,
         rejection: Option<RejectionCode>,
         earlier: &[OpenAttempt],
     ) -> Result<Standing> {
+        let ticket = &intent.ticket;
         let was_used =
             rejection == Some(RejectionCode::TransferIdUsed) || ticket.timestamp_ms < transfer.free_ms;
         // Whoever cancels wants to know that the id has never paid.
         let reuse = if ticket.instruction.is_cancel() { Reuse::Never } else { ticket.reuse };
-        let is_same = |first: &Execution| ticket.instruction.repeats(&first.instruction);
         Ok(match Standing::of(transfer, reuse, was_used) {
-            Standing::Executed(first) if is_same(&first) => self.with_call(transfer.payer, first)?,
+            Standing::Executed(first) if self.is_asked_for(intent, transfer, &first)? => {
+                self.with_call(intent, transfer.payer, first)?
+            }
             Standing::Offered(opening)
-                if transfer.status() == TransferStatus::Offered && is_same(&opening) =>
+                if transfer.status() == TransferStatus::Offered
+                    && self.is_asked_for(intent, transfer, &opening)? =>
             {
                 Standing::StillOffered(opening)
             }
             Standing::Pending(_) if let Some(pending) = &transfer.pending => {
-                self.while_pending(pending, ticket, rejection)
+                self.while_pending(pending, intent, rejection)
             }
             Standing::Unused if self.may_commit(earlier, transfer.time_ms) => Standing::Contested,
             standing => standing,
@@ -141,21 +145,27 @@ impl Wallet {
     fn while_pending(
         &self,
         pending: &PendingTransfer,
-        ticket: &Ticket,
+        intent: &Intent,
         rejection: Option<RejectionCode>,
     ) -> Standing {
         use RejectionCode::{AlreadyApproved, ApprovalVoid, ApprovalsMissing, NotAuthorized};
+        let ticket = &intent.ticket;
         let is_same = match &pending.instruction {
-            Some(first) => ticket.instruction.repeats(first),
+            Some(first) => intent.is_pending_as(first),
             // The node cannot show the order, but the ledger has compared it.
             None => rejection == Some(AlreadyApproved),
         };
         let is_approved =
             is_same && pending.reuse >= ticket.reuse && pending.approved_by.contains(&self.signer.account());
+        let is_about_approval =
+            matches!(rejection, Some(AlreadyApproved | NotAuthorized | ApprovalVoid | ApprovalsMissing));
+        // One side of an exchange by files is not meant to be approved at all.
+        let has_price =
+            matches!(ticket.instruction.order(), Some(Order::TokenTransfer { price: Some(_), .. }));
         let is_blocked = pending.instruction.as_ref() == Some(&ticket.instruction)
-            && !matches!(rejection, None | Some(AlreadyApproved | NotAuthorized | ApprovalVoid | ApprovalsMissing))
-            // One side of an exchange by files is not meant to be approved at all.
-            && !matches!(ticket.instruction.order(), Some(Order::TokenTransfer { price: Some(_), .. }));
+            && rejection.is_some()
+            && !is_about_approval
+            && !has_price;
         if is_blocked {
             Standing::Blocked { tally: pending.tally(), is_approved }
         } else if is_approved {
@@ -163,21 +173,6 @@ impl Wallet {
         } else {
             Standing::Pending(pending.tally())
         }
-    }
-
-    /// The transfer id stands only for a hold, which may have been made without its call.
-    fn with_call(&self, payer: Payer, first: Execution) -> Result<Standing> {
-        if let (Payer::Account(payer), Some(Order::Hold { name, .. })) = (payer, first.instruction.order())
-            && is_hold_name(name)
-            && let Some(value) = self.client().state(&RecordName::Hold(payer, name.clone()).address())?
-        {
-            let hold = DecRecord::decode_as::<Hold>(&value);
-            let hold = hold.map_err(|_| self.signer.client.unexpected("/state", "expected a hold"))?;
-            if hold.made_by == first.transaction {
-                return Ok(Standing::HeldWithoutCall(first));
-            }
-        }
-        Ok(Standing::Repeated(first))
     }
 
     /// Whether one of these attempts can commit after the block of this time. It can if its status is not available.

@@ -56,12 +56,12 @@ impl Approve {
             Some(payer) => Vec::from_iter(KnownId::find(node, &coin, payer, tid)?),
             None => KnownId::search(node, &coin, &[signer], tid, &Window::default())?.0,
         };
-        let is_meant = |payer, executed: &Instruction| match self.transaction {
-            Some(checked) => is_order_of(node, checked, (payer, tid), executed, named.is_some()),
-            None => named.is_some(),
+        let meant = |payer, executed: &Instruction| match self.transaction {
+            Some(checked) => order_in(node, checked, (payer, tid), named.is_some()),
+            None => named.is_some().then(|| executed.clone()),
         };
         let Some((transfer, pending)) = choose(node, &found, (signer, tid))? else {
-            return nothing_to_approve(&wallet, &found, tid, is_meant)?.publish();
+            return nothing_to_approve(&wallet, &found, tid, meant)?.publish();
         };
         let first = TransactionId(pending.transaction);
         ensure!(
@@ -134,21 +134,20 @@ impl Approve {
     }
 }
 
-/// Whether the transaction that a checker has looked at gave the order that was executed under a transfer id.
-fn is_order_of(
+/// The order in the transaction that a checker has looked at, if the node shows that it has this payer and transfer id.
+fn order_in(
     node: Lookup<'_>,
     checked: TransactionId,
     (payer, tid): (Payer, &Label),
-    executed: &Instruction,
     is_payer_named: bool,
-) -> bool {
+) -> Option<Instruction> {
     let Ok(Ok(SignedCommand { ticket, account, .. })) = SignedCommand::fetch(node, checked) else {
-        return false;
+        return None;
     };
     // Without `by`, a transaction shows only who signed it, and not for which role or member.
     let has_payer =
         Payer::of(&ticket.instruction, account) == Some(payer) || (is_payer_named && ticket.by.is_none());
-    has_payer && ticket.tid.as_ref() == Some(tid) && ticket.instruction.repeats(executed)
+    (has_payer && ticket.tid.as_ref() == Some(tid)).then_some(ticket.instruction)
 }
 
 /// The one pending command that the signer can approve. It fails if there are several.
@@ -176,12 +175,12 @@ fn choose<'a>(
     )
 }
 
-/// Why the signer can approve nothing under this id. If an order that `is_meant` has been executed, this run is a repeat.
+/// Why the signer can approve nothing under this id. If the order that is `meant` was executed, this run is a repeat.
 fn nothing_to_approve(
     wallet: &Wallet<'_>,
     found: &[KnownId],
     tid: &Label,
-    is_meant: impl Fn(Payer, &Instruction) -> bool,
+    meant: impl Fn(Payer, &Instruction) -> Option<Instruction>,
 ) -> Result<Conclusion> {
     let (signer, mut conclusion, mut lines) = (wallet.account(), Conclusion::default(), Vec::new());
     for KnownId { payer, stage, .. } in found.iter().filter(|it| it.has_signer(signer)).take(EXAMINED) {
@@ -191,8 +190,7 @@ fn nothing_to_approve(
             ));
             continue;
         }
-        let mut earlier =
-            wallet.earlier_use((*payer, tid), |first| is_meant(*payer, first).then(|| first.clone()))?;
+        let mut earlier = wallet.earlier_use((*payer, tid), |first| meant(*payer, first))?;
         lines.append(&mut earlier.lines);
         if conclusion.outcome.is_none() {
             conclusion = earlier;

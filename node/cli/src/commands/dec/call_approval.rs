@@ -30,8 +30,8 @@ pub(crate) fn send(
     if reuse == Reuse::Never {
         require_protocol(&signing.connection, Protocol::V6, "--once needs")?;
     }
-    let wallet = Wallet { tid: Some(tid.clone()), ..Wallet::new(signing)?.acting_for(Some(by))? };
-    let hold = Instruction::from(call.hold(amount, until.time_ms(wallet.node)?));
+    let mut wallet = Wallet { tid: Some(tid.clone()), ..Wallet::new(signing)?.acting_for(Some(by))? };
+    let hold = Instruction::from(call.hold(amount, wallet.end_ms(until)?));
     // Co-signers must repeat the first one's end.
     let pending = wallet.pending_like(hold.clone())?;
     let reuse = pending.as_ref().map_or(reuse, |pending| reuse.max(pending.reuse));

@@ -51,6 +51,13 @@ impl Delivery {
         if let Self::Typed { json, .. } = self { Some(json) } else { None }
     }
 
+    /// The call, if the hold's name does not stand for it.
+    pub(super) fn typed_call(&self) -> Option<ContractCall> {
+        let Self::Typed { name, contract, json } = self else { return None };
+        let version = contract.versions.last().cloned().unwrap_or_default();
+        Some(ContractCall { contract: name.clone(), version, payload: json.clone().into() })
+    }
+
     pub(super) fn approved(&self) -> Option<&ContractCall> {
         if let Self::Approved(call) = self { Some(call) } else { None }
     }

@@ -1,6 +1,6 @@
 //! Says what a command's error means for its payment, which may have been made before, or may still be.
 
-use anyhow::{Error, Result};
+use anyhow::{Error, Result, anyhow, ensure};
 use dgt_client::Standing;
 use dgt_client::api::RejectionCode;
 use txfamilies::dec::Transfer;
@@ -18,11 +18,15 @@ use dgt::clock::utc;
 
 const CHECK_KEY: &str =
     "only an owner can approve, so check --key, --as and --by; `dgt dec account show` lists the owners";
+const ID_TAKEN: &str = "nothing was sent: the last run of this command has used the same transfer id";
 
 impl Wallet<'_> {
     pub(super) fn after_failure(&self, signed: &SignedCommand, error: Error) -> Conclusion {
         if error.is::<AlreadyDone>() {
-            return Conclusion::of(Outcome::AlreadyDone).failing(error);
+            return match self.unless_done_by_last_run(signed) {
+                Some(conclusion) => conclusion.failing(anyhow!(ID_TAKEN)),
+                None => Conclusion::of(Outcome::AlreadyDone).failing(error),
+            };
         }
         let mut conclusion = match self.look_up(signed, Reach::of(&error)) {
             Ok(Some((standing, transfer))) if !standing.is_free() => {
@@ -37,6 +41,26 @@ impl Wallet<'_> {
         conclusion.failing(error)
     }
 
+    /// `None` if the committed batch of an unfinished run has executed this very order. That batch may instead have been
+    /// an approval, or a hold with another end, which its note does not record.
+    pub(super) fn unless_done_by_last_run(&self, signed: &SignedCommand) -> Option<Conclusion> {
+        let (payer, tid) = signed.transfer()?;
+        let decide = || {
+            let (transfer, intent) = (self.node.transfer(payer, tid)?, self.intent(signed.ticket.clone()));
+            let standing = self.of_library()?.standing(&transfer, &intent, None, &[])?;
+            ensure!(!standing.is_free(), "its batch is committed, but the transfer id {tid} is free");
+            let conclusion =
+                standing::conclude(self.node, &transfer, &standing, Some(&intent.ticket.instruction));
+            Ok(match standing {
+                Standing::Repeated(_) | Standing::StillOffered(_) => None,
+                Standing::Approved(_) => Some(conclusion),
+                _ => Some(conclusion.failing(anyhow!(ID_TAKEN))),
+            })
+        };
+        decide()
+            .unwrap_or_else(|error: Error| Some(Conclusion::unknown("what the last run has done", &error)))
+    }
+
     /// The library's decision on the command's transfer id, unless there is nothing to learn from the node. The repeat of
     /// a payment that was made may fail for any reason, for example because of a policy.
     fn look_up(&self, signed: &SignedCommand, reach: Reach<'_>) -> Result<Option<(Standing, Transfer)>> {
@@ -49,7 +73,7 @@ impl Wallet<'_> {
             Reach::Untaken if self.tid.is_some() || !earlier.is_empty() => None,
             Reach::Untaken | Reach::Undecided => return Ok(None),
         };
-        let found = self.of_library()?.look_up(id, &signed.ticket, verdict, &earlier)?;
+        let found = self.of_library()?.look_up(id, &self.intent(signed.ticket.clone()), verdict, &earlier)?;
         if let (Standing::Unused, Some(orders)) = (&found.0, orders) {
             earlier.iter().for_each(|attempt| orders.remove(&attempt.batch));
         }

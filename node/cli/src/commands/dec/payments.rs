@@ -100,10 +100,8 @@ impl Payments {
                 }
                 let payee = wallet.node.party(&payee)?;
                 let arbiter = wallet.node.optional_party(arbiter.as_deref())?;
-                wallet.send(
-                    out,
-                    Order::Hold { name, payee, amount, until_ms: until.time_ms(wallet.node)?, arbiter },
-                )
+                let until_ms = wallet.end_ms(until)?;
+                wallet.send(out, Order::Hold { name, payee, amount, until_ms, arbiter })
             }
             Self::Release(settle) => settle.run(out, Settlement::Release),
             Self::Refund(settle) => settle.run(out, Settlement::Refund),
@@ -130,9 +128,11 @@ impl Settle {
             return wallet.send(out, Order::Settle { how, name, payer, payee, made_by: Some(made_by) });
         }
         if let Some(tid) = &wallet.tid {
+            // Only the hold had the payee, so the user has not asked for one.
             let meant = |earlier: &Instruction| {
-                matches!(earlier.order(), Some(Order::Settle { how: done, name: hold, .. }) if *done == how && *hold == name)
-                    .then(|| earlier.clone())
+                let payee =
+                    if let Some(Order::Settle { payee, .. }) = earlier.order() { *payee } else { payer };
+                Some(Order::Settle { how, name: name.clone(), payer, payee, made_by: None }.into())
             };
             let earlier = wallet.earlier_use((wallet.account().into(), tid), meant)?;
             if earlier.transfer_status.is_some() {

@@ -3,8 +3,8 @@
 use dgt_client::Standing;
 use ledger_types::TransactionId;
 use txfamilies::dec::{
-    AccountId, Command, Execution, Instruction, Label, Payer, Quantity, Reuse, Tally, Trade, TradeTerms,
-    Transfer, TransferStatus,
+    AccountId, Command, Execution, Instruction, Label, Order, Payer, Quantity, Reuse, Tally, Trade,
+    TradeTerms, Transfer, TransferStatus,
 };
 
 use super::conclusion::Conclusion;
@@ -111,6 +111,12 @@ pub(super) fn conclude(
         Standing::StillOffered(first) => {
             done_by(first, Outcome::AlreadyDone, explain_offer(transfer, first, None))
         }
+        Standing::NotCalled(first) => Conclusion::saying(format!(
+            "this command was NOT executed. {tid} has made this hold at {}, but not with this call: {}\n\
+             check what has become of that hold, before you pay under another id",
+            utc(first.time_ms),
+            executed(transfer, first).asks(None)
+        )),
         Standing::Executed(first) if is_cancel && transfer.status() != TransferStatus::Done => {
             let (status, earlier) = (status(transfer), earlier_execution(transfer, first));
             let warning = Some(format!("the transfer id {tid} is {status} now, but {earlier}"));
@@ -132,7 +138,7 @@ pub(super) fn conclude(
             Conclusion { outcome: is_cancel.then_some(Outcome::AlreadyDone), ..Conclusion::saying(text) }
         }
         Standing::Approved(tally) => {
-            Conclusion::awaiting(*tally).and(explain_pending(node, transfer, *tally, sent))
+            Conclusion::awaiting(*tally).and(explain_pending(node, transfer, *tally, None))
         }
         Standing::Blocked { tally, .. } => Conclusion::saying(explain_impossible(node, transfer, *tally)),
         Standing::Pending(tally) => Conclusion::saying(explain_pending(node, transfer, *tally, sent)),
@@ -226,7 +232,7 @@ fn explain_pending(
             line("approve"),
             line("cancel")
         ),
-        Some(offer) if offer.is_offer() && sent != first.as_ref() => format!(
+        Some(sent) if has_end(sent) && first.as_ref().is_some_and(|first| first != sent) => format!(
             "{state}\nthis command has another end, and was not counted. If that one is right, approve it by:\n  {}",
             line("approve")
         ),
@@ -235,6 +241,10 @@ fn explain_pending(
             line("approve")
         ),
     }
+}
+
+fn has_end(instruction: &Instruction) -> bool {
+    instruction.is_offer() || matches!(instruction.order(), Some(Order::Hold { .. }))
 }
 
 /// An execution after which the id has been free again. It may or may not be the payment that the user means.

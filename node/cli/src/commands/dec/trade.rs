@@ -103,9 +103,12 @@ impl Trades {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
         match self {
             Self::Offer { terms, to, until, owner } => {
-                let wallet = trading(&owner)?;
-                let offer = offer(&wallet, wallet.node.party(&to)?, terms.typed()?, until)?;
-                wallet.send(out, offer)
+                let mut wallet = trading(&owner)?;
+                let (buyer, terms) = (wallet.node.party(&to)?, terms.typed()?);
+                let own = Instruction::from(Trade::Offer { buyer, terms, until_ms: wallet.end_ms(until)? });
+                // Approvals must be for the same end, but a duration gives a co-signer a later one than the first signer.
+                let pending = wallet.pending_like(own.clone())?.and_then(|pending| pending.instruction);
+                wallet.send(out, pending.unwrap_or(own))
             }
             Self::Accept { seller, offer, issuer, terms, owner } => {
                 let mut wallet = trading(&owner)?;
@@ -148,14 +151,6 @@ fn trading(owner: &AsOwner) -> Result<Wallet<'_>> {
     let wallet = owner.wallet()?;
     require_trades(wallet.node.0)?;
     Ok(Wallet { reuse: Reuse::Never, ..wallet })
-}
-
-/// Approvals must be for the same end, but a duration gives a co-signer a later one than the first signer. So it takes
-/// the pending offer's end, unless that would keep the offer open for longer than it has asked.
-fn offer(wallet: &Wallet<'_>, buyer: AccountId, terms: TradeTerms, until: Deadline) -> Result<Instruction> {
-    let own = Instruction::from(Trade::Offer { buyer, terms, until_ms: until.time_ms(wallet.node)? });
-    let Deadline::After(_) = until else { return Ok(own) };
-    Ok(wallet.pending_like(own.clone())?.and_then(|pending| pending.instruction).unwrap_or(own))
 }
 
 /// The ledger gives one rejection for a mistyped id, an offer that is not approved yet, and a forgotten `--by`.

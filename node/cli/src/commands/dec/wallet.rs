@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use anyhow::{Result, ensure};
 use clap::Args;
-use dgt_client::Standing;
+use dgt_client::{Intent, Standing};
 use ledger_types::Protocol;
 use ledger_types::proto::client as proto;
 use txfamilies::BatchSigner as _;
@@ -17,6 +17,7 @@ use txfamilies::dec::{
 
 use super::cautions;
 use super::conclusion::Conclusion;
+use super::deadline::Deadline;
 use super::delivery::Delivery;
 use super::guards::{check_own, check_twin};
 use super::lookup::Lookup;
@@ -122,6 +123,8 @@ pub(super) struct Wallet<'a> {
     pub(super) answered: Option<&'static str>,
     /// The call that follows a hold. With `now`, it is in the same batch.
     pub(super) delivery: Option<Delivery>,
+    /// Set by [`Wallet::end_ms`] if the order's end is given as a duration.
+    pub(super) lasts: Option<Duration>,
 }
 
 impl<'a> Wallet<'a> {
@@ -139,6 +142,7 @@ impl<'a> Wallet<'a> {
             question: None,
             answered: None,
             delivery: None,
+            lasts: None,
         })
     }
 
@@ -154,6 +158,14 @@ impl<'a> Wallet<'a> {
     /// Resolves `name` to an account. Defaults to the acting account.
     pub(super) fn account_or_own(&self, name: Option<&str>) -> Result<AccountId> {
         Ok(self.node.optional_account(name)?.unwrap_or_else(|| self.account()))
+    }
+
+    /// The end of a hold or an offer. A repeat is compared with the first order by the way in which it was given.
+    pub(super) fn end_ms(&mut self, until: Deadline) -> Result<u64> {
+        if let Deadline::After(span_ms) = until {
+            self.lasts = Some(Duration::from_millis(span_ms));
+        }
+        until.time_ms(self.node)
     }
 
     pub(super) fn send(&self, out: &mut dyn Write, command: impl Into<Instruction>) -> Result<()> {
@@ -247,9 +259,13 @@ impl<'a> Wallet<'a> {
         Ok(Ticket { now: self.now, valid: self.valid, call: self.approved_call().cloned(), ..ticket })
     }
 
-    /// The same order, if it awaits approval and ends no later.
+    pub(super) fn intent(&self, ticket: Ticket) -> Intent {
+        Intent { ticket, lasts: self.lasts, call: self.delivery.as_ref().and_then(Delivery::typed_call) }
+    }
+
+    /// The same order, if it awaits approval. After a duration, its end may be earlier.
     pub(super) fn pending_like(&self, order: Instruction) -> Result<Option<PendingTransfer>> {
-        Ok(self.of_library()?.pending_like(&self.ticket(order)?)?)
+        Ok(self.of_library()?.pending_like(&self.intent(self.ticket(order)?))?)
     }
 
     pub(super) fn approved_call(&self) -> Option<&ContractCall> {
@@ -296,7 +312,9 @@ impl<'a> Wallet<'a> {
             _ if self.wait.is_zero() => {
                 Conclusion::saying("nothing is paid or changed until the batch is committed")
             }
-            Run::Earlier => Conclusion::of(Outcome::AlreadyDone).and(done_by_last_run(&what)),
+            Run::Earlier => self
+                .unless_done_by_last_run(&commands[0])
+                .unwrap_or_else(|| Conclusion::of(Outcome::AlreadyDone).and(done_by_last_run(&what))),
             Run::This => self
                 .after_commit(out, &commands, &batch, call)
                 .unwrap_or_else(|error| Conclusion::unknown("whether more approvals are needed", &error)),
@@ -395,7 +413,7 @@ impl<'a> Wallet<'a> {
 
     fn after_cancel(&self, ticket: &Ticket, transfer: &Transfer) -> Result<Conclusion> {
         let Transfer { payer, tid, .. } = transfer;
-        let conclusion = match self.of_library()?.standing(transfer, ticket, None, &[])? {
+        let conclusion = match self.of_library()?.standing(transfer, &ticket.clone().into(), None, &[])? {
             Standing::Cancelled(_) if transfer.offer.is_none() => Conclusion::saying(format!(
                 "{tid} is void for {payer} for 7 days; other payers can still use or complete it"
             )),
@@ -417,19 +435,13 @@ impl<'a> Wallet<'a> {
         outcome::add("transfer_id", tid.as_str());
         let transfer = self.node.transfer(payer, tid)?;
         let first = transfer.execution.as_ref().or(transfer.offer.as_ref());
-        let ticket = first
-            .and_then(|first| meant(&first.instruction))
-            .map(|meant| Ticket::new(meant, transfer.time_ms));
-        let standing = match &ticket {
-            Some(ticket) => self.of_library()?.standing(&transfer, ticket, None, &[])?,
-            None => Standing::of(&transfer, Reuse::AfterAWeek, false),
+        let Some(meant) = first.and_then(|first| meant(&first.instruction)) else {
+            let standing = Standing::of(&transfer, Reuse::AfterAWeek, false);
+            return Ok(standing::conclude(self.node, &transfer, &standing, None));
         };
-        Ok(standing::conclude(
-            self.node,
-            &transfer,
-            &standing,
-            ticket.as_ref().map(|ticket| &ticket.instruction),
-        ))
+        let intent = Intent::from(Ticket { reuse: self.reuse, ..Ticket::new(meant, transfer.time_ms) });
+        let standing = self.of_library()?.standing(&transfer, &intent, None, &[])?;
+        Ok(standing::conclude(self.node, &transfer, &standing, Some(&intent.ticket.instruction)))
     }
 }
 

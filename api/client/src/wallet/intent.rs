@@ -1,0 +1,164 @@
+//! What a caller has asked for, and whether the order that has used its transfer id is all of that.
+//!
+//! The ledger's record of an id has an order's fields. It does not show the duration from which the order's end was
+//! computed, nor the call that came with a hold. docs/reference/transfer-ids.md has the rule for all clients.
+
+use std::time::Duration;
+
+use dgt_api_types::{MatchKind, Transaction};
+use ledger_types::{Address, TransactionId};
+use txfamilies::dec::{
+    ContractCall, DecRecord, Execution, Hold, Instruction, Order, Payer, RecordName, Ticket, Trade, Transfer,
+    is_hold_name,
+};
+
+use super::{Standing, Wallet};
+use crate::error::Result;
+use crate::signer::{VALID_SECONDS, end_ms};
+
+/// How far a signer's clock may be ahead. The ledger allows no more.
+const CLOCK_SKEW_MS: u64 = 300_000;
+/// How many revisions of a hold's address are read. Only holds for the very same call share an address.
+const SEARCHED_REVISIONS: u64 = 1_000;
+
+/// A ticket, and the parts of its caller's request that the ticket does not contain.
+#[derive(Clone, Debug)]
+pub struct Intent {
+    pub ticket: Ticket,
+    /// Set if the order's end was given as a duration, which gives each attempt another end.
+    pub lasts: Option<Duration>,
+    /// The call in the batch of a hold that is not named after it.
+    pub call: Option<ContractCall>,
+}
+
+impl From<Ticket> for Intent {
+    fn from(ticket: Ticket) -> Self {
+        Self { ticket, lasts: None, call: None }
+    }
+}
+
+impl Intent {
+    pub(super) fn lasting(ticket: Ticket, lasts: Duration) -> Self {
+        Self { lasts: Some(lasts), ..ticket.into() }
+    }
+
+    /// Whether a pending order is this one. Co-signers must repeat the first one's end, so a duration is an upper bound.
+    pub(super) fn is_pending_as(&self, first: &Instruction) -> bool {
+        let (own_ms, first_ms) = (end_of(&self.ticket.instruction), end_of(first));
+        let has_end = match self.lasts {
+            Some(_) => first_ms <= own_ms.saturating_add(CLOCK_SKEW_MS),
+            None => first_ms == own_ms,
+        };
+        has_end && self.ticket.instruction.repeats(first)
+    }
+}
+
+impl Wallet {
+    /// Whether an order that was executed, or an offer that was opened, has the fields and the end that were asked for.
+    pub(super) fn is_asked_for(
+        &self,
+        intent: &Intent,
+        transfer: &Transfer,
+        first: &Execution,
+    ) -> Result<bool> {
+        let own = &intent.ticket.instruction;
+        if !own.repeats(&first.instruction) {
+            return Ok(false);
+        }
+        // The execution of an offer has the time of its acceptance.
+        let Execution { instruction, time_ms, approved_by, .. } = transfer.offer.as_ref().unwrap_or(first);
+        let until_ms = end_of(instruction);
+        let Some(lasts) = intent.lasts.filter(|_| until_ms != end_of(own)) else {
+            return Ok(until_ms == end_of(own));
+        };
+        // The first order was signed at most this long before or after its block.
+        let slack_ms =
+            intent.ticket.valid.max(VALID_SECONDS).saturating_mul(1_000).saturating_add(CLOCK_SKEW_MS);
+        let meant_ms = end_ms(*time_ms, lasts);
+        if until_ms.abs_diff(meant_ms) <= slack_ms {
+            return Ok(true);
+        }
+        // An earlier end is right only if this caller may have joined another owner's order, perhaps days later.
+        Ok(until_ms < meant_ms
+            && match (approved_by.len(), transfer.payer) {
+                // Before protocol 6, no record lists the approvals.
+                (0, Payer::Account(account)) => self.approvals_needed(account)? > 1,
+                (approvals, _) => approvals > 1,
+            })
+    }
+
+    /// The standing of an order that [was asked for](Self::is_asked_for), depending on the call that a hold is for.
+    pub(super) fn with_call(&self, intent: &Intent, payer: Payer, first: Execution) -> Result<Standing> {
+        let (Payer::Account(payer), Some(order @ Order::Hold { name, .. })) =
+            (payer, first.instruction.order())
+        else {
+            return Ok(Standing::Repeated(first));
+        };
+        let made_by = TransactionId(first.transaction);
+        let was_called = if is_hold_name(name) {
+            let address = RecordName::Hold(payer, name.clone()).address();
+            if self.hold_at(&address)?.is_some_and(|hold| hold.made_by == first.transaction) {
+                return Ok(Standing::HeldWithoutCall(first));
+            }
+            self.calls_after(made_by)?.iter().any(|call| call.is_for(order))
+                || self.settlement_of(&address, made_by)?.is_for(order)
+        } else if let Some(call) = &intent.call {
+            self.calls_after(made_by)?.contains(call)
+        } else {
+            true
+        };
+        Ok(if was_called { Standing::Repeated(first) } else { Standing::NotCalled(first) })
+    }
+
+    pub(super) fn hold_at(&self, address: &Address) -> Result<Option<Hold>> {
+        let client = self.client();
+        let hold = client.state(address)?.map(|value| DecRecord::decode_as::<Hold>(&value));
+        hold.transpose().map_err(|_| client.unexpected("/state", "expected a hold"))
+    }
+
+    /// The transactions that follow one in its batch.
+    fn calls_after(&self, id: TransactionId) -> Result<Vec<ContractCall>> {
+        let client = self.client();
+        let found =
+            client.find(&id.to_string())?.into_iter().find(|found| found.kind == MatchKind::Transaction);
+        let block = found.and_then(|found| found.block_id).ok_or_else(|| {
+            client.unexpected("/find", "the node no longer has the block that shows the hold's call")
+        })?;
+        let later = client.block(&block)?.batches.into_iter().flat_map(|batch| {
+            batch
+                .transactions
+                .into_iter()
+                .skip_while(move |transaction| transaction.header_signature != id)
+                .skip(1)
+        });
+        Ok(later.map(call_in).collect())
+    }
+
+    /// The transaction that has released or refunded a hold, which is the next one that wrote to its address.
+    fn settlement_of(&self, hold: &Address, made_by: TransactionId) -> Result<ContractCall> {
+        let (client, mut next) = (self.client(), None);
+        for revision in client.revisions(hold).at_most(SEARCHED_REVISIONS) {
+            for writer in revision?.transactions.into_iter().rev() {
+                if let Some(settlement) = next.filter(|_| writer == made_by) {
+                    return client.transaction(&settlement).map(call_in);
+                }
+                next = Some(writer);
+            }
+        }
+        Err(client.unexpected("/state", "the node's history does not show what has settled the hold"))
+    }
+}
+
+fn call_in(Transaction { header, payload, .. }: Transaction) -> ContractCall {
+    ContractCall { contract: header.family_name, version: header.family_version, payload: payload.0.to_vec() }
+}
+
+/// 0 for an order that has no end.
+fn end_of(instruction: &Instruction) -> u64 {
+    match (instruction, instruction.order()) {
+        (Instruction::Trade(Trade::Offer { until_ms, .. }), _) | (_, Some(Order::Hold { until_ms, .. })) => {
+            *until_ms
+        }
+        _ => 0,
+    }
+}
