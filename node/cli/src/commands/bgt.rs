@@ -16,7 +16,7 @@ use crate::connection::pages::{Window, read_values};
 use crate::output::{Cell, Column, DocumentFormat, List, ListStyle, Row, print_document, printable};
 use crate::reading::history::HistoryOptions;
 use crate::writing::attempt::{Attempt, Run, tell_of_repeat};
-use crate::writing::in_flight;
+use crate::writing::in_flight::{self, Enforced};
 use crate::writing::signing::Signing;
 
 const COLUMNS: &[Column] = &[
@@ -144,7 +144,7 @@ impl Posting {
             None => Attempt::begin(&intent, dgt_client::new_nonce()?)?,
         };
         let added = ["--nonce".to_owned(), attempt.token.text().to_owned()];
-        in_flight::repeat_with(if self.nonce.is_some() { &[] } else { &added });
+        in_flight::repeat_with(if self.nonce.is_some() { &[] } else { &added }, Enforced::ForEver);
         // Signing is deterministic, so the same nonce gives the same transaction, which is committed at most once.
         let signed =
             key.sign_transaction(&payload.transaction().with_nonce(attempt.token.text()), &key.public_key())?;

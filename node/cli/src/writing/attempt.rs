@@ -7,8 +7,8 @@
 //! That has another id, and only the ids of the transactions show whether an earlier round has taken effect.
 
 use std::fs::{File, TryLockError};
-use std::io::{Read as _, Write};
-use std::os::unix::fs::{FileExt as _, OpenOptionsExt as _};
+use std::io::{self, Read as _, Write};
+use std::os::unix::fs::{FileExt as _, MetadataExt as _, OpenOptionsExt as _};
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
@@ -20,11 +20,12 @@ use ledger_types::hash::sha256;
 use ledger_types::proto::client as proto;
 use txfamilies::BatchSigner as _;
 
-use crate::ask::{confirm, tell};
+use crate::ask::{NoDoubt, confirm, doubt, tell, warn};
 use crate::connection::client::{Connection, postdated_ms};
 use crate::outcome::{self, Outcome};
 use crate::output::printable;
 use crate::reading::statuses::statuses;
+use crate::writing::in_flight;
 use crate::writing::open_orders::{OpenOrders, unfinished_folder};
 use crate::writing::submit::{self, Fate, NotCommitted, Reach};
 use dgt::clock::wall_ms;
@@ -97,7 +98,7 @@ impl Token {
 pub(crate) struct Attempt {
     pub(crate) token: Token,
     /// Whether the token protects only a batch that is exactly the earlier run's.
-    pub(crate) must_be_equal: bool,
+    must_be_equal: bool,
     /// What must not be done twice, in messages.
     pub(crate) verb: &'static str,
     /// Where the batch of a payment with a transfer id is noted as well.
@@ -118,11 +119,14 @@ struct Reminder(Vec<String>);
 impl Drop for Reminder {
     fn drop(&mut self) {
         if !self.0.is_empty() {
-            tell(format_args!(
-                "warning: the last run of this command may have taken effect; repeat it unchanged, or see `dgt batch \
-                 status {}`",
-                self.0.join(",")
-            ));
+            warn(
+                NoDoubt::TooLate,
+                format_args!(
+                    "the last run of this command may have taken effect; repeat it unchanged, or see \
+                     `dgt batch status {}`",
+                    self.0.join(",")
+                ),
+            );
         }
     }
 }
@@ -134,31 +138,46 @@ impl Attempt {
         let note = match Note::open(intent) {
             Ok(note) => Some(note),
             Err(TryLockError::WouldBlock) => {
-                tell("warning: another process is running the same command; both will take effect");
+                warn(NoDoubt::Asked, "another process is running the same command; both will take effect");
                 confirm("Do it a second time?")?;
                 None
             }
-            // Without a writable home folder, only the advice on interruption protects the user.
-            Err(TryLockError::Error(_)) => None,
+            Err(TryLockError::Error(error)) => {
+                doubt(unnoted(&error))?;
+                None
+            }
         };
-        let (token, earlier, open_until_ms) =
-            note.as_ref().and_then(Note::read).unwrap_or((Token::Made(fresh), Vec::new(), 0));
+        let unfinished = match note.as_ref().map(|note| (note.path.display(), note.read())) {
+            Some((path, Err(error))) => {
+                doubt(format_args!(
+                    "the last run of this command may have taken effect, but its note {path} cannot be read: {error}"
+                ))?;
+                None
+            }
+            Some((_, Ok(unfinished))) => unfinished,
+            None => None,
+        };
+        let (token, earlier, open_until_ms) = unfinished.unwrap_or((Token::Made(fresh), Vec::new(), 0));
         Ok(Self { open_until_ms, ..Self::new(token, earlier, note) })
     }
 
-    /// Uses the token that the user has given. If it is that of an unfinished run, this run finishes it.
+    /// Uses the token that the user has given. If it is that of an unfinished run, this run finishes it. The
+    /// ledger enforces such a token, so this needs no note.
     pub(crate) fn with_token(intent: &str, given: &str) -> Result<Self> {
         let mut note = Note::open(intent).ok();
         let mut earlier = Vec::new();
-        match note.as_ref().and_then(Note::read) {
+        match note.as_ref().and_then(|note| note.read().ok()?) {
             Some((noted, batches, _)) if noted.text() != given => {
                 note = None;
-                tell(format_args!(
-                    "warning: an unfinished run of the same payment had the id {}, so this is a second payment; \
-                     see `dgt batch status {}`",
-                    printable(noted.text()),
-                    batches.join(",")
-                ));
+                warn(
+                    NoDoubt::Asked,
+                    format_args!(
+                        "an unfinished run of the same payment had the id {}, so this is a second payment; \
+                         see `dgt batch status {}`",
+                        printable(noted.text()),
+                        batches.join(",")
+                    ),
+                );
                 confirm("Pay a second time?")?;
             }
             Some((_, batches, _)) => earlier = batches,
@@ -181,9 +200,12 @@ impl Attempt {
         }
     }
 
-    /// Whether the next run will find the token by itself.
-    pub(crate) fn is_noted(&self) -> bool {
-        self.note.is_some()
+    /// For a command that cannot be given its token, so that only the note makes a repeat sign the same batch.
+    pub(crate) fn rely_on_note(&mut self) {
+        self.must_be_equal = true;
+        if self.note.is_some() {
+            in_flight::repeat_only_here();
+        }
     }
 
     /// Like [`submit::post`], unless an earlier run's batch is committed or pending. `make` is not called if an earlier run
@@ -246,9 +268,11 @@ impl Attempt {
         if let Some(time_ms) = postdated_ms() {
             self.keep_open(time_ms);
         }
-        self.record(&id);
+        if let Err(error) = self.record(&id) {
+            doubt(unnoted(&error))?;
+        }
         if let Some(Err(error)) = self.orders.as_ref().map(|orders| orders.add(&id)) {
-            tell(format_args!("warning: cannot note the transfer id for later runs: {error}"));
+            warn(NoDoubt::Certain, format_args!("cannot note the transfer id for later runs: {error}"));
         }
         let posted = submit::post(out, connection, batch, what, wait);
         self.orders.iter().for_each(|orders| orders.end(&id, posted.as_ref().err(), wait));
@@ -274,7 +298,7 @@ impl Attempt {
         }
         if NotCommitted::fate(&error) == Fate::Open {
             self.keep_open(wall_ms());
-            self.record(&id);
+            self.update(&id);
         }
         // An earlier batch may have overtaken this one. A retry must then find the note, or it would pay again.
         let is_overtaken = || !self.is_given && is_any_committed(connection, &self.earlier).unwrap_or(true);
@@ -299,7 +323,7 @@ impl Attempt {
         what: &str,
         wait: Duration,
     ) -> Result<bool> {
-        self.record(id);
+        self.update(id);
         tell(format_args!("following its batch {id}: {what}"));
         let mut reported = submit::follow(out, connection, id, wait);
         if let Err(error) = &mut reported
@@ -330,23 +354,28 @@ impl Attempt {
             && (NotCommitted::fate(error) == Fate::Never || !self.is_open())
     }
 
-    fn record(&self, id: &str) {
+    /// Fails only if a repeat depends on the note.
+    fn record(&self, id: &str) -> io::Result<()> {
         let earlier = self.earlier.iter().map(String::as_str).filter(|it| *it != id).take(NOTED_BATCHES - 1);
         let token = self.token.to_line();
         let open = self.is_open().then(|| format!("{OPEN_UNTIL}{}", self.open_until_ms));
         let words =
             Vec::from_iter([token.as_str()].into_iter().chain(open.as_deref()).chain(earlier).chain([id]));
-        if let Some(Err(error)) = self.note.as_ref().map(|note| note.write(&words.join("\n"))) {
-            tell(format_args!(
-                "warning: cannot note the payment, so running it again may pay twice: {error}"
-            ));
+        let written = self.note.as_ref().map_or(Ok(()), |note| note.write(&words.join("\n")));
+        if self.is_given { Ok(()) } else { written }
+    }
+
+    /// Like [`Attempt::record`], for a batch that is already posted.
+    fn update(&self, id: &str) {
+        if let Err(error) = self.record(id) {
+            warn(NoDoubt::TooLate, unnoted(&error));
         }
     }
 
     /// Leaves the note as it was before this run's batch.
     fn withdraw(&self) {
         match self.earlier.last() {
-            Some(last) => self.record(last),
+            Some(last) => self.update(last),
             None => self.finish(),
         }
     }
@@ -355,6 +384,13 @@ impl Attempt {
         // If this fails, the next run says that the payment has been made.
         let _ = self.note.as_ref().map(|note| note.write(""));
     }
+}
+
+fn unnoted(error: &io::Error) -> String {
+    format!(
+        "cannot store a note of this command in ~/.dgt/unfinished: {error}. After an interruption, a retry may take \
+         effect twice. Make that folder writable, or give a payment --tid"
+    )
 }
 
 /// The batch of the first round that is not finally rejected, and the ids of all rounds up to it.
@@ -413,6 +449,10 @@ impl Note {
         };
         let (file, path) = open().map_err(TryLockError::Error)?;
         file.try_lock()?;
+        // A run that has just ended may have removed the file, so that no later run would find it.
+        if file.metadata().map_err(TryLockError::Error)?.nlink() == 0 {
+            return Err(TryLockError::WouldBlock);
+        }
         Ok(Self { file, path })
     }
 
@@ -421,23 +461,25 @@ impl Note {
         modified.ok().and_then(|time| time.elapsed().ok()).unwrap_or_default()
     }
 
-    /// The token, the batches, and [`Attempt::open_until_ms`].
-    fn read(&self) -> Option<(Token, Vec<String>, u64)> {
+    /// The token, the batches, and [`Attempt::open_until_ms`], if a run is unfinished.
+    fn read(&self) -> io::Result<Option<(Token, Vec<String>, u64)>> {
+        if self.age() >= REMEMBERED {
+            return Ok(None);
+        }
         let mut text = String::new();
-        File::open(&self.path).ok()?.take(NOTE_BYTES).read_to_string(&mut text).ok()?;
-        let mut lines = text.lines().map(str::to_owned);
-        let token = Token::from_line(&lines.next()?)?;
-        let batches = Vec::from_iter(lines.filter(|id| id.parse::<BatchId>().is_ok()));
+        File::open(&self.path)?.take(NOTE_BYTES).read_to_string(&mut text)?;
+        let mut lines = text.lines();
+        let Some(first) = lines.next() else { return Ok(None) };
+        let batches = Vec::from_iter(lines.filter(|id| id.parse::<BatchId>().is_ok()).map(str::to_owned));
+        let token = Token::from_line(first).filter(|_| !batches.is_empty());
+        let token =
+            token.ok_or_else(|| io::Error::other("it is damaged; check the ledger, and then remove it"))?;
         let open_until_ms = text.lines().find_map(|line| line.strip_prefix(OPEN_UNTIL)?.parse().ok());
-        (!batches.is_empty() && self.age() < REMEMBERED).then_some((
-            token,
-            batches,
-            open_until_ms.unwrap_or(0),
-        ))
+        Ok(Some((token, batches, open_until_ms.unwrap_or(0))))
     }
 
     /// The note must outlive a power cut, as the batch does.
-    fn write(&self, text: &str) -> std::io::Result<()> {
+    fn write(&self, text: &str) -> io::Result<()> {
         self.file.write_all_at(text.as_bytes(), 0)?;
         self.file.set_len(text.len() as u64)?;
         self.file.sync_all()?;

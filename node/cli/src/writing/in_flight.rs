@@ -34,7 +34,7 @@ struct InFlight {
     batches: BTreeSet<String>,
     /// Where they were posted.
     nodes: Option<Client>,
-    /// How to repeat the command safely.
+    /// What protects a repeat of the command.
     repeat: Option<String>,
 }
 
@@ -111,12 +111,33 @@ pub(crate) fn note_backlog() {
     SAID.call_once(|| tell(format_args!("note: waiting, because {LINKS_FULL}")));
 }
 
-/// Declares that this command takes effect only once if it is repeated with these further arguments.
-pub(crate) fn repeat_with(added: &[String]) {
+/// For how long the ledger keeps a repeated command from taking effect again.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Enforced {
+    ForEver,
+    ForAWeek,
+}
+
+/// Declares that the ledger executes this command only once if it is repeated with these further arguments. That must
+/// hold on any machine, so it needs a transfer id, or the very same transactions.
+pub(crate) fn repeat_with(added: &[String], enforced: Enforced) {
+    let period = match enforced {
+        Enforced::ForEver => "",
+        Enforced::ForAWeek => "within 7 days ",
+    };
     IN_FLIGHT.lock().repeat = Some(match command_line(std::env::args_os().skip(1), added) {
-        Some(line) => format!("this repeats the command safely; it takes effect only once:\n  {line}"),
-        None => format!("to repeat the command safely, run it unchanged {}", added.join(" ")),
+        Some(line) => {
+            format!("this repeats the command safely; {period}it takes effect only once:\n  {line}")
+        }
+        None => format!("to repeat the command safely, run it unchanged {period}{}", added.join(" ")),
     });
+}
+
+/// Declares that nothing but a note in the home folder protects a repeat.
+pub(crate) fn repeat_only_here() {
+    let advice = "for 12 hours, ~/.dgt on this machine lets the unchanged command finish this run; later, or from \
+                  anywhere else, it may take effect twice";
+    IN_FLIGHT.lock().repeat = Some(advice.to_owned());
 }
 
 /// Whether every batch is decided, or has reached no node.

@@ -28,6 +28,10 @@ pub(crate) fn unfinished_folder() -> io::Result<PathBuf> {
     Ok(folder)
 }
 
+pub(crate) fn can_store_notes() -> bool {
+    unfinished_folder().is_ok_and(|folder| rustix::fs::access(&folder, rustix::fs::Access::WRITE_OK).is_ok())
+}
+
 pub(crate) struct OpenOrders {
     folder: PathBuf,
     /// How the names of this id's files begin.
@@ -72,8 +76,7 @@ impl OpenOrders {
     }
 
     pub(crate) fn attempts(&self) -> io::Result<Vec<OpenAttempt>> {
-        // A batch is posted only once its file is complete.
-        Ok(self.paths()?.iter().filter_map(|path| read(path)).collect())
+        self.paths()?.iter().filter_map(|path| read(path).transpose()).collect()
     }
 
     /// With the whole id, the name would be too long for some file systems.
@@ -82,20 +85,32 @@ impl OpenOrders {
     }
 
     fn paths(&self) -> io::Result<Vec<PathBuf>> {
-        let entries = std::fs::read_dir(&self.folder)?.flatten();
-        let own = entries.filter(|entry| entry.file_name().to_string_lossy().starts_with(&self.prefix));
-        Ok(own.map(|entry| entry.path()).collect())
+        let mut paths = Vec::new();
+        for entry in std::fs::read_dir(&self.folder)? {
+            let entry = entry?;
+            if entry.file_name().to_string_lossy().starts_with(&self.prefix) {
+                paths.push(entry.path());
+            }
+        }
+        Ok(paths)
     }
 }
 
-fn read(path: &Path) -> Option<OpenAttempt> {
-    let mut text = String::new();
-    File::open(path).ok()?.take(FILE_BYTES).read_to_string(&mut text).ok()?;
-    let (batch, expires_ms) = text.trim().split_once(' ')?;
-    Some(OpenAttempt {
-        batch: batch.parse::<BatchId>().ok()?.to_string(),
-        expires_ms: expires_ms.parse().ok()?,
-    })
+/// `None` if another run has just removed the file, or has not completed it, and so has not posted its batch.
+fn read(path: &Path) -> io::Result<Option<OpenAttempt>> {
+    let mut bytes = Vec::new();
+    match File::open(path) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
+        file => file?.take(FILE_BYTES).read_to_end(&mut bytes)?,
+    };
+    let parse = |text: &str| {
+        let (batch, expires_ms) = text.trim().split_once(' ')?;
+        Some(OpenAttempt {
+            batch: batch.parse::<BatchId>().ok()?.to_string(),
+            expires_ms: expires_ms.parse().ok()?,
+        })
+    };
+    Ok(parse(&String::from_utf8_lossy(&bytes)))
 }
 
 /// If the file stays, a later run only asks about its batch again.

@@ -159,7 +159,7 @@ fn a_module_is_deployed_and_called_and_slips_change_nothing() {
 
     // The second run must find the first one's batch: a new simulation would fail.
     let lost = user.fails(&format!("dgt contract call tally 7 --wait 1 --url {}", losing_statuses(&node)));
-    assert_shows(&lost, &["may still be committed", "repeats the command safely"]);
+    assert_shows(&lost, &["may still be committed", "dgt batch status", "it may take effect twice"]);
     let again = user.run("dgt contract call tally 7");
     assert_shows(&again.stderr, &["does not call twice"]);
     assert_shows(&again.ok(), &["COMMITTED ", "output    7\n"]);

@@ -137,6 +137,8 @@ fn the_page_on_scripts_runs_as_shown() {
     }
     let too_much = bank.run(&page.block("nightly").replace(" 20 --tid bob-2001", " 2000 --tid other"));
     assert_eq!((too_much.code, &*too_much.stdout), (Some(1), "not paid: insufficient_funds\n"));
+    let without_key = bank.run(&page.block("nightly").replace("alice.priv", "missing.priv"));
+    assert_eq!((without_key.code, &*without_key.stdout), (Some(1), "try again later\n"));
     assert_eq!(bank.balance("bob"), "20");
 }
 

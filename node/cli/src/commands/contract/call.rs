@@ -26,7 +26,6 @@ use crate::parties::acting::Signer;
 use crate::writing::attempt::{Attempt, Run, tell_of_repeat};
 use crate::writing::call_approval::Approver;
 use crate::writing::governance::deadline_ms;
-use crate::writing::in_flight;
 use crate::writing::signing::Signing;
 
 #[derive(Debug, Args)]
@@ -129,10 +128,8 @@ impl Call {
         // The token has all of the nonce, so that a repeat after an interruption signs the same transaction again.
         let mut attempt =
             Attempt::begin(&intent, format!("{}-{}", deadline_ms(connection)?, dgt_client::new_nonce()?))?;
-        (attempt.must_be_equal, attempt.verb) = (true, "call");
-        if attempt.is_noted() {
-            in_flight::repeat_with(&[]);
-        }
+        attempt.verb = "call";
+        attempt.rely_on_note();
         let token = attempt.token.text();
         let until_ms = token.split_once('-').and_then(|(time, _)| time.parse().ok()).unwrap_or(0);
         let nonce = nonce::expiring(network, until_ms, token);

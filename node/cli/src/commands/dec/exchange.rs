@@ -22,7 +22,7 @@ use super::lookup::{Lookup, unless_pruned};
 use super::token::Lot;
 use super::wallet::{AsOwner, Wallet};
 use crate::connection::client::Connection;
-use crate::writing::in_flight;
+use crate::writing::in_flight::{self, Enforced};
 use crate::writing::signing::Signing;
 use dgt::clock::utc;
 use dgt::text_file::read_text_file;
@@ -156,7 +156,7 @@ fn settle(out: &mut dyn Write, wallet: &Wallet<'_>, file: &Path, deal: &Deal) ->
     let paid = offer.check_payment(&Transaction::from_proto(payment.clone())?);
     paid.map_err(|problem| anyhow!("the payment is refused: {problem}"))?;
     // The same file gives the same batch.
-    in_flight::repeat_with(&[]);
+    in_flight::repeat_with(&[], Enforced::ForEver);
     wallet.submit(out, vec![transfer, payment], None)?.publish()
 }
 

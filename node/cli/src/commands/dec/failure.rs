@@ -12,7 +12,7 @@ use super::wallet::Wallet;
 use crate::connection::client::postdated_ms;
 use crate::outcome::Outcome;
 use crate::writing::attempt::AlreadyDone;
-use crate::writing::open_orders::OpenOrders;
+use crate::writing::open_orders::{OpenOrders, can_store_notes};
 use crate::writing::submit::{Fate, NotCommitted, Reach};
 use dgt::clock::utc;
 
@@ -93,6 +93,10 @@ impl Wallet<'_> {
                     "the outcome is unknown: an earlier {noun} with this transfer id may have been {made}"
                 )
             }
+            Fate::Never if self.tid.is_some() && !can_store_notes() => format!(
+                "nothing is {paid} so far, but earlier runs are not known, because ~/.dgt is not writable. To be \
+                 certain, cancel the transfer id"
+            ),
             Fate::Never => format!("nothing was {paid}"),
             Fate::IfPostedAgain if postdated_ms().is_none() => format!("nothing is {paid} so far"),
             _ => format!("this {noun} may still be {made}"),

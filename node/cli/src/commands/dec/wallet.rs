@@ -29,7 +29,7 @@ use crate::families::require_protocol;
 use crate::outcome::{self, Outcome};
 use crate::parties::acting::Signer;
 use crate::writing::attempt::{Attempt, Run, Token, done_by_last_run};
-use crate::writing::in_flight;
+use crate::writing::in_flight::{self, Enforced};
 use crate::writing::open_orders::OpenOrders;
 use crate::writing::signing::Signing;
 use crate::writing::submit;
@@ -192,8 +192,11 @@ impl<'a> Wallet<'a> {
         self.question.or(caution).filter(|it| Some(*it) != self.answered).map_or(Ok(()), confirm)?;
         // Only now, because a person may have taken longer than a signed command is valid.
         let mut ticket = self.ticket(command)?;
-        if self.tid.is_some() {
-            in_flight::repeat_with(&self.repeat_with);
+        // Other commands ignore their id, and a later cancellation withdraws later approvals.
+        let has_id = self.tid.is_some() && Payer::of(&ticket.instruction, self.account()).is_some();
+        if has_id && !ticket.instruction.is_cancel() {
+            let enforced = if ticket.reuse == Reuse::Never { Enforced::ForEver } else { Enforced::ForAWeek };
+            in_flight::repeat_with(&self.repeat_with, enforced);
         }
         let mut nonce = dgt_client::new_nonce()?;
         let is_payment = is_payment(&ticket.instruction, self.account());
@@ -232,13 +235,13 @@ impl<'a> Wallet<'a> {
             && let Some(time_ms) = token.split_once('-').and_then(|(time, _)| time.parse().ok())
         {
             (ticket.timestamp_ms, *nonce) = (time_ms, token.clone());
-            attempt.must_be_equal = true;
-            if attempt.is_noted() {
-                in_flight::repeat_with(&[]);
-            }
+            attempt.rely_on_note();
         } else {
             ticket.tid = Some(attempt.token.text().parse()?);
-            in_flight::repeat_with(&["--tid".to_owned(), attempt.token.text().to_owned()]);
+            in_flight::repeat_with(
+                &["--tid".to_owned(), attempt.token.text().to_owned()],
+                Enforced::ForAWeek,
+            );
         }
         Ok(attempt)
     }

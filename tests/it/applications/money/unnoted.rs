@@ -1,0 +1,81 @@
+//! Commands whose home folder cannot remember an interrupted run, or remembers it only for one machine.
+
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use tests::front::serve;
+use tests::user::{assert_says, assert_says_all, suggested};
+
+use crate::applications::money::bank::Bank;
+
+/// Even root can create nothing there.
+const READ_ONLY: &str = "HOME=/proc/none";
+const SEND: &str = "dgt dec send bob.pub 10 --by alice.pub --key alice.priv";
+
+impl Bank {
+    /// Runs a command whose batch is committed, but which gets no response from then on. Returns its standard error.
+    fn loses_response(&self, line: &str) -> String {
+        let (node, has_posted) = (self.0.client(0).url().to_owned(), AtomicBool::new(false));
+        let url = serve(move |request| {
+            let is_cut_off =
+                has_posted.fetch_or(request.posts_batches(), Ordering::SeqCst) || request.posts_batches();
+            let response = request.pass_to(&node);
+            if is_cut_off { Vec::new() } else { response }
+        });
+        let error = self.fails(&format!("{line} --wait 1 --url {url}"));
+        let batch = suggested(&error, "dgt batch status").split(' ').nth(3).unwrap();
+        self.0.wait_committed(&[batch.to_owned()]);
+        error
+    }
+}
+
+#[test]
+fn a_payment_that_cannot_be_noted_needs_a_transfer_id_under_strict() {
+    let bank = Bank::new();
+    bank.deploy_shop(None);
+    let strict = |command: &str| format!("{READ_ONLY} {command} --strict");
+    bank.expect_outcomes(&[
+        (&strict(SEND), "1 refused strict"),
+        (&strict("dgt contract call shop 1 --key alice.priv"), "1 refused strict"),
+        (&strict("dgt bgt set anna 1 --key alice.priv"), "1 refused strict"),
+        (&strict("dgt bgt set anna 1 --nonce N --key alice.priv"), "0 committed"),
+        (&strict(&format!("{SEND} --tid T")), "0 committed"),
+        (&strict(&format!("{SEND} --tid T")), "1 already_done"),
+    ]);
+    assert_eq!(bank.balance("bob"), "10");
+    let warned = bank.says(&format!("{READ_ONLY} {SEND}"));
+    assert!(warned.starts_with("warning: cannot store a note"), "{warned}");
+
+    // An earlier run with this id may still pay, and nothing remembers it.
+    let too_much = strict(&format!("{} --tid U", SEND.replace(" 10 ", " 5000 ")));
+    bank.expect_outcomes(&[(&too_much, "1 rejected insufficient_funds")]);
+    assert_says(&bank.fails(&too_much), "nothing is paid so far, but earlier runs");
+}
+
+#[test]
+fn only_a_repeat_that_the_ledger_stops_is_called_safe() {
+    let bank = Bank::new();
+    bank.deploy_shop(None);
+    bank.says("dgt proposal create dgt.dec.faucet=10 --key net/keys/admin.priv");
+    for command in ["contract call shop 1 --pay 30 --hold fee", "dec faucet bob.pub 1"] {
+        let advice = bank.loses_response(&format!("dgt {command} --key alice.priv"));
+        assert!(!advice.contains("once") && !advice.contains("safely"), "{advice}");
+        assert_says(&advice, "from anywhere else, it may take effect twice");
+    }
+    assert_says_all(&bank.loses_response(SEND), &["within 7 days it takes effect only once", "--tid auto-"]);
+}
+
+#[test]
+fn a_note_is_not_taken_for_more_than_it_shows() {
+    let bank = Bank::new();
+    bank.open_joint("joint");
+    let order = "dgt dec send bob.pub 10 --by joint.pub --key bank1.priv";
+    let hold = "dgt dec hold H bob.pub 4 --key alice.priv --until";
+    bank.loses_response(&format!("{order} --tid T"));
+    bank.loses_response(&format!("{hold} 1d"));
+    bank.expect_outcomes(&[(order, "0 awaiting_approval"), (&format!("{hold} 9d"), "1 incomplete")]);
+
+    bank.loses_response(SEND);
+    bank.says("for note in .dgt/unfinished/*; do echo damaged > $note; done");
+    bank.expect_outcomes(&[(&format!("{SEND} --strict"), "1 refused strict")]);
+    assert_eq!(bank.balance("bob"), "10");
+}
