@@ -243,7 +243,7 @@ pub(crate) fn run() -> ExitCode {
     });
     // That nobody reads it is no reason to fail a command that has taken effect.
     if let Err(error) = outcome::print(&mut out, &printed, failure.as_deref()) {
-        ask::tell(format_args!("warning: cannot print the outcome: {error}"));
+        ask::warn(ask::NoDoubt::TooLate, format_args!("cannot print the outcome: {error}"));
     }
     failure.iter().for_each(|failure| log::last_words(&format!("error: {failure}")));
     log::flush();

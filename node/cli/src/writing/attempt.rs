@@ -150,7 +150,8 @@ impl Attempt {
         let unfinished = match note.as_ref().map(|note| (note.path.display(), note.read())) {
             Some((path, Err(error))) => {
                 doubt(format_args!(
-                    "the last run of this command may have taken effect, but its note {path} cannot be read: {error}"
+                    "the last run of this command may have taken effect, and this one would do so again: {error}. \
+                     Check the ledger, and then remove {path}"
                 ))?;
                 None
             }
@@ -461,19 +462,19 @@ impl Note {
         modified.ok().and_then(|time| time.elapsed().ok()).unwrap_or_default()
     }
 
-    /// The token, the batches, and [`Attempt::open_until_ms`], if a run is unfinished.
+    /// The token, the batches, and [`Attempt::open_until_ms`], if a run is unfinished. It fails if that run cannot be
+    /// finished any more.
     fn read(&self) -> io::Result<Option<(Token, Vec<String>, u64)>> {
-        if self.age() >= REMEMBERED {
-            return Ok(None);
-        }
         let mut text = String::new();
         File::open(&self.path)?.take(NOTE_BYTES).read_to_string(&mut text)?;
         let mut lines = text.lines();
         let Some(first) = lines.next() else { return Ok(None) };
+        if self.age() >= REMEMBERED {
+            return Err(io::Error::other("its note is more than 12 hours old"));
+        }
         let batches = Vec::from_iter(lines.filter(|id| id.parse::<BatchId>().is_ok()).map(str::to_owned));
         let token = Token::from_line(first).filter(|_| !batches.is_empty());
-        let token =
-            token.ok_or_else(|| io::Error::other("it is damaged; check the ledger, and then remove it"))?;
+        let token = token.ok_or_else(|| io::Error::other("its note is damaged"))?;
         let open_until_ms = text.lines().find_map(|line| line.strip_prefix(OPEN_UNTIL)?.parse().ok());
         Ok(Some((token, batches, open_until_ms.unwrap_or(0))))
     }

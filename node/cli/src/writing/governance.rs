@@ -1,11 +1,13 @@
 //! Signs governance transactions, so that they are valid on one network only, and not for long.
 
 use anyhow::Result;
-use dgt_client::api::History;
 use ledger_types::proto::client as proto;
 use ledger_types::{Protocol, nonce, setting};
+use serde::Deserialize;
+use serde::de::IgnoredAny;
 use txfamilies::{BatchSigner as _, UnsignedTransaction};
 
+use crate::ask::{NoDoubt, doubt, warn};
 use crate::connection::client::Connection;
 use dgt::home::signing_key::SigningKey;
 
@@ -29,10 +31,11 @@ pub(crate) fn sign(
     transactions: impl IntoIterator<Item = UnsignedTransaction>,
 ) -> Result<proto::Batch> {
     let network = connection.network_id()?;
-    if connection.protocol()? < Protocol::V3 && was_rolled_back(connection) {
-        eprintln!(
-            "warning: if this network is a trial copy, anybody can post this batch to the original. Only a network \
-             with dgt.protocol 3 rejects the batches of another"
+    if connection.protocol()? < Protocol::V3 && was_rolled_back(connection)? {
+        warn(
+            NoDoubt::Certain,
+            "if this network is a trial copy, anybody can post this batch to the original. Only a network \
+             with dgt.protocol 3 rejects the batches of another",
         );
     }
     let until_ms = deadline_ms(connection)?;
@@ -43,6 +46,17 @@ pub(crate) fn sign(
     Ok(key.sign_round(&transactions.into_iter().map(named).collect::<Result<Vec<_>>>()?, 1)?)
 }
 
-fn was_rolled_back(connection: &Connection) -> bool {
-    connection.data("/network", &[]).is_ok_and(|network: History| !network.rollbacks.is_empty())
+fn was_rolled_back(connection: &Connection) -> Result<bool> {
+    /// The oldest nodes lack other fields of the response.
+    #[derive(Deserialize)]
+    struct Network {
+        rollbacks: Vec<IgnoredAny>,
+    }
+
+    match connection.data::<Network>("/network", &[]) {
+        Ok(network) => Ok(!network.rollbacks.is_empty()),
+        Err(error) => {
+            doubt(format_args!("cannot tell whether this network is a trial copy: {error:#}")).map(|()| false)
+        }
+    }
 }

@@ -16,7 +16,7 @@ use procfs_core::process::Stat;
 use signal_hook::consts::{SIGINT, SIGTERM};
 use signal_hook::iterator::Signals;
 
-use crate::ask::tell;
+use crate::ask::{NoDoubt, tell, warn};
 use crate::connection::url_flag::url_flag;
 use crate::outcome::{self, RefusalCode};
 use crate::output::{Stdout, printable, shell_word};
@@ -101,7 +101,7 @@ pub(crate) fn warn_of_retry(error: &Error) {
     if error.is_backlog() {
         note_backlog();
     } else {
-        tell(format_args!("warning: {error}; trying again"));
+        warn(NoDoubt::Recovering, format_args!("{error}; trying again"));
     }
 }
 

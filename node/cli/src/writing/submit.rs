@@ -13,7 +13,7 @@ use ledger_types::limits::BATCHES_PER_LIST;
 use ledger_types::proto::client as proto;
 use prost::Message as _;
 
-use crate::ask::tell;
+use crate::ask::{doubt, tell};
 use crate::connection::client::{Connection, PATIENCE};
 use crate::outcome;
 use crate::output::printable;
@@ -139,10 +139,10 @@ impl Sent {
             .connection
             .ask(|node| node.wait_for(last, patience, is_ahead).map_err(in_flight::last_failure))?;
         if !statuses.iter().all(is_ahead) {
-            eprintln!(
-                "warning: batches are still undecided after {} s; later ones may overtake them",
+            doubt(format_args!(
+                "batches are still undecided after {} s; later ones may overtake them",
                 patience.as_secs()
-            );
+            ))?;
         }
         Ok(())
     }
@@ -288,8 +288,12 @@ pub(crate) enum Reach<'e> {
 
 impl<'e> Reach<'e> {
     pub(crate) fn of(error: &'e anyhow::Error) -> Self {
-        let unrejected = || if in_flight::is_empty() { Self::Untaken } else { Self::Undecided };
-        NotCommitted::verdict(error).map_or_else(unrejected, Self::Rejected)
+        match NotCommitted::verdict(error) {
+            Some(verdict) => Self::Rejected(verdict),
+            // Printing the status of a committed batch can fail, too.
+            None if in_flight::is_empty() && !error.is::<std::io::Error>() => Self::Untaken,
+            None => Self::Undecided,
+        }
     }
 }
 

@@ -94,8 +94,7 @@ fn a_claim_warns_of_the_offers_that_the_earlier_owners_have_made() {
         dgt dec trade offer BOND 9 --price 1 --to first.pub --until 300d --tid gift --as treasurer --key first.priv");
     let claim = format!("{CLAIM} --owners 2 member:alpha:maker member:alpha:checker");
     let done = said(&user, &format!("{claim} {ALPHA}; {claim} --key beta.priv"));
-    assert_says_all(&done, &["the claim has taken effect", "Open offers: 1"]);
-    assert_says(&user.ok(suggested(&done, "dgt dec trade list")), "gift");
+    assert_says_all(&done, &["the claim has taken effect", "still offers 9 of BOND", "under the id gift"]);
 }
 
 #[test]

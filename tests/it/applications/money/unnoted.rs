@@ -75,7 +75,9 @@ fn a_note_is_not_taken_for_more_than_it_shows() {
     bank.expect_outcomes(&[(order, "0 awaiting_approval"), (&format!("{hold} 9d"), "1 incomplete")]);
 
     bank.loses_response(SEND);
-    bank.says("for note in .dgt/unfinished/*; do echo damaged > $note; done");
-    bank.expect_outcomes(&[(&format!("{SEND} --strict"), "1 refused strict")]);
+    for change in ["touch -d '1 day ago' $note", "echo damaged > $note"] {
+        bank.says(&format!("for note in .dgt/unfinished/*; do {change}; done"));
+        bank.expect_outcomes(&[(&format!("{SEND} --strict"), "1 refused strict")]);
+    }
     assert_eq!(bank.balance("bob"), "10");
 }

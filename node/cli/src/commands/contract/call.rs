@@ -19,7 +19,7 @@ use txfamilies::dec::ContractCall;
 use self::payment::{Payment, PaymentFlags};
 use super::outcome::Outcome;
 use super::payload::PayloadFlags;
-use crate::ask::tell;
+use crate::ask::{NoDoubt, tell, warn};
 use crate::families::{contract_named, require_protocol, unpermitted};
 use crate::output::{DocumentFormat, DocumentStyle, printable};
 use crate::parties::acting::Signer;
@@ -62,7 +62,7 @@ impl Call {
                 self.name
             );
         }
-        if let Some(approval) = self.payment.of_owners() {
+        if let Some(approval) = self.payment.of_owners(&self.signing.connection)? {
             let call = ContractCall { contract: self.name.clone(), version: version.to_owned(), payload };
             let batch = approver(self.statuses(out, &mut sink()), &self.signing, &approval, call)?;
             // The last batch has the call, if that was made.
@@ -121,7 +121,7 @@ impl Call {
         let network = connection.network_id()?;
         let SimulationRequest { family, version, payload, .. } = request;
         let signer = key.seen;
-        let payment = self.payment.of_signer();
+        let payment = self.payment.of_signer(connection)?;
         let paid = payment.as_ref().map(Payment::words).unwrap_or_default();
         let intent =
             format!("contract {network} {signer} {family} {version:?} {}{paid}", sha256(&[&payload.0]));
@@ -171,9 +171,10 @@ impl Call {
         match Outcome::committed(connection, id) {
             Ok(outcome) => outcome.print(out, format),
             Err(error) => {
-                tell(format_args!(
-                    "warning: batch {id} is committed, but its receipt cannot be read: {error:#}"
-                ));
+                warn(
+                    NoDoubt::TooLate,
+                    format_args!("batch {id} is committed, but its receipt cannot be read: {error:#}"),
+                );
                 Outcome::without_receipt(id, BatchState::Committed).print(out, format)
             }
         }

@@ -7,7 +7,7 @@ use clap::{Args, Subcommand};
 use dgt_client::api::AccountSummary;
 use ledger_types::acting::Actor;
 use serde_json::Value;
-use txfamilies::dec::{AccountOptions, Command, Decimal, Order};
+use txfamilies::dec::{AccountOptions, Command, Order};
 
 use super::claim;
 use super::lookup::Lookup;
@@ -15,6 +15,7 @@ use super::reports::{Listing, Source, Whose};
 use super::wallet::{AsKey, AsOwner, Wallet};
 use crate::ask::confirm;
 use crate::connection::client::Connection;
+use crate::families::TypedAmount;
 use crate::output::{Cell, Column, DocumentStyle, Row, print_document};
 use crate::parties::users;
 
@@ -73,7 +74,7 @@ pub(crate) enum Accounts {
 pub(crate) struct Options {
     /// The maximum amount per payment; 0 for no limit.
     #[arg(long, value_name = "AMOUNT")]
-    limit: Option<Decimal>,
+    limit: Option<TypedAmount>,
     /// The minimum time between two payments.
     #[arg(long, value_name = "SECONDS")]
     spend_period: Option<u64>,
@@ -82,9 +83,11 @@ pub(crate) struct Options {
     status: Option<String>,
 }
 
-impl From<Options> for AccountOptions {
-    fn from(Options { limit, spend_period, status }: Options) -> Self {
-        Self { limit, spend_period, is_on: status.map(|status| status == "on") }
+impl Options {
+    fn checked(self, node: Lookup<'_>) -> Result<AccountOptions> {
+        let Self { limit, spend_period, status } = self;
+        let limit = limit.map(|limit| limit.coins(node.0)).transpose()?;
+        Ok(AccountOptions { limit, spend_period, is_on: status.map(|status| status == "on") })
     }
 }
 
@@ -100,13 +103,15 @@ impl Accounts {
                 {
                     confirm("Open it anyway?")?;
                 }
-                wallet.send(out, Command::Open { options: options.into(), owners })
+                wallet.send(out, Command::Open { options: options.checked(wallet.node)?, owners })
             }
             Self::Claim(claim) => claim.run(out),
             Self::Set { options, owner } => {
-                let options = AccountOptions::from(options);
-                ensure!(options != AccountOptions::default(), "pass --limit, --spend-period or --status");
-                owner.wallet()?.send(out, Order::Options(options))
+                let is_given =
+                    options.limit.is_some() || options.spend_period.is_some() || options.status.is_some();
+                ensure!(is_given, "pass --limit, --spend-period or --status");
+                let wallet = owner.wallet()?;
+                wallet.send(out, Order::Options(options.checked(wallet.node)?))
             }
             Self::Show { whose, block, style } => {
                 let account = whose.id()?;

@@ -18,7 +18,7 @@ use super::lookup::Lookup;
 use super::outcome::{Hidden, SignedCommand};
 use super::payers::{approvals_in, begun};
 use super::reports::Whose;
-use crate::ask::tell;
+use crate::ask::{NoDoubt, warn};
 use crate::connection::pages::{Outliving, Window};
 use crate::output::readable::{order_document, order_shape};
 use crate::output::{DocumentStyle, print_document, printable};
@@ -92,7 +92,7 @@ impl Search<'_> {
                 found.extend(orders.into_iter().filter(|it| self.wants(&it.id, &it.approved_by, it.needed)));
                 Ok(())
             })?;
-            end.warn_unless_snapshot();
+            end.whole("pending orders")?;
         } else {
             let one = self.account.map(|account| RecordName::Account(account).address().into());
             self.scan(one.unwrap_or_else(|| RecordGroup::Accounts.prefix()), &mut found)?;
@@ -110,7 +110,7 @@ impl Search<'_> {
     /// Reads the payers' records themselves. No route lists the pools' payouts, and released nodes list nothing.
     fn scan(&self, prefix: AddressPrefix, found: &mut Vec<PendingOrder>) -> Result<()> {
         let collect = |records: &[DecRecord]| records.iter().try_for_each(|it| self.collect(it, found));
-        self.node.scan(prefix, &Window::whole(self.outliving), collect).map(|end| end.warn_unless_snapshot())
+        self.node.scan(prefix, &Window::whole(self.outliving), collect)?.whole("records")
     }
 
     fn collect(&self, record: &DecRecord, found: &mut Vec<PendingOrder>) -> Result<()> {
@@ -177,7 +177,10 @@ fn document(node: Lookup<'_>, pending: &PendingOrder) -> Result<Value> {
     };
     let transfer = pending.order.as_ref().filter(|order| order.verb == "token_transfer");
     if let Some(price) = transfer.and_then(|order| order.price.as_ref()) {
-        tell(printable(&format!("warning: {} of {}: {}", pending.id, pending.account, unpaid_price(price))));
+        warn(
+            NoDoubt::Certain,
+            printable(&format!("{} of {}: {}", pending.id, pending.account, unpaid_price(price))),
+        );
     }
     let mut document = json!({
         "approved_by": pending.approved_by,

@@ -19,7 +19,7 @@ use super::outcome::SignedCommand;
 use super::payers::{EXAMINED, KnownId, Stage};
 use super::standing::{command_line, payer_flag};
 use super::wallet::{AsKey, Wallet};
-use crate::ask::{is_strict, tell};
+use crate::ask::{NoDoubt, is_strict, tell, warn};
 use crate::connection::pages::Window;
 use crate::outcome::{self, RefusalCode};
 use crate::output::shell_word;
@@ -54,7 +54,11 @@ impl Approve {
         let named = by.or(self.payout.then_some(Payer::Pools));
         let found = match named {
             Some(payer) => Vec::from_iter(KnownId::find(node, &coin, payer, tid)?),
-            None => KnownId::search(node, &coin, &[signer], tid, &Window::default())?.0,
+            None => {
+                let (found, end) = KnownId::search(node, &coin, &[signer], tid, &Window::default())?;
+                end.whole("accounts")?;
+                found
+            }
         };
         let meant = |payer, executed: &Instruction| match self.transaction {
             Some(checked) => order_in(node, checked, (payer, tid), named.is_some()),
@@ -242,7 +246,7 @@ fn pin(node: Lookup<'_>, coin: &Coin, instruction: &mut Instruction) -> Result<O
 fn check_payee(node: Lookup<'_>, payee: AccountId) -> Result<()> {
     node.check_owned(payee)?;
     if !node.has_account(payee)? {
-        tell(format_args!("warning: the payee {payee} has no account yet"));
+        warn(NoDoubt::Certain, format_args!("the payee {payee} has no account yet"));
     }
     Ok(())
 }

@@ -7,6 +7,7 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, bail, ensure};
 use clap::Args;
 use dgt_client::api::{self as shape, KeyKind};
+use ledger_types::acting::role_key;
 use ledger_types::transfer::SIDE_NAMESPACE_BYTES;
 use ledger_types::user::Group;
 use ledger_types::{Protocol, PublicKey};
@@ -14,20 +15,16 @@ use txfamilies::dec::{AccountId, ClaimPayload, ClaimVerb, PendingClaim, SideReco
 
 use super::conclusion::Conclusion;
 use super::lookup::Lookup;
-use crate::ask::{confirm_routine, tell};
-use crate::connection::pages::{Window, read_list, read_values};
+use crate::ask::{NoDoubt, confirm_routine, tell, warn};
+use crate::connection::pages::{Window, read_values};
 use crate::families::require_protocol;
 use crate::output::printable;
+use crate::parties::belongings;
 use crate::parties::names::{self, Names, with_names};
 use crate::parties::users;
 use crate::writing::signing::Signing;
 use crate::writing::{governance, submit};
 use dgt::clock::utc;
-
-/// How many claims a list of all accounts' approvals looks at.
-const SHOWN_CLAIMS: u64 = 100;
-/// Anybody can make offers to an account, so its list has no bound.
-const COUNTED_OFFERS: u64 = 10_000;
 
 #[derive(Debug, Args)]
 #[command(mut_arg("acting", |acting| acting.hide(true)))]
@@ -138,7 +135,10 @@ impl Claimable {
             // The ledger takes another order of the same owners for another claim.
             Some(claim) if are_same(&owners, &typed(&claim.owners)?) => owners = typed(&claim.owners)?,
             Some(_) if is_claimant => {
-                tell("warning: this replaces the pending claim, whose votes and waiting time are lost");
+                warn(
+                    NoDoubt::Asked,
+                    "this replaces the pending claim, whose votes and waiting time are lost",
+                );
             }
             Some(claim) => bail!(
                 "nothing was sent: the pending claim is for other owners, {}. To vote for those, run:\n  {}",
@@ -166,8 +166,9 @@ impl Claimable {
             warn_of_plain_keys(node, &owners)?;
         }
         if !is_claimant {
-            tell(
-                "warning: the new owners get its coins and tokens, without the consent of the present ones. Confirm \
+            warn(
+                NoDoubt::Asked,
+                "the new owners get its coins and tokens, without the consent of the present ones. Confirm \
                  the claim with that member in person, or by a channel that you trust",
             );
         }
@@ -188,10 +189,10 @@ impl Claimable {
                 false => "the claim has taken effect, and pending orders are dropped. The owners are now",
             };
             tell(format_args!("{state} {}", with_names(node.0, &words(&after.owners))));
-            if after.owners != before.owners
-                && let Err(error) = self.warn_of_offers(node)
-            {
-                tell(format_args!("warning: cannot tell whether the account has open offers: {error:#}"));
+            // What the earlier owners have offered can still be accepted, even with tokens that the account gets later.
+            if after.owners != before.owners {
+                let key = self.role.as_ref().map_or(self.member, |role| role_key(&self.member, role));
+                belongings::warn_of_open(node.0, key, &self.account().to_string());
             }
             return Ok(());
         };
@@ -210,24 +211,6 @@ impl Claimable {
             ));
         }
         Ok(writeln!(out, "{} of {} have voted for the claim", claim.votes.len(), claim.needed)?)
-    }
-
-    /// What the earlier owners have offered can still be accepted, even with tokens that the account gets later.
-    fn warn_of_offers(&self, node: Lookup<'_>) -> Result<()> {
-        let (account, mut count) = (self.account().to_string(), 0);
-        let take = |offers: Vec<shape::Offer>| {
-            count += offers.iter().filter(|offer| offer.seller == account).count();
-            Ok(())
-        };
-        read_list(node.0, "/dec/offers", &[("account", &account)], &Window::first(COUNTED_OFFERS), take)?;
-        if count > 0 {
-            tell(format_args!(
-                "warning: buyers can still accept what the earlier owners have offered. Open offers: {count}. \
-                 `dgt dec cancel ID --by {account}` closes one of those in:\n  dgt dec trade list {account}{}",
-                node.0.flag()
-            ));
-        }
-        Ok(())
     }
 
     /// The line that votes for these owners. It has the member's id, because names can change, and no node, because each member has its own.
@@ -264,14 +247,14 @@ pub(super) fn warn_of(node: Lookup<'_>, account: AccountId) -> Result<()> {
     let Some(claim) = node.0.ask(|node| node.account(&account))?.claim else { return Ok(()) };
     let alone = claim.alone_from_ms.map(|from_ms| format!(", or needs no other from {}", utc(from_ms.0)));
     let warning = format!(
-        "warning: the member of {account} claims that account, for the new owners {}. The claim has {} of {} votes{}. \
+        "the member of {account} claims that account, for the new owners {}. The claim has {} of {} votes{}. \
          If it is not in order, tell the other members now",
         words(&claim.owners),
         claim.votes.len(),
         claim.needed,
         alone.unwrap_or_default()
     );
-    tell(with_names(node.0, &warning));
+    warn(NoDoubt::Certain, with_names(node.0, &warning));
     Ok(())
 }
 
@@ -280,17 +263,15 @@ pub(super) fn claimed_accounts(node: Lookup<'_>) -> Result<Vec<AccountId>> {
     // The addresses of all claims have the same namespace and kind.
     let prefix = PendingClaim::address(AccountId::of_text("")).prefix(SIDE_NAMESPACE_BYTES.len() + 1);
     let mut accounts = Vec::new();
-    read_values(node.0, &prefix.to_string(), &Window::first(SHOWN_CLAIMS), |values| {
+    read_values(node.0, &prefix.to_string(), &Window::default(), |values| {
         for value in values {
             if let SideRecord::Claim(claim) = SideRecord::decode(&value.data.0)? {
                 accounts.push(claim.account);
             }
         }
         Ok(())
-    })?;
-    if accounts.len() as u64 >= SHOWN_CLAIMS {
-        tell(format_args!("note: only {SHOWN_CLAIMS} claims were looked at; --by names an account"));
-    }
+    })?
+    .whole("claims")?;
     Ok(accounts)
 }
 
@@ -306,11 +287,14 @@ pub(super) fn warn_of_plain_keys(node: Lookup<'_>, owners: &Signers) -> Result<b
     let plain = Vec::from_iter(owners.members.iter().filter(|it| !is_lasting(it)).map(AccountId::to_string));
     if !plain.is_empty() {
         let names = Names::of(node.0, &plain);
-        tell(format_args!(
-            "warning: these owners are plain keys: {}. If such a key is lost, or its holder leaves, the company may \
-             need the other members' votes to regain its account. Name roles instead, as in member:NAME:ROLE",
-            Vec::from_iter(plain.iter().map(|owner| names.beside(owner))).join(", ")
-        ));
+        warn(
+            NoDoubt::Asked,
+            format_args!(
+                "these owners are plain keys: {}. If such a key is lost, or its holder leaves, the company may \
+                 need the other members' votes to regain its account. Name roles instead, as in member:NAME:ROLE",
+                Vec::from_iter(plain.iter().map(|owner| names.beside(owner))).join(", ")
+            ),
+        );
     }
     Ok(!plain.is_empty())
 }

@@ -15,13 +15,14 @@ use ledger_types::proto::client as proto;
 use prost::Message as _;
 use serde::de::IgnoredAny;
 use txfamilies::BatchSigner as _;
-use txfamilies::dec::{Decimal, Offer, Order, Reuse};
+use txfamilies::dec::{Offer, Order, Reuse};
 
 use super::cautions::check_exchange;
 use super::lookup::{Lookup, unless_pruned};
 use super::token::Lot;
 use super::wallet::{AsOwner, Wallet};
 use crate::connection::client::Connection;
+use crate::families::TypedAmount;
 use crate::writing::in_flight::{self, Enforced};
 use crate::writing::signing::Signing;
 use dgt::clock::utc;
@@ -40,7 +41,7 @@ pub(crate) enum Exchange {
         to: String,
         /// The price of the whole lot, in coins.
         #[arg(long, value_name = "AMOUNT")]
-        price: Decimal,
+        price: TypedAmount,
         #[command(flatten)]
         owner: AsOwner,
     },
@@ -82,20 +83,20 @@ pub(crate) struct Deal {
     lot: Lot,
     /// The agreed price of the whole lot. An offer with a different token, quantity or price is refused.
     #[arg(long, value_name = "AMOUNT")]
-    price: Decimal,
+    price: TypedAmount,
 }
 
 impl Deal {
-    fn check(&self, offer: &Offer) -> Result<()> {
+    fn check(&self, node: Lookup<'_>, offer: &Offer) -> Result<()> {
         let token = &self.lot.token;
-        let quantity = self.lot.quantity()?;
+        let (quantity, price) = (self.lot.quantity(node)?, self.price.coins(node.0)?);
         ensure!(
             offer.token == *token && offer.quantity == quantity,
             "the offer is for {} of {}, not {quantity} of {token}",
             offer.quantity,
             offer.token
         );
-        ensure!(offer.price == self.price, "the offer's price is {}, not {}", offer.price, self.price);
+        ensure!(offer.price == price, "the offer's price is {}, not {price}", offer.price);
         Ok(())
     }
 }
@@ -109,9 +110,10 @@ impl Exchange {
                     wallet.reuse == Reuse::AfterAWeek,
                     "an exchange takes no --once; its offer settles at most once"
                 );
+                let price = price.coins(wallet.node.0)?;
                 price.positive_units(wallet.node.coin()?.charter.decimals).context("--price")?;
                 let to = wallet.node.party(&to)?;
-                let quantity = lot.quantity()?;
+                let quantity = lot.quantity(wallet.node)?;
                 check_exchange(wallet.node, [wallet.account(), to])?;
                 let order = Order::TokenTransfer { token: lot.token, to, quantity, price: Some(price) };
                 let transfer = wallet.sign(&wallet.ticket(order)?, dgt_client::new_nonce()?)?;
@@ -135,7 +137,7 @@ fn accept(out: &mut dyn Write, wallet: &Wallet<'_>, file: &Path, deal: &Deal) ->
     let [transfer] = read(file, "offer")?;
     let offer = checked(wallet.node, &transfer)?;
     ensure!(offer.buyer == wallet.account(), "the offer is for another account, {}", offer.buyer);
-    deal.check(&offer)?;
+    deal.check(wallet.node, &offer)?;
     check_exchange(wallet.node, [offer.seller, offer.buyer])?;
     eprintln!("{}", terms(wallet.node, &offer)?);
     eprintln!(
@@ -151,7 +153,7 @@ fn settle(out: &mut dyn Write, wallet: &Wallet<'_>, file: &Path, deal: &Deal) ->
     let [transfer, payment] = read(file, "accept")?;
     let offer = checked(wallet.node, &transfer)?;
     ensure!(offer.transfer.signer == wallet.key.public_key(), "the offer was signed with another key");
-    deal.check(&offer)?;
+    deal.check(wallet.node, &offer)?;
     check_exchange(wallet.node, [offer.seller, offer.buyer])?;
     let paid = offer.check_payment(&Transaction::from_proto(payment.clone())?);
     paid.map_err(|problem| anyhow!("the payment is refused: {problem}"))?;

@@ -14,7 +14,7 @@ use txfamilies::dec::{
     Transfer, Violation,
 };
 
-use crate::ask::{confirm, tell};
+use crate::ask::{NoDoubt, confirm, tell, warn};
 use crate::connection::client::Connection;
 use crate::connection::pages::{End, Window, read_values};
 use crate::output::readable::events_of;
@@ -147,10 +147,13 @@ impl Lookup<'_> {
         if let Some(name) = self.contract(name)? {
             let defined = ContractSetting::find(&name, |address| self.0.state(address))?;
             if !defined.is_some_and(|it| it.calls.contains(&Callee::Dec)) {
-                tell(format_args!(
-                    "warning: the contract {name} cannot use what it is given until the members deploy it with \
-                     --calls dec"
-                ));
+                warn(
+                    NoDoubt::Asked,
+                    format_args!(
+                        "the contract {name} cannot use what it is given until the members deploy it with \
+                         --calls dec"
+                    ),
+                );
                 confirm("Go on anyway?")?;
             }
             return Ok(AccountId::of_key(&contract::signer(&name)));
@@ -161,7 +164,10 @@ impl Lookup<'_> {
         let kind =
             name.split_once(':').map(|(kind, _)| kind).filter(|kind| ["contract", "member"].contains(kind));
         if let Some(kind) = kind {
-            tell(format_args!("warning: {name:?} is no {kind}, but an alias, which anyone can register"));
+            warn(
+                NoDoubt::Asked,
+                format_args!("{name:?} is no {kind}, but an alias, which anyone can register"),
+            );
             confirm("Go on anyway?")?;
         }
         let bare_key = name.to_ascii_lowercase().parse::<PublicKey>().ok();
@@ -176,10 +182,13 @@ impl Lookup<'_> {
         if let Some(key) = bare_key {
             account_of(&key)?;
             if !self.has_account(id)? {
-                tell(format_args!(
-                    "warning: the key {key} has no account yet; it would be {id}. A key has no checksum: if it is \
-                     mistyped, nobody owns that account"
-                ));
+                warn(
+                    NoDoubt::Asked,
+                    format_args!(
+                        "the key {key} has no account yet; it would be {id}. A key has no checksum: if it is \
+                         mistyped, nobody owns that account"
+                    ),
+                );
                 confirm("Is the key right?")?;
             }
         }
@@ -189,11 +198,14 @@ impl Lookup<'_> {
     fn check_not_removed(self, key: Option<PublicKey>) -> Result<()> {
         let record = key.map(|key| users::record(self.0, &key)).transpose()?.flatten();
         if let Some(removed) = record.filter(|it| it.removed) {
-            tell(format_args!(
-                "warning: this is the key of {}, whom its member has removed. In a closed network it cannot use what \
-                 it is given",
-                removed.label
-            ));
+            warn(
+                NoDoubt::Asked,
+                format_args!(
+                    "this is the key of {}, whom its member has removed. In a closed network it cannot use what \
+                     it is given",
+                    removed.label
+                ),
+            );
             confirm("Go on anyway?")?;
         }
         Ok(())

@@ -10,7 +10,7 @@ use super::lookup::Lookup;
 use super::outcome::{Hidden, Request, SignedCommand};
 use super::standing;
 use crate::ask::doubt;
-use crate::connection::pages::Window;
+use crate::connection::pages::{End, Window};
 
 /// How many payers with the same id are examined. Anyone can open accounts that name a key as an owner.
 pub(super) const EXAMINED: usize = 10;
@@ -81,22 +81,21 @@ impl KnownId {
         }
     }
 
-    /// Looks for the id among the pools, the consortium's account and the accounts in `window`. Also returns the number
-    /// of these accounts. An id that has only a record is found where one of `acting` is a signer.
+    /// Looks for the id among the pools, the consortium's account and the accounts in `window`. Also returns how that
+    /// list has ended. An id that has only a record is found where one of `acting` is a signer.
     pub(super) fn search(
         node: Lookup<'_>,
         coin: &Coin,
         acting: &[AccountId],
         tid: &Label,
         window: &Window,
-    ) -> Result<(Vec<Self>, u64)> {
+    ) -> Result<(Vec<Self>, End)> {
         let consortium = Payer::Account(coin.charter.consortium);
         let mut found = Vec::from_iter(Self::find(node, coin, Payer::Pools, tid)?);
         found.extend(Self::find(node, coin, consortium, tid)?);
-        let (mut accounts, now_ms) = (0, node.0.now_ms()?);
+        let now_ms = node.0.now_ms()?;
         let mut to_ask = Vec::new();
-        node.scan(RecordGroup::Accounts.prefix(), window, |records| {
-            accounts += records.len() as u64;
+        let end = node.scan(RecordGroup::Accounts.prefix(), window, |records| {
             for record in records {
                 let Some((payer, signers, _)) = approvals_in(record, coin) else { continue };
                 match Self::within(record, coin, tid, now_ms) {
@@ -121,7 +120,7 @@ impl KnownId {
                 found.extend(Self::unlisted(node, payer, tid, now_ms)?);
             }
         }
-        Ok((found, accounts))
+        Ok((found, end))
     }
 
     pub(super) fn has_signer(&self, signer: AccountId) -> bool {

@@ -4,11 +4,12 @@ use std::io::Write;
 
 use anyhow::{Result, anyhow, bail};
 use clap::{Args, Subcommand};
-use txfamilies::dec::{Command, Decimal, Hold, Instruction, Label, Order, RecordName, Settlement};
+use txfamilies::dec::{Command, Hold, Instruction, Label, Order, RecordName, Settlement};
 
 use super::deadline::Deadline;
 use super::delivery::Delivery;
 use super::wallet::{AsKey, AsOwner, Wallet, check_spelling};
+use crate::families::TypedAmount;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Payments {
@@ -17,7 +18,7 @@ pub(crate) enum Payments {
         /// The recipient's account.
         to: String,
         /// The amount, such as 10.25.
-        amount: Decimal,
+        amount: TypedAmount,
         #[command(flatten)]
         owner: AsOwner,
     },
@@ -28,9 +29,9 @@ pub(crate) enum Payments {
         /// The account that receives the coins if the hold is released.
         payee: String,
         /// The amount.
-        amount: Decimal,
-        /// The time after which the payer may take the coins back, such as 2030-01-31T12:00:00Z. If the payer's account
-        /// has a single owner, you can also give a duration such as 14d.
+        amount: TypedAmount,
+        /// When the payer may take the coins back: a day such as 2030-01-31 (its end, in UTC), or a time such as
+        /// 2030-01-31T12:00+01:00. If the payer's account has a single owner, you can also give a duration such as 14d.
         #[arg(long, value_name = "TIME", value_parser = Deadline::parse)]
         until: Deadline,
         /// An account that can release or refund the hold. From protocol 5 on, it may be the payee.
@@ -67,7 +68,7 @@ pub(crate) enum Payments {
         /// The recipient's account.
         to: String,
         /// The amount.
-        amount: Decimal,
+        amount: TypedAmount,
         #[command(flatten)]
         key: AsKey,
     },
@@ -89,7 +90,8 @@ impl Payments {
         match self {
             Self::Send { to, amount, owner } => {
                 let wallet = owner.wallet()?;
-                wallet.send(out, Order::Pay { to: wallet.node.party(&to)?, amount, purchase: None })
+                let (to, amount) = (wallet.node.party(&to)?, amount.coins(wallet.node.0)?);
+                wallet.send(out, Order::Pay { to, amount, purchase: None })
             }
             Self::Hold { name, payee, amount, until, arbiter, call, owner } => {
                 let mut wallet = owner.wallet()?;
@@ -100,7 +102,7 @@ impl Payments {
                 }
                 let payee = wallet.node.party(&payee)?;
                 let arbiter = wallet.node.optional_party(arbiter.as_deref())?;
-                let until_ms = wallet.end_ms(until)?;
+                let (amount, until_ms) = (amount.coins(wallet.node.0)?, wallet.end_ms(until)?);
                 wallet.send(out, Order::Hold { name, payee, amount, until_ms, arbiter })
             }
             Self::Release(settle) => settle.run(out, Settlement::Release),
@@ -112,7 +114,8 @@ impl Payments {
             }
             Self::Faucet { to, amount, key } => {
                 let wallet = key.wallet()?;
-                wallet.send(out, Command::Faucet { to: wallet.node.party(&to)?, amount })
+                let (to, amount) = (wallet.node.party(&to)?, amount.coins(wallet.node.0)?);
+                wallet.send(out, Command::Faucet { to, amount })
             }
         }
     }

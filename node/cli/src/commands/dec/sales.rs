@@ -4,12 +4,11 @@ use std::io::Write;
 
 use anyhow::{Context as _, Result, bail};
 use clap::Args;
-use txfamilies::dec::{
-    AccountId, Command, Decimal, Invoice, Label, Listing, Order, Purchase, RecordName, Target,
-};
+use txfamilies::dec::{AccountId, Command, Invoice, Label, Listing, Order, Purchase, RecordName, Target};
 
 use super::deadline::Deadline;
 use super::wallet::{AsKey, AsSigner, Wallet};
+use crate::families::TypedAmount;
 
 #[derive(Debug, Args)]
 pub(crate) struct Sell {
@@ -17,14 +16,15 @@ pub(crate) struct Sell {
     target: Label,
     /// The price.
     #[arg(required_unless_present = "withdraw")]
-    price: Option<Decimal>,
+    price: Option<TypedAmount>,
     /// An invoice number, which the buyer must provide.
     #[arg(long, value_name = "NUMBER")]
     invoice: Option<Label>,
     /// Sell only to this account.
     #[arg(long, value_name = "ACCOUNT")]
     customer: Option<String>,
-    /// When the offer ends: a time such as 2030-01-31T12:00:00Z, or a duration such as 14d.
+    /// When the offer ends: a day such as 2030-01-31 (its end, in UTC), a time such as 2030-01-31T12:00+01:00, or a
+    /// duration such as 14d.
     #[arg(long, value_name = "TIME", value_parser = Deadline::parse)]
     until: Option<Deadline>,
     /// End the offer now.
@@ -39,7 +39,7 @@ pub(crate) struct Buy {
     /// The id that `sell` printed.
     target: AccountId,
     /// The price. The purchase fails if the seller's price is different.
-    price: Decimal,
+    price: TypedAmount,
     /// The invoice number, if the seller set one.
     #[arg(long, value_name = "NUMBER")]
     invoice: Option<Label>,
@@ -55,7 +55,8 @@ impl Sell {
         let id = if is_id { name.as_str().parse()? } else { AccountId::of_target(&wallet.key.seen, &name) };
         let customer = wallet.node.optional_party(self.customer.as_deref())?;
         let until_ms = self.until.map(|until| until.time_ms(wallet.node)).transpose()?;
-        let invoice = self.price.map(|price| Invoice { price, number: self.invoice, customer, until_ms });
+        let price = self.price.map(|price| price.coins(wallet.node.0)).transpose()?;
+        let invoice = price.map(|price| Invoice { price, number: self.invoice, customer, until_ms });
         let command = match (wallet.node.record::<Target>(&RecordName::Target(id))?, invoice) {
             (Some(_), Some(invoice)) => Command::Invoice { target: id, invoice },
             (Some(target), None) => {
@@ -79,8 +80,9 @@ impl Buy {
         let target = wallet.node.record::<Target>(&RecordName::Target(self.target))?;
         let target = target.with_context(|| format!("there is no target {}", self.target))?;
         let purchase = Some(Purchase { target: target.id, number: self.invoice });
+        let amount = self.price.coins(wallet.node.0)?;
         // Only a key's own account can buy, so no other can be meant.
         Wallet { by: Some(wallet.account()), ..wallet }
-            .send(out, Order::Pay { to: target.owner, amount: self.price, purchase })
+            .send(out, Order::Pay { to: target.owner, amount, purchase })
     }
 }

@@ -7,13 +7,14 @@ use clap::{Args, Subcommand};
 use dgt_client::api::TokenHolder;
 use serde_json::{Value, json};
 use txfamilies::dec::{
-    DecRecord, Decimal, Holding, Label, Order, Quantity, RecordGroup, RecordKind as _, TokenId, TokenKind,
+    DecRecord, Holding, Label, Order, Quantity, RecordGroup, RecordKind as _, TokenId, TokenKind,
 };
 
 use super::lookup::Lookup;
 use super::reports::{Listing, Source};
 use super::wallet::AsOwner;
 use crate::connection::client::Connection;
+use crate::families::TypedAmount;
 use crate::output::{Cell, Column, DocumentStyle, Format, List, Row, print_document};
 
 const TOKENS: &[Column] = &[
@@ -47,7 +48,7 @@ pub(crate) enum Tokens {
         decimals: u8,
         /// The maximum supply.
         #[arg(long, value_name = "AMOUNT")]
-        cap: Option<Decimal>,
+        cap: Option<TypedAmount>,
         #[command(flatten)]
         owner: AsOwner,
     },
@@ -117,18 +118,19 @@ pub(crate) struct Lot {
     pub(super) token: TokenId,
     /// The amount, for a fungible token.
     #[arg(required_unless_present = "item")]
-    amount: Option<Decimal>,
+    amount: Option<TypedAmount>,
     /// The item's name, for a unique token.
     #[arg(long, conflicts_with = "amount", value_name = "NAME")]
     item: Option<Label>,
 }
 
 impl Lot {
-    pub(super) fn quantity(&self) -> Result<Quantity> {
+    pub(super) fn quantity(&self, node: Lookup<'_>) -> Result<Quantity> {
+        let amount = self.amount.map(|amount| amount.tokens(node.0, &self.token)).transpose()?;
         self.item
             .clone()
             .map(Quantity::Item)
-            .or(self.amount.map(Quantity::Amount))
+            .or(amount.map(Quantity::Amount))
             .context("pass an amount or --item")
     }
 }
@@ -138,21 +140,26 @@ impl Tokens {
         match self {
             Self::Define { token, unique, decimals, cap, owner } => {
                 let kind = if unique { TokenKind::Unique } else { TokenKind::Fungible { decimals } };
+                let cap = cap.map(|cap| cap.with_decimals(decimals)).transpose()?;
                 owner.wallet()?.send(out, Order::TokenDefine { token, kind, cap })
             }
             Self::Mint { lot, to, owner } => {
                 let wallet = owner.wallet()?;
                 let to = to.map_or_else(|| Ok(wallet.account()), |to| wallet.node.party(&to))?;
-                wallet.send(out, Order::TokenMint { quantity: lot.quantity()?, token: lot.token, to })
+                wallet.send(
+                    out,
+                    Order::TokenMint { quantity: lot.quantity(wallet.node)?, token: lot.token, to },
+                )
             }
             Self::Transfer { lot, to, owner } => {
                 let wallet = owner.wallet()?;
                 let to = wallet.node.party(&to)?;
-                let quantity = lot.quantity()?;
+                let quantity = lot.quantity(wallet.node)?;
                 wallet.send(out, Order::TokenTransfer { token: lot.token, to, quantity, price: None })
             }
             Self::Burn { lot, owner } => {
-                owner.wallet()?.send(out, Order::TokenBurn { quantity: lot.quantity()?, token: lot.token })
+                let wallet = owner.wallet()?;
+                wallet.send(out, Order::TokenBurn { quantity: lot.quantity(wallet.node)?, token: lot.token })
             }
             Self::Show { token, block, connection, style } => {
                 show(out, Lookup(&block.pin(&connection)?), &token, style)

@@ -6,7 +6,7 @@ use anyhow::{Result, bail, ensure};
 use clap::{Args, Subcommand};
 use dgt_client::api::Offer;
 use ledger_types::Protocol;
-use txfamilies::dec::{AccountId, Decimal, Instruction, Label, Reuse, Trade, TradeTerms, TransferStatus};
+use txfamilies::dec::{AccountId, Instruction, Label, Reuse, Trade, TradeTerms, TransferStatus};
 
 use super::deadline::Deadline;
 use super::lookup::Lookup;
@@ -14,7 +14,7 @@ use super::reports::{Listing, Source, chosen_text};
 use super::token::Lot;
 use super::wallet::{AsOwner, Wallet};
 use crate::connection::client::Connection;
-use crate::families::require_protocol;
+use crate::families::{TypedAmount, require_protocol};
 use crate::output::{Cell, Column, Format, Row};
 use dgt::clock::utc;
 
@@ -47,8 +47,8 @@ pub(crate) enum Trades {
         /// The buyer.
         #[arg(long, value_name = "ACCOUNT")]
         to: String,
-        /// When the offer ends: a time such as 2030-01-31T12:00:00Z, or a duration such as 1d. Leave time for the
-        /// approvals of both sides.
+        /// When the offer ends: a day such as 2030-01-31 (its end, in UTC), a time such as 2030-01-31T12:00+01:00, or
+        /// a duration such as 1d. Leave time for the approvals of both sides.
         #[arg(long, value_name = "TIME", value_parser = Deadline::parse)]
         until: Deadline,
         #[command(flatten)]
@@ -90,12 +90,16 @@ pub(crate) struct Terms {
     lot: Lot,
     /// The price of the whole lot, in coins.
     #[arg(long, value_name = "AMOUNT")]
-    price: Decimal,
+    price: TypedAmount,
 }
 
 impl Terms {
-    fn typed(self) -> Result<TradeTerms> {
-        Ok(TradeTerms { quantity: self.lot.quantity()?, token: self.lot.token, price: self.price })
+    fn typed(self, node: Lookup<'_>) -> Result<TradeTerms> {
+        Ok(TradeTerms {
+            quantity: self.lot.quantity(node)?,
+            token: self.lot.token,
+            price: self.price.coins(node.0)?,
+        })
     }
 }
 
@@ -104,7 +108,7 @@ impl Trades {
         match self {
             Self::Offer { terms, to, until, owner } => {
                 let mut wallet = trading(&owner)?;
-                let (buyer, terms) = (wallet.node.party(&to)?, terms.typed()?);
+                let (buyer, terms) = (wallet.node.party(&to)?, terms.typed(wallet.node)?);
                 let own = Instruction::from(Trade::Offer { buyer, terms, until_ms: wallet.end_ms(until)? });
                 // Approvals must be for the same end, but a duration gives a co-signer a later one than the first signer.
                 let pending = wallet.pending_like(own.clone())?.and_then(|pending| pending.instruction);
@@ -115,7 +119,7 @@ impl Trades {
                 let seller = wallet.node.account(&seller)?;
                 check_buyer(&wallet, seller, &offer)?;
                 wallet.tid.get_or_insert_with(|| offer.clone());
-                let terms = terms.typed()?;
+                let terms = terms.typed(wallet.node)?;
                 if let Some(expected) = wallet.node.optional_account(issuer.as_deref())? {
                     let issuer = wallet.node.token(&terms.token)?.issuer;
                     ensure!(

@@ -24,7 +24,7 @@ use super::lookup::Lookup;
 use super::outcome::{SignedCommand, has_price, is_payment};
 use super::payers::has_records;
 use super::standing::{self, acceptance_line, command_line};
-use crate::ask::{confirm, tell};
+use crate::ask::{NoDoubt, confirm, warn};
 use crate::families::require_protocol;
 use crate::outcome::{self, Outcome};
 use crate::parties::acting::Signer;
@@ -462,7 +462,7 @@ fn can_spare_id(node: Lookup<'_>, payer: Payer) -> Result<bool> {
 /// Warns of an id that the libraries refuse. Scripts may already have such ids.
 pub(super) fn check_spelling(tid: &Label) -> Result<()> {
     if dgt_client::check_transfer_id(tid.as_str()).is_err() {
-        tell(format_args!("warning: the transfer id {tid} differs from others that look the same"));
+        warn(NoDoubt::Asked, format_args!("the transfer id {tid} differs from others that look the same"));
         confirm("Use it anyway?")?;
     }
     Ok(())

@@ -10,9 +10,9 @@ use ledger_types::proto::client as proto;
 use txfamilies::dec::{AccountId, Decimal, Label, Order, Payload, RecordName, Reuse};
 use txfamilies::{BatchSigner as _, UnsignedTransaction};
 
-use crate::ask::tell;
+use crate::ask::{NoDoubt, warn};
 use crate::connection::client::Connection;
-use crate::families::unsimulated_call;
+use crate::families::{TypedAmount, unsimulated_call};
 use crate::parties::acting::Signer;
 use crate::writing::call_approval::CallApproval;
 use crate::writing::governance::LIFETIME_MS;
@@ -24,7 +24,7 @@ pub(super) struct PaymentFlags {
     /// Pay the contract these coins, through a hold that it must take. If it rejects the call, nothing is paid. Give
     /// either --hold, or --by and --tid.
     #[arg(long, value_name = "AMOUNT", requires = "cover", conflicts_with = "dry_run")]
-    pay: Option<Decimal>,
+    pay: Option<TypedAmount>,
     /// The name of that hold, under which the contract looks for it. The signer must be able to spend alone.
     #[arg(long, value_name = "NAME", group = "cover", requires = "pay")]
     hold: Option<Label>,
@@ -37,8 +37,8 @@ pub(super) struct PaymentFlags {
     /// Use the transfer id for ever instead of for 7 days.
     #[arg(long, requires = "by", conflicts_with = "hold")]
     once: bool,
-    /// The end of that hold, as a time or a duration. The approvals must come before it, and afterwards the account can
-    /// take back coins that the contract has left [default: 7d].
+    /// The end of that hold, as a day, a time or a duration. The approvals must come before it, and afterwards the
+    /// account can take back coins that the contract has left [default: 7d].
     #[arg(long, value_name = "TIME", requires = "by", conflicts_with = "hold")]
     until: Option<String>,
 }
@@ -48,14 +48,17 @@ impl PaymentFlags {
         self.pay.is_some()
     }
 
-    pub(super) fn of_signer(&self) -> Option<Payment> {
-        Some(Payment { pay: self.pay?, hold: self.hold.clone()? })
+    pub(super) fn of_signer(&self, node: &Connection) -> Result<Option<Payment>> {
+        let (Some(pay), Some(hold)) = (self.pay, self.hold.clone()) else { return Ok(None) };
+        Ok(Some(Payment { pay: pay.coins(node)?, hold }))
     }
 
-    pub(super) fn of_owners(&self) -> Option<CallApproval<'_>> {
+    pub(super) fn of_owners(&self, node: &Connection) -> Result<Option<CallApproval<'_>>> {
+        let (Some(pay), Some(by), Some(tid)) = (self.pay, self.by.as_deref(), self.tid.as_ref()) else {
+            return Ok(None);
+        };
         let reuse = if self.once { Reuse::Never } else { Reuse::AfterAWeek };
-        let (amount, by, tid) = (self.pay?, self.by.as_deref()?, self.tid.as_ref()?);
-        Some(CallApproval { amount, by, tid, reuse, until: self.until.as_deref() })
+        Ok(Some(CallApproval { amount: pay.coins(node)?, by, tid, reuse, until: self.until.as_deref() }))
     }
 }
 
@@ -114,12 +117,15 @@ impl Payment {
 
     pub(super) fn warn_if_left(&self, connection: &Connection, key: &Signer, until_ms: u64) {
         let address = RecordName::Hold(AccountId::of_key(&key.seen), self.hold.clone()).address();
-        if connection.state(&address).is_ok_and(|hold| hold.is_some()) {
-            tell(format_args!(
-                "warning: the contract has not taken the hold {}, and still can. From {} on, `dgt dec refund` returns the coins",
-                self.hold,
-                utc(until_ms)
-            ));
-        }
+        let (hold, until) = (&self.hold, utc(until_ms));
+        let warning = match connection.state(&address) {
+            Ok(None) => return,
+            Ok(Some(_)) => format!(
+                "the contract has not taken the hold {hold}, and still can. From {until} on, `dgt dec refund` \
+                 returns the coins"
+            ),
+            Err(error) => format!("cannot tell whether the contract has taken the hold {hold}: {error:#}"),
+        };
+        warn(NoDoubt::TooLate, warning);
     }
 }
