@@ -14,12 +14,15 @@ use txfamilies::dec::{
 
 use super::{Standing, Wallet};
 use crate::error::Result;
-use crate::signer::{VALID_SECONDS, end_ms};
+use crate::signer::end_ms;
 
 /// How far a signer's clock may be ahead. The ledger allows no more.
 const CLOCK_SKEW_MS: u64 = 300_000;
+/// How far two ends may differ that were computed for the same order: by two signers' clocks, or by a clock and a block.
+const SLACK_MS: u64 = 2 * CLOCK_SKEW_MS;
 /// How many revisions of a hold's address are read. Only holds for the very same call share an address.
 const SEARCHED_REVISIONS: u64 = 1_000;
+const ASK_ANOTHER: &str = "retry at a node with a longer history, and do not pay under another id";
 
 /// A ticket, and the parts of its caller's request that the ticket does not contain.
 #[derive(Clone, Debug)]
@@ -29,11 +32,13 @@ pub struct Intent {
     pub lasts: Option<Duration>,
     /// The call in the batch of a hold that is not named after it.
     pub call: Option<ContractCall>,
+    /// Whether the caller has left that call's version open, so that a retry may fill in a newer one.
+    pub takes_any_version: bool,
 }
 
 impl From<Ticket> for Intent {
     fn from(ticket: Ticket) -> Self {
-        Self { ticket, lasts: None, call: None }
+        Self { ticket, lasts: None, call: None, takes_any_version: false }
     }
 }
 
@@ -68,14 +73,14 @@ impl Wallet {
         // The execution of an offer has the time of its acceptance.
         let Execution { instruction, time_ms, approved_by, .. } = transfer.offer.as_ref().unwrap_or(first);
         let until_ms = end_of(instruction);
-        let Some(lasts) = intent.lasts.filter(|_| until_ms != end_of(own)) else {
-            return Ok(until_ms == end_of(own));
-        };
-        // The first order was signed at most this long before or after its block.
-        let slack_ms =
-            intent.ticket.valid.max(VALID_SECONDS).saturating_mul(1_000).saturating_add(CLOCK_SKEW_MS);
+        let Some(lasts) = intent.lasts else { return Ok(until_ms == end_of(own)) };
         let meant_ms = end_ms(*time_ms, lasts);
-        if until_ms.abs_diff(meant_ms) <= slack_ms {
+        // An order that is valid for longer may have been signed that much before its block.
+        let early_ms = intent.ticket.valid.saturating_mul(1_000).saturating_add(CLOCK_SKEW_MS).max(SLACK_MS);
+        let is_same_duration =
+            (meant_ms.saturating_sub(early_ms)..=meant_ms.saturating_add(SLACK_MS)).contains(&until_ms);
+        // A program with a fixed date computes a shorter duration for each retry.
+        if is_same_duration || until_ms.abs_diff(end_of(own)) <= SLACK_MS {
             return Ok(true);
         }
         // An earlier end is right only if this caller may have joined another owner's order, perhaps days later.
@@ -95,19 +100,34 @@ impl Wallet {
             return Ok(Standing::Repeated(first));
         };
         let made_by = TransactionId(first.transaction);
+        if self.awaits_call(payer.into(), &first)? {
+            return Ok(Standing::HeldWithoutCall(first));
+        }
         let was_called = if is_hold_name(name) {
             let address = RecordName::Hold(payer, name.clone()).address();
-            if self.hold_at(&address)?.is_some_and(|hold| hold.made_by == first.transaction) {
-                return Ok(Standing::HeldWithoutCall(first));
-            }
             self.calls_after(made_by)?.iter().any(|call| call.is_for(order))
                 || self.settlement_of(&address, made_by)?.is_for(order)
         } else if let Some(call) = &intent.call {
-            self.calls_after(made_by)?.contains(call)
+            self.calls_after(made_by)?.iter().any(|made| {
+                (intent.takes_any_version || made.version == call.version)
+                    && (&made.contract, &made.payload) == (&call.contract, &call.payload)
+            })
         } else {
             true
         };
         Ok(if was_called { Standing::Repeated(first) } else { Standing::NotCalled(first) })
+    }
+
+    /// Whether an execution has made a hold that is named after a call, and the coins are still in it.
+    #[doc(hidden)]
+    pub fn awaits_call(&self, payer: Payer, execution: &Execution) -> Result<bool> {
+        match (payer, execution.instruction.order()) {
+            (Payer::Account(payer), Some(Order::Hold { name, .. })) if is_hold_name(name) => {
+                let hold = self.hold_at(&RecordName::Hold(payer, name.clone()).address())?;
+                Ok(hold.is_some_and(|hold| hold.made_by == execution.transaction))
+            }
+            _ => Ok(false),
+        }
     }
 
     pub(super) fn hold_at(&self, address: &Address) -> Result<Option<Hold>> {
@@ -122,7 +142,10 @@ impl Wallet {
         let found =
             client.find(&id.to_string())?.into_iter().find(|found| found.kind == MatchKind::Transaction);
         let block = found.and_then(|found| found.block_id).ok_or_else(|| {
-            client.unexpected("/find", "the node no longer has the block that shows the hold's call")
+            client.unexpected(
+                "/find",
+                &format!("the node has pruned the block that shows the hold's call; {ASK_ANOTHER}"),
+            )
         })?;
         let later = client.block(&block)?.batches.into_iter().flat_map(|batch| {
             batch
@@ -145,7 +168,8 @@ impl Wallet {
                 next = Some(writer);
             }
         }
-        Err(client.unexpected("/state", "the node's history does not show what has settled the hold"))
+        Err(client
+            .unexpected("/state", &format!("the node cannot show what has settled the hold; {ASK_ANOTHER}")))
     }
 }
 

@@ -112,6 +112,13 @@ impl Wallet {
             Standing::Executed(first) if self.is_asked_for(intent, transfer, &first)? => {
                 self.with_call(intent, transfer.payer, first)?
             }
+            Standing::Executed(first)
+                if ticket.instruction.is_cancel()
+                    && transfer.status() == TransferStatus::Done
+                    && self.awaits_call(transfer.payer, &first)? =>
+            {
+                Standing::HeldWithoutCall(first)
+            }
             Standing::Offered(opening)
                 if transfer.status() == TransferStatus::Offered
                     && self.is_asked_for(intent, transfer, &opening)? =>

@@ -139,7 +139,7 @@ impl Posting {
         // Any response will do. Without one, no batch must be announced or noted as unfinished.
         self.signing.connection.ask(|node| node.send(&Request::get("/healthz")))?;
         let intent = format!("bgt {} {payload:?}", key.seen);
-        let attempt = match &self.nonce {
+        let mut attempt = match &self.nonce {
             Some(nonce) => Attempt::with_token(&intent, nonce)?,
             None => Attempt::begin(&intent, dgt_client::new_nonce()?)?,
         };

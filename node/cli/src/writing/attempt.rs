@@ -103,6 +103,8 @@ pub(crate) struct Attempt {
     pub(crate) verb: &'static str,
     /// Where the batch of a payment with a transfer id is noted as well.
     pub(crate) orders: Option<OpenOrders>,
+    /// Whether the note stays after [`Run::Earlier`], until the caller has checked that run and calls [`Attempt::finish`].
+    pub(crate) is_finished_by_caller: bool,
     is_given: bool,
     /// The batches of unfinished runs.
     earlier: Vec<String>,
@@ -193,6 +195,7 @@ impl Attempt {
             must_be_equal: false,
             verb: "pay",
             orders: None,
+            is_finished_by_caller: false,
             is_given: false,
             open_until_ms: 0,
             reminder: Reminder(earlier.clone()),
@@ -212,7 +215,7 @@ impl Attempt {
     /// Like [`submit::post`], unless an earlier run's batch is committed or pending. `make` is not called if an earlier run
     /// has taken effect, since it may then fail. Also returns the id of the batch that it has reported.
     pub(crate) fn post(
-        mut self,
+        &mut self,
         out: &mut dyn Write,
         connection: &Connection,
         key: &SigningKey,
@@ -332,7 +335,10 @@ impl Attempt {
         {
             NotCommitted::reopen(error);
         }
-        if reported.as_ref().map_or_else(|error| self.is_ended_by(error), |is_known| *is_known) {
+        if reported
+            .as_ref()
+            .map_or_else(|error| self.is_ended_by(error), |is_known| *is_known && !self.is_finished_by_caller)
+        {
             self.finish();
         }
         if let Some(orders) = self.orders.as_ref().filter(|_| !matches!(reported, Ok(false))) {
@@ -381,7 +387,7 @@ impl Attempt {
         }
     }
 
-    fn finish(&self) {
+    pub(crate) fn finish(&self) {
         // If this fails, the next run says that the payment has been made.
         let _ = self.note.as_ref().map(|note| note.write(""));
     }
@@ -469,12 +475,13 @@ impl Note {
         File::open(&self.path)?.take(NOTE_BYTES).read_to_string(&mut text)?;
         let mut lines = text.lines();
         let Some(first) = lines.next() else { return Ok(None) };
-        if self.age() >= REMEMBERED {
-            return Err(io::Error::other("its note is more than 12 hours old"));
-        }
         let batches = Vec::from_iter(lines.filter(|id| id.parse::<BatchId>().is_ok()).map(str::to_owned));
         let token = Token::from_line(first).filter(|_| !batches.is_empty());
         let token = token.ok_or_else(|| io::Error::other("its note is damaged"))?;
+        if self.age() >= REMEMBERED {
+            let check = format!("dgt batch status {}", batches.join(","));
+            return Err(io::Error::other(format!("its note is more than 12 hours old; see `{check}`")));
+        }
         let open_until_ms = text.lines().find_map(|line| line.strip_prefix(OPEN_UNTIL)?.parse().ok());
         Ok(Some((token, batches, open_until_ms.unwrap_or(0))))
     }

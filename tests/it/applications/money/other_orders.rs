@@ -91,6 +91,7 @@ fn a_command_is_not_done_if_its_id_has_another_end_or_another_payers_hold() {
         (&hold("1d"), DONE),
         (&hold("2d"), ID_USED),
         (&hold("1h"), ID_USED),
+        (&hold("1h --valid 86400"), ID_USED),
         (&hold(&soon), ID_USED),
         (&offer(&late), DONE),
         (&offer(&soon), ID_USED),
@@ -129,6 +130,8 @@ fn a_hold_is_done_only_with_its_call() {
         (&typed("2"), ID_USED),
         (&format!("{} --url {without_blocks}", typed("1")), "1 unknown transfer_id_used"),
         (approved, "1 incomplete transfer_id_used"),
+        ("dgt dec approve A --key alice.priv", "1 incomplete"),
+        ("dgt dec cancel A --key alice.priv", "1 incomplete transfer_id_used"),
     ]);
     bank.0
         .user()

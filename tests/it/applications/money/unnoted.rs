@@ -2,7 +2,8 @@
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use tests::front::serve;
+use tests::front::{response, serve};
+use tests::released::PREVIOUS;
 use tests::user::{assert_says, assert_says_all, suggested};
 
 use crate::applications::money::bank::Bank;
@@ -18,8 +19,8 @@ impl Bank {
         let url = serve(move |request| {
             let is_cut_off =
                 has_posted.fetch_or(request.posts_batches(), Ordering::SeqCst) || request.posts_batches();
-            let response = request.pass_to(&node);
-            if is_cut_off { Vec::new() } else { response }
+            let passed = request.pass_to(&node);
+            if is_cut_off { Vec::new() } else { passed }
         });
         let error = self.fails(&format!("{line} --wait 1 --url {url}"));
         let batch = suggested(&error, "dgt batch status").split(' ').nth(3).unwrap();
@@ -75,9 +76,33 @@ fn a_note_is_not_taken_for_more_than_it_shows() {
     bank.expect_outcomes(&[(order, "0 awaiting_approval"), (&format!("{hold} 9d"), "1 incomplete")]);
 
     bank.loses_response(SEND);
+    let node = bank.0.client(0).url().to_owned();
+    let without_lookups = serve(move |request| {
+        if request.target().contains("/transfer?") {
+            response("400 Bad Request")
+        } else {
+            request.pass_to(&node)
+        }
+    });
+    bank.expect_outcomes(&[(&format!("{SEND} --url {without_lookups}"), "0 unknown")]);
     for change in ["touch -d '1 day ago' $note", "echo damaged > $note"] {
         bank.says(&format!("for note in .dgt/unfinished/*; do {change}; done"));
         bank.expect_outcomes(&[(&format!("{SEND} --strict"), "1 refused strict")]);
     }
+    assert_eq!(bank.balance("bob"), "10");
+}
+
+#[test]
+#[ignore = "needs the previous release"]
+fn the_notes_of_the_previous_release_are_honoured() {
+    let bank = Bank::new();
+    let released = |command: &str| command.replacen("dgt", &PREVIOUS.dgt().display().to_string(), 1);
+    let node = bank.0.client(0).url().to_owned();
+    let holding_back =
+        serve(move |request| if request.posts_batches() { Vec::new() } else { request.pass_to(&node) });
+    bank.loses_response(&released(SEND));
+    let other = |amount: &str| format!("dgt dec send bob.pub {amount} --tid T --key alice.priv");
+    bank.fails(&released(&format!("{} --wait 1 --url {holding_back}", other("1"))));
+    bank.expect_outcomes(&[(SEND, "0 already_done"), (&other("5000"), "1 unknown insufficient_funds")]);
     assert_eq!(bank.balance("bob"), "10");
 }

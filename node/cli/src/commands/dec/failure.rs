@@ -33,7 +33,10 @@ impl Wallet<'_> {
                 standing::conclude(self.node, &transfer, &standing, Some(&signed.ticket.instruction))
             }
             Ok(Some((Standing::Contested, _))) => self.unexecuted(signed, &error, Fate::Open, true),
-            found => self.unexecuted(signed, &error, NotCommitted::fate(&error), found.is_ok()),
+            Ok(_) => self.unexecuted(signed, &error, NotCommitted::fate(&error), true),
+            Err(cause) => self
+                .unexecuted(signed, &error, NotCommitted::fate(&error), false)
+                .and(format!("the lookup of the transfer id has failed: {cause:#}")),
         };
         if NotCommitted::rejection(&error) == Some(RejectionCode::NotAuthorized) {
             conclusion.lines.insert(0, CHECK_KEY.to_owned());

@@ -96,7 +96,7 @@ pub(super) fn conclude(
 ) -> Conclusion {
     let Transfer { payer, tid, .. } = transfer;
     let is_cancel = sent.and_then(Instruction::command) == Some(&Command::Cancel);
-    let repeated = |first: &Execution| explain_execution(transfer, first, None);
+    let repeated = |first: &Execution| explain_execution(transfer, first, sent.filter(|_| is_cancel));
     let done_by = |first: &Execution, outcome, text: String| Conclusion {
         transaction: Some(TransactionId(first.transaction)),
         ..Conclusion::of(outcome).and(text)

@@ -263,7 +263,8 @@ impl<'a> Wallet<'a> {
     }
 
     pub(super) fn intent(&self, ticket: Ticket) -> Intent {
-        Intent { ticket, lasts: self.lasts, call: self.delivery.as_ref().and_then(Delivery::typed_call) }
+        let call = self.delivery.as_ref().and_then(Delivery::typed_call);
+        Intent { ticket, lasts: self.lasts, call, takes_any_version: true }
     }
 
     /// The same order, if it awaits approval. After a duration, its end may be earlier.
@@ -284,7 +285,7 @@ impl<'a> Wallet<'a> {
         &self,
         out: &mut dyn Write,
         mut transactions: Vec<proto::Transaction>,
-        attempt: Option<Attempt>,
+        mut attempt: Option<Attempt>,
     ) -> Result<Conclusion> {
         let commands = transactions.iter().map(SignedCommand::of).collect::<Result<Vec<_>>>()?;
         let requests = commands.iter().map(|command| command.request().asks(None));
@@ -297,8 +298,9 @@ impl<'a> Wallet<'a> {
             .map(|delivery| delivery.sign(&self.key, &self.of_library()?, &transactions[0]))
             .transpose()?;
         transactions.extend(call.clone().filter(|_| self.now));
-        let posted = match attempt {
+        let posted = match &mut attempt {
             Some(attempt) => {
+                attempt.is_finished_by_caller = true;
                 attempt.post(out, self.node.0, &self.key.key, || Ok(transactions), &what, self.wait)
             }
             None => {
@@ -322,6 +324,10 @@ impl<'a> Wallet<'a> {
                 .after_commit(out, &commands, &batch, call)
                 .unwrap_or_else(|error| Conclusion::unknown("whether more approvals are needed", &error)),
         };
+        // After an unknown outcome, the next run must still find the earlier one, or it would pay again.
+        if run == Run::Earlier && conclusion.outcome != Some(Outcome::Unknown) {
+            attempt.iter().for_each(Attempt::finish);
+        }
         conclusion.batch.get_or_insert(batch);
         Ok(conclusion)
     }
@@ -438,13 +444,24 @@ impl<'a> Wallet<'a> {
         outcome::add("transfer_id", tid.as_str());
         let transfer = self.node.transfer(payer, tid)?;
         let first = transfer.execution.as_ref().or(transfer.offer.as_ref());
-        let Some(meant) = first.and_then(|first| meant(&first.instruction)) else {
-            let standing = Standing::of(&transfer, Reuse::AfterAWeek, false);
-            return Ok(standing::conclude(self.node, &transfer, &standing, None));
+        let (library, sent) = (self.of_library()?, first.and_then(|first| meant(&first.instruction)));
+        let decide = || match (sent.clone(), Standing::of(&transfer, Reuse::AfterAWeek, false)) {
+            (Some(sent), _) => {
+                let ticket = Ticket { reuse: self.reuse, ..Ticket::new(sent, transfer.time_ms) };
+                library.standing(&transfer, &ticket.into(), None, &[])
+            }
+            (None, Standing::Executed(first)) if library.awaits_call(payer, &first)? => {
+                Ok(Standing::HeldWithoutCall(first))
+            }
+            (None, standing) => Ok(standing),
         };
-        let intent = Intent::from(Ticket { reuse: self.reuse, ..Ticket::new(meant, transfer.time_ms) });
-        let standing = self.of_library()?.standing(&transfer, &intent, None, &[])?;
-        Ok(standing::conclude(self.node, &transfer, &standing, Some(&intent.ticket.instruction)))
+        Ok(match decide() {
+            Ok(standing) => standing::conclude(self.node, &transfer, &standing, sent.as_ref()),
+            Err(error) => Conclusion {
+                transfer_status: Some(standing::status(&transfer)),
+                ..Conclusion::of(Outcome::Unknown).and(format!("the outcome is unknown: {error}"))
+            },
+        })
     }
 }
 
