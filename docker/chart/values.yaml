@@ -51,8 +51,9 @@ api:
   annotations: {}
   # The name of a Secret with tls.crt and tls.key. Empty for http.
   tlsSecret: ""
-  # Whether clients need a token. Requires tlsSecret.
-  login: false
+  # Whether clients need a token. Requires tlsSecret. If this is not set, a new node has no login, and one that has had
+  # a login does not start. Only `false` turns a login off.
+  login: null
   # Tokens from an identity provider. Requires login.
   jwt:
     issuer: ""

@@ -309,6 +309,14 @@ groups:
           summary: "{{ $labels.instance }} cannot use the files of its {{ $labels.port }} certificate"
           description: "The node serves the earlier certificate until it stops. The log and `dgt doctor` say why."
 
+      - alert: DgtJwtKeysReloadFailed
+        expr: dgt_jwt_keys_reload_failed == 1
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} cannot load the keys of its identity provider"
+          description: "The node keeps the earlier keys, even withdrawn ones, for api.jwt.keys_max_age_hours, and then refuses all JWTs. The log and `dgt doctor` name the cause."
+
       - alert: DgtServerErrors
         expr: sum by (instance, route) (rate(dgt_http_requests_total{code=~"5.."}[5m])) > 0.1
         for: 5m

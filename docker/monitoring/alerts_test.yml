@@ -237,6 +237,22 @@ tests:
               summary: "a cannot use the files of its api certificate"
               description: "The node serves the earlier certificate until it stops. The log and `dgt doctor` say why."
 
+  - name: One node cannot reach its identity provider, and another has failed for a few minutes
+    interval: 1m
+    input_series:
+      - series: dgt_jwt_keys_reload_failed{instance="a"}
+        values: "1x30"
+      - series: dgt_jwt_keys_reload_failed{instance="b"}
+        values: "0x25 1x4"
+    alert_rule_test:
+      - eval_time: 30m
+        alertname: DgtJwtKeysReloadFailed
+        exp_alerts:
+          - exp_labels: {severity: ticket, instance: a}
+            exp_annotations:
+              summary: "a cannot load the keys of its identity provider"
+              description: "The node keeps the earlier keys, even withdrawn ones, for api.jwt.keys_max_age_hours, and then refuses all JWTs. The log and `dgt doctor` name the cause."
+
   - name: A port is full of working connections, and another of idle ones
     interval: 1m
     input_series:

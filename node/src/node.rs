@@ -131,10 +131,7 @@ impl NodeBuilder {
         let home = Home::new(&home)?;
         let own = match settings {
             Some(settings) => settings,
-            None => {
-                let file = Some(home.settings_file()).filter(|file| file.exists());
-                resolve(file.as_deref(), [], changes)?.settings
-            }
+            None => resolve(home.existing_settings_file().as_deref(), [], changes)?.settings,
         };
         ensure!(
             own.follow.is_empty() || operator == Operator::Silent,

@@ -28,6 +28,7 @@ use crate::follower::Follower;
 use crate::home::Home;
 use crate::home::file_system::FileSystemKind;
 use crate::home::identity::{Beginning, Identity, Seat};
+use crate::home::last_settings::LastSettings;
 use crate::home::peers::{endpoint, with_file_addresses};
 use crate::home::ports_file::PortsFile;
 use crate::ledger_options;
@@ -121,6 +122,7 @@ impl OpenNode {
             tracing::warn!("{} belongs to another user: {}", path.display(), ownership.fix());
         }
         private::check_settings(&settings.own)?;
+        LastSettings::check_login(&home, &settings.own)?;
         // `Identity::read` writes nothing, so a refused start leaves no new files behind.
         let identity = Identity::read(&home, &settings.own, settings.network.as_deref(), settings.operator)?;
         home.create()?;
@@ -151,6 +153,7 @@ impl OpenNode {
         let component =
             settings.own.component.map(|address| listen("component.address", address)).transpose()?;
         identity.settle(&home)?;
+        LastSettings::record(&home, &settings.own)?;
         let clients = Clients::open(&home, &settings.own, listener.local_addr()?)?;
         let ports = Arc::new(tls.publish(&home, listener.local_addr()?, admin.local_addr()?));
         let beginning = identity.beginning();
@@ -255,6 +258,9 @@ impl OpenNode {
             move |reason| fault.set_fatal(reason)
         };
         self.tls.watch(&metrics, &self.ports, on_panic.clone())?;
+        if let Some(clients) = &self.clients {
+            clients.watch(&metrics, on_panic.clone())?;
+        }
         thread::spawn_task("obstacles", log_obstacles(status.clone()), on_panic.clone());
         let private_file = Arc::new(PrivateFile::in_folder(&self.home.data()));
         let own = (&self.home, &self.settings);

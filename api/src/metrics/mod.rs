@@ -50,6 +50,7 @@ pub struct Metrics {
     durations: Family<RouteLabels, Histogram, fn() -> Histogram>,
     pipeline: Arc<Pipeline>,
     last_backup: Gauge,
+    jwt_keys_reload_failed: Gauge,
     expiring_users: Arc<ExpiringUsers>,
     pub connections: ConnectionMetrics,
     pub tls: TlsMetrics,
@@ -83,6 +84,9 @@ impl Default for Metrics {
         let last_backup = Gauge::default();
         let about = "When the last backup set reached its destination, since 1970; 0 if none has";
         registry.register_with_unit("backup_timestamp", about, Unit::Seconds, last_backup.clone());
+        let jwt_keys_reload_failed = Gauge::default();
+        let about = "Whether the last attempt to load the identity provider's keys failed";
+        registry.register("jwt_keys_reload_failed", about, jwt_keys_reload_failed.clone());
         let expiring_users = ExpiringUsers::register(&mut registry);
         Self {
             registry,
@@ -90,6 +94,7 @@ impl Default for Metrics {
             durations: by_route,
             pipeline,
             last_backup,
+            jwt_keys_reload_failed,
             expiring_users,
             connections,
             tls,
@@ -106,6 +111,10 @@ impl Metrics {
 
     pub fn set_last_backup(&self, time_ms: u64) {
         self.last_backup.set((time_ms / 1_000).cast_signed());
+    }
+
+    pub fn set_jwt_keys_reload_failed(&self, has_failed: bool) {
+        self.jwt_keys_reload_failed.set(has_failed.into());
     }
 
     /// Counts a response. `route` must be a route pattern of the router, never the path that the client sent.

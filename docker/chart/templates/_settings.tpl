@@ -42,6 +42,10 @@
 {{- end -}}
 {{- end -}}
 {{- include "dgt.flatten" (dict "from" .Values.settings "into" $all "prefix" "") -}}
+{{- /* The node must tell a login that was turned off from one whose value was lost. */ -}}
+{{- if and (kindIs "bool" $api.login) (not (hasKey $all "api.login")) -}}
+{{- $_ := set $all "api.login" false -}}
+{{- end -}}
 {{- /* JSON's strings, numbers and booleans are also TOML's. */ -}}
 {{- range $key, $value := $all -}}
 {{ toJson $key }} = {{ toJson $value }}

@@ -20,13 +20,15 @@ use ledger_types::{PrivateKey, PublicKey};
 
 use super::seal;
 pub use super::seal::OtherNode;
+use crate::home::last_settings::{DamagedRecord, LastSettings};
 use crate::home::{Home, node_keys};
 use crate::reason::reason;
-use crate::text_file::read_text_file;
+use crate::text_file::{read_text_file, write_whole};
 
 const ETC: &str = "etc";
 const CREDENTIALS: &str = "keys/credentials";
 const NETWORK: &str = "etc/network.toml";
+const LAST_SETTINGS: &str = "etc/last-settings.toml";
 /// The limit for all files together.
 pub const MAX_BYTES: u64 = 16 << 20;
 /// The limit for files and folders. It also ends a loop of symbolic links.
@@ -66,10 +68,24 @@ impl Sealed {
         let mut configuration = Configuration::in_folder(home.path());
         // Released versions restore nothing into `keys` but the credentials, so the set has these in `etc`.
         let [own, restored] = home.accepted_keys_files();
-        if let (Ok(keys), Ok(name)) = (read_text_file(&own), restored.strip_prefix(home.path())) {
-            let keys = keys.split_whitespace().filter(|key| key.parse::<PublicKey>().is_ok());
-            let content = String::from_iter(keys.flat_map(|key| [key, "\n"])).into();
-            configuration.files.insert(name.to_owned(), SavedFile { mode: 0o644, content });
+        match (read_text_file(&own), restored.strip_prefix(home.path())) {
+            (Ok(keys), Ok(name)) => {
+                let keys = keys.split_whitespace().filter(|key| key.parse::<PublicKey>().is_ok());
+                let content = String::from_iter(keys.flat_map(|key| [key, "\n"])).into();
+                configuration.files.insert(name.to_owned(), SavedFile { mode: 0o644, content });
+            }
+            (Err(error), _) if own.exists() => {
+                configuration.omitted.push(format!("the accepted admin keys: {}", reason(&error)));
+            }
+            _ => {}
+        }
+        match LastSettings::read(home) {
+            Ok(Some(last)) => {
+                let file = SavedFile { mode: 0o644, content: last.to_toml().into() };
+                configuration.files.insert(LAST_SETTINGS.into(), file);
+            }
+            Ok(None) => {}
+            Err(error) => configuration.omitted.push(format!("the node's last settings: {}", reason(&error))),
         }
         match net_key(home).and_then(|key| seal::seal(&key, configuration.encode())) {
             Ok(bytes) => Self { bytes: Some(bytes), omitted: configuration.omitted },
@@ -163,9 +179,27 @@ impl Configuration {
         output.finish()
     }
 
-    /// Whether it has nothing but the network file, which all members have.
+    /// Whether a restore would take nothing from it but the network file, which all members have.
     pub fn is_bare(&self) -> bool {
-        self.omitted.is_empty() && self.files.keys().all(|name| name == Path::new(NETWORK))
+        self.omitted.is_empty() && self.ordinary_files().next().is_none() && self.record_of_login().is_none()
+    }
+
+    /// The files that a restore adds to a folder that lacks them.
+    fn ordinary_files(&self) -> impl Iterator<Item = (&PathBuf, &SavedFile)> {
+        self.files
+            .iter()
+            .filter(|(name, _)| ![NETWORK, LAST_SETTINGS].map(Path::new).contains(&name.as_path()))
+    }
+
+    /// The settings with which the node had last started. `None` if a version up to 0.5.0 ran it.
+    pub fn last_settings(&self) -> Result<Option<LastSettings>, DamagedRecord> {
+        self.files.get(Path::new(LAST_SETTINGS)).map(|file| LastSettings::parse(&file.content)).transpose()
+    }
+
+    /// The record of the last settings, unless it shows that the node had no login.
+    fn record_of_login(&self) -> Option<&SavedFile> {
+        let record = self.files.get(Path::new(LAST_SETTINGS));
+        record.filter(|file| !LastSettings::parse(&file.content).is_ok_and(|last| !last.had_login()))
     }
 
     pub fn network_file(&self) -> Option<&[u8]> {
@@ -174,11 +208,21 @@ impl Configuration {
 
     /// Writes the files that `home` lacks, and reports on all that it did not have as they are here. It replaces none,
     /// since an old list of clients would let removed ones in again. The network file is left to the caller, who may
-    /// know a newer one.
+    /// know a newer one. If the node had a login, the folder records that afterwards.
     pub fn restore(&self, home: &Home) -> Result<Vec<(&Path, Placed)>> {
         let present = Self::in_folder(home.path());
         let mut placed = Vec::new();
-        for (name, file) in self.files.iter().filter(|(name, _)| *name != Path::new(NETWORK)) {
+        if let Some(file) = self.record_of_login()
+            && !LastSettings::records_login(home)
+        {
+            check_writer(home)?;
+            // `etc` may be read-only.
+            put(home, Path::new(LAST_SETTINGS), &file.content, file.mode).or_else(|_| {
+                let [in_keys, _] = home.last_settings_files();
+                write_whole(&in_keys, &String::from_utf8_lossy(&file.content))
+            })?;
+        }
+        for (name, file) in self.ordinary_files() {
             if home.path().join(name).symlink_metadata().is_err() {
                 put(home, name, &file.content, file.mode)?;
                 placed.push((name.as_path(), Placed::Restored));

@@ -45,7 +45,10 @@ impl LastBackup {
 
     /// The same for a stopped node, which counts no values. It goes by these files, and by whether its store is gone.
     pub fn known_loss_ms(home: &Home, now_ms: u64) -> Option<Range<u64>> {
-        let (whole, lacking) = (Self::Whole.read(home), Self::Lacking.read(home));
+        // If a file cannot be read, the period is as long as it may be, so that `--keep` spares every set in it.
+        let read_or =
+            |which: Self, widest_ms| which.read(home).or(which.file(home).exists().then_some(widest_ms));
+        let (whole, lacking) = (read_or(Self::Whole, 0), read_or(Self::Lacking, now_ms + SET_TIME_STEP_MS));
         let has_lost_store = whole.or(lacking).is_some() && !has_store(home);
         // Even a store that lacked some values had others, which any set up to now may hold.
         let end = if has_lost_store { now_ms + SET_TIME_STEP_MS } else { lacking? };

@@ -54,6 +54,11 @@ impl SettingKey {
         format!("DGT_{}", self.name.replace('.', "_").to_ascii_uppercase())
     }
 
+    /// This setting's value in `settings`, as text.
+    pub(crate) fn value_in(&self, settings: &Settings) -> String {
+        self.field(&mut settings.clone()).text()
+    }
+
     pub(super) fn field<'a>(&self, settings: &'a mut Settings) -> Field<'a> {
         (self.field)(settings)
     }
@@ -81,7 +86,8 @@ pub const KEYS: &[SettingKey] = &[
     }),
     SettingKey::text(
         "api.login",
-        "Whether the REST interface needs a token from `dgt client add`, or a JWT. Other machines then need https.",
+        "Whether the REST interface needs a token from `dgt client add`, or a JWT. Other machines then need https. \
+         A node that has had a login does not start unless this is set.",
         |it| Field::Switch(&mut it.login),
     ),
     SettingKey::text(
@@ -99,6 +105,18 @@ pub const KEYS: &[SettingKey] = &[
         "api.jwt.roles",
         "The claim that lists dgt.read or dgt.write: its name, or a JSON pointer such as /realm_access/roles.",
         |it| Field::Text(&mut it.jwt.roles),
+    ),
+    SettingKey::number(
+        "api.jwt.keys_max_age_hours",
+        "How long the identity provider's keys stay in use if they cannot be reloaded. After that, JWTs get 503.",
+        1..=8_760,
+        |settings| Field::Number(&mut settings.jwt.keys_max_age_hours),
+    ),
+    SettingKey::text(
+        "api.jwt.refuse_bound",
+        "Whether JWTs that are bound to a certificate or a DPoP key are refused. Set it unless a proxy verifies the \
+         binding, because the node cannot.",
+        |settings| Field::Switch(&mut settings.jwt.refuse_bound),
     ),
     SettingKey::number("api.limits.body_bytes", "The request body limit, in bytes.", 1..=1024 * MIB, |it| {
         Field::Number(&mut it.limits.body_bytes)

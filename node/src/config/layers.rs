@@ -54,7 +54,7 @@ impl ResolvedSettings {
 
     /// The value as text.
     pub fn value(&self, key: &SettingKey) -> String {
-        key.field(&mut self.settings.clone()).text()
+        key.value_in(&self.settings)
     }
 
     fn check(&self) -> Result<(), ConfigError> {
@@ -116,6 +116,7 @@ pub fn resolve(
     if !resolved.sources.contains_key("admin.address") {
         resolved.settings.admin = admin_beside(resolved.settings.api);
     }
+    resolved.settings.is_login_given = resolved.sources.contains_key("api.login");
     resolved.check()?;
     Ok(resolved)
 }

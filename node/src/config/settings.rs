@@ -26,6 +26,8 @@ pub struct Settings {
     pub tls_key: Option<PathBuf>,
     /// Whether the REST interface needs a token.
     pub login: bool,
+    /// Whether `api.login` was given at all. Only an explicit `false` turns off the login of a node that has had one.
+    pub(crate) is_login_given: bool,
     pub(crate) jwt: JwtSettings,
     pub limits: ApiLimits,
     pub query: SqlSettings,
@@ -77,11 +79,22 @@ pub struct JwtSettings {
     pub(crate) keys: String,
     /// The name of a claim, or a JSON pointer into the claims.
     pub(crate) roles: String,
+    /// How long the provider's keys stay in use if they cannot be reloaded.
+    pub(crate) keys_max_age_hours: usize,
+    /// Whether tokens with the claim `cnf` are refused. By default they are not, since a proxy may verify the binding.
+    pub(crate) refuse_bound: bool,
 }
 
 impl Default for JwtSettings {
     fn default() -> Self {
-        Self { issuer: String::new(), audience: String::new(), keys: String::new(), roles: "/roles".into() }
+        Self {
+            issuer: String::new(),
+            audience: String::new(),
+            keys: String::new(),
+            roles: "/roles".into(),
+            keys_max_age_hours: 24,
+            refuse_bound: false,
+        }
     }
 }
 
@@ -136,6 +149,7 @@ impl Default for Settings {
             tls_certificate: None,
             tls_key: None,
             login: false,
+            is_login_given: false,
             jwt: JwtSettings::default(),
             limits: ApiLimits::default(),
             query: SqlSettings::default(),

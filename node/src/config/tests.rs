@@ -49,7 +49,7 @@ fn others(key: &SettingKey) -> [String; 3] {
         }
         "api.cors" => ["any", "https://a.example", "https://a.example,http://b.example:1"],
         "api.dashboard" | "query.enabled" | "snapshots.serve" => ["false", "false", "false"],
-        "containers.sweep" | "api.login" => ["true", "true", "true"],
+        "containers.sweep" | "api.login" | "api.jwt.refuse_bound" => ["true", "true", "true"],
         "query.concurrent" | "query.answer_mib" => ["3", "4", "5"],
         "log.format" => ["json", "json", "json"],
         "network.transport" => ["quic", "quic", "quic"],

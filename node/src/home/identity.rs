@@ -147,6 +147,16 @@ impl Identity {
                         this node would create a network of one";
             return Err(Refusal::new(Subject::Network, what, fix));
         }
+        let marker = home.has_network_marker();
+        if marker.symlink_metadata().is_ok() {
+            let what = format!("{file} is missing, and this node's keys belong to an existing network");
+            let fix = format!(
+                "run `dgt backup restore` until it succeeds, or pass --network FILE. Only to create a new network of \
+                 one with these keys, remove {}",
+                marker.display()
+            );
+            return Err(Refusal::new(Subject::Network, what, fix));
+        }
         home.check_settling()?;
         let keys = NewNode::read_or_make(home)?;
         let (vote_key, net_key) = keys.public()?;

@@ -87,6 +87,7 @@ impl KeyBundle {
             write_line(&files.private, key.private.trim(), 0o600)?;
             write_line(&files.public, &key.public, 0o644)?;
         }
+        staged.mark_keys_as_of_a_network()?;
         if let Some(line) = &self.committee_changed {
             write_line(&staged.changed_committee_marker(), line, 0o644)?;
         }
@@ -122,7 +123,10 @@ impl KeyBundle {
     /// Moves the staged files that the folder lacks.
     fn complete(&self, home: &Home, staged: &Home) -> Result<()> {
         let folder = home.keys();
-        let mut moves = vec![(staged.changed_committee_marker(), home.changed_committee_marker())];
+        let mut moves = vec![
+            (staged.has_network_marker(), home.has_network_marker()),
+            (staged.changed_committee_marker(), home.changed_committee_marker()),
+        ];
         // The private vote key goes last, so a folder that has it is complete.
         let others = self.keys.keys().map(String::as_str).filter(|name| *name != VOTE);
         for name in others.chain([VOTE]) {

@@ -7,6 +7,7 @@ pub mod identity;
 pub mod key_bundle;
 pub mod key_import;
 pub mod keys;
+pub mod last_settings;
 pub mod member;
 pub mod names;
 pub mod network_file;
@@ -32,6 +33,7 @@ use crate::home::ownership::Ownership;
 use crate::home::refusal::{Refusal, Subject};
 use crate::home::volume::group_of_volume;
 use crate::reason::SANDBOX_HINT;
+use crate::text_file::write_whole;
 
 #[derive(Clone, Debug)]
 pub struct Home {
@@ -193,6 +195,22 @@ impl Home {
         [self.keys(), self.root.join("etc")].map(|folder| folder.join("accepted-keys.txt"))
     }
 
+    /// The record of the last start's settings, and its copy.
+    pub(crate) fn last_settings_files(&self) -> [PathBuf; 2] {
+        [self.keys(), self.root.join("etc")].map(|folder| folder.join("last-settings.toml"))
+    }
+
+    /// The file that marks the keys as those of an existing network, so that no start creates one with them.
+    pub fn has_network_marker(&self) -> PathBuf {
+        self.keys().join("has-network")
+    }
+
+    /// Writes [`Self::has_network_marker`].
+    pub fn mark_keys_as_of_a_network(&self) -> Result<()> {
+        let text = "These keys belong to a network. `dgt start` creates no new one while this file exists.\n";
+        write_whole(&self.has_network_marker(), text)
+    }
+
     pub fn logs(&self) -> PathBuf {
         self.root.join("logs")
     }
@@ -207,6 +225,12 @@ impl Home {
 
     pub fn settings_file(&self) -> PathBuf {
         self.root.join("etc").join("dgt.toml")
+    }
+
+    /// The settings file, unless there is none. A dangling link counts as a file, so that reading it fails: the file is
+    /// not mounted, and the defaults are not meant.
+    pub fn existing_settings_file(&self) -> Option<PathBuf> {
+        Some(self.settings_file()).filter(|file| file.symlink_metadata().is_ok())
     }
 
     pub fn network_file(&self) -> PathBuf {

@@ -8,7 +8,7 @@
 //! installs them for the whole process, which a program that embeds the node may need for itself. In return, each
 //! further algorithm is our own work.
 
-use std::sync::Arc;
+use std::sync::{Arc, Once};
 
 use anyhow::{Result, ensure};
 use api::{ClientRole, KnownClient, LoginError};
@@ -36,6 +36,7 @@ const QUOTED: usize = 200;
 pub(super) struct IdentityProvider {
     settings: JwtSettings,
     pub(super) keys: Arc<ProviderKeys>,
+    binding_warning: Once,
 }
 
 impl IdentityProvider {
@@ -47,7 +48,11 @@ impl IdentityProvider {
             !settings.roles.is_empty(),
             "api.jwt.roles must be the name of a claim, or a JSON pointer such as /realm_access/roles"
         );
-        Ok(Some(Self { keys: Arc::new(ProviderKeys::open(&settings.keys)?), settings: settings.clone() }))
+        Ok(Some(Self {
+            keys: Arc::new(ProviderKeys::open(settings)?),
+            settings: settings.clone(),
+            binding_warning: Once::new(),
+        }))
     }
 
     pub(super) fn identify(&self, token: &str) -> Result<KnownClient, LoginError> {
@@ -65,7 +70,25 @@ impl IdentityProvider {
             return Err(refused(&format!("{problem}: it has {key}, {origin}")));
         }
         jwt.check_kind()?;
-        self.settings.client_in(&jwt.claims, wall_ms() as f64 / 1000.0)
+        let client = self.settings.client_in(&jwt.claims, wall_ms() as f64 / 1000.0)?;
+        self.check_binding(&jwt.claims)?;
+        Ok(client)
+    }
+
+    /// The claim `cnf` binds a token to a certificate (RFC 8705) or a DPoP key (RFC 9449). Only a proxy can verify that.
+    fn check_binding(&self, claims: &Value) -> Result<(), LoginError> {
+        if claims["cnf"].is_null() {
+            return Ok(());
+        }
+        let problem = "is bound to a certificate or a DPoP key, and api.jwt.refuse_bound is set";
+        require(!self.settings.refuse_bound, problem, claims, "cnf")?;
+        self.binding_warning.call_once(|| {
+            tracing::warn!(
+                "a JWT that is bound to a certificate or a DPoP key was accepted as a bearer token. Unless a proxy \
+                 verifies the binding, set api.jwt.refuse_bound = true"
+            );
+        });
+        Ok(())
     }
 }
 

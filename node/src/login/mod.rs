@@ -9,9 +9,10 @@ mod key_source;
 mod provider_keys;
 
 use std::net::SocketAddr;
+use std::sync::Arc;
 
-use anyhow::Result;
-use api::{ClientDirectory, ClientRole, KnownClient, LoginError};
+use anyhow::{Context as _, Result};
+use api::{ClientDirectory, ClientRole, KnownClient, LoginError, Metrics};
 use dgt_client::url::masked;
 use ledger_types::Hash;
 
@@ -19,6 +20,7 @@ pub use crate::config::JwtSettings;
 use crate::config::Settings;
 use crate::home::Home;
 use crate::reason::reason;
+use crate::thread;
 use crate::token_file::{TOKEN_PREFIX, hash_of, new_token};
 pub use clients::ClientFile;
 use clients::ListedClients;
@@ -54,6 +56,18 @@ impl Clients {
             own: hash_of(&token),
             guards_all: settings.login,
         }))
+    }
+
+    /// Keeps the identity provider's keys current. The thread is never joined, because reading a file may hang.
+    pub(crate) fn watch(
+        &self,
+        metrics: &Arc<Metrics>,
+        on_panic: impl FnOnce(String) + Send + 'static,
+    ) -> Result<()> {
+        let Some(provider) = &self.provider else { return Ok(()) };
+        let (keys, metrics) = (provider.keys.clone(), Arc::downgrade(metrics));
+        let watch = thread::spawn("jwt", metrics, move |metrics| keys.keep_current(metrics), on_panic);
+        watch.map(drop).context("starting a thread")
     }
 }
 

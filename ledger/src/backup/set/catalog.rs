@@ -33,7 +33,8 @@ impl StoredSet {
             Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Vec::new()),
             entries => entries.map_err(SetError::io(parent, "reading"))?,
         };
-        let paths = entries.flatten().map(|entry| entry.path());
+        let entries = entries.collect::<Result<Vec<_>, _>>().map_err(SetError::io(parent, "reading"))?;
+        let paths = entries.iter().map(fs::DirEntry::path);
         let folders = paths.filter(|path| !path.is_symlink() && !Self::is_temporary(path));
         let mut sets: Vec<Self> = folders.flat_map(|folder| Self::open(&folder)).collect();
         // The timestamp in the manifest has a resolution of one second, so the manifest's modification time breaks

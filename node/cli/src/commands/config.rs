@@ -6,11 +6,13 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Result, ensure};
 use clap::{Args, Subcommand};
 
+use crate::ask::{NoDoubt, doubt, warn};
 use crate::local::node_flags::{NodeFlags, environment};
 use crate::output::{Cell, Column, List, ListStyle};
 use dgt::backup::configuration::{self, MAX_BYTES};
 use dgt::config::{KEYS, ResolvedSettings, Settings, unknown_variables};
 use dgt::home::Home;
+use dgt::home::last_settings::LastSettings;
 use dgt::home::network_file::read_network;
 use dgt::home::peers;
 use dgt::home::vote_keys::VoteKeys;
@@ -67,7 +69,12 @@ impl Config {
                 List::new(out, style.format, COLUMNS).print_all(&KEYS.iter().map(row).collect::<Vec<_>>())
             }
             Command::Validate { node } => {
-                check_peers(&Home::new(&node.home)?, &read(&node)?.settings)?;
+                let (home, settings) = (Home::new(&node.home)?, read(&node)?.settings);
+                check_peers(&home, &settings)?;
+                // The node's service may have flags and variables that this command does not see.
+                if let Err(refusal) = LastSettings::check_login(&home, &settings) {
+                    doubt(format_args!("the node would not start with only these settings: {refusal}"))?;
+                }
                 Ok(writeln!(out, "the settings are valid")?)
             }
             Command::Put { file, home, force } => put(out, &Home::new(&home)?, &file, force),
@@ -113,7 +120,7 @@ fn check_peers(home: &Home, settings: &Settings) -> Result<()> {
     match peers::refuse_strangers(&strangers) {
         // As in `dgt start`, if every validator has an address, unknown names cause a warning rather than an error.
         // They may belong to nodes that are about to join.
-        Err(error) if is_complete => eprintln!("warning: {error}"),
+        Err(error) if is_complete => warn(NoDoubt::Certain, error),
         checked => checked?,
     }
     Ok(())
@@ -122,7 +129,7 @@ fn check_peers(home: &Home, settings: &Settings) -> Result<()> {
 fn read(node: &NodeFlags) -> Result<ResolvedSettings> {
     let resolved = node.resolve()?;
     for variable in unknown_variables(environment()) {
-        eprintln!("warning: the environment variable {variable} is not a known setting");
+        doubt(format_args!("the environment variable {variable} is not a known setting"))?;
     }
     Ok(resolved)
 }

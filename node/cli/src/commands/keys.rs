@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Result, ensure};
 use clap::Subcommand;
 
+use crate::ask::{NoDoubt, doubt, warn};
 use dgt::home::Home;
 use dgt::home::key_bundle::KeyBundle;
 use dgt::home::key_import::{Imported, TAKE_BUNDLE};
@@ -106,18 +107,19 @@ fn import(out: &mut dyn Write, home: &Home, file: &Path, replace: bool) -> Resul
         Imported::Same => writeln!(out, "{folder} has these keys already")?,
         Imported::Outdated => {
             writeln!(out, "kept the keys in {folder}")?;
-            eprintln!(
-                "warning: the bundle is outdated: the node has another vote key now, and could not vote if it were \
-                 restored from this bundle. Replace the bundle with one from `dgt keys export`"
+            warn(
+                NoDoubt::Certain,
+                "the bundle is outdated: the node has another vote key now, and could not vote if it were \
+                 restored from this bundle. Replace the bundle with one from `dgt keys export`",
             );
         }
         Imported::Different => {
             writeln!(out, "kept the keys in {folder}")?;
-            eprintln!(
-                "warning: the bundle and {folder} have different vote keys. Only if `dgt doctor` finds that the node \
+            doubt(format_args!(
+                "the bundle and {folder} have different vote keys. Only if `dgt doctor` finds that the node \
                  votes, the bundle is outdated: replace it with one from `dgt keys export`. Otherwise keep the bundle, \
                  {TAKE_BUNDLE}"
-            );
+            ))?;
         }
     }
     Ok(())

@@ -11,7 +11,7 @@ use ledger::store::{FileKind, FileName, release_reserve};
 use ledger::{Ledger, LedgerError, OpenOptions, Pruning, Reader};
 use ledger_types::setting;
 
-use crate::ask::{confirm_routine, tell};
+use crate::ask::{NoDoubt, confirm_routine, doubt, warn};
 use crate::local::local_node::existing_home;
 use crate::local::node_flags::NodeFlags;
 use crate::local::place::read_network;
@@ -72,12 +72,15 @@ impl Prune {
         }
         let kept_states = kept_states(&ledger.reader())?;
         if kept_states.is_none() {
-            tell(format_args!(
-                "warning: {} is not set, so the state of every block stays and {} keeps growing. The members can vote \
+            warn(
+                NoDoubt::Certain,
+                format_args!(
+                    "{} is not set, so the state of every block stays and {} keeps growing. The members can vote \
                  for it with `dgt proposal create`",
-                setting::KEEP_VERSIONS,
-                FileKind::Merkle.file_name()
-            ));
+                    setting::KEEP_VERSIONS,
+                    FileKind::Merkle.file_name()
+                ),
+            );
         }
         warn_of_links(&home.data(), &plan)?;
         let blocks = describe(&plan);
@@ -132,6 +135,16 @@ fn check_age(ledger: &Ledger, plan: &Pruning) -> Result<()> {
     let is_old =
         |plan: &Pruning| Duration::from_millis(now_ms.saturating_sub(plan.base.time_ms)) >= LEAST_AGE;
     if is_old(plan) {
+        // The validators have agreed on the head's time, so no single clock can make it much too late.
+        let head_ms = ledger.reader().header(ledger.head().height)?.map_or(0, |head| head.time_ms);
+        if Duration::from_millis(head_ms.saturating_sub(plan.base.time_ms)) < LEAST_AGE {
+            doubt(format_args!(
+                "block {} is seven days old only by this machine's clock, which reads {}: the newest block is of {}",
+                plan.base.height,
+                utc(now_ms),
+                utc(head_ms)
+            ))?;
+        }
         return Ok(());
     }
     let smaller = |plan: &Pruning| ledger.plan_pruning(plan.base.height).ok().flatten();
@@ -169,7 +182,10 @@ fn warn_of_links(data: &Path, plan: &Pruning) -> Result<()> {
     };
     for name in FileName::all_in(data)?.into_iter().filter(is_pruned) {
         if let Ok(target) = name.path_in(data).read_link() {
-            tell(format_args!("warning: {name} is a link; {} stays until you delete it", target.display()));
+            warn(
+                NoDoubt::Certain,
+                format_args!("{name} is a link; {} stays until you delete it", target.display()),
+            );
         }
     }
     Ok(())

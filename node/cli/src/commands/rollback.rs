@@ -10,6 +10,7 @@ use ledger::backup::{Rollbacks, Undone};
 use ledger::private::PrivateFile;
 use ledger_types::{BlockId, Lineage, NetworkId, Topology};
 
+use crate::ask::{NoDoubt, warn};
 use crate::local::node_flags::NodeFlags;
 use crate::local::void_votes::VoidVotes;
 use crate::output::progress::Progress;
@@ -69,23 +70,30 @@ impl Rollback {
         let committee = undone.epoch.as_ref().map_or(network_file.topology(), |epoch| &epoch.topology);
         // Also if no block is undone here: after a restore or a snapshot, the private store is ahead of the ledger.
         if PrivateFile::in_folder(&home.data()).exists() {
-            eprintln!(
-                "warning: all private values written after this block are erased at the next start. Rows that were deleted or \
+            warn(
+                NoDoubt::Certain,
+                "all private values written after this block are erased at the next start. Rows that were deleted or \
                  replaced since come back without their values, and holders and nodes that were removed since get values again. \
-                 `--keep` deletes no backup set from before a rollback, so erased values stay there until you delete those"
+                 `--keep` deletes no backup set from before a rollback, so erased values stay there until you delete those",
             );
         }
         if undone.user_changes > 0 {
-            eprintln!(
-                "warning: this undoes changes of users ({}), so removed ones may return. Afterwards, each member should \
+            warn(
+                NoDoubt::Certain,
+                format_args!(
+                    "this undoes changes of users ({}), so removed ones may return. Afterwards, each member should \
                  check `dgt member users`",
-                undone.user_changes
+                    undone.user_changes
+                ),
             );
         }
         for (id, key) in &undone.admin_keys {
-            eprintln!(
-                "warning: this undoes the admin key {key} of the member {id}. The key before it signs again, even a \
+            warn(
+                NoDoubt::Certain,
+                format_args!(
+                    "this undoes the admin key {key} of the member {id}. The key before it signs again, even a \
                  stolen one, so run `dgt member replace-key` again as soon as the network is back"
+                ),
             );
         }
         if self.dry_run {

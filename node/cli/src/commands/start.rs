@@ -11,7 +11,7 @@ use consensus::Quorum;
 use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
 use signal_hook::iterator::Signals;
 
-use crate::ask::{confirm, tell};
+use crate::ask::{NoDoubt, confirm, warn};
 use crate::connection::url_flag::url_flag;
 use crate::local::local_node::reached;
 use crate::local::node_flags::NodeFlags;
@@ -83,14 +83,19 @@ impl Start {
     }
 }
 
-/// Keys without an admin key come from a bundle. Whoever starts with nothing else has probably skipped the restore.
+/// Keys that have voted, or that lack an admin key, are probably a validator's whose restore was skipped. The node
+/// itself refuses the keys that an import or a restore has marked; these were copied, or are left of a lost folder.
 fn doubt_founding(home: &Home) -> Result<()> {
     let has = |key: &str| KeyFiles::new(&home.keys(), key).private.exists();
-    if !has("vote") || has("admin") || home.network_file().exists() || has_ledger(&home.data()) {
+    let may_have_network = has("vote") && (!has("admin") || home.vote_generation_file().exists());
+    let creates_network =
+        !home.network_file().exists() && !has_ledger(&home.data()) && !home.has_network_marker().exists();
+    if !may_have_network || !creates_network {
         return Ok(());
     }
-    tell(
-        "warning: the folder has imported keys but no network file, so this start creates a NEW network of one. If the \
+    warn(
+        NoDoubt::Asked,
+        "the folder has a node's keys but no network file, so this start creates a NEW network of one. If the \
          node belongs to a network, run `dgt backup restore` first, or pass --network FILE",
     );
     confirm("Create a new network?")

@@ -7,6 +7,7 @@ use anyhow::{Result, bail};
 use api::BodyCounts;
 use clap::Args;
 
+use crate::ask::doubt;
 use crate::local::verification::verify_files;
 use crate::output::progress::Progress;
 use dgt::home::Home;
@@ -33,7 +34,10 @@ impl Verify {
         }
         let network_file = match network_file.exists() {
             true => Some(network_file),
-            false if self.directory.is_some() => None,
+            false if self.directory.is_some() => {
+                doubt(format_args!("{} is missing, so no certificate is checked", network_file.display()))?;
+                None
+            }
             false => {
                 bail!("{} is missing; to verify without it, pass the data folder", network_file.display())
             }

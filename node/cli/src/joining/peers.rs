@@ -2,9 +2,11 @@
 
 use std::net::SocketAddr;
 
+use anyhow::Result;
 use txfamilies::topology::is_endpoint;
 
 use super::network::ServedNetwork;
+use crate::ask::doubt;
 use crate::output::printable;
 use dgt::home::names;
 
@@ -14,7 +16,7 @@ pub(crate) fn peers(
     url: &str,
     own: Option<&str>,
     mut peers: Vec<(String, String)>,
-) -> Vec<(String, String)> {
+) -> Result<Vec<(String, String)>> {
     let committee = &network.committee;
     for (id, validator) in
         committee.validators().filter(|(_, validator)| Some(validator.name.as_str()) != own)
@@ -29,13 +31,13 @@ pub(crate) fn peers(
                 peers.push((name.clone(), address));
             }
             Some(address) => peers.push((id.to_string(), address)),
-            None => eprintln!(
-                "warning: the address of {} is unknown; add it to network.peers, or this node cannot dial that peer",
+            None => doubt(format_args!(
+                "the address of {} is unknown; add it to network.peers, or this node cannot dial that peer",
                 printable(name)
-            ),
+            ))?,
         }
     }
-    peers
+    Ok(peers)
 }
 
 /// Makes a reported address dialable, or returns `None` if it is invalid. A wildcard IP is replaced with the host of

@@ -9,7 +9,7 @@ use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches, Args, Command, FromArgMatches, value_parser};
 use dgt_client::url::masked;
 
-use crate::ask::{confirm, tell};
+use crate::ask::{NoDoubt, confirm, doubt, warn};
 use crate::connection::default_node::{has_other_admin_port, has_other_ledger};
 use crate::local::node_flags::settings_of;
 use crate::local::own_node::{Naming, OwnNode, open_ports};
@@ -106,9 +106,12 @@ impl Port {
             }
             // A folder without a ledger only holds keys or a network file.
             Some((Err(error), home)) if has_ledger(&home.data()) => {
-                tell(format_args!("warning: {error:#}. This command goes to {default} instead"));
+                let fallback = format!("{error:#}. This command goes to {default} instead");
                 if matches!(self, Self::Admin) {
+                    warn(NoDoubt::Asked, fallback);
                     confirm("Go on?")?;
+                } else {
+                    doubt(fallback)?;
                 }
                 default.to_owned()
             }
@@ -124,10 +127,13 @@ impl Port {
             Self::Admin if has_other_admin_port(url, default) => "DGT_ADMIN_URL",
             _ => return,
         };
-        tell(format_args!(
-            "warning: this command goes to the node in {folder}, at {url}, and not to the one at {default}. Say which \
+        warn(
+            NoDoubt::Certain,
+            format_args!(
+                "this command goes to the node in {folder}, at {url}, and not to the one at {default}. Say which \
              you mean with --url or {variable}"
-        ));
+            ),
+        );
     }
 
     /// For a node that has not published its ports, such as one of release 0.2.0: its settings, if this port can be its

@@ -56,7 +56,7 @@ impl NodeFlags {
     pub(crate) fn resolve(&self) -> Result<ResolvedSettings> {
         let file = match &self.config {
             Some(file) => Some(file.clone()),
-            None => Some(Home::new(&self.home)?.settings_file()).filter(|file| file.exists()),
+            None => Home::new(&self.home)?.existing_settings_file(),
         };
         Ok(resolve(file.as_deref(), environment(), self.flags()?)?)
     }
@@ -90,7 +90,7 @@ impl NodeFlags {
 /// The settings that a node would have if it were started without flags.
 pub(crate) fn settings_of(home: &Home) -> Result<Settings> {
     let named = std::env::var_os("DGT_CONFIG").filter(|file| !file.is_empty()).map(PathBuf::from);
-    let file = named.or_else(|| Some(home.settings_file()).filter(|file| file.exists()));
+    let file = named.or_else(|| home.existing_settings_file());
     Ok(resolve(file.as_deref(), environment(), [])?.settings)
 }
 

@@ -7,6 +7,7 @@ use genesis::Genesis;
 use ledger::snapshot::SnapshotError;
 use ledger_types::BlockId;
 
+use crate::ask::{NoDoubt, warn};
 use crate::local::block_0::with_block_0;
 use crate::output::progress::Progress;
 use dgt::runs::ChainSource;
@@ -41,7 +42,7 @@ pub(crate) fn with_progress<T>(work: impl FnOnce(&mut Report<'_>) -> T) -> T {
         }
         Event::Failure(failure) => {
             bar.clear();
-            eprintln!("warning: {failure}");
+            warn(NoDoubt::Recovering, failure);
         }
     });
     bar.clear();

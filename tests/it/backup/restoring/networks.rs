@@ -23,10 +23,30 @@ fn the_network_file_of_a_site_refuses_a_foreign_set() {
 }
 
 #[test]
-fn a_start_before_the_restore_is_warned_of_and_can_be_mended() {
+fn after_an_import_or_a_failed_restore_no_start_creates_a_network() {
+    const REFUSAL: &str = "keys belong to an existing network";
     let (home, user) = owner();
-    user.ok("dgt backup create set");
-    let new = on_new_machine(&user, "new");
+    user.ok("dgt backup create - > set.tar; head -c 2000 set.tar > cut.tar");
+    let imported = on_new_machine(&user, "imported");
+    assert_says(&home.beside("imported").refusal(), REFUSAL);
+    // This adds an admin key, as a node that creates its own network has.
+    imported.ok("dgt init");
+    assert_says(&home.beside("imported").refusal(), REFUSAL);
+    assert_says(&imported.run("dgt doctor").stdout, REFUSAL);
+
+    // The folder `keys` has survived, so nothing is imported.
+    user.ok("rm -r $DGT_HOME/data $DGT_HOME/etc");
+    user.refused("dgt start --api 127.0.0.1:0 --strict", "Create a new network?");
+    user.fails("dgt backup restore cut.tar --network network.toml");
+    assert_says(&home.refusal(), REFUSAL);
+    user.ok("dgt backup restore set.tar --network network.toml; dgt verify --quick");
+}
+
+#[test]
+fn a_start_with_copied_keys_is_warned_of_and_can_be_mended() {
+    let (home, user) = owner();
+    user.ok("dgt backup create set; mkdir -p new/keys; cp -p $DGT_HOME/keys/{vote,net}.p* new/keys");
+    let new = user.with("DGT_HOME", home.beside("new").path());
     assert_says(&home.beside("new").start().stop(), "creates a NEW network of one");
     new.ok("dgt backup restore set --replace --network network.toml; dgt verify --quick");
     assert_eq!(home.beside("new").digests(), home.digests());

@@ -19,7 +19,7 @@ fn an_import_fills_a_new_folder_once_and_refuses_another_nodes_bundle() {
     assert_says(&user.ok("dgt keys import - --home new/a1 < alpha/a1.keys"), "imported");
     assert_eq!([mode(&home, "new/a1/keys/vote.priv"), mode(&home, "new/a1/keys/net.priv")], [0o600; 2]);
     let files = texts_in(&home.scratch("new/a1"));
-    assert_eq!(files.len(), 4, "{files:?}");
+    assert_eq!(files.len(), 5, "{files:?}");
 
     let again = user.run("dgt keys import alpha/a1.keys --home new/a1");
     assert_eq!(again.stderr, "");
@@ -93,7 +93,7 @@ fn after_a_rotation_the_old_bundle_is_outdated_and_brings_no_key_back() {
         restored.iter().map(|(path, _)| path.file_name().unwrap().to_str().unwrap()).collect();
     assert_eq!(
         names.join(" "),
-        "committee-changed net.priv net.pub vote-0.priv vote-0.pub vote.priv vote.pub"
+        "committee-changed has-network net.priv net.pub vote-0.priv vote-0.pub vote.priv vote.pub"
     );
 }
 

@@ -91,6 +91,24 @@ fn mistakes_in_the_values_are_named() {
 
 #[test]
 #[ignore = "needs Helm"]
+fn the_node_can_tell_a_login_that_is_off_from_one_that_is_not_set() {
+    const ON: &str = "api: {tlsSecret: tls, login: true}";
+    for (values, expected) in [
+        (ON, Some("true")),
+        ("api: {login: false}", Some("false")),
+        ("{api: {login: false}, settings: {api.login: true}}", Some("true")),
+        ("api: {login: null}", None),
+        // Helm takes only the last of two equal keys.
+        (&format!("{ON}\napi: {{type: LoadBalancer}}"), None),
+    ] {
+        let settings = text_after(&helm_with_text("template a1", values).ok(), "dgt.toml: ");
+        let login = settings.lines().find_map(|line| line.strip_prefix(r#""api.login" = "#));
+        assert_eq!(login, expected, "{values}");
+    }
+}
+
+#[test]
+#[ignore = "needs Helm"]
 fn text_reaches_the_node_unchanged() {
     let text = "a: \"b\" {{ .Release.Name }} <$(HOME)> #\\ Müller 𝄞";
     let settings =

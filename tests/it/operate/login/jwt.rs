@@ -1,5 +1,6 @@
 //! JWTs of an identity provider. OpenSSL makes its keys and signatures.
 
+use std::ffi::OsString;
 use std::io::{Read as _, Write as _};
 use std::path::PathBuf;
 use std::process::Command;
@@ -8,6 +9,7 @@ use std::sync::{Arc, mpsc};
 
 use data_encoding::{BASE64URL_NOPAD as BASE64, HEXUPPER};
 use serde_json::{Value, json};
+use tests::admin::Administered;
 use tests::front::{response, response_with, serve, serve_at};
 use tests::login::Closed;
 use tests::node::{Home, Start};
@@ -333,6 +335,101 @@ fn a_silent_provider_ends_the_wait_with_503() {
     let keys = format!("api.jwt.keys=http://{}/certs", silent.local_addr().unwrap());
     let token = format!("{}.AAAA", unsigned(&json!({"alg": "RS256"}), &json!({})));
     assert_eq!(Closed::start(&[ISSUER, AUDIENCE, &keys]).send("GET /status", &token).status, 503);
+}
+
+#[test]
+#[ignore = "needs openssl"]
+fn bound_tokens_cause_one_warning_and_a_setting_refuses_them() {
+    let home = Home::new();
+    let key = TestKey::p256(&home, "p256");
+    let tokens = ["x5t#S256", "jkt"].map(|method| key.sign(&json!({"cnf": {method: "dGVzdA"}})));
+    let node = with_keys(home.clone(), &[&key.jwk], &[]);
+    assert_eq!(tokens.each_ref().map(|token| node.send("GET /status", token).status), [200, 200]);
+    assert_eq!(node.site.node.stop().matches("set api.jwt.refuse_bound").count(), 1);
+
+    let node = with_keys(home, &[&key.jwk], &["api.jwt.refuse_bound=true"]);
+    for token in &tokens {
+        let answer = node.send("GET /status", token);
+        assert!(answer.status == 401 && answer.text.contains("is bound to"), "{answer:?}");
+    }
+    assert_eq!(node.send("GET /status", &key.sign(&json!({}))).status, 200);
+}
+
+/// A node whose wall clock is ahead by the hours that [`set_clock`] was last given.
+fn with_movable_clock(home: Home, settings: &[&str]) -> Closed {
+    set_clock(&home, 0);
+    let file = format!("FAKETIME_TIMESTAMP_FILE={}", home.scratch("clock").display());
+    let from_file = ["env", "-u", "FAKETIME", "FAKETIME_NO_CACHE=1", &file].map(OsString::from);
+    let mut wrapper = tools::at_another_time("+0");
+    // Only this variant of the library may read the file from several threads.
+    wrapper.insert(wrapper.len() - 2, "-m".into());
+    wrapper.extend(from_file);
+    let node = Start::under(&home, &wrapper).set(&["api.login=true"]).set(settings).serve();
+    Closed { url: node.client().url().to_owned(), site: Administered { node, home, admin: String::new() } }
+}
+
+fn set_clock(home: &Home, hours: u64) {
+    std::fs::write(home.scratch("clock.new"), format!("+{hours}h\n")).unwrap();
+    std::fs::rename(home.scratch("clock.new"), home.scratch("clock")).unwrap();
+}
+
+/// Each has its own subject, because the node remembers a valid token for a second.
+fn lasting_token(key: &TestKey, subject: &str) -> String {
+    key.sign(&json!({"sub": subject, "exp": now() + 30 * 86_400}))
+}
+
+#[test]
+#[ignore = "needs openssl and faketime"]
+fn the_first_request_after_an_idle_time_waits_for_the_keys_so_a_withdrawn_one_is_refused() {
+    let home = Home::new();
+    let (old, new) = (TestKey::p256(&home, "old"), TestKey::p256(&home, "new"));
+    let [before, after] = ["before", "after"].map(|subject| lasting_token(&old, subject));
+    let (sets, fetches) =
+        ([&old, &new].map(|key| json!({"keys": [key.jwk]}).to_string()), AtomicUsize::new(0));
+    let url = serve(move |_| response_with("200 OK", &sets[fetches.fetch_add(1, Ordering::SeqCst).min(1)]));
+    let node = with_movable_clock(home.clone(), &[ISSUER, AUDIENCE, &format!("api.jwt.keys={url}/certs")]);
+    assert_eq!(node.send("GET /status", &before).status, 200);
+    set_clock(&home, 2);
+    let answer = node.send("GET /status", &after);
+    assert!(answer.status == 401 && answer.text.contains("names no key"), "{answer:?}");
+    assert_eq!(node.send("GET /status", &lasting_token(&new, "new")).status, 200);
+}
+
+#[test]
+#[ignore = "needs openssl and faketime"]
+fn keys_that_cannot_be_reloaded_show_in_a_metric_and_expire() {
+    for (setting, max_hours) in [(None, 24), (Some("api.jwt.keys_max_age_hours=3"), 3)] {
+        let home = Home::new();
+        let key = TestKey::p256(&home, "p256");
+        let (set, served) = (json!({"keys": [key.jwk]}).to_string(), home.scratch("certs"));
+        std::fs::write(&served, &set).unwrap();
+        let url = serve(move |_| {
+            std::fs::read(&served)
+                .map_or_else(|_| response("404 Not Found"), |set| response_with("200 OK", set))
+        });
+        let keys = format!("api.jwt.keys={url}/certs");
+        let node =
+            with_movable_clock(home.clone(), &[&[ISSUER, AUDIENCE, &keys], setting.as_slice()].concat());
+        let status_after = |hours: u64| {
+            set_clock(&home, hours);
+            node.send("GET /status", &lasting_token(&key, &hours.to_string())).status
+        };
+        let prometheus = node.add("prometheus", "read");
+        let await_metric = |value: u8| {
+            let line = format!("\ndgt_jwt_keys_reload_failed {value}\n");
+            until("the metric", || node.send("GET /metrics", &prometheus).text, |text| text.contains(&line));
+        };
+        assert_eq!(status_after(0), 200);
+        std::fs::remove_file(home.scratch("certs")).unwrap();
+        assert_eq!([status_after(max_hours - 1), status_after(max_hours)], [200, 503]);
+        await_metric(1);
+
+        // The node tries again without any JWT.
+        std::fs::write(home.scratch("certs"), &set).unwrap();
+        set_clock(&home, max_hours + 1);
+        await_metric(0);
+        assert_eq!(status_after(max_hours + 2), 200);
+    }
 }
 
 fn doctor(keys: &str) -> String {

@@ -2,6 +2,7 @@
 
 mod credentials;
 mod jwt;
+mod lost;
 mod routes;
 mod streams;
 mod users;

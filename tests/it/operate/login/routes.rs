@@ -139,7 +139,7 @@ fn a_missing_or_invalid_list_of_clients_never_opens_the_port() {
     assert!(log.matches("clients.toml, line").count() == 2 && !log.contains(&token), "{log}");
     assert_says(&Start::new(&home).arg("--set=api.login=true").refusal(), "clients.toml, line 6");
     // Without a login, the file is not read.
-    home.start().client().get("/status");
+    Start::new(&home).set(&["api.login=false"]).serve().client().get("/status");
     assert!(!home.path().join("keys/own-token").exists());
 }
 

@@ -18,13 +18,14 @@ use ledger::{Ledger, OpenOptions};
 use super::fetch::Fetch;
 use super::report::{print_configuration, print_manifest, with_progress};
 use super::{remote, stream};
-use crate::ask::doubt;
+use crate::ask::{NoDoubt, doubt, warn};
 use crate::connection::admin_client::{AdminClient, OptionalAdmin};
 use crate::local::place::{Place, read_network};
 use crate::output::printable;
 use dgt::backup::configuration::{Sealed, check_writer};
 use dgt::backup::last_backup::LastBackup;
 use dgt::home::Home;
+use dgt::reason::reason;
 use dgt::{backup, clock};
 
 #[derive(Debug, Args)]
@@ -145,7 +146,10 @@ impl Create {
         if let Some(home) = &home
             && let Err(error) = backup::delete_in_transit(&home.backup(), |set| set.folder != self.set)
         {
-            eprintln!("warning: cannot delete what an interrupted backup has left: {error}");
+            warn(
+                NoDoubt::TooLate,
+                format_args!("cannot delete what an interrupted backup has left: {error}"),
+            );
         }
         let skipped = unknown_files(&self.place.data()?).context("listing the data folder")?;
         let loss_ms = home.and_then(|home| LastBackup::known_loss_ms(&home, clock::wall_ms()));
@@ -164,21 +168,29 @@ impl Create {
         let home = self.place.data().ok().and_then(|data| home_around(&data));
         let Some(home) = home.filter(|home| check_writer(home).is_ok()) else { return };
         let now_ms = clock::wall_ms();
-        let _ = LastBackup::note_store(&home, now_ms);
+        let mut noted = LastBackup::note_store(&home, now_ms);
         if !self.no_private {
-            let _ = LastBackup::Arrived.write(&home, now_ms);
+            noted = noted.and(LastBackup::Arrived.write(&home, now_ms));
+        }
+        if let Err(error) = noted
+            && home.fix_for_access(&error).is_none()
+        {
+            warn(NoDoubt::TooLate, format_args!("cannot note the time of the backup: {}", reason(&error)));
         }
     }
 
     fn report(&self, out: &mut dyn Write, created: &CreatedBackup) -> Result<()> {
         for file in &created.skipped {
-            eprintln!(
-                "warning: {} is not one of the node's files, so the set lacks it; `dgt dump` can save it",
-                printable(file)
+            let file = printable(file);
+            warn(
+                NoDoubt::Certain,
+                format_args!(
+                    "{file} is not one of the node's files, so the set lacks it; `dgt dump` can save it"
+                ),
             );
         }
         if self.incremental && remote::is_from_older_node(created) {
-            eprintln!("warning: the set is a full one, because the node is too old for --incremental");
+            warn(NoDoubt::Certain, "the set is a full one, because the node is too old for --incremental");
         }
         writeln!(out, "{}: created", printable(&created.folder))?;
         if let Some(reason) = &created.why_full {

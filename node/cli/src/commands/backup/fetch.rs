@@ -20,6 +20,7 @@ use ledger_types::Hash;
 
 use super::remote;
 use super::report::with_progress;
+use crate::ask::{NoDoubt, warn};
 use crate::connection::admin_client::AdminClient;
 use dgt::reason::reason;
 use dgt::{backup, clock};
@@ -172,7 +173,10 @@ impl Fetch<'_> {
                 Some(Ok(bytes)) => draft.linked_bytes += bytes,
                 None | Some(Err(SetError::NoLink { .. })) => others.push(file.clone()),
                 Some(Err(error)) => {
-                    eprintln!("warning: an earlier set may be damaged, so its file is not shared: {error}");
+                    warn(
+                        NoDoubt::Recovering,
+                        format_args!("an earlier set may be damaged, so its file is not shared: {error}"),
+                    );
                     others.push(file.clone());
                 }
             }

@@ -7,6 +7,7 @@ use anyhow::{Context as _, Result};
 use api::BackupSummary;
 use ledger::backup::{SetError, StoredSet};
 
+use crate::ask::doubt;
 use crate::output::printable;
 use dgt::backup::summary;
 
@@ -23,7 +24,7 @@ pub(super) fn find(folders: &[PathBuf]) -> Result<Vec<BackupSummary>> {
                     match StoredSet::open(&inner) {
                         Ok(set) => sets.push(set),
                         Err(SetError::NoSet { .. }) => {}
-                        Err(error) => eprintln!("warning: {error}"),
+                        Err(error) => doubt(error)?,
                     }
                 }
             }

@@ -8,6 +8,7 @@ use std::time::Duration;
 use anyhow::{Result, anyhow};
 use api::{BackupOptions, BackupProgress, BackupRequest, CreatedBackup, SafeName};
 
+use crate::ask::{NoDoubt, warn};
 use crate::connection::admin_client::AdminClient;
 use crate::output::printable;
 use crate::output::progress::Progress;
@@ -40,9 +41,12 @@ pub(super) fn create(
 pub(super) fn release(client: &AdminClient, name: &SafeName, has_arrived: bool) {
     let query = if has_arrived { "?arrived=true" } else { "" };
     if let Err(error) = client.delete(&format!("/backups/{name}{query}")) {
-        eprintln!(
-            "warning: the node may still have the set {name}; use `dgt backup delete`: {}",
-            reason(&error)
+        warn(
+            NoDoubt::TooLate,
+            format_args!(
+                "the node may still have the set {name}; use `dgt backup delete`: {}",
+                reason(&error)
+            ),
         );
     }
 }

@@ -122,7 +122,7 @@ fn unpack(input: impl Read, folder: &Path) -> Result<()> {
         // Its holes would let a tiny archive fill the disk.
         ensure!(!kind.is_gnu_sparse(), "{shown} is a sparse file, which no set has");
         if !kind.is_file() {
-            eprintln!("warning: {shown} is left out, because it is not a regular file in the archive");
+            doubt(format_args!("{shown} is left out, because it is not a regular file in the archive"))?;
             continue;
         }
         let path = if set.is_none() && name.starts_with(ETC) {

@@ -9,6 +9,7 @@ use ledger_types::hash::sha256;
 
 use super::deployment::{DeployedNode, Deployment};
 use super::site::SiteFile;
+use crate::ask::doubt;
 use crate::local::compose_file::{FILE, container_anchors};
 use dgt::home::network_file::read_network;
 
@@ -18,8 +19,14 @@ const API_PORT: u16 = 8108;
 
 pub(super) fn files(deployment: &Deployment, site: &Path) -> Result<Vec<SiteFile>> {
     let (present, new) = (site.join("network.toml"), deployment.network.lineage());
+    let old = read_network(&present);
+    if let Err(error) = &old
+        && present.exists()
+    {
+        doubt(format_args!("cannot check whether the site's network file has a later rollback: {error:#}"))?;
+    }
     ensure!(
-        !read_network(&present).is_ok_and(|old| new != old.lineage() && new.is_begin_of(&old.lineage())),
+        !old.is_ok_and(|old| new != old.lineage() && new.is_begin_of(&old.lineage())),
         "{} has a rollback that the given network lacks: pass that file with --network, and its id",
         present.display()
     );

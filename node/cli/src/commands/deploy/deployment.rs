@@ -9,6 +9,7 @@ use ledger_types::{NetworkId, PublicKey, Topology};
 use txfamilies::topology::TopologyChange;
 
 use super::flags::DeployFlags;
+use crate::ask::{NoDoubt, doubt, warn};
 use crate::connection::client::Connection;
 use crate::joining::{NewValidator, ServedNetwork, peers};
 use crate::membership::{cautions, check_addresses, read_changeable};
@@ -46,8 +47,11 @@ impl DeployedNode {
         let address = address
             .with_context(|| format!("neither the member nor the network has an address for {name}"))?;
         if let Some(listed) = listed.filter(|listed| *listed != address) {
-            eprintln!(
-                "warning: {name} is at {address}, but the network file tells the others to dial {listed}"
+            warn(
+                NoDoubt::Certain,
+                format_args!(
+                    "{name} is at {address}, but the network file tells the others to dial {listed}"
+                ),
             );
         }
         warn_of_loopback(&format!("http://{address}"), address);
@@ -118,7 +122,10 @@ impl Deployment {
             printable(&lacking.join(", "))
         );
         if !self.network.settings().authorized_keys.contains(&self.admin_key) {
-            eprintln!("warning: the network file does not list the admin key of {}", self.member);
+            warn(
+                NoDoubt::Certain,
+                format_args!("the network file does not list the admin key of {}", self.member),
+            );
         }
         Ok(())
     }
@@ -133,13 +140,16 @@ impl Deployment {
         let mut change = TopologyChange::default();
         for (node, deployed) in own.iter().zip(&self.nodes) {
             if is_listed(&served.committee, node)? {
-                warn_of_outdated_bundle(flags, node, &served.committee);
+                warn_of_outdated_bundle(flags, node, &served.committee)?;
             } else {
                 let CompanyNode { name, vote_key, net_key, .. } = (*node).clone();
                 if served.committee.validators().any(|(_, validator)| validator.name == name) {
-                    eprintln!(
-                        "warning: the network has a validator {name}, which this change would replace. If it is not \
+                    warn(
+                        NoDoubt::Certain,
+                        format_args!(
+                            "the network has a validator {name}, which this change would replace. If it is not \
                          yours, repeat `dgt member init` with another name"
+                        ),
                     );
                 }
                 let new = NewValidator { name, address: deployed.address(), vote_key, net_key };
@@ -150,10 +160,13 @@ impl Deployment {
             check_addresses(connection, &change)?;
             let remedy = "make new keys with `dgt member init` and another name for the node";
             for warning in cautions::retired_keys(&served.anchor, &change, remedy) {
-                eprintln!("warning: {warning}");
+                warn(NoDoubt::Certain, warning);
             }
             if let Err(reason) = read_changeable(connection)?.check(&change) {
-                eprintln!("warning: as it stands, the change will be refused. {}", printable(&reason));
+                warn(
+                    NoDoubt::Certain,
+                    format_args!("as it stands, the change will be refused. {}", printable(&reason)),
+                );
             }
             self.change = Some(change);
         }
@@ -161,7 +174,7 @@ impl Deployment {
         self.settings.push(("network.join", flags.join.join(",")));
         self.settings.extend(served.checkpoint.map(|it| ("network.checkpoint", it.to_string())));
         let in_file = Vec::from_iter(self.network.addresses().clone());
-        let others = peers(served, &flags.join[0], None, in_file.clone()).split_off(in_file.len());
+        let others = peers(served, &flags.join[0], None, in_file.clone())?.split_off(in_file.len());
         self.settings.extend((!others.is_empty()).then(|| ("network.peers", format_peers(&others))));
         Ok(())
     }
@@ -221,25 +234,39 @@ fn is_listed(committee: &Topology, node: &CompanyNode) -> Result<bool> {
 }
 
 /// The member's file keeps a node's first vote key, so only the bundle tells whether a restored node could vote.
-fn warn_of_outdated_bundle(flags: &DeployFlags, node: &CompanyNode, committee: &Topology) {
+fn warn_of_outdated_bundle(flags: &DeployFlags, node: &CompanyNode, committee: &Topology) -> Result<()> {
     let path = flags.bundle(&node.name);
     let listed = committee.find_by_net_key(&node.net_key).and_then(|id| committee.validator(id));
-    let bundle = KeyBundle::read_file(&path).ok();
-    if listed.zip(bundle).is_some_and(|(listed, bundle)| !bundle.has(listed.vote_key)) {
-        eprintln!(
-            "warning: {path} is outdated: it lacks the vote key that the network lists for {}, so a node cannot vote \
+    let bundle = match KeyBundle::read_file(&path) {
+        Ok(bundle) => bundle,
+        Err(error) if path.exists() => {
+            return doubt(format_args!("cannot check whether the bundle is outdated: {error:#}"));
+        }
+        // The site can be written on a machine that has no secrets.
+        Err(_) => return Ok(()),
+    };
+    if listed.is_some_and(|listed| !bundle.has(listed.vote_key)) {
+        warn(
+            NoDoubt::Certain,
+            format_args!(
+                "{path} is outdated: it lacks the vote key that the network lists for {}, so a node cannot vote \
              with it. If the node still has its keys, replace the bundle with one from `dgt keys export`. If they \
              are lost, move {path} and {} away, and repeat `dgt member init` and this command: the members then \
              vote for new keys",
-            node.name,
-            flags.member_file().display(),
-            path = path.display()
+                node.name,
+                flags.member_file().display(),
+                path = path.display()
+            ),
         );
     }
+    Ok(())
 }
 
 fn warn_of_loopback(url: &str, shown: &str) {
     if is_own_machine(url) {
-        eprintln!("warning: in a Docker container, {} leads to that container itself", printable(shown));
+        warn(
+            NoDoubt::Certain,
+            format_args!("in a Docker container, {} leads to that container itself", printable(shown)),
+        );
     }
 }

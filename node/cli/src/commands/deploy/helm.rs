@@ -54,7 +54,13 @@ pub(super) fn commands(deployment: &Deployment, bundle: impl Fn(&str) -> String)
 /// Helm would install a template that an earlier version has left behind.
 fn refuse_other_templates(site: &Path, chart: &[SiteFile]) -> Result<()> {
     let folder = site.join(CHART);
-    for found in std::fs::read_dir(folder.join("templates")).into_iter().flatten().flatten() {
+    let templates = folder.join("templates");
+    if !templates.exists() {
+        return Ok(());
+    }
+    let listing = || format!("reading {}", templates.display());
+    for found in std::fs::read_dir(&templates).with_context(listing)? {
+        let found = found.with_context(listing)?;
         // An interrupted run leaves NAME.tmp, which the next one replaces.
         let is_own = |path: &Path| [path, &path.with_added_extension("tmp")].contains(&&*found.path());
         ensure!(

@@ -36,13 +36,22 @@ pub(super) fn backup(report: &mut Report, home: &Home) {
 pub(super) fn users(report: &mut Report, node: &Connection) {
     let now_ms = wall_ms();
     let mut ends = BTreeMap::<String, Vec<u64>>::new();
-    let scanned = users::scan(node, users::COUNTED, |user| {
+    let mut count = 0_u64;
+    let scanned = users::scan_until(node, users::COUNTED, |user| {
+        count += 1;
         if expires_soon(&user, now_ms) {
             ends.entry(user.member.to_string()).or_default().extend(user.expires_ms);
         }
     });
-    // Other checks report a node that cannot be read.
-    let Ok(count @ 1..) = scanned else { return };
+    let gap = match scanned {
+        Ok(_) if count == 0 => return,
+        Ok(end) => {
+            end.gap("users").map(|gap| Finding::warning(gap, "watch the metric dgt_users_expiring instead"))
+        }
+        Err(error) => {
+            return report.add("users", "not checked", vec![Finding::unchecked("the users", &error)]);
+        }
+    };
     let (names, days) = (Names::of(node, ends.keys()), EXPIRY_NOTICE_MS / 86_400_000);
     let finding = |(member, ends): (&String, &Vec<u64>)| {
         let (member, first) = (names.beside(member), utc(ends.iter().copied().min().unwrap_or(now_ms)));
@@ -54,6 +63,6 @@ pub(super) fn users(report: &mut Report, node: &Connection) {
     report.add(
         "users",
         format!("none of {count} expires within {days} days"),
-        ends.iter().map(finding).collect(),
+        ends.iter().map(finding).chain(gap).collect(),
     );
 }

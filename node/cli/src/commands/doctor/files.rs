@@ -47,8 +47,13 @@ pub(super) fn files(home: &Home, settings: &Settings, genesis: &Genesis) -> File
     match check_start(&data, &genesis.lineage) {
         Ok(Some(reader)) => {
             let head = reader.head().height;
-            let time_ms = reader.header(head).ok().flatten().map_or(0, |header| header.time_ms);
-            let value = reader.state(&setting::address(setting::TOPOLOGY), head).ok().flatten();
+            let read_head = || {
+                let time_ms = reader.header(head)?.map_or(0, |header| header.time_ms);
+                anyhow::Ok((time_ms, reader.state(&setting::address(setting::TOPOLOGY), head)?))
+            };
+            let of_head = read_head();
+            let unread = of_head.as_ref().err().map(|error| Finding::unchecked("the newest block", error));
+            let (time_ms, value) = of_head.unwrap_or_default();
             let other_block = settings.checkpoint.and_then(|it| it.above(&reader, &genesis.lineage).err());
             let other_block = other_block.map(|error| Finding::error(reason(&error), FOLLOW_THE_MESSAGE));
             let private = unreadable_private_store(&data);
@@ -59,6 +64,7 @@ pub(super) fn files(home: &Home, settings: &Settings, genesis: &Genesis) -> File
             let findings = clock.into_iter().chain(votes(&data, genesis)).chain(private_dump(&data));
             Files {
                 findings: findings
+                    .chain(unread)
                     .chain(private)
                     .chain(other_block)
                     .chain(unexecuted.map(state_behind))

@@ -47,6 +47,7 @@ use dgt::config::{Settings, unknown_variables};
 use dgt::home::Home;
 use dgt::home::declared_start::DeclaredStart;
 use dgt::home::identity::{Beginning, Identity, Seat};
+use dgt::home::last_settings::LastSettings;
 use dgt::home::names;
 use dgt::home::network_file::read_network;
 use dgt::home::node_keys::{ed25519, unreadable};
@@ -131,10 +132,17 @@ impl Doctor {
         agents::examine(&mut report, &home);
         let mut findings = of_settings(&home, &settings);
         findings.extend(folder::readable_password(&home.settings_file()));
+        let process = holder(&home.vote_lock());
+        // Not an error, and nothing for a running node: its service may have flags and variables that are unknown here.
+        if process.is_none()
+            && let Err(refusal) = LastSettings::check_login(&home, &settings)
+        {
+            let what = format!("the node will not start with only these settings: {}", refusal.what);
+            findings.push(Finding::warning(what, refusal.fix));
+        }
         report.add("settings", home.settings_file().display().to_string(), findings);
         provider::examine(&mut report, &home, &settings);
 
-        let process = holder(&home.vote_lock());
         let disk = machine::disk(&home, &settings, self.free_gib);
         report.add("disk", home.data().display().to_string(), disk);
         let mut limits = [limits::limits(&home, &settings, process), limits::memory(&home)].concat();
@@ -150,11 +158,12 @@ impl Doctor {
         let file = home.network_file();
         let file = self.network.as_ref().filter(|_| !file.exists()).unwrap_or(&file);
         let Ok(genesis) = read_network(file).and_then(|file| Ok(file.genesis()?)) else {
-            report.add(
-                "network",
-                "no network file yet: the next start creates a single-node network",
-                network,
-            );
+            let subject = if network.is_empty() {
+                "no network file yet: the next start creates a single-node network"
+            } else {
+                "no usable network file"
+            };
+            report.add("network", subject, network);
             return Ok(report);
         };
         let mut settings = peers::with_file_addresses(&settings, &genesis.file);
@@ -215,12 +224,15 @@ fn examine_ledger(report: &mut Report, home: &Home, settings: &Settings, process
     let chain = connection.probe(running::PATIENCE, |client| Ok(Connection::of(client)));
     forecast::examine(report, &home.data(), chain.and_then(|node| Chain::of_node(&node)));
     let mut findings = families::findings(&status.node);
-    findings.extend(running::settings_without_effect(&connection));
-    findings.extend(running::invalid_settings(&connection));
+    let of_settings = running::network_settings(&connection);
+    findings.extend(
+        of_settings.unwrap_or_else(|error| vec![Finding::unchecked("the network's settings", &error)]),
+    );
     if !findings.is_empty() || !status.node.processors.is_empty() {
         report.add("families", "transaction processors", findings);
     }
-    if let Ok(Some(finding)) = running::closed_lines(&connection) {
+    let lines = running::closed_lines(&connection);
+    if let Some(finding) = lines.unwrap_or_else(|error| Some(Finding::unchecked("the admin keys", &error))) {
         report.add("members", "admin keys", vec![finding]);
     }
     deadlines::users(report, &connection);

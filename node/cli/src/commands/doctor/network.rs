@@ -52,7 +52,10 @@ pub(super) fn reach(
     if settings.transport != Transport::Tcp {
         return Vec::new();
     }
-    let Ok((configured, _)) = peers::resolve(settings, topology) else { return Vec::new() };
+    let configured = match peers::resolve(settings, topology) {
+        Ok((configured, _)) => configured,
+        Err(error) => return vec![Finding::unchecked("the peers' addresses", &error)],
+    };
     let failures: BTreeMap<ValidatorId, String> = std::thread::scope(|scope| {
         let others = topology.validators().filter(|(id, _)| *id != own);
         let dialling = others.map(|(id, validator)| {

@@ -7,6 +7,7 @@ use serde::Serialize;
 
 use crate::output::{DocumentFormat, print_document, printable};
 use dgt::home::refusal::Refusal;
+use dgt::reason::reason;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
@@ -34,6 +35,14 @@ impl Finding {
 
     pub(super) fn warning(what: impl Into<String>, fix: impl Into<String>) -> Self {
         Self { severity: Severity::Warning, what: what.into(), fix: fix.into() }
+    }
+
+    /// A check that could not finish. Leaving it out would look like a check that has passed.
+    pub(super) fn unchecked(what: &str, error: &anyhow::Error) -> Self {
+        Self::warning(
+            format!("cannot check {what}: {}", reason(error)),
+            "fix that cause, and run `dgt doctor` again",
+        )
     }
 }
 

@@ -106,27 +106,27 @@ pub(super) fn not_ready(node: &Connection) -> Option<Finding> {
     Some(Finding::error(reason(&error), "see docs/operate/troubleshooting.md, Obstacles"))
 }
 
-pub(super) fn settings_without_effect(node: &Connection) -> impl Iterator<Item = Finding> {
-    WITHOUT_EFFECT.into_iter().filter_map(move |key| {
-        let stored = node.probe(PATIENCE, |node| node.state(&setting::address(key))).ok()??;
-        let protocol = node.probe(PATIENCE, |node| node.state(&setting::address(setting::PROTOCOL))).ok()?;
-        let protocol = Protocol::read(protocol.as_deref()).unwrap_or(Protocol::NEWEST);
-        let what = without_effect(key, &setting::value_of(key, &stored)?, protocol)?;
-        Some(Finding::warning(what, format!("do not rely on it; `dgt proposal create {key}=` clears it")))
-    })
-}
-
-/// An earlier protocol stores any value under these keys. An invalid one counts as the default.
-pub(super) fn invalid_settings(node: &Connection) -> impl Iterator<Item = Finding> {
-    [setting::ROUTING, setting::PROCESSOR_MS].into_iter().filter_map(move |key| {
-        let stored = node.probe(PATIENCE, |node| node.state(&setting::address(key))).ok()??;
-        let reason = check_value(key, &setting::value_of(key, &stored)?, Protocol::NEWEST).err()?;
-        let fix = format!("vote for a valid value with `dgt proposal create {key}=VALUE`");
-        Some(Finding::warning(
-            format!("the default applies, because the stored value is invalid: {reason}"),
-            fix,
-        ))
-    })
+/// Finds the network's settings that have no effect, or an invalid value.
+pub(super) fn network_settings(node: &Connection) -> Result<Vec<Finding>> {
+    let stored = |key: &str| node.probe(PATIENCE, |node| node.state(&setting::address(key)));
+    let value = |key: &str| anyhow::Ok(stored(key)?.and_then(|stored| setting::value_of(key, &stored)));
+    let protocol = Protocol::read(stored(setting::PROTOCOL)?.as_deref()).unwrap_or(Protocol::NEWEST);
+    let mut findings = Vec::new();
+    for key in WITHOUT_EFFECT {
+        if let Some(what) = value(key)?.and_then(|value| without_effect(key, &value, protocol)) {
+            let fix = format!("do not rely on it; `dgt proposal create {key}=` clears it");
+            findings.push(Finding::warning(what, fix));
+        }
+    }
+    // An earlier protocol stores any value under these keys. An invalid one counts as the default.
+    for key in [setting::ROUTING, setting::PROCESSOR_MS] {
+        if let Some(reason) = value(key)?.and_then(|value| check_value(key, &value, Protocol::NEWEST).err()) {
+            let what = format!("the default applies, because the stored value is invalid: {reason}");
+            let fix = format!("vote for a valid value with `dgt proposal create {key}=VALUE`");
+            findings.push(Finding::warning(what, fix));
+        }
+    }
+    Ok(findings)
 }
 
 /// The members that would lose everything with their admin key, although the others could replace it. A smaller

@@ -7,6 +7,7 @@ use anyhow::{Context as _, Result};
 use clap::Args;
 use ledger::backup::{LoadReport, Replace, load, open_dump};
 
+use crate::ask::{NoDoubt, doubt, warn};
 use crate::local::files::lock_to_write;
 use crate::output::progress::Progress;
 
@@ -30,7 +31,7 @@ impl Load {
         let _lock = lock_to_write(&self.file)?;
         let dump = open_dump(self.dump.as_deref())?;
         for line in dump.ignored() {
-            eprintln!("warning: ignored a line in the dump's header: {line}");
+            doubt(format_args!("ignored a line in the dump's header: {line}"))?;
         }
         let replace = if self.replace { Replace::Yes } else { Replace::No };
         let mut progress = Progress::default();
@@ -44,10 +45,13 @@ impl Load {
 fn tell_loaded(out: &mut dyn Write, file: &Path, loaded: &LoadReport) -> Result<()> {
     writeln!(out, "{}: {} records", file.display(), loaded.records)?;
     if let Some(asked) = loaded.asked_map_bytes {
-        eprintln!(
-            "warning: {}: the map size is {} bytes, although the dump's header specifies {asked}",
-            file.display(),
-            loaded.map_bytes
+        warn(
+            NoDoubt::Certain,
+            format_args!(
+                "{}: the map size is {} bytes, although the dump's header specifies {asked}",
+                file.display(),
+                loaded.map_bytes
+            ),
         );
     }
     Ok(())

@@ -113,7 +113,7 @@ fn settings(join: &Join, network: &ServedNetwork, mut values: FileValues) -> Res
     }
     let known = parse_peers(values.get("network.peers").map_or("", String::as_str));
     let known = known.map_err(anyhow::Error::msg).context("network.peers")?;
-    let peers = peers(network, &join.urls[0], Some(&join.name), known);
+    let peers = peers(network, &join.urls[0], Some(&join.name), known)?;
     // Remove `network.follow`, which would make the node a replica. A replica never votes.
     values.remove("network.follow");
     values.extend([

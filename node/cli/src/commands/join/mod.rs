@@ -14,7 +14,7 @@ use txfamilies::topology::TopologyChange;
 pub(super) use self::flags::Join;
 use self::folder::MachineKeys;
 use self::snapshot::Beginning;
-use crate::ask::confirm;
+use crate::ask::{NoDoubt, confirm, warn};
 use crate::connection::client::Connection;
 use crate::joining::{NewValidator, ServedNetwork};
 use crate::local::local_node::Port;
@@ -38,7 +38,7 @@ impl Join {
         change.iter().try_for_each(|change| check_addresses(&connection, change))?;
         let retired = |change| cautions::retired_keys(&network.anchor, change, cautions::NEWER_KEYS);
         for warning in change.iter().flat_map(retired) {
-            eprintln!("warning: {warning}");
+            warn(NoDoubt::Asked, warning);
             confirm("Join with the retired key?")?;
         }
         let beginning = Beginning::choose(&home, &self, &network)?;

@@ -8,6 +8,7 @@ use clap::Args;
 use rustix::process::Signal;
 
 use super::site::{Member, Selection};
+use crate::ask::{NoDoubt, warn};
 use crate::local::process::{self, Pid};
 use crate::output::{Cell, Column, List, ListStyle};
 
@@ -39,11 +40,14 @@ impl Down {
         wait(&running, Duration::from_secs(self.timeout))?;
         let slow = still(&running);
         for (member, pid) in &slow {
-            eprintln!(
-                "warning: {} did not stop within {} s; killing process {}",
-                member.validator,
-                self.timeout,
-                pid.as_raw_nonzero()
+            warn(
+                NoDoubt::Recovering,
+                format_args!(
+                    "{} did not stop within {} s; killing process {}",
+                    member.validator,
+                    self.timeout,
+                    pid.as_raw_nonzero()
+                ),
             );
             process::send(*pid, Signal::KILL)?;
         }

@@ -1,8 +1,9 @@
-//! `dgt backup restore`. Nothing in the node's folder changes until the whole set has been verified.
+//! `dgt backup restore`. No ledger or configuration changes until the whole set has been verified.
 
 mod gaps;
 mod network;
 mod private;
+mod settings;
 mod votes;
 
 use std::io::Write;
@@ -20,6 +21,7 @@ use self::private::{Maker, PrivateChoice, PrivateStore};
 use super::create::{home_around, open_existing};
 use super::report::{print_manifest, with_progress};
 use super::unpack::Unpacked;
+use crate::ask::{NoDoubt, doubt, warn};
 use crate::local::node_flags::settings_of;
 use crate::local::place::{Place, committee_in, next_start};
 use crate::local::verification::verify_files;
@@ -72,6 +74,7 @@ impl Restore {
             data.display()
         );
         let home = home_around(&data);
+        home.iter().try_for_each(mark_keys)?;
         let set = self.unpack(&data, home.as_ref())?;
         self.restore(out, &set, &data, home.as_ref()).map_err(|error| match set.explain(error) {
             error if reason(&error).contains(&format!("{PRIVATE_FILE}.dump")) => {
@@ -101,11 +104,14 @@ impl Restore {
         let network = Network::choose(&self.place, self.network.as_deref(), offered)?;
         let staged = with_progress(|progress| self.stage(set, data, network.as_ref(), progress))?;
         let notes = self.check(out, &staged, network.as_ref()).with_context(failure)?;
-        let warn = |network: &Network| votes::warning(staged.folder(), home, &network.genesis);
+        let check_votes = |network: &Network| votes::warning(staged.folder(), home, &network.genesis);
         let voteless = Progress::during("reading the votes", || {
-            network.as_ref().filter(|_| !self.no_ledger).map_or(Ok(None), warn)
+            network.as_ref().filter(|_| !self.no_ledger).map_or(Ok(None), check_votes)
         });
         let voteless = voteless.with_context(failure)?;
+        let mut doubts = self.not_restored(set.folder(), staged.manifest(), &saved, home);
+        doubts.extend(doubt_of_origin(network.as_ref()).map(str::to_owned).into_iter().chain(voteless));
+        doubts.iter().try_for_each(|text| doubt(printable(text))).with_context(failure)?;
         let maker = match &saved {
             Ok(_) if !self.dumps => Maker::This,
             Err(error) if error.is::<OtherNode>() => {
@@ -123,7 +129,7 @@ impl Restore {
         let manifest = if self.no_ledger { staged.manifest().clone() } else { staged.publish()? };
         // A ledger that stays has not had the rollbacks of a newer file.
         let is_new = |it: &&Network| it.origin != Origin::Folder && !(self.no_ledger && has_ledger(data));
-        let mut gaps = self.not_restored(set.folder(), &manifest, &saved, home);
+        let mut gaps = Vec::new();
         if let Some((network, home)) = network.as_ref().filter(is_new).zip(home) {
             let text = network.genesis.file.to_toml();
             match check_writer(home) {
@@ -139,24 +145,13 @@ impl Restore {
             print_manifest(out, &manifest)?;
         }
         print_placed(out, &placed)?;
+        if let Some((saved, home)) = saved.as_ref().ok().zip(home) {
+            settings::print_changes(out, saved, home)?;
+        }
         private.report(out)?;
         notes.iter().try_for_each(|note| writeln!(out, "{note}"))?;
-        gaps.extend(match network.as_ref().map(|network| network.origin) {
-            None => Some("the set was not checked against a network file; name one with --network".to_owned()),
-            Some(Origin::Set) => Some(
-                "the network file is the set's; if the network was rolled back since, restore again with --replace \
-                 --network FILE"
-                    .to_owned(),
-            ),
-            Some(Origin::SetAhead) => Some(
-                "the set is from after a rollback that the given network file lacks, so the node has the set's file. \
-                 Save its etc/network.toml in place of your copy, such as site/network.toml"
-                    .to_owned(),
-            ),
-            Some(Origin::Folder | Origin::Given) => None,
-        });
-        gaps.extend(home.into_iter().flat_map(gaps::of).chain(voteless));
-        gaps.iter().for_each(|gap| eprintln!("warning: {}", printable(gap)));
+        gaps.extend(home.into_iter().flat_map(gaps::of));
+        gaps.iter().for_each(|gap| warn(NoDoubt::TooLate, printable(gap)));
         network.filter(|_| !self.no_ledger).map_or(Ok(()), |network| advise(out, data, &network.genesis))
     }
 
@@ -265,8 +260,9 @@ impl Restore {
                 whole.height
             ));
         }
-        let names = std::fs::read_dir(set).into_iter().flatten().flatten();
-        let names = names.map(|entry| entry.file_name().to_string_lossy().into_owned());
+        let entries = std::fs::read_dir(set).and_then(Iterator::collect::<Result<Vec<_>, _>>);
+        gaps.extend(entries.as_ref().err().map(|error| format!("the set's files cannot be listed: {error}")));
+        let names = entries.iter().flatten().map(|entry| entry.file_name().to_string_lossy().into_owned());
         let others = names.filter(|name| {
             name.contains(".lmdb") && !is_private_dump(name) && manifest.names().all(|own| own != name)
         });
@@ -274,6 +270,38 @@ impl Restore {
             others.map(|name| format!("{name} is not a dump of one of the node's files, so it was left out")),
         );
         gaps
+    }
+}
+
+/// If the restore fails, a script or a service may still start the node. That must not create a network with its keys.
+fn mark_keys(home: &Home) -> Result<()> {
+    let has_only_keys = home.keys().join("vote.priv").exists() && !home.network_file().exists();
+    if has_only_keys
+        && !home.has_network_marker().exists()
+        && check_writer(home).is_ok()
+        && let Err(error) = home.mark_keys_as_of_a_network()
+    {
+        doubt(format_args!(
+            "if the restore fails, `dgt start` may create a new network: {}",
+            reason(&error)
+        ))?;
+    }
+    Ok(())
+}
+
+/// Why the node may not get the network's current file.
+fn doubt_of_origin(network: Option<&Network>) -> Option<&'static str> {
+    match network.map(|network| network.origin) {
+        None => Some("the set was not checked against a network file; name one with --network"),
+        Some(Origin::Set) => Some(
+            "the network file is the set's; if the network was rolled back since, restore again with --replace \
+             --network FILE",
+        ),
+        Some(Origin::SetAhead) => Some(
+            "the set is from after a rollback that the given network file lacks, so the node has the set's file. \
+             Save its etc/network.toml in place of your copy, such as site/network.toml",
+        ),
+        Some(Origin::Folder | Origin::Given) => None,
     }
 }
 

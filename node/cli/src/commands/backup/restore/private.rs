@@ -9,7 +9,7 @@ use ledger::backup::Staged;
 use ledger::private::{PRIVATE_FILE, PrivateFile};
 use ledger_types::PublicKey;
 
-use crate::ask::confirm;
+use crate::ask::{confirm, doubt};
 use crate::commands::backup::report::with_progress;
 use crate::output::printable;
 use dgt::backup::configuration::check_writer;
@@ -77,10 +77,10 @@ impl PrivateChoice {
         {
             let noted = check_writer(home).and_then(|()| LastBackup::note_replacement(home, wall_ms()));
             if let Err(error) = noted {
-                eprintln!(
-                    "warning: --keep may delete sets with newer private values, so copy them elsewhere: {}",
+                doubt(format_args!(
+                    "--keep may delete sets with newer private values, so copy them elsewhere: {}",
                     printable(&reason(&error))
-                );
+                ))?;
             }
         }
         match self.store {

@@ -1,0 +1,98 @@
+//! A login whose setting is lost: from the service, from the folder, or in a restore.
+
+use tests::admin::Administered;
+use tests::front::serve;
+use tests::login::Closed;
+use tests::node::{Home, Start};
+use tests::released::PREVIOUS;
+use tests::user::{User, assert_says, assert_says_all};
+
+const LOST: &str = "has had a login, but api.login is not set";
+const RESTORE: &str = "dgt keys import node.keys; dgt backup restore set --network network.toml";
+
+fn user_in(home: &Home) -> User {
+    home.user().with("DGT_HOME", home.path())
+}
+
+/// A stopped node whose login and other `settings` were only flags, with all that is needed to restore it.
+fn backed_up(settings: &[&str]) -> Home {
+    let Administered { node, home, .. } = Closed::start(settings).site;
+    node.stop();
+    user_in(&home).ok("dgt keys export node.keys; cp $DGT_HOME/etc/network.toml .; dgt backup create set");
+    home
+}
+
+#[test]
+fn only_an_explicit_false_turns_the_login_off() {
+    let home = backed_up(&[]);
+    let user = user_in(&home);
+    assert_says_all(&home.refusal(), &[LOST, "api.login = false"]);
+    assert_says(&user.run("dgt doctor").stdout, LOST);
+    user.refused("dgt config validate --strict", LOST);
+    // Either file is enough, and a damaged one does not open the node.
+    user.ok("mv $DGT_HOME/keys/last-settings.toml record");
+    assert_says(&home.refusal(), LOST);
+    user.ok("mv record $DGT_HOME/keys/last-settings.toml; rm $DGT_HOME/etc/last-settings.toml");
+    assert_says(&home.refusal(), LOST);
+    user.ok("echo '\"api.log' > $DGT_HOME/keys/last-settings.toml");
+    assert_says(&home.refusal(), "may have had a login");
+
+    Start::new(&home).set(&["api.login=false"]).serve().stop();
+    home.start().client().get("/blocks");
+}
+
+#[test]
+fn a_settings_file_that_is_not_mounted_does_not_mean_the_defaults() {
+    let home = Home::new();
+    user_in(&home).ok("mkdir -p $DGT_HOME/etc; ln -s $HOME/mount/dgt.toml $DGT_HOME/etc");
+    assert_says(&home.refusal(), "dgt.toml");
+}
+
+#[test]
+fn a_restore_keeps_the_login_and_names_the_settings_that_differ() {
+    let keys = format!("api.jwt.keys={}", serve(|_| Vec::new()).replace("//", "//ann:test-password@"));
+    let home = backed_up(&[
+        "query.rows=77",
+        "api.limits.ids=55",
+        "api.jwt.issuer=https://id.example",
+        "api.jwt.audience=dgt",
+        &keys,
+    ]);
+    let new = home.beside("new");
+    let restored = user_in(&new).with("DGT_API_LIMITS_IDS", "55").run(RESTORE);
+    assert_says(&restored.stderr, LOST);
+    let printed = restored.ok();
+    assert_says_all(
+        &printed,
+        &[
+            r#"api.login was "true", and is "false""#,
+            r#"query.rows was "77", and is "10000""#,
+            "api.jwt.keys was",
+        ],
+    );
+    assert!(!printed.contains("api.limits.ids") && !printed.contains("test-password"), "{printed}");
+    assert_says(&new.refusal(), LOST);
+    // A backup of the restored node, which has not run yet, still records the login.
+    user_in(&new).ok("rm -r set; dgt backup create set");
+    assert_says(&user_in(&home.beside("next")).run(RESTORE).stderr, LOST);
+    assert_eq!(Closed::start_in(new, &[]).exchange("GET /blocks", &[]).status(), 401);
+}
+
+#[test]
+fn a_restore_records_the_login_in_keys_if_it_cannot_write_to_etc() {
+    let new = backed_up(&[]).beside("new");
+    // Unlike permissions, a folder in the place of the temporary file also stops root.
+    user_in(&new).ok(&format!("mkdir -p $DGT_HOME/etc/last-settings.toml.tmp; {RESTORE}"));
+    assert!(!new.path().join("etc/last-settings.toml").exists());
+    assert_says(&new.refusal(), LOST);
+}
+
+#[test]
+#[ignore = "needs the previous release"]
+fn the_previous_release_runs_the_folder_and_restores_its_backup() {
+    let home = backed_up(&[]);
+    Start::under(&home, &PREVIOUS.instead()).set(&["api.login=true"]).serve().stop();
+    let new = home.beside("new");
+    user_in(&new).using(&PREVIOUS.dgt()).ok(RESTORE);
+    assert_says(&new.refusal(), LOST);
+}
