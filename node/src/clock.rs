@@ -2,7 +2,8 @@
 
 use std::time::{Instant, SystemTime, UNIX_EPOCH};
 
-use consensus::Now;
+use consensus::{Now, Quorum};
+use ledger_types::ValidatorId;
 
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Clock {
@@ -23,6 +24,13 @@ impl Clock {
 /// Milliseconds since 1970.
 pub fn wall_ms() -> u64 {
     SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| millis(since.as_millis()))
+}
+
+/// The latest time that the clocks of a quorum have reached, or `None` if these validators are no quorum.
+pub(crate) fn quorum_time_ms(quorum: &Quorum, mut clocks: Vec<(u64, ValidatorId)>) -> Option<u64> {
+    clocks.sort_unstable();
+    let is_reached = |from: &usize| quorum.is_met_by(clocks[*from..].iter().map(|(_, validator)| *validator));
+    (0..clocks.len()).take_while(is_reached).last().map(|from| clocks[from].0)
 }
 
 fn millis(value: u128) -> u64 {

@@ -81,6 +81,10 @@ impl Query {
         self.0.insert(name.to_owned(), value);
     }
 
+    pub(crate) fn remove(&mut self, name: &str) -> Option<String> {
+        self.0.remove(name)
+    }
+
     /// All parameters in alphabetical order.
     pub(crate) fn iter(&self) -> impl Iterator<Item = (&str, &str)> {
         self.0.iter().map(|(name, value)| (name.as_str(), value.as_str()))

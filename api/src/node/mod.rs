@@ -6,6 +6,7 @@ pub(crate) mod intake;
 pub(crate) mod private;
 pub(crate) mod processors;
 pub(crate) mod readiness;
+pub(crate) mod rounds;
 pub(crate) mod runs;
 pub(crate) mod snapshots;
 pub(crate) mod sql;

@@ -19,6 +19,8 @@ use crate::http::error::{ApiError, ApiResult, ErrorKind};
 const FORMS: &str = "expected a block's id or height, a day such as 2026-12-31 or 2026-12-31[Europe/Berlin], or an \
                      instant such as 2026-12-31T18:00:00+01:00";
 
+const UNKNOWN_ZONE: &str = "unknown time zone; expected a name such as Europe/Berlin";
+
 /// How a client names a block.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Moment {
@@ -33,6 +35,50 @@ impl Moment {
     pub fn looks_like_time(text: &str) -> bool {
         text.starts_with(|first: char| first.is_ascii_digit()) && text.contains(['-', ':', '/', '.'])
     }
+
+    /// Whether a text is a well-formed day or instant. Its zone may still be unknown, or its time ambiguous.
+    pub fn has_syntax_of_time(text: &str) -> bool {
+        Pieces::parse(text).is_ok()
+    }
+
+    /// Whether both are times, and this one begins after the other has ended.
+    pub fn is_later_than(&self, other: &Self) -> bool {
+        matches!((self, other), (Self::Time(own), Self::Time(other)) if own.start() > other.end())
+    }
+}
+
+/// A time zone in which to show the times of blocks.
+#[derive(Clone, Debug)]
+pub struct Zone(TimeZone);
+
+impl Zone {
+    /// The zone or the offset that a day or an instant is written with, if any.
+    pub fn of_moment(text: &str) -> Option<Self> {
+        let pieces = Pieces::parse(text).ok()?;
+        pieces.to_time_zone().ok()?.or_else(|| pieces.to_numeric_offset().map(TimeZone::fixed)).map(Self)
+    }
+
+    /// Formats a time as in RFC 3339, to the second: `2026-12-01T00:30:00+01:00`.
+    pub fn format(&self, time_ms: u64) -> String {
+        match Timestamp::from_millisecond(time_ms.cast_signed()) {
+            Ok(time) if self.0.to_offset(time).is_zero() => format!("{time:.0}"),
+            Ok(time) => format!("{:.0}", time.display_with_offset(self.0.to_offset(time))),
+            Err(_) => time_ms.to_string(),
+        }
+    }
+}
+
+impl FromStr for Zone {
+    type Err = &'static str;
+
+    fn from_str(name: &str) -> Result<Self, Self::Err> {
+        TimeZone::get(name).ok().filter(is_same_everywhere).map(Self).ok_or(UNKNOWN_ZONE)
+    }
+}
+
+/// The database also has `localtime`, which is the machine's own zone, and `Etc/Unknown`, which would pass for UTC.
+fn is_same_everywhere(zone: &TimeZone) -> bool {
+    !zone.is_unknown() && !zone.iana_name().is_some_and(|name| name.eq_ignore_ascii_case("localtime"))
 }
 
 impl FromStr for Moment {
@@ -57,7 +103,7 @@ fn milliseconds(text: &str) -> Result<RangeInclusive<i64>, String> {
     }
     let pieces = Pieces::parse(text).map_err(|_| FORMS)?;
     let zone =
-        pieces.to_time_zone().map_err(|_| "unknown time zone; expected a name such as Europe/Berlin")?;
+        pieces.to_time_zone().ok().filter(|zone| zone.iter().all(is_same_everywhere)).ok_or(UNKNOWN_ZONE)?;
     let (day, offset) = (pieces.date(), pieces.to_numeric_offset());
     let out_of_range = |_| "the time is out of range".to_owned();
     let Some(time) = pieces.time() else {
@@ -126,15 +172,22 @@ impl Place {
         match self {
             Self::BeforeFirstBlock => Ok(None),
             Self::Settled(height) => Ok(Some(height)),
-            Self::Open(height) => {
-                let time = shown(header_at(reader, height)?.time_ms.cast_signed());
-                let reason = format!(
-                    "the newest block here is {height}, of {time}. To read that one, choose it by its height"
-                );
-                Err(ApiError::with_reason(ErrorKind::InstantOpen, reason))
-            }
+            Self::Open(height) => Err(still_open(reader, height, None)),
         }
     }
+}
+
+/// The error for an instant after the newest block, at `height`. `cause` explains why an old instant is not settled.
+pub(crate) fn still_open(reader: &Reader, height: u64, cause: Option<&str>) -> ApiError {
+    let time = match header_at(reader, height) {
+        Ok(header) => shown(header.time_ms.cast_signed()),
+        Err(error) => return error.into(),
+    };
+    let cause = cause.map(|cause| format!(". {cause}")).unwrap_or_default();
+    let reason = format!(
+        "the newest block here is {height}, of {time}. To read that one, choose it by its height{cause}"
+    );
+    ApiError::with_reason(ErrorKind::InstantOpen, reason)
 }
 
 /// The error for an instant at which a block is needed, but the chain had none yet.
@@ -151,7 +204,7 @@ fn shown(time_ms: i64) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::{Moment, shown};
+    use super::{Moment, Zone, shown};
 
     fn span(text: &str) -> Result<[String; 2], String> {
         let Moment::Time(span) = text.parse()? else { panic!("{text} is no time") };
@@ -173,11 +226,22 @@ mod tests {
     }
 
     #[test]
+    fn a_time_is_shown_in_the_zone_of_a_moment_and_never_rounded_up() {
+        let shown_as = |moment| Zone::of_moment(moment).map(|zone| zone.format(1_796_081_400_999));
+        assert_eq!(shown_as("2026-07-01[Europe/Berlin]").unwrap(), "2026-12-01T00:30:00+01:00");
+        assert_eq!(shown_as("2026-07-01T10:00-05:00").unwrap(), "2026-11-30T18:30:00-05:00");
+        assert_eq!(shown_as("2026-07-01T10:00Z").unwrap(), "2026-11-30T23:30:00Z");
+        assert_eq!((shown_as("2026-07-01"), shown_as("17")), (None, None));
+    }
+
+    #[test]
     fn what_could_mean_two_things_is_refused() {
         for (text, cause) in [
             ("2026-12-31 01:00", "%2B"),
             ("2026-10-25T02:30[Europe/Berlin]", "skip or repeat"),
             ("2026-12-31[Europe/Berlim]", "unknown time zone"),
+            ("2026-12-31[localtime]", "unknown time zone"),
+            ("2026-12-31[Etc/Unknown]", "unknown time zone"),
             ("2026-12-31T18:00+00:00[Europe/Berlin]", "another offset"),
             ("9999-12-31", "out of range"),
             ("2026-02-30", "expected"),

@@ -27,6 +27,7 @@ use crate::node::fresh::FreshSource;
 use crate::node::intake::BatchIntake;
 use crate::node::private::PrivateStore;
 use crate::node::readiness::Readiness;
+use crate::node::rounds::Rounds;
 use crate::node::runs::RunSource;
 use crate::node::snapshots::SnapshotSource;
 use crate::node::sql::SqlSource;
@@ -36,6 +37,8 @@ use crate::node::status::{FinalitySource, NodeDescription, StatusSource};
 const PERMIT_BYTES: usize = 1024;
 /// How long a simulation waits for the others.
 const SIMULATION_WAIT: Duration = Duration::from_secs(10);
+/// How long a request waits for the validators' clocks. A replica may have to try a second source.
+const QUORUM_TIME_WAIT: Duration = Duration::from_secs(8);
 
 /// Everything that the API needs from the node. Cheap to clone.
 #[derive(Clone)]
@@ -89,6 +92,7 @@ pub(crate) struct ApiContext {
     /// Limits the messages for subscribers that are being built, and have no memory reserved yet.
     building: Semaphore,
     deltas: Deltas,
+    quorum_times: Rounds,
 }
 
 impl ApiContext {
@@ -100,7 +104,9 @@ impl ApiContext {
         let streams = limits.streams.min(Semaphore::MAX_PERMITS);
         let messages = permits(limits.stream_bytes).max(1) as usize;
         let semaphore = |permits| Arc::new(Semaphore::new(permits));
+        let fresh = Arc::clone(&api.fresh);
         Self {
+            quorum_times: Rounds::new(move || fresh.quorum_time()),
             readiness: Readiness::new(Arc::clone(&api.status)),
             permissions: HeadPermissions::new(api.reader.clone()),
             members: NameCache::default(),
@@ -120,6 +126,15 @@ impl ApiContext {
             building: Semaphore::new(heavy),
             deltas: Deltas::default(),
         }
+    }
+
+    /// See [`FreshSource::quorum_time`].
+    pub(crate) async fn quorum_time_ms(&self) -> ApiResult<u64> {
+        let confirmed = timeout(QUORUM_TIME_WAIT, self.quorum_times.confirm()).await;
+        let late = |_elapsed| Err("no quorum of validators has reported its clocks in time".to_owned());
+        confirmed
+            .unwrap_or_else(late)
+            .map_err(|reason| ApiError::with_reason(ErrorKind::FreshUnconfirmed, reason))
     }
 
     /// Waits until there is memory for a request body. The memory is reserved until the permit is dropped.

@@ -2,10 +2,16 @@
 //!
 //! The request is rewritten before its handler sees it, so handlers know only ids and heights, and the links in an answer
 //! name the block that was found. Nodes of 0.4.0 and older refuse such a text as a malformed id. They would ignore a
-//! parameter of its own, and answer with the present.
+//! parameter of its own, and answer with the present. So `at`, the commands' word, is only a second name for `head`.
+//!
+//! An instant is *settled* once no block can be added at or before it, so that a response for it never changes. A later
+//! block proves that. An idle network makes none, so there all of this must hold, in this order:
+//!
+//! 1. The node's own clock is [`SETTLED_AFTER_MS`] past the instant. This also spares the next steps for today's date.
+//! 2. So are the clocks of a quorum. It has a validator with a correct clock in common with the voters of any block.
+//! 3. The node then confirms that it has every final block, and is ready.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use axum::extract::{Request, State};
 use axum::http::Uri;
@@ -16,13 +22,13 @@ use super::position::Positions;
 use crate::http::error::{ApiError, ApiResult, ErrorKind};
 use crate::http::query::Query;
 use crate::reading::committed::{ensure_header_kept, header_at};
-use crate::reading::moment::{Moment, Place, before_first_block};
+use crate::reading::moment::{Moment, Place, before_first_block, still_open};
 use crate::reading::shared::ApiContext;
 use crate::route::Parameter;
 
 /// An idle network makes no block that would settle an instant. But its validators refuse a block whose time is more than
 /// a few views ago (SPEC 3.5 V2), which is far less than this.
-const SETTLED_AFTER: Duration = Duration::from_secs(15 * 60);
+const SETTLED_AFTER_MS: u64 = 15 * 60_000;
 
 #[derive(Clone)]
 pub(super) struct Chooser {
@@ -52,7 +58,9 @@ pub(super) async fn resolve(State(chooser): State<Chooser>, mut request: Request
 impl Chooser {
     /// `None` if the request has nothing but ids.
     async fn rewritten(&self, uri: &Uri) -> ApiResult<Option<Uri>> {
-        let given = Query::of(uri);
+        let original = Query::of(uri);
+        let given = self.without_at(original.clone())?;
+        self.check_period(&given)?;
         let (mut query, mut path) = (given.clone(), uri.path().to_owned());
         for parameter in self.parameters {
             let (name, text) = match parameter.block_name() {
@@ -77,13 +85,41 @@ impl Chooser {
                 None => {}
             }
         }
-        if query == given && path == uri.path() {
+        if query == original && path == uri.path() {
             return Ok(None);
         }
         let encoded = query.percent_encoded();
         let pairs = Vec::from_iter(encoded.iter().map(|(name, value)| format!("{name}={value}")));
         let uri = format!("{path}?{}", pairs.join("&")).parse();
         uri.map(Some).map_err(|_| ApiError::with_reason(ErrorKind::InstantInvalid, "the URL is too long"))
+    }
+
+    /// Renames `at` to the parameter by which this route chooses its block.
+    fn without_at(&self, mut query: Query) -> ApiResult<Query> {
+        let mut names = self.parameters.iter().filter_map(Parameter::block_name);
+        if let Some(name) = names.find(|name| ["head", "height"].contains(name))
+            && let Some(at) = query.remove("at")
+        {
+            if query.get(name).is_some_and(|other| other != at) {
+                let reason = format_args!("'at' is another name for '{name}'; give only one of them");
+                return Err(ApiError::with_reason(ErrorKind::InstantInvalid, reason));
+            }
+            query.set(name, at);
+        }
+        Ok(query)
+    }
+
+    /// The handler gets only the period's blocks. If none lies between the two times, they do not show the mistake.
+    fn check_period(&self, query: &Query) -> ApiResult<()> {
+        let moment = |text: Option<&str>| text?.parse::<Moment>().ok();
+        if self.parameters.contains(&Parameter::LastBlock)
+            && let Some(first) = moment(query.get("from"))
+            && let Some(last) = moment(query.get("to").or(query.get("head")))
+            && first.is_later_than(&last)
+        {
+            return Err(ErrorKind::PeriodInvalid.into());
+        }
+        Ok(())
     }
 
     /// The moment as the handler takes it, unless it has that form already.
@@ -117,15 +153,41 @@ impl Chooser {
         let find = || Arc::clone(&self.shared).heavy(move |shared| Place::of(&shared.api.reader, instant_ms));
         let (reader, status) = (&self.shared.api.reader, &self.shared.api.status);
         let place = find().await?;
-        let age_ms = status.time_ms().cast_signed().saturating_sub(instant_ms);
-        let is_long_ago = age_ms >= SETTLED_AFTER.as_millis() as i64;
-        if matches!(place, Place::Open(_)) && is_long_ago && self.positions.is_current().await {
-            return match find().await? {
-                Place::Open(height) => Ok(Some(height)),
-                place => place.settled(reader),
-            };
+        let needed_ms = instant_ms.max(0).cast_unsigned().saturating_add(SETTLED_AFTER_MS);
+        let height = match place {
+            Place::Open(height) if status.time_ms() >= needed_ms => height,
+            place => return place.settled(reader),
+        };
+        // A validator reports no time while a block is open, so a network that has become busy must end the wait.
+        let later_block = async {
+            let mut height = height;
+            loop {
+                self.positions.reach(height + 1).await;
+                match find().await? {
+                    Place::Open(newest) => height = newest,
+                    place => return place.settled(reader),
+                }
+            }
+        };
+        let idle = tokio::select! {
+            idle = self.confirm_idle(needed_ms) => idle,
+            settled = later_block => return settled,
+        };
+        match (find().await?, idle) {
+            (Place::Open(height), Ok(())) => Ok(Some(height)),
+            (Place::Open(height), Err(cause)) => Err(still_open(reader, height, Some(&cause))),
+            (place, _) => place.settled(reader),
         }
-        place.settled(reader)
+    }
+
+    /// Steps 2 and 3. The error is a sentence about the cause.
+    async fn confirm_idle(&self, needed_ms: u64) -> Result<(), String> {
+        let quorum_ms = self.shared.quorum_time_ms().await.map_err(|error| error.to_string())?;
+        if quorum_ms < needed_ms {
+            return Err("The validators' clocks are not yet 15 minutes past that instant, although this node's clock is"
+                .to_owned());
+        }
+        self.positions.ensure_current().await.map_err(|error| error.to_string())
     }
 }
 

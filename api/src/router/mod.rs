@@ -4,7 +4,6 @@ mod after;
 mod answers;
 mod chosen_block;
 mod position;
-mod rounds;
 
 use std::sync::Arc;
 

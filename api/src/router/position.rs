@@ -32,9 +32,9 @@ use ledger_types::{Protocol, setting};
 use parking_lot::Mutex;
 use tokio::time::{Instant, timeout};
 
-use super::rounds::Rounds;
 use crate::http::error::{ApiError, ApiResult, ErrorKind};
 use crate::http::query::Query;
+use crate::node::rounds::Rounds;
 use crate::reading::cursor::{check_block, check_network};
 use crate::reading::shared::ApiContext;
 use crate::table;
@@ -83,7 +83,8 @@ pub(super) async fn keep(State(positions): State<Arc<Positions>>, request: Reque
 
 impl Positions {
     pub(super) fn new(shared: Arc<ApiContext>) -> Self {
-        Self { rounds: Rounds::new(Arc::clone(&shared.api.fresh)), shared, lacked: Mutex::default() }
+        let fresh = Arc::clone(&shared.api.fresh);
+        Self { rounds: Rounds::new(move || fresh.confirm()), shared, lacked: Mutex::default() }
     }
 
     /// Waits until the request may be served. Returns whether it is then fresh.
@@ -117,10 +118,13 @@ impl Positions {
         Ok(!patience.is_zero())
     }
 
-    /// Whether the node has every block that is final now, and none is overdue.
-    pub(super) async fn is_current(&self) -> bool {
-        self.await_fresh(FRESH_PATIENCE.min(self.shared.limits.wait_max)).await.is_ok()
-            && self.shared.api.status.status().not_ready().is_none()
+    /// Fails unless the node has every block that is final now, and none is overdue.
+    pub(super) async fn ensure_current(&self) -> ApiResult<()> {
+        self.await_fresh(FRESH_PATIENCE.min(self.shared.limits.wait_max)).await?;
+        let status = self.shared.api.status.status();
+        status
+            .not_ready()
+            .map_or(Ok(()), |reason| Err(ApiError::with_reason(ErrorKind::FreshUnconfirmed, reason)))
     }
 
     async fn await_seen(&self, seen: Position) -> ApiResult<()> {
@@ -193,7 +197,7 @@ impl Positions {
     }
 
     /// Never ends if the node stops first.
-    async fn reach(&self, height: u64) {
+    pub(super) async fn reach(&self, height: u64) {
         if self.shared.api.head.clone().wait_for(|head| *head >= height).await.is_err() {
             std::future::pending::<()>().await;
         }

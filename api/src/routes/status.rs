@@ -22,9 +22,12 @@ pub(crate) async fn peers(State(shared): State<Arc<ApiContext>>, call: Call) -> 
 
 /// `GET /status`. `endpoint` and `peers` are Sawtooth's fields. The fields specific to dgt are under `node`.
 pub(crate) async fn status(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {
+    let quorum_time_ms =
+        if call.query.asks_for("quorum_time") { Some(U64(shared.quorum_time_ms().await?)) } else { None };
     // The status is read before the head. Otherwise a commit in between would make an up-to-date node seem to lag.
     let status = shared.api.status.status();
-    let shape = status_shape(&status, &shared.api);
+    let mut shape = status_shape(&status, &shared.api);
+    shape.node.quorum_time_ms = quorum_time_ms;
     Ok(envelope::answer(shape, &call))
 }
 
@@ -92,6 +95,7 @@ fn node_state(status: &NodeStatus, api: &ApiState) -> NodeState {
         private: api.private.as_ref().map(|store| store.state()),
         processors: processors::families(status, description),
         quorum: status.quorum,
+        quorum_time_ms: None,
         rejected,
         role: status.role,
         time_ahead_ms: head_ms

@@ -204,6 +204,10 @@ impl api::FreshSource for Engine {
     fn confirm(&self) -> api::Confirmation {
         Box::pin(async { Ok(0) })
     }
+
+    fn quorum_time(&self) -> api::Confirmation {
+        Box::pin(async { Ok(0) })
+    }
 }
 
 impl api::RunSource for Engine {

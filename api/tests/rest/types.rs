@@ -96,6 +96,7 @@ async fn a_query_has_every_described_parameter() {
             "dropped",
             "owner",
             "position",
+            "quorum_time",
             "receipts",
             "resumable",
             "select",

@@ -104,6 +104,9 @@ pub struct NodeState {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub processors: Vec<ProcessorFamily>,
     pub quorum: u32,
+    /// A time that the clocks of a quorum of validators have reached. Left out unless the request has `quorum_time`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub quorum_time_ms: Option<U64>,
     /// The largest signers among the last 1,000 batches rejected within 10 minutes, if they have ten or more. Left
     /// out if there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

@@ -1,5 +1,6 @@
 //! The public status of a core.
 
+use ledger_types::certificate::VoteKind;
 use ledger_types::{BlockHeader, BlockId, ValidatorId};
 
 use super::state::Core;
@@ -54,6 +55,8 @@ pub struct CoreStatus {
     pub final_height: u64,
     /// The number of known blocks above the newest decided block.
     pub undecided: usize,
+    /// Whether one of them may still become final: it is notarized, or this node has voted for it in the current view.
+    pub has_open_block: bool,
     /// The current estimate of the message delay, in milliseconds.
     pub delta_ms: u64,
     pub duty: Duty,
@@ -86,6 +89,7 @@ impl Core {
             decided_height,
             final_height: self.finalizations.keys().next_back().copied().unwrap_or(0).max(decided_height),
             undecided: self.blocks.iter().count(),
+            has_open_block: self.open_tip().is_some() || self.safety.has_voted(VoteKind::Notarize, self.view),
             delta_ms: self.timers.delta_ms(),
             duty: self.duty(),
             heard: self.heard_count(),

@@ -80,8 +80,13 @@ impl Follower {
         )?
         .through(checkpoint);
         let pending = Arc::new(pending::ForwardedBatches::new(ledger.reader()));
-        let status =
-            Arc::new(status::FollowerStatus::new(ledger.clone(), epochs, names, checkpoint, fault.clone())?);
+        let status = Arc::new(status::FollowerStatus::new(
+            ledger.clone(),
+            epochs.clone(),
+            names,
+            checkpoint,
+            fault.clone(),
+        )?);
         let stopped = Arc::new(AtomicBool::new(false));
         let applier = apply::Applier {
             ledger: ledger.clone(),
@@ -105,6 +110,7 @@ impl Follower {
         let fresh = Arc::new(fresh::SourceRounds {
             targets: intake.targets.clone(),
             status: status.clone(),
+            epochs,
             network: lineage.current(),
             first: Arc::default(),
         });

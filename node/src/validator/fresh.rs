@@ -1,17 +1,22 @@
-//! Confirms fresh reads on a node that has keys, in whichever epoch it is.
+//! Confirms fresh reads and the quorum's time on a node that has keys, in whichever epoch it is.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use api::{Confirmation, FreshSource};
-use tokio::time::{Instant, sleep_until};
+use tokio::time::{Instant, sleep, sleep_until};
 
+use super::reports::Reports;
 use super::term::{Activity, CurrentTerm};
 
 /// A round takes at least this long for each validator, so that clients cannot crowd the votes off the links.
 const PACE: Duration = Duration::from_micros(500);
+/// How often to look again while heartbeats are missing, as after a start, or a block is open.
+const RECHECK: Duration = Duration::from_millis(50);
 
 pub(super) struct ValidatorRounds {
     pub(super) term: CurrentTerm,
+    pub(super) reports: Arc<Reports>,
     pub(super) next_at: parking_lot::Mutex<Instant>,
 }
 
@@ -39,6 +44,29 @@ impl FreshSource for ValidatorRounds {
                     return Ok(height);
                 }
                 terms.replaced(&term).await?;
+            }
+        })
+    }
+
+    fn quorum_time(&self) -> Confirmation {
+        let (terms, reports) = (self.term.clone(), self.reports.clone());
+        Box::pin(async move {
+            loop {
+                let term = terms.get();
+                let engine = match &term.activity {
+                    Activity::Votes { engine, .. } => engine,
+                    Activity::Follows { services, .. } => return services.fresh.quorum_time().await,
+                };
+                let (status, now) = (engine.status(), Instant::now().into_std());
+                // A block that an outage has interrupted keeps its old time, however late it becomes final.
+                if !status.has_open_block
+                    && let Some(time_ms) =
+                        reports.quorum_time_ms(&term.committee, engine.own(), status.view, now)
+                {
+                    return Ok(time_ms);
+                }
+                drop(term);
+                sleep(RECHECK).await;
             }
         })
     }

@@ -149,6 +149,7 @@ impl RunningValidator {
         let services = RoleServices {
             fresh: Arc::new(ValidatorRounds {
                 term: term.clone(),
+                reports: context.reports.clone(),
                 next_at: tokio::time::Instant::now().into(),
             }),
             intake: Arc::new(ValidatorIntake { readiness: readiness.clone(), term: term.clone(), pool }),

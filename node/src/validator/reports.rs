@@ -1,7 +1,7 @@
 //! What the other validators' messages say about how far they are, and who does not keep up.
 //!
 //! The core gets only the messages of its own epoch, and forgets them at a boundary. So these are read before it, and
-//! without their signatures: the link proves who sent them, and only the status depends on them.
+//! without their signatures: the link proves who sent them, and no vote depends on them.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -14,7 +14,7 @@ use ledger_types::topology::NetKey;
 use parking_lot::Mutex;
 
 use super::term::Term;
-use crate::clock::wall_ms;
+use crate::clock::{quorum_time_ms, wall_ms};
 
 /// A validator that lacks more final blocks than this is too far behind to vote on new ones.
 pub(super) const LAG_BLOCKS: u64 = 100;
@@ -33,6 +33,9 @@ pub(crate) struct Reports {
 #[derive(Clone, Copy, Default)]
 pub(super) struct Report {
     pub(super) heartbeat: Option<PeerReport>,
+    /// The validator's clock in its last two heartbeats, newest first. An offset would turn wrong when this node's own
+    /// clock jumps. The second is missing after a gap.
+    clocks_ms: [Option<u64>; 2],
     view: u64,
     pace: Pace,
     /// When the validator last asked for what only one that may not vote asks for (SPEC 3.10).
@@ -47,6 +50,11 @@ impl Report {
     /// Whether a heartbeat has shown after `since` that the validator has the block at `height`.
     pub(super) fn shows(&self, since: Instant, height: u64) -> bool {
         self.pace.noted_at > Some(since) && self.height() >= Some(height)
+    }
+
+    /// Call this before the heartbeat is noted in `pace`.
+    fn note_clock(&mut self, clock_ms: u64, now: Instant) {
+        self.clocks_ms = [Some(clock_ms), self.clocks_ms[0].filter(|_| self.pace.is_valid(now))];
     }
 
     fn height(&self) -> Option<u64> {
@@ -65,6 +73,7 @@ impl Reports {
                 self.change(&term.committee, from, |report| {
                     (report.view, report.heartbeat) =
                         (view, Some(PeerReport { final_height, clock_offset_ms }));
+                    report.note_clock(theirs_ms, Instant::now());
                     report.pace.note(final_height, newest, Instant::now());
                 });
             }
@@ -111,6 +120,31 @@ impl Reports {
         let holders = |height| claims.iter().filter(move |(own, _)| *own >= height).map(|(_, id)| *id);
         let vouched = claims.partition_point(|(height, _)| committee.quorum().has_honest(holders(*height)));
         claims[..vouched].last().map_or(known, |(height, _)| *height)
+    }
+
+    /// The latest time that the clocks of a quorum have reached, by recent heartbeats and the clock of this node, which
+    /// is `own` and in `view`.
+    ///
+    /// After an outage, peers may know of an old block that can still become final. So a peer does not count while it is
+    /// in a later view, nor before its second heartbeat, by which time it has sent its votes again.
+    pub(super) fn quorum_time_ms(
+        &self,
+        committee: &Committee,
+        own: ValidatorId,
+        view: u64,
+        now: Instant,
+    ) -> Option<u64> {
+        let peers = self.peers.lock();
+        let reported = committee.topology().validators().filter_map(|(id, validator)| {
+            let report = peers
+                .get(&validator.net_key)
+                .filter(|report| report.pace.is_valid(now) && report.view <= view)?;
+            let [newest_ms, previous_ms] = report.clocks_ms;
+            Some((newest_ms?.min(previous_ms?), id))
+        });
+        let clocks = reported.chain([(wall_ms(), own)]).collect();
+        drop(peers);
+        quorum_time_ms(committee.quorum(), clocks)
     }
 
     /// Whether this node is behind. It must be asked regularly.
@@ -162,7 +196,7 @@ mod tests {
     use consensus::Committee;
     use ledger_types::BlockId;
 
-    use super::{Pace, Reports};
+    use super::{Pace, Reports, VALID};
     use crate::testing;
 
     /// The seconds in which a validator is behind. `heights` gives its height and the newest, unless it is away.
@@ -200,6 +234,30 @@ mod tests {
     fn a_validator_that_comes_from_far_behind_stays_behind_until_it_is_near() {
         let behind = behind_in(|second| Some((second * 60, (1_000 + second * 30).max(second * 60))));
         assert_eq!(behind, Vec::from_iter(0..26));
+    }
+
+    #[test]
+    fn a_time_counts_only_while_recent_heartbeats_of_a_quorum_show_it() {
+        let network = testing::network(4);
+        let committee = Committee::new(network.lineage, 0, network.topology, &BlockId::ZERO);
+        let (reports, now) = (Reports::default(), Instant::now());
+        let mut validators = committee.topology().validators();
+        let (own, _) = validators.next().unwrap();
+        let peers = Vec::from_iter(validators.map(|(_, peer)| peer.net_key).zip([u64::MAX, 7, 9]));
+        let beat = |(peer, clock_ms), at| {
+            reports.change(&committee, peer, |report| {
+                report.view = 5;
+                report.note_clock(clock_ms, at);
+                report.pace.note(0, 0, at);
+            });
+            reports.quorum_time_ms(&committee, own, 5, at)
+        };
+        let round = |at| Vec::from_iter(peers.iter().map(|peer| beat(*peer, at)));
+        assert_eq!(round(now), [None; 3]);
+        assert_eq!(round(now), [None, Some(7), Some(9)]);
+        assert_eq!(reports.quorum_time_ms(&committee, own, 4, now), None);
+        assert_eq!(reports.quorum_time_ms(&committee, own, 5, now + VALID), None);
+        assert_eq!(round(now + VALID), [None; 3]);
     }
 
     #[test]

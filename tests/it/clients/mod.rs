@@ -16,4 +16,5 @@ mod openapi;
 mod proxied;
 mod python;
 mod rust;
+mod settled_instants;
 mod verdicts;

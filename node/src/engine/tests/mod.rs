@@ -115,6 +115,7 @@ impl Bench {
             decided_height: 0,
             final_height: 0,
             undecided: 0,
+            has_open_block: false,
             delta_ms: 1,
             duty: Duty::Votes,
             heard,

@@ -1,15 +1,14 @@
-//! Lets fresh reads share the rounds in which a node asks how far the network is. One runs at a time, and a read needs
+//! Lets reads share the rounds in which a node asks how far the network is. One runs at a time, and a read needs
 //! one that began after it arrived.
 
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use tokio::sync::Mutex;
 
-use crate::node::fresh::{Confirmation, FreshSource};
+use super::fresh::Confirmation;
 
-pub(super) struct Rounds {
-    source: Arc<dyn FreshSource>,
+pub(crate) struct Rounds {
+    begin: Box<dyn Fn() -> Confirmation + Send + Sync>,
     begun: AtomicU64,
     /// The last one that has begun. Whoever holds the lock drives it, so it outlives a read that gives up.
     last: Mutex<Round>,
@@ -21,11 +20,15 @@ enum Round {
 }
 
 impl Rounds {
-    pub(super) fn new(source: Arc<dyn FreshSource>) -> Self {
-        Self { source, begun: AtomicU64::new(0), last: Mutex::new(Round::Ended(Err(String::new()))) }
+    pub(crate) fn new(begin: impl Fn() -> Confirmation + Send + Sync + 'static) -> Self {
+        Self {
+            begin: Box::new(begin),
+            begun: AtomicU64::new(0),
+            last: Mutex::new(Round::Ended(Err(String::new()))),
+        }
     }
 
-    pub(super) async fn confirm(&self) -> Result<u64, String> {
+    pub(crate) async fn confirm(&self) -> Result<u64, String> {
         let earlier = self.begun.load(Ordering::SeqCst);
         let mut last = self.last.lock().await;
         loop {
@@ -34,7 +37,7 @@ impl Rounds {
                 Round::Ended(result) if self.begun.load(Ordering::SeqCst) > earlier => return result.clone(),
                 Round::Ended(_) => {
                     self.begun.fetch_add(1, Ordering::SeqCst);
-                    Round::Running(self.source.confirm())
+                    Round::Running((self.begin)())
                 }
             };
         }
@@ -54,7 +57,7 @@ mod tests {
         ended: watch::Receiver<u64>,
     }
 
-    impl FreshSource for Counting {
+    impl Counting {
         fn confirm(&self) -> Confirmation {
             let (number, mut ended) = (self.begun.fetch_add(1, Ordering::SeqCst) + 1, self.ended.clone());
             Box::pin(
@@ -66,7 +69,8 @@ mod tests {
     #[test]
     fn reads_that_arrive_during_a_round_share_the_next_even_if_others_give_up() {
         let (end, ended) = watch::channel(0);
-        let rounds = Rounds::new(Arc::new(Counting { begun: AtomicU64::new(0), ended }));
+        let source = Counting { begun: AtomicU64::new(0), ended };
+        let rounds = Rounds::new(move || source.confirm());
         let [mut first, mut second, mut third, mut late] = [(); 4].map(|()| Box::pin(rounds.confirm()));
         for read in [&mut first, &mut second, &mut third] {
             assert_eq!(read.now_or_never(), None);

@@ -1,0 +1,67 @@
+//! When an idle network reads at an instant after its newest block, although some clocks are wrong.
+
+use std::ffi::OsString;
+
+use tests::client::Client;
+use tests::epochs::network_file;
+use tests::node::{Home, Node, Start};
+use tests::released::PREVIOUS;
+use tests::testnet::Testnet;
+use tests::tools::at_another_time;
+use tests::wait::{now_ms, until};
+use txfamilies::container::timestamp;
+
+/// What the correct clocks show. So the network has been idle for an hour when it starts.
+const CORRECT: &str = "+1h";
+const FAST: &str = "+3h";
+
+/// Starts four validators, of which the last has a fast clock and runs under `wrapper`.
+fn start_with_a_fast_clock(mut network: Testnet, wrapper: &[OsString]) -> Testnet {
+    (0..3).for_each(|index| network.run_under(index, at_another_time(CORRECT)));
+    network.run_under(3, [&at_another_time(FAST), wrapper].concat());
+    network.start_all();
+    network.wait_ready();
+    network
+}
+
+fn fast_replica(network: &Testnet, source: &Client) -> Node {
+    let start = Start::under(&Home::new(), &at_another_time(FAST));
+    start.arg("--network").arg(network_file(network.home(0))).arg("--follow").arg(source.url()).serve()
+}
+
+fn path_of_block_in(minutes: u64) -> String {
+    format!("/dag?limit=1&head={}", timestamp::format((now_ms() + minutes * 60_000).cast_signed()))
+}
+
+/// The first instant has passed for all clocks, and the second only for the fast ones.
+#[track_caller]
+fn assert_goes_by_the_quorum(node: &Client) {
+    let (passed, to_come) = (path_of_block_in(10), path_of_block_in(120));
+    until(
+        "an instant that has passed is settled",
+        || node.try_get(&passed).unwrap(),
+        |read| read.status == 200,
+    );
+    let read = node.try_get(&to_come).unwrap();
+    assert_eq!(read.json()["error"]["code"], 161, "{read:?}");
+    assert!(read.text.contains("validators' clocks are not yet"), "{read:?}");
+}
+
+#[test]
+#[ignore = "needs faketime"]
+fn a_fast_clock_of_a_validator_or_a_replica_closes_no_period() {
+    let network = start_with_a_fast_clock(Testnet::create(1, 4), &[]);
+    let replica = fast_replica(&network, network.client(3));
+    let second_replica = fast_replica(&network, replica.client());
+    for node in [network.client(3), replica.client(), second_replica.client()] {
+        assert_goes_by_the_quorum(node);
+    }
+    network.client(0).get(&path_of_block_in(10));
+}
+
+#[test]
+#[ignore = "needs faketime and the previous release"]
+fn a_replica_does_not_trust_the_fast_clock_of_a_released_source() {
+    let network = start_with_a_fast_clock(Testnet::create_by(&PREVIOUS.dgt(), 1, 4), &PREVIOUS.instead());
+    assert_goes_by_the_quorum(fast_replica(&network, network.client(3)).client());
+}
