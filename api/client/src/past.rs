@@ -2,17 +2,19 @@
 
 use std::fmt::Display;
 
-use dgt_api_types::{ErrorKind, NamedBlock, StatementLine, StatementPage, Vertex};
+use dgt_api_types::{ErrorKind, NamedBlock, StatementLine, StatementPage, Vertex, omits_end_of_day};
 use txfamilies::dec::{AccountId, TokenId};
 use ureq::http::StatusCode;
 
 use crate::client::Client;
-use crate::error::{Error, Result};
+use crate::error::{Error, Refusal, Result};
 use crate::items::Trail;
 use crate::request::Request;
 
 /// The lines in each request: the most that a node gives.
 const PAGE: u64 = 1_000;
+/// How many pages [`StatementRequest::read_forwards`] keeps in memory instead of fetching them twice.
+const KEPT_PAGES: usize = 20;
 
 /// An account's changes in a period.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -78,7 +80,8 @@ impl StatementRequest {
         Self { request: self.request.query("from", first), ..self }
     }
 
-    /// Ends with this day, instant or block.
+    /// Ends with this day, instant or block. An instant at 23:59 or 23:59:59 omits the day's last payments, so a
+    /// [strict](Client::strict) client refuses it.
     pub fn to(self, last: impl Display) -> Self {
         Self { request: self.request.query("to", last), ..self }
     }
@@ -102,16 +105,59 @@ impl StatementRequest {
     /// For a statement that is too long for the memory: passes the lines to `take` page by page, newest first, and
     /// returns the rest.
     pub fn read_backwards<E: From<Error>>(
-        mut self,
+        self,
         mut take: impl FnMut(Vec<StatementLine>) -> Result<(), E>,
     ) -> Result<AccountStatement, E> {
+        self.walk(|_, lines| take(lines))
+    }
+
+    /// For a statement that is too long for the memory: returns it without lines, and an iterator over its pages, oldest
+    /// line first. A node lists the lines backwards, so this reads them all once, and calls `progress` with their count
+    /// so far. The iterator then fetches all but the newest pages again.
+    pub fn read_forwards(
+        self,
+        progress: &mut dyn FnMut(u64),
+    ) -> Result<(AccountStatement, impl Iterator<Item = Result<Vec<StatementLine>>> + use<>)> {
+        let (mut newest, mut older, mut count) = (Vec::new(), Vec::new(), 0);
+        let mut template = self.clone();
+        let statement = self.walk(|request, lines| {
+            count += lines.len();
+            match request.query.get("start").filter(|_| newest.len() >= KEPT_PAGES) {
+                _ if lines.is_empty() => {}
+                Some(start) => {
+                    template.request = request.clone();
+                    older.push((start.clone(), lines.len()));
+                }
+                None => newest.push(lines),
+            }
+            progress(count as u64);
+            Ok::<(), Error>(())
+        })?;
+        let fetch = move |(start, expected): (String, usize)| {
+            let again = Self { request: template.request.clone().query("start", start), ..template.clone() };
+            let lines = again.page()?.data;
+            if lines.len() != expected {
+                return Err(again.client.unexpected(&again.request.path, "a page has changed its length"));
+            }
+            Ok(lines)
+        };
+        let pages = older.into_iter().rev().map(fetch).chain(newest.into_iter().rev().map(Ok));
+        Ok((statement, pages.map(|page| page.map(|lines| lines.into_iter().rev().collect()))))
+    }
+
+    /// Passes each page's request and lines to `take`. The requests of all pages but the first differ only in `start`.
+    fn walk<E: From<Error>>(
+        mut self,
+        mut take: impl FnMut(&Request, Vec<StatementLine>) -> Result<(), E>,
+    ) -> Result<AccountStatement, E> {
+        self.check_end()?;
         let (mut closing_balance, mut trail) = (None, Trail::default());
         loop {
             let page = self.page()?;
             let unexpected = |problem: &str| self.client.unexpected(&self.request.path, problem);
             let is_empty = page.data.is_empty();
             closing_balance = closing_balance.or(page.closing_balance);
-            take(page.data)?;
+            take(&self.request, page.data)?;
             let Some(next) = page.paging.next_position else {
                 let (opening_balance, closing_balance) = page
                     .opening_balance
@@ -131,6 +177,18 @@ impl StatementRequest {
             let first = page.opening_block.map_or(0, |block| block.block_num.0 + 1);
             self.request = self.request.query("from", first).query("to", page.head).query("start", next);
         }
+    }
+
+    fn check_end(&self) -> Result<()> {
+        let Some(end) = self.request.query.get("to").filter(|end| omits_end_of_day(end)) else {
+            return Ok(());
+        };
+        let doubt = format!("a period that ends at {end} omits the rest of the day; give the day alone");
+        if self.client.is_strict {
+            return Err(Refusal::of(ErrorKind::InstantInvalid, &doubt).into());
+        }
+        tracing::warn!("{doubt}");
+        Ok(())
     }
 
     fn page(&self) -> Result<StatementPage> {

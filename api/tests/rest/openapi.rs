@@ -138,7 +138,7 @@ async fn a_route_reads_the_parameters_that_are_described_and_no_others() {
             // Any value of these is valid, every read accepts `after`, and every route `seen`.
             if is_described
                 && answer == usual
-                && !["wait", "verdict", "receipts", "resumable"].contains(&name)
+                && !["wait", "verdict", "receipts", "resumable", "quorum_time"].contains(&name)
             {
                 exceptions.push(format!("{path} ignores {name}"));
             } else if !is_described && is_refused && !["after", "seen"].contains(&name) {
@@ -155,7 +155,6 @@ async fn a_route_reads_the_parameters_that_are_described_and_no_others() {
         "/dec/accounts/{account}/history ignores start",
         "/dec/accounts/{account}/statement refuses reverse",
         "/dec/accounts/{account}/statement ignores start",
-        "/dec/accounts/{account}/statement ignores token",
         "/private/reports ignores dropped",
         "/query ignores complete",
         "/state/{address}/history refuses reverse",

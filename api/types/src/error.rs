@@ -276,7 +276,7 @@ error_table! {
     TokenNotFound 158 404 "Token Not Found"
         "No account has defined this token."
     TokenHistoryUnsupported 159 400 "No History of Tokens"
-        "The history of a token begins with dgt.protocol 6, for which the members have not voted yet."
+        "The history of a token begins with dgt.protocol 6"
     InstantInvalid 160 400 "Invalid Instant"
         "The day or instant is invalid: "
     InstantOpen 161 409 "Instant Still Open"

@@ -80,7 +80,7 @@ pub use status::{
     Peer, PeerLink, READY_HEADER, Saturation, Status, Transition, TransitionStage, VotingState,
 };
 pub use streams::{BlockCommit, DeltaChange, StateDelta, SubscriptionMessage, SubscriptionRequest};
-pub use time::{chain_time_ms, time_ahead_ms};
+pub use time::{chain_time_ms, omits_end_of_day, time_ahead_ms};
 pub use tokens::{Offer, Token, TokenHolder};
 pub use transfer_ids::{Cancellation, Execution, HeldCall, Order, PendingOrder, Transfer, TransferStatus};
 

@@ -13,3 +13,28 @@ pub fn chain_time_ms(clock_ms: u64, head_ms: u64) -> u64 {
 pub fn time_ahead_ms(clock_ms: u64, chain_ms: u64) -> Option<u64> {
     chain_ms.checked_sub(clock_ms).filter(|ahead_ms| *ahead_ms >= TOLERANCE_MS)
 }
+
+/// Whether a text is an instant at 23:59 or 23:59:59. As the end of a period it is probably meant as the end of the day,
+/// but blocks have milliseconds, so it omits the day's last ones.
+pub fn omits_end_of_day(moment: &str) -> bool {
+    let without_zone = moment.split('[').next().unwrap_or_default();
+    let Some((_, time)) = without_zone.trim().split_once(['T', 't', ' ']) else { return false };
+    let time = time.split(['Z', 'z', '+', '-']).next().unwrap_or_default().replace(':', "");
+    let (seconds, fraction) = time.split_once(['.', ',']).unwrap_or((&time, ""));
+    ["2359", "235900", "235959", "235960"].contains(&seconds) && fraction.bytes().all(|digit| digit == b'0')
+}
+
+#[cfg(test)]
+mod tests {
+    use super::omits_end_of_day;
+
+    #[test]
+    fn only_the_last_whole_minute_and_second_omit_the_end_of_a_day() {
+        for time in ["T23:59", " 23:59:59", "T23:59:00Z", "T23:59:59.000-05:00", "T235959[Asia/Tokyo]"] {
+            assert!(omits_end_of_day(&format!("2026-12-31{time}")), "{time}");
+        }
+        for time in ["", "[Asia/Tokyo]", "T23:59:59.999Z", "T23:59:58", "T22:59:59", "T00:00+23:59"] {
+            assert!(!omits_end_of_day(&format!("2026-12-31{time}")), "{time}");
+        }
+    }
+}

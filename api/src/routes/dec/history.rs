@@ -8,11 +8,13 @@ use dgt_api_types::U64;
 use ledger::reader::ReadError;
 use ledger_types::receipt::Receipt;
 use ledger_types::{Protocol, TransactionId, setting};
-use txfamilies::dec::{Account, AccountId, BalanceChange, HoldingChange, LastMove, SideRecord, TokenId};
+use txfamilies::dec::{
+    Account, AccountId, BalanceChange, Holding, HoldingChange, LastMove, RecordName, SideRecord, TokenId,
+};
 
 use super::records;
 use crate::http::call::Call;
-use crate::http::error::{ApiResult, ErrorKind};
+use crate::http::error::{ApiError, ApiResult, ErrorKind};
 use crate::http::paging::{Listed, Page};
 use crate::reading::committed::{StateAtHeight, header_at, missing};
 use crate::reading::shared::ApiContext;
@@ -35,6 +37,11 @@ fn page_of_history(shared: &ApiContext, call: &Call) -> ApiResult {
     let (pin, state) = shared.state_at(call.query.head()?)?;
     let token = call.query.get("token").map(|name| records::token(state, name)).transpose()?.map(|it| it.id);
     let account = records::account(state, &call.id_before_last::<String>()?)?;
+    if let Some(token) = &token
+        && request.start().is_none()
+    {
+        ensure_recorded(state, &account, token)?;
+    }
     let mut cut_by = None;
     let entries = entries_of(state, &account, token.as_ref(), request.start())?.filter(|entry| {
         if let Err(ReadError::Pruned { base, .. }) = entry {
@@ -43,6 +50,22 @@ fn page_of_history(shared: &ApiContext, call: &Call) -> ApiResult {
         cut_by.is_none()
     });
     Page::collect(entries, &request)?.cut_by(cut_by).respond(call, &request, pin.id, |entry| Ok(entry.shape))
+}
+
+/// Fails for an account that has held a token since before protocol 6 without moving it. Its empty history would look
+/// like that of an account that never had the token.
+fn ensure_recorded(state: StateAtHeight<'_>, account: &Account, token: &TokenId) -> ApiResult<()> {
+    if latest_change(state, account, Some(token))?.is_none()
+        && let Some(holding) =
+            records::record::<Holding>(state, &RecordName::Holding(account.id, token.clone()))?
+        && holding.units > 0
+    {
+        let amount = holding.amount();
+        let reason =
+            format_args!(", and the account has held {amount} {token} since before the vote for it.");
+        return Err(ApiError::with_reason(ErrorKind::TokenHistoryUnsupported, reason));
+    }
+    Ok(())
 }
 
 /// An account's changes, newest first, from the position `start` or else from `state` on. An error ends them.
@@ -80,7 +103,8 @@ fn latest_change(
     // An empty list would say that the account has never had the token.
     let protocol = state.reader.state(&setting::address(setting::PROTOCOL), state.height)?;
     if Protocol::read(protocol.as_deref()).is_ok_and(|protocol| protocol < Protocol::V6) {
-        return Err(ErrorKind::TokenHistoryUnsupported.into());
+        let reason = ", for which the members have not voted yet.";
+        return Err(ApiError::with_reason(ErrorKind::TokenHistoryUnsupported, reason));
     }
     Ok(match records::side_record(state, &LastMove::address(account.id, token))? {
         Some(SideRecord::LastMove(last)) => Some(TransactionId(last.transaction)),

@@ -56,7 +56,8 @@ fn answer(shared: &ApiContext, call: &Call) -> ApiResult {
     }
     let period = Period::of(shared, call)?;
     let newest = StateAtHeight { reader, height: reader.head().height };
-    let account = records::account(newest, &call.id_before_last::<String>()?)?;
+    // An account that was never used has a statement, too: from 0 to 0.
+    let account = records::parse_account(call.segment_before_last())?;
     let token = call.query.get("token").map(|name| records::token(newest, name)).transpose()?;
     let decimals = token.as_ref().map_or(records::coin(newest)?.charter.decimals, |it| it.kind.decimals());
     if token.is_some() {
@@ -72,9 +73,9 @@ fn answer(shared: &ApiContext, call: &Call) -> ApiResult {
             StateAtHeight { reader, height: height.min(newest.height) }
         }
     };
-    let then: Option<Account> = records::record(state, &RecordName::Account(account.id))?;
+    let then: Option<Account> = records::record(state, &RecordName::Account(account))?;
     let balance = match &token {
-        Some(token) => records::record::<Holding>(state, &RecordName::Holding(account.id, token.id.clone()))?
+        Some(token) => records::record::<Holding>(state, &RecordName::Holding(account, token.id.clone()))?
             .map_or(Decimal::default(), |holding| holding.amount()),
         None => Decimal::of(then.as_ref().map_or(0, |it| it.balance), decimals),
     };
@@ -138,7 +139,10 @@ impl Period {
             stored => stored?,
         };
         match Protocol::read(stored.as_deref()) {
-            Ok(protocol) if protocol < Protocol::V6 => Err(ErrorKind::TokenHistoryUnsupported.into()),
+            Ok(protocol) if protocol < Protocol::V6 => Err(ApiError::with_reason(
+                ErrorKind::TokenHistoryUnsupported,
+                ", and the period begins before the members voted for it.",
+            )),
             _ => Ok(()),
         }
     }

@@ -3,10 +3,12 @@
 use anyhow::Result;
 use api::moment::Moment;
 use clap::Args;
-use dgt_client::api::ErrorKind;
+use dgt_client::api::{ErrorKind, Vertex, omits_end_of_day};
 use ledger_types::BlockId;
 
+use crate::ask::{doubt, tell};
 use crate::connection::client::Connection;
+use dgt::clock::utc;
 
 #[derive(Clone, Debug, Default, Args)]
 pub(crate) struct BlockFlag {
@@ -35,6 +37,60 @@ pub(crate) fn spelt(text: &str) -> Result<String, String> {
 
 pub(crate) fn moment(text: &str) -> Result<Moment, String> {
     spelt(text)?.parse()
+}
+
+/// Like [`spelt`], but refuses a text that is no moment.
+pub(crate) fn checked(text: &str) -> Result<String, String> {
+    moment(text).and(spelt(text))
+}
+
+/// Requests the block that a height, a day or an instant stands for, and prints which it is.
+pub(crate) fn find(connection: &Connection, text: &str) -> Result<BlockId> {
+    // The node has Sawtooth's error for a mistyped id.
+    if !text.bytes().any(|byte| byte.is_ascii_digit()) {
+        text.parse::<Moment>().map_err(anyhow::Error::msg)?;
+    }
+    check_end(text)?;
+    let Vertex { block_num, id, time_ms, .. } = connection.ask(|node| node.block_at(text))?;
+    tell(format_args!("note: as of block {block_num}, of {}", utc(time_ms.0)));
+    note_same_second(connection, text, block_num.0)?;
+    Ok(id)
+}
+
+/// Raises a doubt if the end of a period looks like the end of a day, but is not.
+pub(crate) fn check_end(text: &str) -> Result<()> {
+    if !omits_end_of_day(text) {
+        return Ok(());
+    }
+    let day = text.split(['T', 't', ' ']).next().unwrap_or(text);
+    let zone = text.find('[').map_or("", |start| &text[start..]);
+    let other =
+        if zone.is_empty() { format!(" in UTC, or {day}[Europe/Berlin] in a zone") } else { String::new() };
+    doubt(format_args!(
+        "{text} omits the rest of the day, because blocks have milliseconds. For the day's end, write {day}{zone}{other}"
+    ))
+}
+
+/// Tables print times to the second. So the time that they show for a block lies just before that block. `height` is
+/// that of the block which `text` stands for.
+pub(crate) fn note_same_second(connection: &Connection, text: &str, height: u64) -> Result<()> {
+    let instant_ms = match text.parse() {
+        Ok(Moment::Time(span)) if span.end() % 1_000 == 0 => *span.end(),
+        _ => return Ok(()),
+    };
+    let next = connection.ask(|node| match node.block_at(height.saturating_add(1)) {
+        Err(error) if error.is(ErrorKind::HeightInvalid) => Ok(None),
+        found => found.map(Some),
+    })?;
+    if let Some(next) = next.filter(|next| (next.time_ms.0 / 1_000).cast_signed() == instant_ms / 1_000) {
+        tell(format_args!(
+            "note: block {} is later in the same second, at {}, and is not included. To include the whole second, add \
+             .999 to the seconds",
+            next.block_num,
+            txfamilies::container::timestamp::format(next.time_ms.0.cast_signed())
+        ));
+    }
+    Ok(())
 }
 
 /// A chain in which blocks can be looked up.

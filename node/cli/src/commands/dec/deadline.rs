@@ -3,8 +3,13 @@
 use std::time::{Duration, UNIX_EPOCH};
 
 use anyhow::{Context as _, Result};
+use api::moment::Moment;
 
 use super::lookup::Lookup;
+use crate::reading::chosen_block::spelt;
+
+const FORMS: &str = "expected a time such as 2030-01-31T12:00Z, a day such as 2030-01-31 or 2030-01-31[Europe/Berlin], \
+                     or a duration such as 14d";
 
 /// The value of `--until`, in milliseconds.
 #[derive(Clone, Copy, Debug)]
@@ -14,15 +19,24 @@ pub(crate) enum Deadline {
 }
 
 impl Deadline {
-    /// Parses a UTC time, or a duration from now.
-    pub(super) fn parse(text: &str) -> Result<Self, &'static str> {
+    /// Parses a duration from now, or a day or an instant as `--at` does. A day means its end.
+    pub(super) fn parse(text: &str) -> Result<Self, String> {
         let millis = |span: Duration| u64::try_from(span.as_millis()).ok();
-        let since_1970 = || humantime::parse_rfc3339(text).ok()?.duration_since(UNIX_EPOCH).ok();
-        let deadline = match humantime::parse_duration(text) {
-            Ok(duration) => millis(duration).map(Self::After),
-            Err(_) => since_1970().and_then(millis).map(Self::At),
+        let deadline = if let Ok(duration) = humantime::parse_duration(text) {
+            millis(duration).map(Self::After)
+        } else if let Ok(time) = humantime::parse_rfc3339(text) {
+            // Unlike a moment, this may be on the last day of the year 9999.
+            time.duration_since(UNIX_EPOCH).ok().and_then(millis).map(Self::At)
+        } else {
+            let text = spelt(text)?;
+            match text.parse() {
+                Ok(Moment::Time(span)) => u64::try_from(*span.end()).ok().map(Self::At),
+                // Such as an unknown zone.
+                Err(problem) if Moment::has_syntax_of_time(&text) => return Err(problem),
+                _ => None,
+            }
         };
-        deadline.ok_or("expected a time such as 2030-01-31T12:00:00Z, or a duration such as 14d")
+        deadline.ok_or_else(|| FORMS.to_owned())
     }
 
     /// The time since 1970.

@@ -1,5 +1,6 @@
 //! Commands that show balances, histories and the supply.
 
+use std::cell::RefCell;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
@@ -10,9 +11,10 @@ use ledger_types::signature::Curve;
 use ledger_types::{Protocol, PublicKey};
 use serde::de::DeserializeOwned;
 use serde_json::json;
-use txfamilies::dec::{Account, AccountId, Decimal, NAMESPACE, RecordName, Supply, TokenId};
+use txfamilies::dec::{Account, AccountId, Decimal, Holding, NAMESPACE, RecordName, Supply, TokenId};
 
 use super::lookup::{Lookup, direct_account, direct_key};
+use crate::ask::doubt;
 use crate::connection::client::Connection;
 use crate::connection::pages::{Window, read_list};
 use crate::families::require_protocol;
@@ -104,7 +106,7 @@ impl Whose {
 
     /// Like [`Self::id`], but a key's account is given without a node, too.
     pub(super) fn id_offline(&self) -> Result<AccountId> {
-        self.id_by(|node, key| Ok(as_id_if_known(node, key)))
+        self.id_by(as_id_if_known)
     }
 
     /// `owner` says whose account a key uses.
@@ -161,6 +163,18 @@ impl Listing {
         columns: &'static [Column],
         row: impl Fn(&T) -> Row,
     ) -> Result<()> {
+        self.print_to_end(out, connection, source, columns, row).map(drop)
+    }
+
+    /// Like [`Self::print`]. Returns the id of the list's block if the list was printed to its end.
+    fn print_to_end<T: DeserializeOwned>(
+        self,
+        out: &mut dyn Write,
+        connection: &Connection,
+        source: Source<'_>,
+        columns: &'static [Column],
+        row: impl Fn(&T) -> Row,
+    ) -> Result<Option<String>> {
         let format = self.style.format;
         let (mut list, window) = (List::new(out, format, columns), self.window.printed(format));
         let end = read_list(connection, source.path, source.query.as_slice(), &window, |items| {
@@ -168,7 +182,8 @@ impl Listing {
             let rows = Vec::from_iter(items.iter().map(&row));
             list.print(&named.fold(rows, |rows, at| names::in_column(connection, format, at, rows)))
         })?;
-        end.finish(list)
+        let head = end.head.clone().filter(|_| end.is_whole());
+        end.finish(list).map(|()| head)
     }
 }
 
@@ -226,10 +241,29 @@ fn history(
         (None, _) => 1,
     };
     let columns = &HISTORY[..HISTORY.len() - left_out];
-    let (path, token) = (format!("/dec/accounts/{}/history", whose.id()?), token.map(TokenId::to_string));
-    let source = Source { path: &path, query: token.as_deref().map(|it| ("token", it)), named: &["with"] };
-    listing
-        .print(out, node, source, columns, |entry| history_row(entry, format).take(columns.len()).collect())
+    let account = whose.id()?;
+    let (path, name) = (format!("/dec/accounts/{account}/history"), token.map(TokenId::to_string));
+    let source = Source { path: &path, query: name.as_deref().map(|name| ("token", name)), named: &["with"] };
+    let oldest = RefCell::new(None);
+    let head = listing.print_to_end(out, node, source, columns, |entry: &BalanceChange| {
+        oldest.replace(Some(entry.clone()));
+        history_row(entry, format).take(columns.len()).collect()
+    })?;
+    let (Some(token), Some(head)) = (token, head) else { return Ok(()) };
+    let begins_with_tokens = match oldest.into_inner() {
+        Some(entry) => entry.change.trim_start_matches('+') != entry.balance,
+        // Only a node of 0.5.0 gets here for a holder. Later ones fail.
+        None => Lookup(&node.as_of(head.parse()?)?)
+            .record::<Holding>(&RecordName::Holding(account, token.clone()))?
+            .is_some_and(|holding| holding.units > 0),
+    };
+    if begins_with_tokens {
+        doubt(format_args!(
+            "the history is incomplete: the account already held {token} before the vote for protocol 6, and earlier \
+             changes were not recorded"
+        ))?;
+    }
+    Ok(())
 }
 
 fn history_row(entry: &BalanceChange, format: Format) -> impl Iterator<Item = Cell> + use<> {
@@ -239,14 +273,9 @@ fn history_row(entry: &BalanceChange, format: Format) -> impl Iterator<Item = Ce
     texts.into_iter().chain([Cell::id(&entry.transaction_id)]).chain(chosen)
 }
 
-/// A text that another account chose, such as a payer's transfer id. Neither a spreadsheet nor a terminal may execute
-/// one in CSV.
+/// A text that another account chose, such as a payer's transfer id. CSV escapes its control characters.
 pub(super) fn chosen_text(text: Option<&str>, format: Format) -> Cell {
-    let inert = |text: &str| {
-        let is_formula = text.trim_start().starts_with(['=', '+', '-', '@']);
-        format!("{}{}", if is_formula { "'" } else { "" }, printable(text))
-    };
-    Cell::Json(if format == Format::Csv { text.map(inert).into() } else { text.into() })
+    Cell::Json(if format == Format::Csv { text.map(printable).into() } else { text.into() })
 }
 
 fn check_supply(out: &mut dyn Write, node: Lookup<'_>, format: DocumentFormat) -> Result<()> {
@@ -255,7 +284,8 @@ fn check_supply(out: &mut dyn Write, node: Lookup<'_>, format: DocumentFormat) -
     node.scan(NAMESPACE.parse()?, &Window::default(), |records| {
         records.iter().for_each(|record| supply.add(record));
         Ok(())
-    })?;
+    })?
+    .whole("records")?;
     report_supply(out, &supply, decimals, format)
 }
 

@@ -1,21 +1,19 @@
 //! `dgt dec statement`: an account's changes in a period, between its opening and closing balance.
 
-use std::fs::File;
 use std::io::Write;
-use std::ops::Range;
-use std::os::unix::fs::FileExt as _;
 
-use anyhow::{Context as _, Result, anyhow};
+use anyhow::{Result, anyhow};
+use api::moment::{Moment, Zone};
 use clap::{Args, ValueEnum};
 use dgt_client::api::{BalanceChange, ErrorKind, NamedBlock, StatementLine};
 use dgt_client::{AccountStatement, Error, StatementRequest};
 use serde_json::{Value, json};
-use txfamilies::dec::TokenId;
+use txfamilies::dec::{AccountId, TokenId};
 
 use super::reports::{Whose, chosen_text};
 use crate::output::progress::Progress;
-use crate::output::{Cell, Column, Format, List, Row};
-use crate::reading::chosen_block::spelt;
+use crate::output::{Cell, Column, Format, List, Row, printable};
+use crate::reading::chosen_block::{check_end, note_same_second, spelt};
 use dgt::clock::utc;
 
 const COLUMNS: &[Column] = &[
@@ -33,7 +31,7 @@ const COLUMNS: &[Column] = &[
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum StatementFormat {
-    /// Aligned columns.
+    /// The account and the period, and then aligned columns.
     Default,
     /// Comma-separated values. The first and the last row have the balances.
     Csv,
@@ -56,108 +54,113 @@ pub(crate) struct Statement {
     /// The statement of this token, instead of the coins. Its period must begin under protocol 6.
     #[arg(long)]
     token: Option<TokenId>,
+    /// Print times in this zone, such as Europe/Berlin [default: in a table, the zone of --to or --from; otherwise UTC].
+    #[arg(long)]
+    zone: Option<Zone>,
     /// Output format.
     #[arg(short = 'F', long, value_enum, default_value_t = StatementFormat::Default)]
     format: StatementFormat,
 }
 
+/// The lines of a statement, oldest first. A busy account has millions in a year, so they are never all in memory.
+type Pages<'a> = &'a mut dyn Iterator<Item = Result<Vec<StatementLine>, Error>>;
+
 impl Statement {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
-        let account = self.whose.id()?;
-        let request = self.whose.connection.client()?.statement(&account);
+        self.to.as_deref().map_or(Ok(()), check_end)?;
+        let (account, connection) = (self.whose.id()?, &self.whose.connection);
+        let request = connection.client()?.statement(&account);
         let request = self.from.iter().fold(request, StatementRequest::from);
         let request = self.to.iter().fold(request, StatementRequest::to);
         let request = self.token.iter().fold(request, StatementRequest::of_token);
-        let (mut spool, mut progress) = (Spool::new()?, Progress::default());
-        let statement = request.read_backwards(|lines| {
-            progress.show("statement", "lines", spool.lines, None);
-            spool.add(lines)
-        });
+        let mut progress = Progress::default();
+        let read = request.read_forwards(&mut |lines| progress.show("statement", "lines", lines, None));
         progress.clear();
-        let statement = statement.map_err(|error: anyhow::Error| match error.downcast_ref::<Error>() {
-            Some(cause) if cause.is(ErrorKind::HistoryNotKept) => {
-                anyhow!("{cause}; or choose a later --from")
+        let (statement, mut pages) = read.map_err(|error| {
+            if error.is(ErrorKind::HistoryNotKept) {
+                anyhow!("{error}; or choose a later --from")
+            } else {
+                error.into()
             }
-            _ => error,
-        });
+        })?;
+        if let Some(last) = &self.to {
+            note_same_second(connection, last, statement.closing_block.block_num.0)?;
+        }
         match self.format {
-            StatementFormat::Default => print_table(out, Format::Default, &statement?, &spool),
-            StatementFormat::Csv => print_table(out, Format::Csv, &statement?, &spool),
+            StatementFormat::Default => {
+                writeln!(out, "{}\n", self.title(account, &statement))?;
+                let of_period =
+                    || [&self.to, &self.from].into_iter().flatten().find_map(|end| Zone::of_moment(end));
+                let zone = self.zone.clone().or_else(of_period);
+                print_table(out, Format::Default, zone.as_ref(), &statement, &mut pages)
+            }
+            // Scripts read these times, so a zone in the period does not change them.
+            StatementFormat::Csv => print_table(out, Format::Csv, self.zone.as_ref(), &statement, &mut pages),
             StatementFormat::Json => {
                 let token = self.token.as_ref().map(TokenId::to_string);
-                print_json(out, json!({"account": account.to_string(), "token": token}), statement?, &spool)
+                let head =
+                    json!({"account": account.to_string(), "from": self.from, "to": self.to, "token": token});
+                print_json(out, head, statement, &mut pages)
             }
         }
     }
-}
 
-/// Keeps the lines in a temporary file. They arrive newest first, and a busy account has millions in a year.
-struct Spool {
-    file: File,
-    /// The bytes of each page.
-    pages: Vec<Range<u64>>,
-    lines: u64,
-}
-
-impl Spool {
-    fn new() -> Result<Self> {
-        Ok(Self {
-            file: tempfile::tempfile().context("creating a temporary file")?,
-            pages: Vec::new(),
-            lines: 0,
-        })
-    }
-
-    fn add(&mut self, mut newest_first: Vec<StatementLine>) -> Result<()> {
-        newest_first.reverse();
-        let (page, start) =
-            (serde_json::to_vec(&newest_first)?, self.pages.last().map_or(0, |page| page.end));
-        self.file.write_all(&page).context("writing a temporary file")?;
-        self.pages.push(start..start + page.len() as u64);
-        self.lines += newest_first.len() as u64;
-        Ok(())
-    }
-
-    fn oldest_first(&self) -> impl Iterator<Item = Result<Vec<StatementLine>>> {
-        self.pages.iter().rev().map(|page| {
-            let mut bytes = vec![0; usize::try_from(page.end - page.start)?];
-            self.file.read_exact_at(&mut bytes, page.start).context("reading a temporary file")?;
-            Ok(serde_json::from_slice(&bytes)?)
-        })
+    fn title(&self, account: AccountId, statement: &AccountStatement) -> String {
+        let unit = self.token.as_ref().map_or_else(|| "coins".to_owned(), TokenId::to_string);
+        let end = |text: &str| {
+            if Moment::looks_like_time(text) { text.to_owned() } else { format!("block {text}") }
+        };
+        let first = self.from.as_deref().map_or_else(|| "the chain's beginning".to_owned(), end);
+        let last = end(self.to.as_ref().unwrap_or(&statement.closing_block.block_num.to_string()));
+        printable(&format!("Statement of {account}, in {unit}, from {first} to {last}"))
     }
 }
 
 fn print_table(
     out: &mut dyn Write,
     format: Format,
+    zone: Option<&Zone>,
     statement: &AccountStatement,
-    spool: &Spool,
+    pages: Pages<'_>,
 ) -> Result<()> {
     let mut list = List::new(out, format, COLUMNS);
-    let mut rows = vec![balance_row("opening balance", &statement.opening_balance, statement.opening_block)];
-    for lines in spool.oldest_first() {
+    let mut rows =
+        vec![balance_row("opening balance", &statement.opening_balance, statement.opening_block, zone)];
+    for lines in pages {
         // A table takes the widths of its columns from the rows that it is given first.
         if rows.len() > 1 {
             list.print(&std::mem::take(&mut rows))?;
         }
-        rows.extend(lines?.iter().map(|line| row(line, format)));
+        rows.extend(lines?.iter().map(|line| row(line, format, zone)));
     }
-    rows.push(balance_row("closing balance", &statement.closing_balance, Some(statement.closing_block)));
+    rows.push(balance_row(
+        "closing balance",
+        &statement.closing_balance,
+        Some(statement.closing_block),
+        zone,
+    ));
     list.print_all(&rows)
 }
 
-fn balance_row(what: &str, balance: &str, block: Option<NamedBlock>) -> Row {
-    let (time, height) = block.map(|it| (utc(it.time_ms.0), it.block_num.to_string())).unwrap_or_default();
+fn time_text(time_ms: u64, zone: Option<&Zone>) -> String {
+    zone.map_or_else(|| utc(time_ms), |zone| zone.format(time_ms))
+}
+
+fn balance_row(what: &str, balance: &str, block: Option<NamedBlock>, zone: Option<&Zone>) -> Row {
+    let (time, height) = block
+        .map(|block| (time_text(block.time_ms.0, zone), block.block_num.to_string()))
+        .unwrap_or_default();
     let mut row =
         Vec::from([time, height, String::new(), balance.to_owned(), what.to_owned()].map(Cell::Text));
     row.resize(COLUMNS.len(), Cell::Json(Value::Null));
     row
 }
 
-fn row(StatementLine { entry, name }: &StatementLine, format: Format) -> Row {
+fn row(StatementLine { entry, name }: &StatementLine, format: Format, zone: Option<&Zone>) -> Row {
     let BalanceChange { time_ms, block_num, change, balance, verb, with, tid, item, transaction_id, .. } =
         entry;
-    let texts = [&utc(time_ms.0), &block_num.to_string(), change, balance, verb, with].map(Cell::shown);
+    let texts =
+        [&time_text(time_ms.0, zone), &block_num.to_string(), change, balance, verb, with].map(Cell::shown);
     let chosen = [name, tid, item].map(|text| chosen_text(text.as_deref(), format));
     texts.into_iter().chain(chosen).chain([Cell::id(transaction_id)]).collect()
 }
@@ -166,7 +169,7 @@ fn print_json(
     out: &mut dyn Write,
     mut head: Value,
     statement: AccountStatement,
-    spool: &Spool,
+    pages: Pages<'_>,
 ) -> Result<()> {
     head["opening_balance"] = statement.opening_balance.into();
     head["opening_block"] = json!(statement.opening_block);
@@ -176,7 +179,7 @@ fn print_json(
     let head = head.to_string();
     write!(out, "{},\"lines\":[", head.strip_suffix('}').unwrap_or(&head))?;
     let mut separator = "\n";
-    for lines in spool.oldest_first() {
+    for lines in pages {
         for line in lines? {
             write!(out, "{}{}", std::mem::replace(&mut separator, ",\n"), json!(line))?;
         }

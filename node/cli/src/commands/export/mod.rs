@@ -52,8 +52,8 @@ pub(super) struct Export {
     #[arg(long, value_name = "BLOCK", value_parser = chosen_block::moment)]
     from: Option<Moment>,
     /// The last block, day or instant [default: the newest]. State is exported as of this block.
-    #[arg(long, value_name = "BLOCK", value_parser = chosen_block::moment)]
-    to: Option<Moment>,
+    #[arg(long, value_name = "BLOCK", value_parser = chosen_block::checked)]
+    to: Option<String>,
     #[command(flatten)]
     outliving: Outliving,
     /// The output file [default: standard output]. The file appears only once it is complete.
@@ -93,15 +93,19 @@ impl Export {
 
     fn write(&self, source: &dyn Source, out: &mut dyn Write) -> Result<()> {
         let newest = source.newest();
+        self.to.as_deref().map_or(Ok(()), chosen_block::check_end)?;
+        let last = self.to.as_deref().map(chosen_block::moment).transpose().map_err(anyhow::Error::msg)?;
+        let period = self.from.as_ref().zip(last.as_ref());
+        ensure!(!period.is_some_and(|(first, last)| first.is_later_than(last)), "--from is later than --to");
         let from = self.from.as_ref().map(|first| source.timeline().first_of(first)).transpose()?;
-        let to = self.to.as_ref().map_or(Ok(newest), |last| source.timeline().last_of(last))?;
+        let to = last.as_ref().map_or(Ok(newest), |last| source.timeline().last_of(last))?;
         ensure!(to <= newest, "there is no block {to}; the newest is {newest}");
         if let Some(from) = from {
             // A day may have no block.
             let is_idle = from == to + 1 && matches!(self.from, Some(Moment::Time(_)));
             ensure!(from <= to || is_idle, "--from {from} is greater than --to {to}");
         }
-        if [&self.from, &self.to].iter().any(|it| matches!(it, Some(Moment::Time(_)))) {
+        if [&self.from, &last].iter().any(|it| matches!(it, Some(Moment::Time(_)))) {
             let first = from.filter(|_| self.what != What::State).map(|from| format!("from block {from} "));
             tell(format_args!("note: {}up to block {to}", first.unwrap_or_default()));
         }

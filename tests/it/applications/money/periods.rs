@@ -1,0 +1,188 @@
+//! The days and instants that begin and end statements, reads and holds, and histories that begin late.
+
+use serde_json::{Value, json};
+use tests::released::PREVIOUS;
+use tests::user::{assert_says, assert_says_all};
+use tests::wait::until;
+use txfamilies::container::timestamp::format as instant;
+
+use crate::applications::money::bank::Bank;
+
+/// Pays 1 to bob, and returns the time of the payment's block.
+fn pay(bank: &Bank) -> i64 {
+    bank.says("dgt dec send bob.pub 1 --key alice.priv");
+    time_of(&bank.0.client(0).get("/dag?limit=1")["data"][0])
+}
+
+fn time_of(block: &Value) -> i64 {
+    block["time_ms"].as_str().unwrap().parse().unwrap()
+}
+
+#[test]
+fn an_end_in_the_last_second_of_a_day_is_a_doubt() {
+    let bank = Bank::new();
+    for command in ["dec statement alice.pub --to", "dec balance alice.pub --at", "export blocks --to"] {
+        for (end, day) in
+            [("T23:59:59", "2099-12-31 in UTC"), (" 23:59[Asia/Tokyo]", "2099-12-31[Asia/Tokyo]")]
+        {
+            let error = bank.refuses(&format!("dgt {command} '2099-12-31{end}' --strict"));
+            assert_says_all(&error, &["--strict refuses this", &format!("write {day}")]);
+        }
+    }
+    // A script goes on to the node, for which the time keeps its meaning.
+    let error = bank.fails("dgt dec statement alice.pub --to 2099-12-31T23:59:59");
+    assert_says_all(&error, &["warning: 2099-12-31T23:59:59 omits", "may still get blocks"]);
+
+    let client = dgt_client::Client::builder(bank.0.client(0).url()).no_proxy().build().unwrap();
+    let read = client.strict().statement(&bank.account("alice")).to("2099-12-31T23:59:59Z").read();
+    assert_says(&read.unwrap_err().to_string(), "omits the rest of the day");
+}
+
+#[test]
+fn a_read_at_the_printed_time_of_a_payment_notes_the_later_block() {
+    let bank = Bank::new();
+    let begun_ms = time_of(&bank.0.client(0).get("/dag/0")["data"]);
+    let is_suitable = |time_ms: &i64| time_ms % 1_000 > 0 && time_ms / 1_000 > begun_ms / 1_000 + 1;
+    let paid_ms = until("a payment is within a later second", || pay(&bank), is_suitable);
+    let printed = bank.0.user().json("dgt dec history bob.pub")[0]["time"].as_str().unwrap().to_owned();
+    for command in ["balance bob.pub --at", "statement bob.pub --to"] {
+        assert_says(&bank.run(&format!("dgt dec {command} {printed}")).stderr, "later in the same second");
+    }
+    let exact = bank.says(&format!("dgt dec balance bob.pub --strict --at {}", instant(paid_ms)));
+    assert!(!exact.contains("same second"), "{exact}");
+}
+
+#[test]
+fn a_route_takes_at_for_head() {
+    let bank = Bank::new();
+    let (node, paid_ms) = (bank.0.client(0), pay(&bank));
+    let (path, chosen) = (format!("/dec/accounts/{}", bank.account("bob")), node.head());
+    pay(&bank);
+    for at in [instant(paid_ms), chosen.height.to_string(), chosen.id.clone()] {
+        let read = node.get(&format!("{path}?at={at}"));
+        assert_eq!([&read["data"]["balance"], &read["head"]], ["1", chosen.id.as_str()]);
+    }
+    for (path, code) in [(format!("{path}?at=1&head=2"), 160), ("/topology?at=1".to_owned(), 163)] {
+        assert_eq!(node.try_get(&path).unwrap().json()["error"]["code"], code, "{path}");
+    }
+}
+
+#[test]
+fn a_statement_names_its_account_and_period_and_has_the_times_of_its_zone() {
+    let bank = Bank::new();
+    pay(&bank);
+    let printed = |flags: &str| {
+        bank.named(
+            &bank
+                .0
+                .user()
+                .ok(&format!("dgt dec statement bob.pub --from '2020-01-01[Asia/Kolkata]' {flags}")),
+        )
+    };
+    let table = printed("");
+    let height = bank.0.client(0).head().height;
+    let title = format!("Statement of <bob>, in coins, from 2020-01-01[Asia/Kolkata] to block {height}\n");
+    assert!(table.starts_with(&title) && table.matches("+05:30").count() == 2, "{table}");
+    assert_eq!(printed("-F csv").matches("Z,").count(), 2);
+    assert_eq!(printed("-F csv --zone Asia/Tokyo").matches("+09:00,").count(), 2);
+    assert_says(&printed("-F json"), r#""from":"2020-01-01[Asia/Kolkata]""#);
+}
+
+#[test]
+fn a_period_that_ends_before_it_begins_is_refused_also_between_two_blocks() {
+    let bank = Bank::new();
+    let (first_ms, second_ms) = (pay(&bank), pay(&bank));
+    let period = format!("--from {} --to {}", instant(second_ms), instant(first_ms));
+    assert_says(&bank.refuses(&format!("dgt dec statement bob.pub {period}")), "begins after its end");
+    assert_says(&bank.refuses(&format!("dgt export blocks {period}")), "--from is later than --to");
+}
+
+#[test]
+fn an_unused_account_has_a_statement() {
+    let statement = Bank::new().0.user().json("dgt dec statement bob.pub");
+    assert_eq!(
+        [&statement["opening_balance"], &statement["closing_balance"], &statement["lines"]],
+        [&json!("0"), &json!("0"), &json!([])]
+    );
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_statement_of_many_pages_needs_no_temporary_file() {
+    let mut bank = Bank::new();
+    bank.says("for amount in $(seq 24); do dgt dec send bob.pub $amount --key alice.priv; done");
+    let whole = bank.0.user().ok("dgt dec statement bob.pub -F csv");
+    assert_eq!(whole.lines().count(), 27);
+    bank.0.stop(0);
+    bank.0.start_with(0, &["--set", "api.limits.page_default=1", "--set", "api.limits.page_max=1"]);
+    bank.0.wait_ready();
+    assert_eq!(bank.0.user().ok("TMPDIR=/nonexistent dgt dec statement bob.pub -F csv"), whole);
+}
+
+#[test]
+fn a_hold_ends_at_a_day_or_an_instant_as_a_read_does() {
+    let bank = Bank::new();
+    let year = &instant(pay(&bank) + 366 * 86_400_000)[..4];
+    let forms = [
+        ("", "T23:59:59.999Z"),
+        ("[Asia/Tokyo]", "T14:59:59.999Z"),
+        ("T17:00+01:00", "T16:00:00.000Z"),
+        (" 17:00", "T17:00:00.000Z"),
+    ];
+    for (number, (given, _)) in forms.iter().enumerate() {
+        bank.says(&format!(
+            "dgt dec hold h{number} bob.pub 1 --until '{year}-01-02{given}' --key alice.priv"
+        ));
+    }
+    let account = bank.0.client(0).get(&format!("/dec/accounts/{}", bank.account("alice")));
+    for (number, (_, meant)) in forms.iter().enumerate() {
+        let mut holds = account["data"]["holds"].as_array().unwrap().iter();
+        let hold = holds.find(|hold| hold["name"] == format!("h{number}")).unwrap();
+        assert_eq!(
+            instant(hold["until_ms"].as_str().unwrap().parse().unwrap()),
+            format!("{year}-01-02{meant}")
+        );
+    }
+    for (given, cause) in [("2099-01-02[Asia/Tokio]", "unknown time zone"), ("17", "expected a time")] {
+        let ran = bank.run(&format!("dgt dec hold h bob.pub 1 --until '{given}' --key alice.priv"));
+        assert_says(&ran.failed(2), cause);
+    }
+}
+
+/// Alice and bob get bonds before the vote for protocol 6. After it, alice gives some to bank2.
+fn with_older_holders() -> Bank {
+    let bank = Bank::under_protocol(5);
+    bank.says(
+        "set -e
+        dgt dec token define BOND --key bank1.priv
+        for holder in alice bob; do dgt dec token mint BOND 100 --to $holder.pub --key bank1.priv; done
+        dgt proposal create dgt.protocol=6 --key net/keys/admin.priv
+        dgt dec token transfer BOND 40 --to bank2.pub --key alice.priv",
+    );
+    bank
+}
+
+#[test]
+fn a_history_of_tokens_that_lacks_their_arrival_is_an_error_or_a_doubt() {
+    let bank = with_older_holders();
+    assert_says(&bank.refuses("dgt dec history bob.pub --token BOND"), "has held 100 BOND since before");
+    assert_says(&bank.says("dgt dec history alice.pub --token BOND"), "warning: the history is incomplete");
+    assert_says(&bank.fails("dgt dec history alice.pub --token BOND --strict"), "already held BOND");
+    for complete in ["bank2", "bank1"] {
+        assert_eq!(bank.says(&format!("dgt dec history {complete}.pub --token BOND --strict")), "");
+    }
+    let first = bank.0.client(0).head().height;
+    let statement = bank.0.user().json(&format!("dgt dec statement bob.pub --token BOND --from {first}"));
+    assert_eq!([&statement["opening_balance"], &statement["closing_balance"]], ["100", "100"]);
+}
+
+#[test]
+#[ignore = "needs the previous release"]
+fn an_empty_history_of_a_holder_at_a_released_node_is_refused_by_strict() {
+    let mut bank = with_older_holders();
+    bank.0.stop(0);
+    bank.0.run_under(0, PREVIOUS.instead());
+    bank.0.start_node(0);
+    bank.0.wait_ready();
+    assert_says(&bank.fails("dgt dec history bob.pub --token BOND --strict"), "before the vote");
+}
