@@ -46,7 +46,7 @@ impl ExpiringUsers {
             let began = Instant::now();
             match count(&reader, now_ms) {
                 Ok(counts) => users.publish(counts),
-                Err(error) => tracing::debug!(%error, "cannot count the users that expire"),
+                Err(error) => crate::rationed!(warn, %error, "cannot count the users that expire"),
             }
             let rest = (began.elapsed() * REST_FACTOR).max(Duration::from_secs(1));
             *users.due.lock() = Some(Instant::now() + rest);

@@ -60,11 +60,11 @@ pub(super) async fn publish(shared: Arc<ApiContext>, channel: watch::Sender<Live
     let mut last_status = None;
     for tick in (0_u64..).take_while(|_| !channel.is_closed()) {
         let height = Some(api.reader.head().height);
-        // Keep going if the read fails: the error is already logged, and listeners still need the status.
-        if std::mem::replace(&mut last_height, height) != height
+        // If the read fails, the next tick retries it: the error is already logged, and listeners still need the status.
+        if last_height != height
             && let Ok(blocks) = Arc::clone(&shared).heavy(blocks_event).await
         {
-            events.blocks = blocks;
+            (events.blocks, last_height) = (blocks, height);
         }
         if tick.is_multiple_of(SECOND) {
             let status = api.status.status();
