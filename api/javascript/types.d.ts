@@ -15,7 +15,7 @@ export interface ClientOptions {
   timeoutMs?: number;
   /** Bounds the requests under way at each node; by default 448. Further ones wait for their turn. */
   connections?: number;
-  /** Refuses a row whose public text looks like its private values, instead of warning of it. */
+  /** Refuses a row whose public text looks like its private values, and fails if it cannot finish a check. */
   strict?: boolean;
   /** Lifts the limit of `Client.now`. */
   trustChainTime?: boolean;

@@ -128,8 +128,8 @@ impl Client {
     }
 
     /// A client that fails instead of giving a result that lacks something. It is [complete](Self::complete), and a list
-    /// that the node cannot follow to its beginning fails with [`Error::Truncated`]. For private rows, see
-    /// [`SealedPut::strict`](crate::SealedPut::strict).
+    /// that the node cannot follow to its beginning fails with [`Error::Truncated`]. It also fails if it cannot finish a
+    /// check. For private rows, see [`SealedPut::strict`](crate::SealedPut::strict).
     #[must_use]
     pub fn strict(&self) -> Self {
         Self { is_strict: true, ..self.complete() }

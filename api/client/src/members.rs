@@ -12,12 +12,15 @@ use crate::users::EnrolmentRequest;
 
 /// A `member` is given by its name, its id or a later admin key.
 impl Client {
-    /// What families see as this signer: the member's id for a later admin key, and otherwise the key itself.
+    /// What families see as this signer: the member's id for a later admin key, and otherwise the key itself. If
+    /// `/names` is not served, that is the key itself, or for a [strict](Client::strict) client an error.
     pub fn id_of(&self, key: &PublicKey) -> Result<PublicKey> {
         let names = match self.names(&[*key]) {
             // An old node, or a proxy that passes only some routes.
             Err(error @ Error::Http { .. })
-                if error.status().is_some_and(|it| it.is_client_error()) && !error.is_temporary() =>
+                if error.status().is_some_and(|it| it.is_client_error())
+                    && !error.is_temporary()
+                    && !self.is_strict =>
             {
                 Vec::new()
             }

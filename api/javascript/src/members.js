@@ -1,6 +1,7 @@
 // Members, their roles, and requests to become a user. A member is given by its name, its id or a later admin key.
 
 import { integerOf, listOf } from './answers.js';
+import { isStrict } from './client.js';
 import { shortHash } from './core/addresses.js';
 import { fromText, toHex } from './core/codec/bytes.js';
 import { NodeError, Unsupported, reading } from './errors.js';
@@ -108,7 +109,8 @@ async function readId(client, publicKey) {
   } catch (error) {
     // An old node, or a proxy that passes only some routes.
     const isBarred = error instanceof NodeError && error.code === null && error.status === 403;
-    if (error instanceof Unsupported || isBarred) return undefined;
+    // A later admin key would then be taken for itself, and have another account.
+    if ((error instanceof Unsupported || isBarred) && !isStrict(client)) return undefined;
     throw error;
   }
 }

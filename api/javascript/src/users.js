@@ -3,6 +3,7 @@
 
 import { integerOf, listOf, timeOf } from './answers.js';
 import { randomBytes, signBatch, signTransaction } from './batch.js';
+import { isStrict } from './client.js';
 import { fromBase64, toHex } from './core/codec/bytes.js';
 import { encodeCbor } from './encode.js';
 import { UserError, againIfRejected, reading } from './errors.js';
@@ -143,11 +144,16 @@ function checkRequest(request, { member, network, force }, old) {
 async function checkLabel(client, { key, member, label }) {
   let searched = 0;
   for await (const other of allUsers(client)) {
+    if (searched++ === SEARCHED_USERS) {
+      const doubt = `only the first ${SEARCHED_USERS} users were searched for the label ${label}`;
+      if (isStrict(client)) throw new UserError(doubt);
+      console.warn(`dgt: ${doubt} (a client with the option strict refuses this)`);
+      return;
+    }
     const isColleague = other.member === member && !other.removed && other.key !== key;
     if (isColleague && other.label.toLowerCase() === label.toLowerCase()) {
       throw new UserError(`two keys would have the label ${label}: remove the old one first, or choose another`);
     }
-    if (++searched === SEARCHED_USERS) return;
   }
 }
 

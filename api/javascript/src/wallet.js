@@ -200,7 +200,8 @@ export class Wallet {
   }
 
   /**
-   * Pays a contract: holds the coins for it, and makes the call. Both take effect or neither. Repeats are as for `pay`.
+   * Pays a contract: holds the coins for it, and makes the call. Both take effect or neither. Repeats are as for `pay`:
+   * they need the same call and duration.
    * @param {Dgt.Hold} hold
    * @param {Dgt.Call} call See `Contract.callOf`.
    * @returns {Promise<Dgt.Payment>}
@@ -212,7 +213,8 @@ export class Wallet {
     const call = { family, version, payload: checkedBytes(payload) };
     const giving = await this.#begin(transferId);
     const order = newOrder('hold', { to, amount: coins, name: transferId, arbiter: to, until: endOf(giving, lastsMs) });
-    return paid(await giving.give({ order, now: true, once }, await signCall(giving.signing, call, { forRole: true })));
+    const terms = { order, now: true, once, paidCall: call, lastsMs };
+    return paid(await giving.give(terms, await signCall(giving.signing, call, { forRole: true })));
   }
 
   /**
@@ -229,12 +231,12 @@ export class Wallet {
       throw new RangeError(`a call that owners approve has at most ${APPROVED_CALL_BYTES} bytes`);
     }
     const giving = await this.#begin(transferId);
-    const order = holdForCall(call, decimalOf(amount), endOf(giving, lastsMs));
-    const pending = await giving.pendingLike(order);
+    const terms = { order: holdForCall(call, decimalOf(amount), endOf(giving, lastsMs)), once, lastsMs };
+    const pending = await giving.pendingLike(terms);
     if (pending) return giving.approvePending({ ...pending, call }, once);
     const account = await this.#read(this.account);
     const isLast = account === null || reading(() => account.owners.needed === 1);
-    return giving.giveForCall({ order, once }, call, { isLast });
+    return giving.giveForCall(terms, call, { isLast });
   }
 
   /**
@@ -260,7 +262,7 @@ export class Wallet {
     const arbiter = hold.arbiter === undefined ? null : checkedAccount(hold.arbiter);
     const fields = { to: checkedAccount(payee), amount: decimalOf(amount), name: transferId, arbiter };
     const giving = await this.#begin(transferId);
-    return giving.giveOrJoin({ order: newOrder('hold', { ...fields, until: endOf(giving, lastsMs) }), once });
+    return giving.giveOrJoin({ order: newOrder('hold', { ...fields, until: endOf(giving, lastsMs) }), once, lastsMs });
   }
 
   /**
@@ -332,7 +334,7 @@ export class Wallet {
     checkedOptions(offer, 'buyer', 'token', 'amount', 'item', 'price', 'lastsMs', 'transferId');
     const order = { ...ofTokens('offer', offer, checkedAccount(offer.buyer)), price: decimalOf(offer.price) };
     const giving = await this.#begin(offer.transferId);
-    return giving.giveOrJoin({ order: { ...order, until: endOf(giving, offer.lastsMs) } });
+    return giving.giveOrJoin({ order: { ...order, until: endOf(giving, offer.lastsMs) }, lastsMs: offer.lastsMs });
   }
 
   /**

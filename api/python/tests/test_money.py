@@ -1,8 +1,9 @@
+from datetime import datetime, timedelta, timezone
 from decimal import Decimal, localcontext
 from itertools import repeat
 
 import pytest
-from conftest import Relay
+from conftest import Node, Relay
 
 import dgt
 
@@ -105,3 +106,29 @@ def test_a_statement_lies_between_its_balances(payer, payee):
     with pytest.raises(dgt.Rejected) as rejection:
         payee.pay(payer.account, 16, transfer_id="much")
     assert rejection.value.code == "insufficient_funds"
+
+
+def test_a_statement_that_ends_just_before_midnight_is_a_doubt(node: Node, payer: dgt.Wallet) -> None:
+    strict = dgt.Wallet(dgt.Client(node.url, strict=True), account=payer.account)
+    local = datetime(2999, 12, 31, 23, 59, 59, tzinfo=timezone(timedelta(hours=1)))
+    for last in (local, local.replace(second=0), "2999-12-31T23:59:59Z", "2999-12-31T23:59[Europe/Berlin]"):
+        with pytest.raises(dgt.Risky, match="omits the rest of that day"):
+            strict.statement(last=last)
+    with pytest.warns(dgt.PeriodWarning), pytest.raises(dgt.NodeError, match="code 161"):
+        payer.statement(last=local)
+    for last in (local.date(), local.replace(microsecond=999_000), local.replace(hour=22)):
+        with pytest.raises(dgt.NodeError, match="code 161"):
+            strict.statement(last=last)
+
+
+def test_a_later_retry_may_give_the_same_duration_or_the_same_end(
+    payer: dgt.Wallet, payee: dgt.Wallet, client: dgt.Client, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def hold(hours: int) -> dgt.Outcome:
+        return payer.hold_for(payee.account, 1, lasts=timedelta(hours=hours), transfer_id="goods")
+
+    hold(24)
+    monkeypatch.setattr(client, "_signing_time_ms", lambda: client.now_ms() + 3_600_000)
+    assert [hold(hours).is_repeat for hours in (24, 23)] == [True, True]
+    with pytest.raises(dgt.TransferIdUsed, match="another end"):
+        hold(22)

@@ -4,6 +4,7 @@ import pickle
 import re
 from datetime import date
 from pathlib import Path
+from typing import Any
 
 import cbor2
 import pytest
@@ -164,6 +165,15 @@ def test_a_row_without_its_body_is_missing(client, deals, key, name):
         assert caught[0].filename == __file__
         with pytest.raises(dgt.Incomplete):
             read(private=True, complete=True)
+
+
+def test_a_row_whose_body_the_node_lacks_is_not_erased_unnoticed(node: Any, client: Any, deals: Any, key: Any) -> None:
+    verb = {"Verb": "put", "Name": deals.name, "Rows": [["a", None, bytes(32)]]}
+    client.call(key, "container", "1.0", cbor2.dumps(verb))
+    strict = dgt.Container(dgt.Client(node.url, token=node.token, strict=True), deals.name, key)
+    with pytest.raises(dgt.Risky, match="of 1 row of"):
+        strict.put([{"id": "a", "note": "forgot the price"}, {"id": "new"}])
+    strict.put([{"id": "new"}])
 
 
 def test_private_values_need_the_right_and_a_holder(node, client, deals, key, name):

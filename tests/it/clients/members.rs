@@ -5,6 +5,7 @@ use std::time::Duration;
 use dgt_client::{Client, Error, Signer, Wallet, parse_key};
 use ledger_types::signature::Curve;
 use ledger_types::{PrivateKey, contract};
+use tests::front;
 use tests::load::{alice, fresh, key};
 use tests::money::{Payer, emission, payout};
 use tests::notes::{NOTES, definition, module, note, store};
@@ -83,4 +84,12 @@ fn a_later_admin_key_enrols_and_pays_a_role_which_pays_a_contract_once() {
     assert_says(&rejection(call(&stranger)), "with the role treasurer");
     let simulation = stranger.simulate("notes", "1.0", payload(b's')).unwrap();
     assert_says(&simulation.rejection.unwrap().message, "with the role treasurer");
+}
+
+#[test]
+fn a_strict_client_does_not_guess_the_id_behind_a_key() {
+    let barring = front::serve(|_| front::response("403 Forbidden"));
+    let (client, key) = (Client::builder(&barring).no_proxy().build().unwrap(), alice().public_key());
+    assert_eq!(client.id_of(&key).unwrap(), key);
+    assert!(matches!(client.strict().id_of(&key), Err(Error::Http { .. })));
 }

@@ -15,7 +15,7 @@ use crate::error::{Error, Result};
 use crate::signer::Signer;
 
 /// How many records are searched for a label. Otherwise a member with millions could hold up another's enrolment.
-const SEARCHED_USERS: u64 = 100_000;
+const SEARCHED_USERS: usize = 100_000;
 
 /// A user is as a call has asked.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -54,6 +54,9 @@ pub enum UserError {
     Outdated,
     #[error("two keys would have the label {0}: remove the old one first, or choose another label")]
     LabelTaken(String),
+    /// Only a [strict](Client::strict) client fails for this. Others log a warning.
+    #[error("only the first {SEARCHED_USERS} users were searched for the label")]
+    LabelUnchecked,
     #[error("{0} is no user of this member")]
     NoUser(PublicKey),
     /// The change breaks a rule of the ledger.
@@ -72,12 +75,12 @@ impl Client {
     /// The users of a member, given by its name or id, also the removed ones. It reads those of all members.
     pub fn users(&self, member: &str) -> Result<impl Iterator<Item = Result<UserRecord>> + use<>> {
         let member = self.member_id(member)?;
-        Ok(self.all_users(u64::MAX)?.filter(move |it| !it.as_ref().is_ok_and(|it| it.member != member)))
+        Ok(self.all_users()?.filter(move |it| !it.as_ref().is_ok_and(|it| it.member != member)))
     }
 
-    fn all_users(&self, limit: u64) -> Result<impl Iterator<Item = Result<UserRecord>> + use<>> {
+    fn all_users(&self) -> Result<impl Iterator<Item = Result<UserRecord>> + use<>> {
         let (client, prefix) = (self.clone(), user::NAMESPACE.parse().map_err(|it| self.unsigned(&it))?);
-        Ok(self.values(prefix).at_most(limit).map(move |value| client.user_in(&value?.data.0)))
+        Ok(self.values(prefix).map(move |value| client.user_in(&value?.data.0)))
     }
 
     fn user_in(&self, value: &[u8]) -> Result<UserRecord> {
@@ -95,10 +98,18 @@ impl Signer {
             let Some(terms) = plan.terms((&request.label, old), (enrolment, None))? else { return Ok(()) };
             plan.enrol((request, old), terms, self.client.network_id()?)?;
             let mut present = Vec::new();
-            for record in self.patient_client().all_users(SEARCHED_USERS)? {
+            let mut records = self.patient_client().all_users()?;
+            for record in records.by_ref().take(SEARCHED_USERS) {
                 present.extend(Some(record?).filter(|it| plan.takes_label(it)));
             }
-            plan.check_labels(&present)
+            plan.check_labels(&present)?;
+            if records.next().transpose()?.is_some() {
+                if self.client.is_strict {
+                    return Err(UserError::LabelUnchecked);
+                }
+                tracing::warn!("{}; a strict client refuses this", UserError::LabelUnchecked);
+            }
+            Ok(())
         })
     }
 

@@ -1,23 +1,21 @@
 // Posts an order with all that shares its batch, and finds out what the verdict means for its transfer id.
 
 import { signBatch, signTransaction } from '../batch.js';
-import { decAddress } from '../core/addresses.js';
 import { DgtError, HeldWithoutCall, Rejected, Undecided, Unsupported, reading } from '../errors.js';
 import { seenAs } from '../members.js';
 import { accountOf } from './accounts.js';
 import { beginAttempt, endAttempt } from './attempts.js';
 import { TRADES, signCall, signOrder } from './commands.js';
+import { mayJoin } from './repeats.js';
 import * as search from './search.js';
 import * as standing from './standing.js';
-import { isForCall, movesSameCoins, needsCall, repeats } from './terms.js';
+import { isForCall, movesSameCoins, needsCall } from './terms.js';
 import { readTransfer } from './transfers.js';
 import { Verdict } from './verdict.js';
 
 /** @typedef {import('./commands.js').Signing} Signing */
 /** @typedef {import('./terms.js').Terms} Terms */
 
-/** How far the first signer's clock may be ahead. The ledger allows no more. */
-const CLOCK_SKEW_MS = 300_000;
 /** No contract has such a name, whatever a node says. */
 const BUILT_IN = /^(bgt|container|dec|intkey|sabre|xcert|xo)$|^(dgt|sawtooth)_/;
 const UNPAID_PRICE = 'it delivers tokens without payment, although it names a price; cancel it, and offer them instead';
@@ -94,20 +92,18 @@ export class Giving {
    * @param {Terms} terms
    */
   async giveOrJoin(terms) {
-    const pending = await this.pendingLike(terms.order);
+    const pending = await this.pendingLike(terms);
     return pending ? this.approvePending(pending, !!terms.once) : this.give(terms);
   }
 
   /**
    * The same order, if it awaits approval and ends no later. Co-signers must repeat the first one's end.
-   * @param {Dgt.Order} order
+   * @param {Terms} terms
    */
-  async pendingLike(order) {
+  async pendingLike(terms) {
     // A node of 0.4.0 cannot tell, nor later what a repeat has repeated. So this throws `Unsupported`.
     const { pending } = await readTransfer(this.client, this.signing.account, this.signing.transferId);
-    const first = pending?.order;
-    const endsInTime = first?.until && order.until && first.until.getTime() <= order.until.getTime() + CLOCK_SKEW_MS;
-    return endsInTime && repeats(order, first) ? pending : null;
+    return pending && mayJoin(terms, pending.order) ? pending : null;
   }
 
   /** @type {(terms: Terms, call: Dgt.Call, options: { isLast: boolean }) => Promise<Dgt.Outcome>} */
@@ -117,7 +113,6 @@ export class Giving {
     const signed = await signCall(this.signing, call, { forRole: false });
     const hasCall = isLast || this.companions.length > 0;
     const outcome = await this.give({ ...terms, call }, hasCall ? signed : undefined);
-    if (outcome.status === 'paid' && outcome.isRepeat) await this.#checkTaken(terms.order);
     if (outcome.status !== 'paid' || outcome.isRepeat || hasCall) return outcome;
     // Another owner's approval came in between, so this one was the last.
     const batch = await signBatch(this.signing.signer, [signed], { final: true });
@@ -137,16 +132,6 @@ export class Giving {
     const { data } = BUILT_IN.test(name) ? { data: [] } : await this.client.get('/tx_families');
     if (!reading(() => data.some(it => it.name === name && it.contract?.definition.calls.includes('dec')))) {
       throw new RangeError(`${JSON.stringify(name)} is no contract that can take a hold`);
-    }
-  }
-
-  /**
-   * The transfer id stands only for the hold, which may have been made without its call.
-   * @param {Dgt.Order} hold
-   */
-  async #checkTaken({ name }) {
-    if (await this.client.state(decAddress('holds', name ?? '', this.signing.account))) {
-      throw new HeldWithoutCall('an earlier approval has made the hold, and nothing has taken it');
     }
   }
 

@@ -5,11 +5,13 @@
 
 import { integerOf, timeOf } from '../answers.js';
 import { shortHash } from '../core/addresses.js';
+import { decodeCbor } from '../core/codec/cbor.js';
 import { AlreadyPaid, BadAnswer, DgtError, NodeError, Pruned, TransferIdUsed, hasCode, reading } from '../errors.js';
 import { ID, checked } from '../forms.js';
 import { ACCOUNT_NOT_FOUND } from './accounts.js';
 import { historyOf } from './history.js';
-import { movesSameCoins, newOrder } from './terms.js';
+import { difference, readTransaction } from './repeats.js';
+import { newOrder } from './terms.js';
 import { checkHeight } from './verdict.js';
 
 /** @typedef {import('./attempts.js').Attempt} Attempt */
@@ -30,12 +32,14 @@ export async function afterRejection(verdict, terms, earlier) {
   const block = await verdict.asking(decidingBlock(verdict));
   let first = await verdict.asking(recentExecution(verdict, block));
   if (terms.once || verdict.saysIdIsUsed) first ??= await verdict.asking(recordedExecution(verdict, block));
-  if (first && movesSameCoins(terms.order, first.order)) {
-    return { status: 'paid', transactionId: first.transactionId, isRepeat: true };
+  if (first?.order.verb === 'hold' && terms.order.verb === 'hold') {
+    first = await verdict.asking(withTermsOfHold(verdict, first));
   }
   if (first) {
+    const differs = await difference(verdict, terms, first);
+    if (differs === null) return { status: 'paid', transactionId: first.transactionId, isRepeat: true };
     const id = JSON.stringify(verdict.signing.transferId);
-    throw new TransferIdUsed(`the transfer id ${id} was used otherwise: ${first.order.text}`);
+    throw new TransferIdUsed(`the transfer id ${id} was used otherwise: ${first.order.text}${differs}`);
   }
   if (verdict.saysIdIsUsed) {
     const uses = 'it was cancelled, or used for an order that took no coins';
@@ -135,6 +139,19 @@ async function needsOneApproval({ client, signing }, block) {
     if (hasCode(error, ACCOUNT_NOT_FOUND)) return true;
     throw error;
   }
+}
+
+/**
+ * The history has only the payee and the amount. The transaction has the rest.
+ * @type {(verdict: Verdict, hold: Dgt.Execution) => Promise<Dgt.Execution>}
+ */
+async function withTermsOfHold({ client }, hold) {
+  const { payload } = await readTransaction(client, hold.transactionId);
+  return reading(() => {
+    const { Name, Value } = decodeCbor(decodeCbor(payload).val);
+    const until = timeOf(`${Math.round(Number(Value.hold.until) * 1000)}`);
+    return { ...hold, order: { ...hold.order, name: Name[0], arbiter: Value.hold.arbiter ?? null, until } };
+  });
 }
 
 /** @type {(entry: Dgt.BalanceChange) => Dgt.Execution} */

@@ -7,7 +7,7 @@
 import { AlreadyPaid, StillPending, TransferIdUsed } from '../errors.js';
 import { seenAs } from '../members.js';
 import { accountOf } from './accounts.js';
-import { repeats } from './terms.js';
+import { difference, mayJoin } from './repeats.js';
 import { readTransfer } from './transfers.js';
 import { checkHeight } from './verdict.js';
 
@@ -23,14 +23,17 @@ import { checkHeight } from './verdict.js';
 export async function afterRejection(verdict, terms, earlier) {
   const transfer = await verdict.asking(transferAfter(verdict));
   const { execution, cancellation, pending, offer } = standingOf(verdict, transfer, terms);
-  if (execution && repeats(terms.order, execution.order)) {
-    return { status: 'paid', transactionId: execution.transactionId, isRepeat: true };
-  }
-  if (offer && transfer.status === 'offered' && repeats(terms.order, offer.order)) {
-    return { status: 'offered', transactionId: offer.transactionId, isRepeat: true };
+  const first = execution ?? (transfer.status === 'offered' ? offer : null);
+  // The end of an accepted offer counts from its opening.
+  const differs = first ? await difference(verdict, terms, transfer.offer ?? first) : '';
+  if (first && differs === null) {
+    const { transactionId } = first;
+    if (execution) return { status: 'paid', transactionId, isRepeat: true };
+    return { status: 'offered', transactionId, isRepeat: true };
   }
   if (execution || cancellation || offer) {
-    throw new TransferIdUsed(`the transfer id ${JSON.stringify(transfer.id)} ${lastUse(transfer)}`, { transfer });
+    const message = `the transfer id ${JSON.stringify(transfer.id)} ${lastUse(transfer)}${differs}`;
+    throw new TransferIdUsed(message, { transfer });
   }
   if (pending) {
     if (terms.now || !(await hasApproved(verdict, terms, pending))) throw stillPending(verdict, transfer);
@@ -77,7 +80,7 @@ function standingOf(verdict, transfer, { once }) {
 
 /** @type {(verdict: Verdict, terms: Terms, pending: Dgt.PendingOrder) => Promise<boolean>} */
 async function hasApproved(verdict, terms, pending) {
-  if (!repeats(terms.order, pending.order) || (terms.once && !pending.once)) return false;
+  if (!mayJoin(terms, pending.order) || (terms.once && !pending.once)) return false;
   return pending.approvedBy.includes(accountOf(await verdict.asking(seenAs(verdict.client, verdict.signing.signer))));
 }
 

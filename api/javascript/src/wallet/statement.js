@@ -1,6 +1,7 @@
 // Reads the statement of an account for a period.
 
 import { balanceChangeOf, namedBlockOf } from '../answers.js';
+import { isStrict } from '../client.js';
 import { orUnsupported, reading } from '../errors.js';
 import { DECIMAL, checked } from '../forms.js';
 
@@ -12,6 +13,11 @@ import { DECIMAL, checked } from '../forms.js';
  * @returns {Promise<Dgt.Statement>}
  */
 export async function statementOf(client, account, { from, to, token }) {
+  if (isJustBeforeMidnight(to)) {
+    const doubt = 'a period that ends at 23:59 or 23:59:59 omits the rest of that day; give the day alone';
+    if (isStrict(client)) throw new RangeError(doubt);
+    console.warn(`dgt: ${doubt} (a client with the option strict refuses this)`);
+  }
   /** @type {Dgt.StatementLine[]} */
   const lines = [];
   /** @type {any} */
@@ -34,4 +40,14 @@ export async function statementOf(client, account, { from, to, token }) {
     closingBalance: checked(closing, DECIMAL),
     closingBlock: namedBlockOf(last.closing_block),
   }));
+}
+
+/**
+ * Such a time is meant as the day's end, but payments can follow it. A `Date` may be meant in UTC or in local time.
+ * @param {Dgt.Moment | undefined} end
+ */
+function isJustBeforeMidnight(end) {
+  const ends = end instanceof Date ? [end, new Date(end.getTime() - 60_000 * end.getTimezoneOffset())] : [end];
+  const texts = ends.map(time => (time instanceof Date ? time.toISOString() : `${time}`));
+  return texts.some(text => /T23:59(:59|:00)?([.,]0+)?($|[Z+[-])/i.test(text));
 }

@@ -12,6 +12,8 @@ import { accountOf } from './accounts.js';
  * @property {boolean} [now] The order is rejected instead of waiting for more approvals.
  * @property {boolean} [once]
  * @property {Dgt.Call | null} [call] The one that a hold is named after. The other owners read it in the payload.
+ * @property {Dgt.Call} [paidCall] It follows a hold that is not named after it.
+ * @property {number} [lastsMs] Set if the order's end was given as a duration.
  */
 
 /** @type {Omit<Dgt.Order, 'verb'>} */
@@ -47,17 +49,17 @@ export const movesSameCoins = (order, { verb, to, amount }) =>
   verb === order.verb && to === order.to && amount !== null && canonical(amount) === canonical(order.amount);
 
 /**
- * Whether it asks for the same as an earlier order with its transfer id.
- * @type {(order: Dgt.Order, earlier: Dgt.Order | null) => boolean}
+ * Compares all but the ends. Only repeats.js says whether an order repeats an earlier one.
+ * @type {(order: Dgt.Order, earlier: Dgt.Order) => boolean}
  */
-export function repeats(order, earlier) {
-  if (!earlier || (order.madeBy && earlier.madeBy && order.madeBy !== earlier.madeBy)) return false;
+export function hasSameFields(order, earlier) {
+  if (order.madeBy && earlier.madeBy && order.madeBy !== earlier.madeBy) return false;
   const [one, other] = [order, earlier].map(asRequested);
   return FIELDS.every(name => one[name] === other[name]);
 }
 
 /**
- * A caller gives an end as a duration, and settles a hold whatever its amount.
+ * A caller settles a hold whatever its amount.
  * @type {(order: Dgt.Order) => Dgt.Order}
  */
 function asRequested(order) {
@@ -80,7 +82,7 @@ export function holdForCall({ family, version, payload }, amount, until) {
 }
 
 /** @type {(order: Dgt.Order, call: Dgt.Call) => boolean} */
-export const isForCall = (order, call) => repeats(holdForCall(call, order.amount, order.until), order);
+export const isForCall = (order, call) => hasSameFields(holdForCall(call, order.amount, order.until), order);
 
 /** @type {(order: Dgt.Order) => boolean} */
 export const needsCall = ({ verb, name }) => verb === 'hold' && /^call-[0-9a-f]{56}$/.test(name ?? '');

@@ -107,7 +107,8 @@ class Client:
     `gather`, the batches that threads commit at the same time share a request; each waits up to 15 ms for that, or
     250 ms at a busy node, and up to 2 s for the verdicts of the others.
     `connections` bounds the requests under way at each node. With `strict`, a call raises `Risky` or `Incomplete`
-    instead of warning that it will publish or erase private values, or that its result lacks something.
+    instead of warning that it will publish or erase private values, that its result lacks something, or that it could
+    not finish a check.
     """
 
     def __init__(

@@ -40,12 +40,15 @@ class Terms:
     """What the caller asks for. An order with `now` is rejected instead of waiting for more approvals.
 
     `call` is the one that a hold is named after. It goes into the payload, so that the other owners can read it.
+    `paid_call` follows a hold that is not named after it. `lasts` is set if the order's end was given as a duration.
     """
 
     order: Order
     now: bool = False
     once: bool = False
     call: Call | None = None
+    paid_call: Call | None = None
+    lasts: timedelta | None = None
 
 
 @dataclass(frozen=True)

@@ -20,10 +20,12 @@ from ._client import Client
 from ._errors import (
     BadAnswer,
     ErasureWarning,
+    Error,
     NodeError,
     PrunedWarning,
     Rejected,
     SlipWarning,
+    UncheckedWarning,
     Unsupported,
     reading_answer,
     report_risk,
@@ -49,6 +51,8 @@ _PRIVATE_VALID_MS = 1_800_000
 _SALT_BYTES = 32
 # Before a drop, counting stops here.
 _COUNTED_ROWS = 100_000
+# Each takes a request.
+_LOOKED_UP_ROWS = 1000
 
 
 @dataclass(frozen=True)
@@ -99,6 +103,14 @@ class RowChange:
     transaction_id: str
     signer: str
     row: dict[str, Value] | None
+
+
+@dataclass(frozen=True)
+class _Omission:
+    """The key of a row in a put, as cells, and the indexes of the private columns that the row leaves out."""
+
+    key: Sequence[object]
+    columns: Sequence[int]
 
 
 @dataclass(frozen=True)
@@ -290,7 +302,7 @@ class Container:
         columns = [it for it in definition.columns + private if not (private and it == _COMMITMENT)]
         rows_prefix = self._rows_prefix(definition) if private else b""
         cells, bodies, first_with_key = [], [], dict[tuple[object, ...], int]()
-        omitted: dict[str, list[int]] = {}
+        omitted: dict[str, _Omission] = {}
         warning = None
         for index, row in enumerate(rows):
             if not isinstance(row, Mapping):
@@ -330,7 +342,7 @@ class Container:
                 body = secrets.token_bytes(_SALT_BYTES) + cbor2.dumps([encoded[column] for column in private])
                 address = rows_prefix + _row_suffix(key)
                 if left_out and not erase:
-                    omitted[address.hex()] = left_out
+                    omitted[address.hex()] = _Omission(key, left_out)
                 context = b"dgt-private-row" + bytes.fromhex(definition.id) + address
                 encoded[_COMMITMENT] = hashlib.sha256(context + body).digest()
                 bodies.append(body)
@@ -338,7 +350,7 @@ class Container:
         if warning:
             report_risk(warning, SlipWarning, strict=self._client._is_strict, stacklevel=3)
         if bodies:
-            self._warn_of_erasure(self._count_losses(omitted), stacklevel=4)
+            self._warn_of_erasure(self._count_losses(definition, omitted), stacklevel=4)
         places = _Places(definition.primary_key, list(first_with_key), conditional)
         return [{"Of": definition.id, "Rows": part} for part in _parts(cells)], bodies, expected, places
 
@@ -444,21 +456,46 @@ class Container:
             risk = f"{what}; erase=True does so without this warning"
             report_risk(risk, ErasureWarning, strict=self._client._is_strict, stacklevel=stacklevel)
 
-    def _count_losses(self, omitted: Mapping[str, list[int]]) -> int:
-        """In how many of the rows at these addresses one of these private columns has a value."""
+    def _count_losses(self, definition: Definition, omitted: Mapping[str, _Omission]) -> int:
+        """In how many of the rows at these addresses one of these private columns has a value, or may have one."""
         losses, left = 0, list(omitted)
+        without_body: list[_Omission] = []
         while left:
             answer = self._client._ask("/private/bodies", {"container": self.name, "rows": left[:_ROWS_IN_TRANSACTION]})
             with reading_answer():
                 if not answer["data"]:
                     raise ValueError("it has no row")
                 for address, body in zip(left, answer["data"], strict=False):
+                    if body is None:
+                        without_body.append(omitted[address])
+                        continue
                     # An invalid body has no values to lose.
                     with suppress(cbor2.CBORDecodeError, LookupError, TypeError):
-                        old = cbor2.loads(base64.b64decode(body or "")[_SALT_BYTES:])
-                        losses += any(old[at] is not None for at in omitted[address])
+                        old = cbor2.loads(base64.b64decode(body)[_SALT_BYTES:])
+                        losses += any(old[at] is not None for at in omitted[address].columns)
                 left = left[len(answer["data"]) :]
-        return losses
+        return losses + self._count_existing(definition, without_body)
+
+    def _count_existing(self, definition: Definition, without_body: Sequence[_Omission]) -> int:
+        """A row without a body is new, or only other holders have its values. Finding out takes a request per row."""
+        is_strict, is_few = self._client._is_strict, len(without_body) <= _LOOKED_UP_ROWS
+        # The node's count of missing bodies can be a few blocks behind, so a strict client prefers to look.
+        if not without_body or not ((is_strict and is_few) or self._may_lack_bodies()):
+            return 0
+        if not is_few:
+            doubt = f"the node lacks private values, so only {_LOOKED_UP_ROWS} rows were checked for an erasure"
+            report_risk(f"{doubt}; give all columns, or erase=True", UncheckedWarning, strict=is_strict, stacklevel=5)
+        return sum(self._has_row(definition, omission.key) for omission in without_body[:_LOOKED_UP_ROWS])
+
+    def _may_lack_bodies(self) -> bool:
+        """Whether private values are missing, in any container. Another node may serve this request."""
+        with suppress(Error), reading_answer():
+            return bool(self._client.get("/status")["data"]["node"]["private"]["counts"]["missing"])
+        return True
+
+    def _has_row(self, definition: Definition, key: Sequence[object]) -> bool:
+        values = cast(list[Value], list(map(_key_value, definition.primary_key, key)))
+        return any(self._read(definition, {"key": _key_text(definition, values)}, private=False, version=False))
 
     def _current(self, is_conditional: bool) -> Definition:
         """A fresh read fails before protocol 5, under which anybody could post the rejected write again later.

@@ -217,6 +217,14 @@ class NoSnapshotWarning(UserWarning):
     """A list has outlived the state of its block, and goes on at a newer one."""
 
 
+class PeriodWarning(UserWarning):
+    """A statement ends just before midnight, so a payment in the day's last moments is in no statement."""
+
+
+class UncheckedWarning(UserWarning):
+    """A check could not be finished, and the call goes on without its result."""
+
+
 class BehindWarning(UserWarning):
     """A subscription waits at a node that lacks its last block. The node may have been restored from a backup."""
 

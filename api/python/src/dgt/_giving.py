@@ -4,25 +4,23 @@ import re
 from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
-from datetime import timedelta
 from typing import Any
 
 from . import _history_search, _standing
-from ._accounts import account_of, address
+from ._accounts import account_of
 from ._attempts import OPEN_ATTEMPTS
 from ._client import Client
 from ._commands import TRADES, Signing, Terms, sign_call, sign_order
 from ._errors import Error, HeldWithoutCall, OutcomeUnknown, Rejected, Unsupported, reading_answer
 from ._members import seen_as
-from ._orders import Order, is_for_call, needs_call, repeats
+from ._orders import is_for_call, needs_call
 from ._outcomes import Done, Outcome, outcome_of
 from ._receipts import receipt_of
+from ._repeats import may_join
 from ._transactions import Batch, Draft, Transaction
 from ._transfers import PendingOrder, read_transfer
 from ._verdicts import Verdict
 
-# How far the first signer's clock may be ahead. The ledger allows no more.
-_CLOCK_SKEW = timedelta(minutes=5)
 # No contract has such a name, whatever a node says.
 _BUILT_IN = re.compile("bgt|container|dec|intkey|sabre|xcert|xo|dgt_.*|sawtooth_.*", re.DOTALL)
 _UNPAID_PRICE = "it delivers tokens without payment, although it names a price; cancel it, and offer them instead"
@@ -89,17 +87,14 @@ class Giving:
 
     def give_or_join(self, terms: Terms) -> Outcome:
         """Gives an order whose end was asked for as a duration."""
-        pending = self.pending_like(terms.order)
+        pending = self.pending_like(terms)
         return self.approve_pending(pending, once=terms.once) if pending else self.give(terms)
 
-    def pending_like(self, order: Order) -> PendingOrder | None:
+    def pending_like(self, terms: Terms) -> PendingOrder | None:
         """The same order, if it awaits approval and ends no later. Co-signers must repeat the first one's end."""
         # A node of 0.4.0 cannot tell, nor later what a repeat has repeated. So it raises `Unsupported`.
         pending = read_transfer(self.client, self.signing.account, self.signing.transfer_id).pending
-        first = pending.order if pending else None
-        if first and first.until and order.until and first.until <= order.until + _CLOCK_SKEW:
-            return pending if repeats(order, first) else None
-        return None
+        return pending if pending and may_join(terms, pending.order) else None
 
     def give_for_call(self, terms: Terms, *, is_last: bool) -> Outcome:
         assert terms.call, "only a hold for a call comes here"
@@ -108,9 +103,7 @@ class Giving:
         call = sign_call(self.signing, terms.call, for_role=False)
         has_call = is_last or bool(self.companions)
         outcome = self.give(terms, call if has_call else None)
-        if isinstance(outcome, Done) and outcome.is_repeat:
-            self._check_taken(terms.order)
-        elif isinstance(outcome, Done) and not has_call:
+        if isinstance(outcome, Done) and not outcome.is_repeat and not has_call:
             # Another owner's approval came in between, so this one was the last.
             return self._call_late(call, outcome)
         return outcome
@@ -122,11 +115,6 @@ class Giving:
             takes_holds = deployed is not None and "dec" in deployed["definition"]["calls"]
         if not takes_holds:
             raise ValueError(f"{name!r} is no contract that can take a hold")
-
-    def _check_taken(self, hold: Order) -> None:
-        """The transfer id stands only for the hold, which may have been made without its call."""
-        if self.client.state(address("holds", hold.name or "", self.signing.account)) is not None:
-            raise HeldWithoutCall("an earlier approval has made the hold, and nothing has taken it")
 
     def _call_late(self, call: Transaction, held: Done) -> Done:
         batch = Batch.sign(self.signing.key, [call], final=True)

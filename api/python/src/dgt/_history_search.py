@@ -8,14 +8,19 @@ import hashlib
 from collections.abc import Iterable
 from dataclasses import replace
 from datetime import datetime, timedelta
+from decimal import Decimal
+
+import cbor2
 
 from ._accounts import ACCOUNT_NOT_FOUND
 from ._attempts import Attempt
 from ._balance_changes import BalanceChange, balance_change_of
+from ._client import Client
 from ._commands import Terms
 from ._errors import AlreadyPaid, BadAnswer, Error, NodeError, TransferIdUsed, reading_answer
 from ._orders import Order
 from ._outcomes import Done
+from ._repeats import difference, read_transaction
 from ._transfers import Cancellation, Execution, Transfer
 from ._values import time_of
 from ._verdicts import Verdict, check_height
@@ -34,11 +39,14 @@ def after_rejection(verdict: Verdict, terms: Terms, earlier: Iterable[Attempt]) 
         first = history.recent_execution()
         if first is None and (terms.once or verdict.says_id_is_used):
             first = history.recorded_execution()
-    if first and (first.order.verb, first.order.to, first.order.amount) == (order.verb, order.to, order.amount):
-        return Done(verdict.signing.transfer_id, first.transaction_id, is_repeat=True)
+        if first and first.order.verb == order.verb == "hold":
+            first = _with_terms_of_hold(verdict.client, first)
     if first:
-        transfer_id = verdict.signing.transfer_id
-        raise TransferIdUsed(f"the transfer id {transfer_id!r} was used for something else: {first.order.text}")
+        transfer_id, differs = verdict.signing.transfer_id, difference(verdict, terms, first)
+        if differs is None:
+            return Done(transfer_id, first.transaction_id, is_repeat=True)
+        use = f"was used for something else: {first.order.text}{differs}"
+        raise TransferIdUsed(f"the transfer id {transfer_id!r} {use}")
     if verdict.says_id_is_used:
         raise TransferIdUsed(f"{verdict.rejection}: it was cancelled, or used for an order that took no coins")
     verdict.rule_out(earlier, history.time)
@@ -138,6 +146,20 @@ class _History:
         answer = self._client.get("/dag", {"reverse": "", "limit": 1})
         with reading_answer():
             return time_of(int(answer["data"][0]["time_ms"]))
+
+
+def _with_terms_of_hold(client: Client, hold: Execution) -> Execution:
+    """The history has only the payee and the amount. The transaction has the rest."""
+    _, _, payload = read_transaction(client, hold.transaction_id)
+    with reading_answer():
+        try:
+            command = cbor2.loads(cbor2.loads(payload)["val"])
+        except cbor2.CBORDecodeError as error:
+            raise ValueError("the payload of the earlier hold is not CBOR") from error
+        fields = command["Value"]["hold"]
+        until = time_of(round(Decimal(fields["until"]) * 1000))
+        order = replace(hold.order, name=command["Name"][0], arbiter=fields.get("arbiter"), until=until)
+    return replace(hold, order=order)
 
 
 def _execution_of(change: BalanceChange) -> Execution:

@@ -7,7 +7,7 @@ import time
 
 from ._accounts import account_of
 from ._client import Client
-from ._errors import NodeError, Unsupported, reading_answer
+from ._errors import NodeError, Risky, UncheckedWarning, Unsupported, reading_answer
 from ._keys import Actor, Key, checked_key, key_of_role
 from ._transactions import PUBLIC_KEY, checked
 
@@ -94,6 +94,9 @@ def _read_id(client: Client, public_key: str) -> str | None:
         # An old node, or a proxy that passes only some routes.
         if isinstance(error, NodeError) and not (error.code is None and error.status in (403, 404)):
             raise
+        if client._is_strict:
+            doubt = f"cannot check whether {public_key} is a member's later admin key, with another account: {error}"
+            raise Risky(doubt, UncheckedWarning) from error
         return None
     if name is None or name.member is None or name.kind not in ("member", "retired"):
         return public_key

@@ -17,6 +17,7 @@ from ._errors import (
     BadAnswer,
     Error,
     NodeError,
+    PeriodWarning,
     PrunedWarning,
     Rejected,
     Unsupported,
@@ -29,7 +30,7 @@ from ._keys import Actor, Key, checked_key
 from ._members import id_of, seen_as
 from ._orders import Order, account_of_contract, hold_for_call
 from ._outcomes import Done, Outcome, Payment, PendingApproval
-from ._past import Moment, Statement, moments, statement_of
+from ._past import Moment, Statement, is_just_before_midnight, moments, statement_of
 from ._tokens import Holding, Offer
 from ._transactions import Draft
 from ._transfers import PendingOrder, Transfer, read_transfer
@@ -146,8 +147,12 @@ class Wallet:
     ) -> Statement:
         """The statement of the coins or of a token, from the `first` day, instant or block to the `last`.
 
-        By default, the period begins with the chain and ends with the newest block.
+        By default, the period begins with the chain and ends with the newest block. An end at 23:59 or 23:59:59 gives
+        a `PeriodWarning`.
         """
+        if is_just_before_midnight(last):
+            doubt = f"a period that ends at {last} omits the rest of that day; give the day alone, such as 2026-12-31"
+            report_risk(doubt, PeriodWarning, strict=self._client._is_strict, stacklevel=2)
         self._identify()
         query = moments(from_=first, to=last) | {"limit": "1000"} | ({"token": checked_token(token)} if token else {})
         with _tokens.needing_route("statements"):
@@ -188,15 +193,17 @@ class Wallet:
     ) -> Payment:
         """Pays a contract: holds the coins for it, and makes the `call`, which is its name, a version and a payload.
 
-        Both take effect or neither. The hold's name is `transfer_id`, and repeats are as for `pay`. If the contract
-        leaves the coins in the hold, the payer can refund them once the time `lasts` is over.
+        Both take effect or neither. The hold's name is `transfer_id`, and repeats are as for `pay`: they need the same
+        call and duration. If the contract leaves the coins in the hold, the payer can refund them once the time `lasts`
+        is over.
         """
         contract, version, payload = call
         to, coins, payload = account_of_contract(contract), _amount(amount), _checked_payload(payload)
         giving = self._begin(transfer_id)
         order = Order("hold", to=to, amount=coins, name=transfer_id, arbiter=to, until=_end(giving, lasts))
         called = sign_call(giving.signing, (contract, version, payload), for_role=True)
-        return _paid(self._payment(to, coins, giving.give(Terms(order, now=True, once=once), called)))
+        terms = Terms(order, now=True, once=once, paid_call=(contract, version, payload), lasts=lasts)
+        return _paid(self._payment(to, coins, giving.give(terms, called)))
 
     def approve_call(
         self,
@@ -215,13 +222,13 @@ class Wallet:
         if len(_checked_payload(call[2])) > _APPROVED_CALL_BYTES:
             raise ValueError(f"a call that owners approve has at most {_APPROVED_CALL_BYTES} bytes")
         giving = self._begin(transfer_id)
-        order = hold_for_call(call, _amount(amount), _end(giving, lasts))
-        if pending := giving.pending_like(order):
+        terms = Terms(hold_for_call(call, _amount(amount), _end(giving, lasts)), once=once, call=call, lasts=lasts)
+        if pending := giving.pending_like(terms):
             return giving.approve_pending(replace(pending, call=call), once=once)
         account = self._read_account(self.account)
         with reading_answer():
             is_last = account is None or int(account["owners"]["needed"]) == 1
-        return giving.give_for_call(Terms(order, once=once, call=call), is_last=is_last)
+        return giving.give_for_call(terms, is_last=is_last)
 
     def approve_pending(self, pending: PendingOrder, *, once: bool = False) -> Outcome:
         """Approves a listed order. It signs the fields of `pending.order`, so check those, and not its `text`.
@@ -249,7 +256,8 @@ class Wallet:
         order = Order("hold", to=checked_account(payee), amount=_amount(amount), name=transfer_id)
         giving = self._begin(transfer_id)
         arbiter = None if arbiter is None else checked_account(arbiter)
-        return giving.give_or_join(Terms(replace(order, arbiter=arbiter, until=_end(giving, lasts)), once=once))
+        order = replace(order, arbiter=arbiter, until=_end(giving, lasts))
+        return giving.give_or_join(Terms(order, once=once, lasts=lasts))
 
     def release(
         self, payer: str, name: str, *, transfer_id: str, once: bool = False, payee: str | None = None
@@ -341,7 +349,7 @@ class Wallet:
         """
         order = replace(_of_tokens("offer", token, amount, item, checked_account(buyer)), price=_amount(price))
         giving = self._begin(transfer_id)
-        return giving.give_or_join(Terms(replace(order, until=_end(giving, lasts))))
+        return giving.give_or_join(Terms(replace(order, until=_end(giving, lasts)), lasts=lasts))
 
     def accept(
         self,

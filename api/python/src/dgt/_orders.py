@@ -60,15 +60,15 @@ def optional_decimal(found: Any) -> Decimal | None:
     return None if found is None else decimal_of(found)
 
 
-def repeats(order: Order, earlier: Order | None) -> bool:
-    """Whether it asks for the same as an earlier order with its transfer id."""
-    if earlier is None or (order.made_by and earlier.made_by and order.made_by != earlier.made_by):
+def has_same_fields(order: Order, earlier: Order) -> bool:
+    """Compares all but the ends. Only `_repeats` says whether an order repeats an earlier one."""
+    if order.made_by and earlier.made_by and order.made_by != earlier.made_by:
         return False
     return _as_requested(order) == _as_requested(earlier)
 
 
 def _as_requested(order: Order) -> Order:
-    """A caller gives an end as a duration, and settles a hold whatever its amount."""
+    """A caller settles a hold whatever its amount."""
     if order.verb in ("release", "refund"):
         order = replace(order, to=None, amount=None, made_by=None)
     return replace(order, text="", until=None)
@@ -87,7 +87,7 @@ def hold_for_call(call: Call, amount: Decimal | None, until: datetime | None) ->
 
 
 def is_for_call(order: Order, call: Call) -> bool:
-    return repeats(hold_for_call(call, order.amount, order.until), order)
+    return has_same_fields(hold_for_call(call, order.amount, order.until), order)
 
 
 def needs_call(order: Order) -> bool:

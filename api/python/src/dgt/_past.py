@@ -1,5 +1,6 @@
 """Reads at a height or a date, and statements of accounts. The node finds the blocks."""
 
+import re
 from collections.abc import Iterable
 from dataclasses import dataclass
 from datetime import date, datetime, timezone
@@ -56,6 +57,12 @@ def moment_text(moment: Moment) -> str:
     if isinstance(moment, bool) or not isinstance(moment, int):
         raise TypeError(f"expected a block's id or height, a date or a datetime, not {type(moment).__name__}")
     return str(int(moment))
+
+
+def is_just_before_midnight(end: Moment | None) -> bool:
+    """Whether it is 23:59 or 23:59:59 in its own zone. That is meant as the day's end, but payments can follow it."""
+    text = end.isoformat() if isinstance(end, datetime) else str(end)
+    return re.search(r"[Tt]23:59(:59|:00)?([.,]0+)?($|[Zz+\[-])", text) is not None
 
 
 def moments(**given: Moment | None) -> dict[str, str]:

@@ -12,8 +12,8 @@ from ._attempts import Attempt
 from ._commands import Terms
 from ._errors import AlreadyPaid, StillPending, TransferIdUsed
 from ._members import seen_as
-from ._orders import repeats
 from ._outcomes import Done, Offered, Outcome, PendingApproval
+from ._repeats import difference, may_join
 from ._transfers import Cancellation, Execution, PendingOrder, Transfer, read_transfer
 from ._values import time_of
 from ._verdicts import Verdict, check_height
@@ -22,10 +22,13 @@ from ._verdicts import Verdict, check_height
 def after_rejection(verdict: Verdict, terms: Terms, earlier: Iterable[Attempt]) -> Outcome:
     transfer = _transfer_after(verdict)
     match _standing(verdict, transfer, once=terms.once):
-        case Execution() as first if first is transfer.execution and repeats(terms.order, first.order):
-            return Done(transfer.id, first.transaction_id, is_repeat=True)
-        case Execution() as opening if transfer.status == "offered" and repeats(terms.order, opening.order):
-            return Offered(transfer.id, opening.transaction_id, is_repeat=True)
+        case Execution() as first if first is transfer.execution or transfer.status == "offered":
+            # The end of an accepted offer counts from its opening.
+            differs = difference(verdict, terms, transfer.offer or first)
+            if differs is None:
+                outcome = Done if first is transfer.execution else Offered
+                return outcome(transfer.id, first.transaction_id, is_repeat=True)
+            raise TransferIdUsed(f"the transfer id {transfer.id!r} {_last_use(transfer)}{differs}", transfer=transfer)
         case Execution() | Cancellation():
             raise TransferIdUsed(f"the transfer id {transfer.id!r} {_last_use(transfer)}", transfer=transfer)
         case PendingOrder() as pending if not terms.now and _has_approved(verdict, terms, pending):
@@ -83,7 +86,7 @@ def _standing(verdict: Verdict, transfer: Transfer, *, once: bool) -> Execution 
 
 
 def _has_approved(verdict: Verdict, terms: Terms, pending: PendingOrder) -> bool:
-    if not repeats(terms.order, pending.order) or (terms.once and not pending.once):
+    if not may_join(terms, pending.order) or (terms.once and not pending.once):
         return False
     with verdict.asking():
         return account_of(seen_as(verdict.client, verdict.signing.key)) in pending.approved_by

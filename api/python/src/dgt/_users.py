@@ -10,12 +10,11 @@ from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
-from itertools import islice
 
 import cbor2
 
 from ._client import Client
-from ._errors import Rejected, UserError, reading_answer
+from ._errors import Rejected, UncheckedWarning, UserError, reading_answer, report_risk
 from ._keys import Key, checked_key
 from ._members import LABEL, ROLE, USERS, id_of, member_id, user_address
 from ._transactions import ID, PUBLIC_KEY, Batch, Transaction, checked, listed
@@ -99,7 +98,11 @@ def enrol(
             _check_same(old, same if is_kept else replace(same, expires=end), now)
             return old
         _check_request(asked, (member, client.network_id()), old, force=force)
-        for other in islice(_all_users(client), _SEARCHED_USERS):
+        for searched, other in enumerate(_all_users(client)):
+            if searched == _SEARCHED_USERS:
+                doubt = f"only the first {searched} users were searched for the label {name}"
+                report_risk(doubt, UncheckedWarning, strict=client._is_strict, stacklevel=5)
+                break
             if (other.member, other.label.lower(), other.removed) == (member, name.lower(), False):
                 if other.key == asked.key:
                     continue
