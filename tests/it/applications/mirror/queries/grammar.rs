@@ -65,7 +65,8 @@ const SCALARS: &[Rule] = &[
     ('f', "({f} {p} {f})", ""), ('f', "({f} * {i})", ""), ('f', "({f} / {f})", "($1 / nullif($2, 0))"),
     ('f', "{r}({f})", ""), ('f', "{l}(abs({f}) + 1)", ""), ('f', "power({f}, {n})", ""),
     ('f', "CAST({i} AS DOUBLE)", "$1::float8"), ('f', "CAST({d} AS DOUBLE PRECISION)", ""),
-    ('f', "({a} / {i})", "($1::float8 / nullif($2, 0))"), ('f', "({a} * {f})", ""),
+    // A quotient is exact, and so is all that is computed from it. Only after a cast does it behave like a float.
+    ('f', "CAST({a} / {i} AS DOUBLE)", "($1::numeric(70,50) / nullif($2, 0))::float8"), ('f', "({a} * {f})", ""),
     ('f', "CASE WHEN {b} THEN {f} ELSE {F} END", ""),
 
     ('d', "({d} {p} {d})", ""), ('d', "({d} {p} {A})", ""), ('d', "({d} * {i})", ""), ('d', "({a} * {A})", ""),
