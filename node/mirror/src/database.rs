@@ -14,7 +14,7 @@ use crate::journal::JournalWriter;
 use crate::outbox::{self, PublishQueue};
 use crate::problems::{self, MirrorProblems};
 use crate::run::RunRows;
-use crate::schema::{self, begin};
+use crate::schema::{self, SchemaRemark, begin};
 
 const READ_CURSOR: &str = include_str!("../sql/queries/read_cursor.sql");
 
@@ -51,7 +51,7 @@ impl MirrorCursor {
 pub struct Mirror {
     session: DatabaseSession,
     cursor: MirrorCursor,
-    remarks: Vec<String>,
+    remarks: Vec<SchemaRemark>,
 }
 
 impl Mirror {
@@ -88,7 +88,7 @@ impl Mirror {
     }
 
     /// Notes and warnings about what opening the mirror has done to its schema.
-    pub fn remarks(&self) -> &[String] {
+    pub fn remarks(&self) -> &[SchemaRemark] {
         &self.remarks
     }
 

@@ -33,4 +33,4 @@ pub use error::MirrorError;
 pub use outbox::{OutboxBatch, PublishQueue};
 pub use problems::{MirrorProblems, TableProblem, Unpublished};
 pub use run::{BatchDecision, MirrorScope, RunRows};
-pub use schema::{install, schema_sql};
+pub use schema::{SchemaRemark, install, schema_sql};

@@ -7,6 +7,7 @@ use tokio_postgres::error::SqlState;
 
 use crate::connect::explain;
 use crate::error::Result;
+use crate::schema::SchemaRemark;
 
 /// The placeholders of sql/money.sql. PostgreSQL uses an index only for exactly the expression that it was made of.
 const EXPRESSIONS: [(&str, &str); 4] = [
@@ -36,7 +37,7 @@ pub(crate) fn views_sql() -> String {
 }
 
 /// Adds the views to a mirror that lacks them. Returns a line for the operator unless the mirror had them already.
-pub(crate) async fn add_views(database: &Transaction<'_>) -> Result<Option<String>> {
+pub(crate) async fn add_views(database: &Transaction<'_>) -> Result<Option<SchemaRemark>> {
     const VIEWS: &str = "the views ledger.payments and ledger.token_moves";
     if database.query_one("SELECT to_regclass('ledger.movements') IS NOT NULL", &[]).await?.try_get(0)? {
         return Ok(None);
@@ -51,10 +52,10 @@ pub(crate) async fn add_views(database: &Transaction<'_>) -> Result<Option<Strin
     // A mirror that worked without the views must not stop for them.
     let obstacles = [SqlState::DUPLICATE_TABLE, SqlState::INSUFFICIENT_PRIVILEGE];
     match database.batch_execute(&script.join("\n")).await {
-        Ok(()) => Ok(Some(format!("note: {VIEWS} have been added"))),
+        Ok(()) => Ok(Some(SchemaRemark::Updated(format!("{VIEWS} have been added")))),
         Err(error) if error.code().is_some_and(|code| obstacles.contains(code)) => {
             database.batch_execute("ROLLBACK TO money; RELEASE money").await?;
-            Ok(Some(format!("warning: {VIEWS} cannot be added: {}", explain(&error))))
+            Ok(Some(SchemaRemark::Missing(format!("{VIEWS} cannot be added: {}", explain(&error)))))
         }
         Err(error) => Err(error.into()),
     }

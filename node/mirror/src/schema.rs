@@ -32,15 +32,33 @@ const BACKLOG: &str = include_str!("../sql/backlog.sql");
 const REPLICA_IDENTITY: &str = include_str!("../sql/replica_identity.sql");
 /// The same holds for these functions. They come after the routines, which take all rights from the public.
 const PAST: &str = include_str!("../sql/past.sql");
+const GRANT_PAST: &str = include_str!("../sql/grant_past.sql");
+/// A function of [`PAST`] that no earlier version of that file has.
+const NEWEST_OF_PAST: &str = "ledger.decode_holding";
 /// What `ledger.version()` returns. A feed stops at a version that it does not know.
 const VERSION: i32 = 2;
 /// Two feeds may start at once.
 const LOCK: &str = "SELECT pg_advisory_xact_lock(hashtext('dgt feed'))";
 const INSPECT: &str = include_str!("../sql/queries/inspect.sql");
 
+/// What the operator should learn about the schema when a feed opens a mirror.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum SchemaRemark {
+    Updated(String),
+    /// Views or functions could not be added, so queries that use them fail.
+    Missing(String),
+    /// Functions could not be replaced, so queries that use them can return wrong results.
+    Outdated(String),
+}
+
 /// The SQL that creates a mirror.
 pub fn schema_sql() -> String {
-    format!("{}\n{REPLICA_IDENTITY}\n{}\n{}\n{PAST}", TABLES.join("\n"), money::views_sql(), routines())
+    format!(
+        "{}\n{REPLICA_IDENTITY}\n{}\n{}\n{PAST}\n{GRANT_PAST}",
+        TABLES.join("\n"),
+        money::views_sql(),
+        routines()
+    )
 }
 
 fn routines() -> String {
@@ -77,8 +95,8 @@ pub async fn install(client: &mut Client) -> Result<bool> {
     Ok(!exists)
 }
 
-/// Checks the schema, and updates it if it is older than this program. Returns the lines that the operator should read.
-pub(crate) async fn update(database: &Transaction<'_>) -> Result<Vec<String>> {
+/// Checks the schema, and updates it if it is older than this program.
+pub(crate) async fn update(database: &Transaction<'_>) -> Result<Vec<SchemaRemark>> {
     database.batch_execute(LOCK).await?;
     if !database.query_one(INSPECT, &[]).await?.try_get("is_complete")? {
         return Err(MirrorError::Incomplete);
@@ -94,14 +112,19 @@ pub(crate) async fn update(database: &Transaction<'_>) -> Result<Vec<String>> {
     database.batch_execute(REPLICA_IDENTITY).await?;
     if version == 1 {
         migrate(database, &routines()).await?;
-        remarks
-            .push("note: the schema ledger has been updated; feeds of 0.1.0 can no longer use it".to_owned());
+        let text = "the schema ledger has been updated; feeds of 0.1.0 can no longer use it";
+        remarks.push(SchemaRemark::Updated(text.to_owned()));
     }
     // If the old functions stay, they fill the tables with the same rows.
     let backlog = [BACKLOG, include_str!("../sql/migration/grant_backlog.sql")];
     add_functions(database, "ledger.apply_stretch", &backlog.join("\n")).await?;
-    if !add_functions(database, "ledger.balances_at", PAST).await? {
-        remarks.push("warning: the feed's role may not add ledger.rows_at and its neighbours".to_owned());
+    if !add_functions(database, "ledger.balances_at", &[PAST, GRANT_PAST].join("\n")).await? {
+        let text = "the feed's role may not add ledger.rows_at and its neighbours";
+        remarks.push(SchemaRemark::Missing(text.to_owned()));
+    } else if !add_functions(database, NEWEST_OF_PAST, PAST).await? {
+        let text = "the feed's role may not replace ledger.balances_at and its neighbours, whose old versions can leave \
+                    out holders and misread time zones; run the feed once as the schema's owner";
+        remarks.push(SchemaRemark::Outdated(text.to_owned()));
     }
     Ok(remarks)
 }

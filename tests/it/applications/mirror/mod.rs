@@ -2,9 +2,11 @@
 
 mod amounts;
 mod catching_up;
+mod completeness;
 mod faults;
 mod gateways;
 mod history;
+mod holders;
 mod money;
 mod page;
 mod parameters;
@@ -18,6 +20,7 @@ mod refusals;
 mod rollback;
 mod tables;
 mod waiting;
+mod zones;
 mod long {
     mod connecting;
     mod vanishing;

@@ -12,6 +12,8 @@ use tests::user::{User, assert_says};
 use tests::wait::now_ms;
 use txfamilies::container::timestamp;
 
+use super::zones::{CASES, SESSIONS, assert_mirror_finds};
+
 /// When the node runs, and what is done then. `pay N` gives bob so many coins.
 const HISTORY: [(&str, &str); 7] = [
     (
@@ -84,6 +86,14 @@ fn node_rows(user: &User, container: &str, moment: &str) -> Vec<String> {
     csv.lines().skip(1).map(|line| line.trim_end_matches(',').to_owned()).collect()
 }
 
+/// `None` if the node refuses the text.
+fn height_at_node(node: &Client, moment: &str) -> Option<i64> {
+    let encoded = String::from_iter(moment.bytes().map(|byte| format!("%{byte:02X}")));
+    let response = node.try_get(&format!("/blocks?limit=1&head={encoded}")).unwrap();
+    assert!(response.status < 500, "{moment}: {response:?}");
+    response.json()["data"][0]["header"]["block_num"].as_str().map(|height| height.parse().unwrap())
+}
+
 #[test]
 #[ignore = "needs PostgreSQL and faketime"]
 fn node_and_mirror_have_the_same_rows_at_each_instant_and_statements_join_up() {
@@ -95,6 +105,10 @@ fn node_and_mirror_have_the_same_rows_at_each_instant_and_statements_join_up() {
     site.assert_refuses("SELECT ledger.height_at('2026-06-30')", "may still get blocks");
     user.ok("dgt bgt set today 1");
     site.sync();
+
+    let heights =
+        Vec::from_iter(CASES.split_whitespace().map(|text| (text, height_at_node(&site.client, text))));
+    assert_mirror_finds(&site.postgres, MIRROR, SESSIONS[0], &heights);
 
     let bob = user.ok("dgt dec account id bob.pub").trim().to_owned();
     for (moment, loans, rates) in INSTANTS {

@@ -331,6 +331,15 @@ fn a_released_mirror_is_continued_and_equals_a_fresh_one() {
             );
             assert_eq!(postgres.psql("released", &sum), balance, "{id}");
         }
+        let tokens = "SELECT token, trim_scale(sum(balance)) FROM ledger.balances_at((SELECT height FROM ledger.cursor))
+            WHERE token IS NOT NULL GROUP BY token";
+        let supplies = postgres.psql("released", tokens);
+        for token in node.client().get("/dec/tokens")["data"].as_array().unwrap() {
+            let [id, supply] = ["token", "supply"].map(|field| token[field].as_str().unwrap());
+            assert!(supplies.lines().any(|line| line == format!("{id}|{supply}")), "{id}: {supplies}");
+        }
+        let abbreviation = postgres.try_psql("released", "SELECT ledger.height_at('2026-06-30[IST]')");
+        assert_says(&abbreviation.failed(3), "unknown time zone");
 
         // The table that the release set up for publishing still publishes. The second run fetches the row back.
         postgres.psql("released", "INSERT INTO stage.notes VALUES (2, 'published after the upgrade')");

@@ -4,7 +4,7 @@
 //! database stores them.
 
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, ensure};
 use bytes::Bytes;
@@ -15,7 +15,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 
 use super::plan::FeedPlan;
 use crate::connection::sources::SourceTracker;
-use dgt::runs::{Cursor, RunReader, RunVerifier, VerifiedRun};
+use dgt::runs::{Cursor, Fetched, RunReader, RunVerifier, VerifiedRun};
 use dgt::thread;
 
 /// How many parts of runs may be queued for the database. All queued parts are written in one transaction. A run of
@@ -27,6 +27,10 @@ const PART_BYTES: usize = 1 << 20;
 const BUDGET_BYTES: usize = 4 * PART_BYTES;
 /// The long-poll timeout: how long a request waits for a new block.
 const POLL: Duration = Duration::from_secs(2);
+/// A source counts as up to date if it is at most this far behind the network, like a replica that is ready.
+const CURRENT_WITHIN: Duration = Duration::from_secs(30);
+/// How long `--once` waits for a source to be up to date. A busy validator is so only between two blocks.
+const CONFIRMATION_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// The result of one request, or a part of it.
 pub(super) struct Arrival {
@@ -37,6 +41,8 @@ pub(super) struct Arrival {
     /// Whether the thread has fetched all blocks that existed when it started. False as long as every source is
     /// failing.
     pub(super) is_in_step: bool,
+    /// Whether the thread has fetched all blocks that some source had while it was up to date.
+    pub(super) has_current_source: bool,
     /// The indexes of the sources that are known to serve this network's chain.
     pub(super) working: Vec<usize>,
 }
@@ -62,13 +68,17 @@ pub(super) fn start(
     };
     let once = plan.once;
     let mut is_in_step = false;
+    let mut confirmation = Confirmation::default();
     let mut next = move |sender: &mpsc::Sender<_>| {
         let fetched = reader.fetch(if is_in_step { POLL } else { Duration::ZERO });
         let source_height = fetched.result.as_ref().ok().and_then(|delivery| delivery.height);
+        confirmation.note(&fetched);
+        let has_current_source = confirmation.is_given;
         let run = tracker.note(fetched);
         ensure!(!(once && tracker.all_fail()), "all sources failed");
         let was_in_step = is_in_step;
-        is_in_step = (is_in_step || tracker.has_reached_end()) && !tracker.all_fail();
+        let has_reached_end = tracker.has_reached_end() && !(once && confirmation.is_worth_waiting_for());
+        is_in_step = (is_in_step || has_reached_end) && !tracker.all_fail();
         if is_in_step && let Err(error) = reader.ensure_checkpoint() {
             ensure!(!once, error);
             is_in_step = false;
@@ -76,8 +86,13 @@ pub(super) fn start(
         if once && is_in_step {
             reader.ensure_no_gap()?;
         }
-        let arrival =
-            |rows, is_in_step| Arrival { rows, source_height, is_in_step, working: tracker.working() };
+        let arrival = |rows, is_in_step| Arrival {
+            rows,
+            source_height,
+            is_in_step,
+            has_current_source,
+            working: tracker.working(),
+        };
         let Some(run) = run else { return Ok(arrival(None, is_in_step)) };
         let mut first = 0;
         loop {
@@ -94,6 +109,32 @@ pub(super) fn start(
     thread::detach("fetch", move || while sender.blocking_send(next(&sender)).is_ok() {})
         .context("starting a thread")?;
     Ok(arrivals)
+}
+
+/// Tells the end of the chain from the end of a source that lags or is cut off from the network.
+#[derive(Default)]
+struct Confirmation {
+    /// The lowest height that a source reported while it was up to date.
+    height: Option<u64>,
+    is_given: bool,
+    waiting_since: Option<Instant>,
+}
+
+impl Confirmation {
+    fn note(&mut self, fetched: &Fetched) {
+        let Ok(delivery) = &fetched.result else { return };
+        let is_current = delivery.behind.is_some_and(|behind| behind <= CURRENT_WITHIN);
+        self.height = self.height.into_iter().chain(delivery.height.filter(|_| is_current)).min();
+        self.is_given |= match &delivery.run {
+            Some(run) => self.height.is_some_and(|height| run.last().height >= height),
+            None => is_current,
+        };
+    }
+
+    /// The first call starts the timeout.
+    fn is_worth_waiting_for(&mut self) -> bool {
+        !self.is_given && self.waiting_since.get_or_insert_with(Instant::now).elapsed() < CONFIRMATION_TIMEOUT
+    }
 }
 
 struct PartConverter {

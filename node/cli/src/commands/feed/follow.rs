@@ -6,7 +6,7 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, ensure};
 use ledger_types::BatchId;
 use mirror::connect::{ConnectError, DatabaseSession};
-use mirror::{Mirror, MirrorCursor, MirrorError};
+use mirror::{Mirror, MirrorCursor, MirrorError, SchemaRemark};
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::{Instant, MissedTickBehavior, interval, sleep, sleep_until};
 
@@ -15,6 +15,7 @@ use super::plan::FeedPlan;
 use super::post::PostResult;
 use super::publish::Publisher;
 use super::report::FeedReport;
+use crate::ask::{NoDoubt, doubt, tell, warn};
 use crate::connection::sources::check_copied;
 use dgt::home::signing_key::SigningKey;
 use dgt::runs::Cursor;
@@ -82,15 +83,13 @@ async fn keep_following(plan: &FeedPlan, report: &mut FeedReport<'_>) -> Result<
 }
 
 async fn connect(plan: &FeedPlan) -> Result<DatabaseSession, ConnectError> {
-    plan.destination.connect_watched(|warning| eprintln!("warning: database: {warning}")).await
+    plan.destination
+        .connect_watched(|warning| warn(NoDoubt::Recovering, format_args!("database: {warning}")))
+        .await
 }
 
 async fn open(plan: &FeedPlan, session: DatabaseSession) -> Result<Mirror, MirrorError> {
-    let mirror = Mirror::open(session, plan.lineage.current(), &plan.block_0).await?;
-    for remark in mirror.remarks() {
-        eprintln!("{remark}");
-    }
-    Ok(mirror)
+    Mirror::open(session, plan.lineage.current(), &plan.block_0).await
 }
 
 /// The feed's state for one database connection.
@@ -100,6 +99,7 @@ struct Following<'a, 'out> {
     mirror: Mirror,
     publisher: Publisher,
     is_in_step: bool,
+    has_current_source: bool,
     next_inspection: Instant,
     /// The indexes of the sources that are known to serve this network's chain. Batches are posted only to these,
     /// because a signed batch would also be valid in another network.
@@ -108,6 +108,13 @@ struct Following<'a, 'out> {
 
 impl<'a, 'out> Following<'a, 'out> {
     fn start(plan: &'a FeedPlan, mirror: Mirror, report: &'a mut FeedReport<'out>) -> Result<Self> {
+        for remark in mirror.remarks() {
+            match remark {
+                SchemaRemark::Updated(text) => tell(format_args!("note: {text}")),
+                SchemaRemark::Missing(text) => warn(NoDoubt::Certain, text),
+                SchemaRemark::Outdated(text) => doubt(text)?,
+            }
+        }
         let publisher = Publisher::start(&plan.sources)?;
         Ok(Self {
             plan,
@@ -115,6 +122,7 @@ impl<'a, 'out> Following<'a, 'out> {
             mirror,
             publisher,
             is_in_step: false,
+            has_current_source: false,
             next_inspection: Instant::now() + CHECK,
             working: Vec::new(),
         })
@@ -156,6 +164,11 @@ impl<'a, 'out> Following<'a, 'out> {
         self.report.inspected(found, true);
         let height = self.mirror.cursor().height;
         self.report.progress(height, height, true)?;
+        if !self.has_current_source {
+            doubt(format_args!(
+                "no source can confirm that it is up to date, so there may be blocks after {height}"
+            ))?;
+        }
         if self.plan.strict {
             ensure!(!has_bad_table, "not all rows have arrived: see ledger.problems");
             ensure!(!has_unpublished, "ledger.outbox has refused rows: delete them once they are dealt with");
@@ -202,12 +215,13 @@ impl<'a, 'out> Following<'a, 'out> {
         // The fetch thread must not refill the queue before these rows are gone.
         let mut shares = Vec::new();
         let fetched = arrivals.into_iter().try_for_each(|arrival| {
-            let Arrival { rows, source_height, is_in_step, working } = arrival?;
+            let Arrival { rows, source_height, is_in_step, has_current_source, working } = arrival?;
             if let Some((rows, share)) = rows {
                 runs.push(rows);
                 shares.push(share);
             }
             (goal, self.is_in_step, self.working) = (source_height, is_in_step, working);
+            self.has_current_source = has_current_source;
             anyhow::Ok(())
         });
         // Even if a fetch failed, the runs that arrived before the failure are valid, so store them.
@@ -232,7 +246,10 @@ impl<'a, 'out> Following<'a, 'out> {
         if let Some(key) = &self.plan.key {
             self.publisher.publish(&mut self.mirror, key, &self.working).await?;
         } else if self.mirror.outbox().has_pending().await? {
-            self.report.warn("rows are waiting in ledger.outbox; pass --key to publish them".to_owned());
+            self.report.warn(
+                NoDoubt::Certain,
+                "rows are waiting in ledger.outbox; pass --key to publish them".to_owned(),
+            );
         }
         Ok(())
     }
@@ -243,7 +260,7 @@ impl<'a, 'out> Following<'a, 'out> {
             return self.publish().await;
         };
         ensure!(!self.plan.once, "cannot publish: {trouble}");
-        self.report.warn(format!("cannot publish: {trouble}; retrying"));
+        self.report.warn(NoDoubt::Recovering, format!("cannot publish: {trouble}; retrying"));
         Ok(())
     }
 }

@@ -32,6 +32,7 @@ use ledger_types::signature::Curve;
 use mirror::MirrorScope;
 use mirror::connect::Destination;
 
+use crate::ask::{NoDoubt, warn};
 use crate::connection::sources::NetworkChoice;
 use dgt::home::keys::read_private;
 use dgt::runs::ChainSource;
@@ -89,7 +90,7 @@ impl Feed {
             "--key needs a node in --from, because batches cannot be posted to a folder"
         );
         let destination = Destination::resolve(self.database.as_deref())?;
-        destination.warnings().iter().for_each(|warning| eprintln!("warning: {warning}"));
+        destination.warnings().iter().for_each(|warning| warn(NoDoubt::Recovering, warning));
         let genesis = self.network.read()?;
         let scope = if self.no_history { MirrorScope::ContainersOnly } else { MirrorScope::Everything };
         let (first_epoch, block_0) = plan::start_of_chain(&genesis, scope)?;

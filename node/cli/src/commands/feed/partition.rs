@@ -8,6 +8,7 @@ use anyhow::{Context as _, Result, bail, ensure};
 use clap::Args;
 use mirror::partition::PartitionPlan;
 
+use crate::ask::{NoDoubt, doubt, warn};
 use crate::output::{Cell, Column, Format, List, ListStyle};
 use dgt::text_file::read_text_file;
 
@@ -40,7 +41,7 @@ impl Partition {
         let plan =
             PartitionPlan::parse(&read_text_file(&self.configuration)?).with_context(|| path.to_string())?;
         for warning in plan.warnings() {
-            eprintln!("warning: {path}: {warning}");
+            doubt(format_args!("{path}: {warning}"))?;
         }
         match (&self.sample, self.container.zip(self.by), self.style.format) {
             (Some(sample), _, format) => try_keys(out, &plan, sample, format),
@@ -69,8 +70,9 @@ fn try_keys(out: &mut dyn Write, plan: &PartitionPlan, sample: &Path, format: Fo
     list.finish(None)?;
     let total: usize = counts.values().sum();
     if let Some((name, count)) = counts.iter().find(|(_, count)| **count * 100 >= total * SKEWED_PERCENT) {
-        eprintln!(
-            "warning: {name} gets {count} of {total} keys; change the partition limits or LimitStartPos"
+        warn(
+            NoDoubt::Certain,
+            format_args!("{name} gets {count} of {total} keys; change the partition limits or LimitStartPos"),
         );
     }
     Ok(())

@@ -5,6 +5,8 @@ use std::time::{Duration, Instant};
 
 use mirror::{MirrorProblems, TableProblem, Unpublished};
 
+use crate::ask::{self, NoDoubt};
+
 const FIRST_PAUSE: Duration = Duration::from_secs(1);
 const LONGEST_PAUSE: Duration = Duration::from_secs(3600);
 
@@ -67,7 +69,7 @@ impl ProblemWarnings {
 
 /// Reasons quote values that anybody may have written.
 fn warn(text: &str) {
-    eprintln!("warning: {}", text.replace(char::is_control, " "));
+    ask::warn(NoDoubt::Certain, text.replace(char::is_control, " "));
 }
 
 fn counted(count: i64, noun: &str) -> String {

@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 use mirror::MirrorProblems;
 
 use super::problems::ProblemWarnings;
+use crate::ask::{NoDoubt, warn};
 use dgt::progress::{CatchUpRate, Watch};
 
 /// The interval between progress lines while the feed is catching up.
@@ -42,9 +43,9 @@ impl<'a> FeedReport<'a> {
         self.out.flush()
     }
 
-    pub(super) fn warn(&mut self, warning: String) {
+    pub(super) fn warn(&mut self, reason: NoDoubt, warning: String) {
         if warning != self.last_warning {
-            eprintln!("warning: {warning}");
+            warn(reason, &warning);
             self.last_warning = warning;
         }
     }
@@ -59,7 +60,7 @@ impl<'a> FeedReport<'a> {
     pub(super) fn interrupted(&mut self, cause: &anyhow::Error) {
         self.watch = Watch::default();
         self.said_in_step = false;
-        self.warn(format!("database: {cause}; reconnecting"));
+        self.warn(NoDoubt::Recovering, format!("database: {cause}; reconnecting"));
     }
 
     pub(super) fn progress(&mut self, height: u64, goal: u64, is_in_step: bool) -> io::Result<()> {
