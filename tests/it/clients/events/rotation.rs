@@ -158,6 +158,25 @@ fn a_file_without_a_position_says_so_and_obeys_its_flags() {
 }
 
 #[test]
+#[ignore = "slow"]
+fn strict_refuses_to_go_on_where_events_may_be_missing() {
+    let subscriber = Subscriber::start();
+    let strict = format!("{APPEND} --once --strict");
+    subscriber.emit();
+    subscriber.user.refused(&strict, "--strict refuses this: log has no position");
+    assert_eq!(subscriber.once("--from 0 --strict"), "");
+    subscriber.user.ok(": > log");
+    // A supervisor's restart must not hide the gap.
+    for _ in 0..2 {
+        subscriber.user.refused(&strict, "--strict refuses this: log was emptied in place");
+    }
+    subscriber.user.ok("rm log .log.position; mkdir .log.position");
+    subscriber
+        .user
+        .refused(&format!("{strict} --from 0"), "--strict refuses this: cannot write .log.position");
+}
+
+#[test]
 #[ignore = "needs the previous release"]
 fn the_previous_release_and_this_one_continue_each_others_file() {
     continue_each_others_file(PREVIOUS);

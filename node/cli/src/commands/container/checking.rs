@@ -10,7 +10,7 @@ use super::failover::Failover;
 use super::holding::SlipGuard;
 use super::omitted::{Omission, OmissionFlags};
 use super::rejects::RejectsFile;
-use crate::ask::{confirm, tell, unasked};
+use crate::ask::{NoDoubt, confirm, unasked, warn};
 use crate::output::progress::Progress;
 use crate::output::{printable, rows_text};
 
@@ -194,7 +194,10 @@ impl<'a> RowChecker<'a> {
             rows_text(self.skipped.bad)
         );
         if let Some((first, rows)) = &self.doubts {
-            tell(format_args!("warning: {} may have private values in public; {first}", rows_text(*rows)));
+            warn(
+                NoDoubt::Asked,
+                format_args!("{} may have private values in public; {first}", rows_text(*rows)),
+            );
             (if self.is_rehearsal { unasked } else { confirm })("Publish them?")?;
         }
         let compared = self.skip_unchanged(nodes, stored);

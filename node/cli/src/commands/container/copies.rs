@@ -9,7 +9,7 @@ use ledger_types::Address;
 use txfamilies::container::Definition;
 
 use super::writer::ContainerWriter;
-use crate::ask::tell;
+use crate::ask::{NoDoubt, warn};
 use crate::output::printable;
 use crate::parties::holders::confirmations;
 
@@ -54,9 +54,10 @@ impl CopiesFlag {
             self.copies.map_or((usize::MAX, PATIENCE), |copies| (copies.into(), writer.wait));
         let reports = match writer.nodes.client.await_copies(name, rows, members, patience) {
             Err(error) if self.copies.is_none() => {
-                tell(format_args!(
-                    "warning: the rows are committed, but who has their values is unknown: {error}"
-                ));
+                warn(
+                    NoDoubt::TooLate,
+                    format_args!("the rows are committed, but who has their values is unknown: {error}"),
+                );
                 return Ok(());
             }
             reports => reports.context("the rows are committed, but who has their values is unknown")?,
@@ -73,7 +74,10 @@ impl CopiesFlag {
                 have.len()
             );
         } else if !lack.is_empty() {
-            tell(format_args!("warning: not confirmed yet by {lack}; see `dgt private status {name}`"));
+            warn(
+                NoDoubt::TooLate,
+                format_args!("not confirmed yet by {lack}; see `dgt private status {name}`"),
+            );
         }
         Ok(())
     }

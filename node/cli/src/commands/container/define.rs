@@ -20,7 +20,7 @@ use super::erasure::{Erasure, age_in_words};
 use super::holding;
 use super::names::new_name;
 use super::writer::ContainerWriter;
-use crate::ask::tell;
+use crate::ask::{NoDoubt, tell, warn};
 use crate::connection::client::Connection;
 use crate::output::printable;
 use crate::parties::acting;
@@ -85,8 +85,9 @@ impl CreateContainer {
                 "a role has no nodes, so nobody would keep the private values: add --holder with its member's name"
             );
             if writer.signer.user.as_ref().is_some_and(|user| !privacy.holders.contains(&user.member)) {
-                tell(
-                    "warning: the role's own member is no --holder, so its nodes can neither write nor read these values",
+                warn(
+                    NoDoubt::Certain,
+                    "the role's own member is no --holder, so its nodes can neither write nor read these values",
                 );
             }
             let holders = privacy.holders.iter().copied().chain((!is_role).then(|| writer.public_key()));

@@ -21,7 +21,7 @@ use super::existing::ExistingRow;
 use super::holding::{PublishFlag, SlipGuard};
 use super::omitted::{Omission, OmissionFlags};
 use super::writer::{ContainerWriter, Needs, back_off};
-use crate::ask::{confirm, doubt, tell};
+use crate::ask::{NoDoubt, confirm, doubt, warn};
 use crate::outcome;
 use crate::writing::signing::Signing;
 use crate::writing::submit::NotCommitted;
@@ -132,7 +132,7 @@ impl PutRow {
         if let Some(slip) = guard.check(&row).map_err(|slip| anyhow!("{slip}; nothing was written"))?
             && is_first_try
         {
-            tell(format_args!("warning: {slip}"));
+            warn(NoDoubt::Asked, slip);
             confirm("Publish it?")?;
         }
         let omitted = (0..row.len()).filter(|at| row[*at] == Value::Null).collect();

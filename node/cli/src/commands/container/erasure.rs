@@ -5,7 +5,7 @@ use txfamilies::container::{Definition, Identifier, StoredRow, Value};
 
 use super::remote::{self, LARGEST_PAGE};
 use super::writer::ContainerWriter;
-use crate::ask::{confirm, tell};
+use crate::ask::{NoDoubt, confirm, warn};
 use crate::output::rows_text;
 
 /// Counting stops here, so that the question comes soon.
@@ -49,9 +49,10 @@ impl Erasure<'_> {
                 "--force",
             ),
         };
-        tell(format_args!(
-            "warning: all holders will erase {what}, for good; {flag} does so without this warning"
-        ));
+        warn(
+            NoDoubt::Asked,
+            format_args!("all holders will erase {what}, for good; {flag} does so without this warning"),
+        );
         Ok(())
     }
 }

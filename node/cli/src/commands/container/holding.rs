@@ -12,7 +12,7 @@ use ledger_types::PublicKey;
 use txfamilies::container::{Column, Definition, Identifier, Privacy, RowError, Slip, TableSchema, Value};
 
 use super::writer::ContainerWriter;
-use crate::ask::{confirm, tell, unasked};
+use crate::ask::{NoDoubt, confirm, tell, unasked, warn};
 use crate::connection::client::Connection;
 use crate::output::printable;
 use crate::parties::holders::{confirmations, member_key, record_of};
@@ -105,9 +105,10 @@ pub(super) fn describe(writer: &ContainerWriter, holders: impl IntoIterator<Item
                  run `dgt member set` first",
                 key.to_string()
             ),
-            _ => tell(format_args!(
-                "warning: the holder {key} lists no node, so it gets no values; see `dgt member set`"
-            )),
+            _ => warn(
+                NoDoubt::Certain,
+                format_args!("the holder {key} lists no node, so it gets no values; see `dgt member set`"),
+            ),
         }
     }
     Ok(())
@@ -128,10 +129,13 @@ pub(super) fn describe_dropped(
         let member = printable(&record.name);
         if *key == old.owner && !is_forced {
             is_implied = true;
-            tell(format_args!(
-                "warning: {member} is a holder only as the owner, so its nodes will erase the private values; to keep \
-                 them, add --holder {key}"
-            ));
+            warn(
+                NoDoubt::Asked,
+                format_args!(
+                    "{member} is a holder only as the owner, so its nodes will erase the private values; to keep \
+                     them, add --holder {key}"
+                ),
+            );
         } else {
             tell(format_args!(
                 "note: this drops the holder {member}, whose nodes will erase the private values"
@@ -233,7 +237,7 @@ pub(super) fn check_not_private(
         format!("only {COMPARED_CONTAINERS} containers were searched for private columns of the same names")
     };
     let Some(risk) = warning.or_else(|| containers.next().map(|_| unchecked())) else { return Ok(()) };
-    tell(format_args!("warning: {risk}"));
+    warn(NoDoubt::Asked, risk);
     (if is_dry_run { unasked } else { confirm })("Create it anyway?")
 }
 

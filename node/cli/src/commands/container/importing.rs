@@ -25,7 +25,7 @@ use super::rejects::RejectsFile;
 use super::target::ImportTarget;
 use super::upload::upload;
 use super::writer::{ContainerWriter, Needs};
-use crate::ask::{confirm, doubt, unasked};
+use crate::ask::{NoDoubt, confirm, doubt, unasked, warn};
 use crate::output::rows_text;
 
 #[derive(Debug, Args)]
@@ -115,7 +115,7 @@ impl ImportRows {
             let trial = ReadingTrial { writer, name, existing, creation, omission, options: &options };
             reading = trial.choose(&mut file, &mut plain).context(label.clone())?;
             match &reading.warning {
-                Some(warning) if reading.is_risky => eprintln!("warning: {warning}"),
+                Some(warning) if reading.is_risky => warn(NoDoubt::Asked, warning),
                 Some(warning) => doubt(warning)?,
                 None => {}
             }
@@ -138,7 +138,7 @@ impl ImportRows {
         let schema = self.omission.schema_to_read(&whole.schema);
         let table = CsvTable::survey(&mut file, &schema, &options).context(label.clone())?;
         print_notes(table.notes());
-        table.warnings().iter().for_each(|warning| eprintln!("warning: {warning}"));
+        table.warnings().iter().for_each(|warning| warn(NoDoubt::Asked, warning));
         let mut rejects = self
             .rejects
             .clone()

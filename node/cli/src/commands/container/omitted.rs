@@ -8,7 +8,7 @@ use clap::Args;
 use txfamilies::container::{Column, Definition, Row, RowError, TableSchema, Value};
 
 use super::erasure::Erasure;
-use crate::ask::{confirm, unasked};
+use crate::ask::{NoDoubt, confirm, unasked, warn};
 
 #[derive(Clone, Copy, Debug, Default, Args)]
 pub(super) struct OmissionFlags {
@@ -176,11 +176,14 @@ impl<'a> Omission<'a> {
             count => format!("{count} existing rows"),
         };
         let names: Vec<_> = self.losses.0.iter().map(|at| self.column(*at).name.as_str()).collect();
-        eprintln!(
-            "warning: this erases the values of {} in {rows} of {}; add --merge to keep them, or --replace to erase \
-             them without this warning",
-            names.join(", "),
-            self.definition.name
+        warn(
+            NoDoubt::Asked,
+            format_args!(
+                "this erases the values of {} in {rows} of {}; add --merge to keep them, or --replace to erase \
+                 them without this warning",
+                names.join(", "),
+                self.definition.name
+            ),
         );
         true
     }

@@ -95,7 +95,8 @@ impl ListContainers {
                 );
                 Ok(())
             },
-        )?;
+        )?
+        .whole("containers")?;
         let rows = in_column(&self.connection, self.style.format, 4, by_name.into_values().collect());
         List::new(out, self.style.format, CONTAINERS).print_all(&rows)
     }

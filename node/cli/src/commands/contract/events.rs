@@ -16,7 +16,7 @@ use dgt_client::api::{ErrorKind, EventBlock, EventSelector, FilterType, Position
 use dgt_client::{Client, EventSubscription};
 
 use super::outcome;
-use crate::ask::tell;
+use crate::ask::{NoDoubt, warn};
 use crate::connection::client::Connection;
 use crate::output::printable;
 use crate::reading::chosen_block::{self, Timeline as _};
@@ -95,7 +95,10 @@ impl FollowEvents {
         // If no node answers now, the URL is probably wrong, so these requests do not wait.
         let connection = Connection::of(&client);
         if !connection.ask(Client::contracts)?.iter().any(|it| it.name == self.name) {
-            tell(format_args!("warning: there is no contract {:?} now; see `dgt contract list`", self.name));
+            warn(
+                NoDoubt::Certain,
+                format_args!("there is no contract {:?} now; see `dgt contract list`", self.name),
+            );
         }
         let last = self.once.then(|| connection.ask(Client::head)).transpose()?.map(|it| it.block_num);
         while self.follow(&client, last, journal.as_mut(), out)?.is_continue() {
@@ -123,7 +126,7 @@ impl FollowEvents {
         if let Some(remembered) = journal.as_deref_mut().filter(|it| it.is_remembered())
             && let Some((_, newest)) = stored.zip(last).filter(|(position, last)| position.height > last.0)
         {
-            remembered.forget(format_args!("the newest block of {} is {newest}", client.url()));
+            remembered.forget(format_args!("the newest block of {} is {newest}", client.url()))?;
             return self.follow(client, last, journal, out);
         }
         if let Some((position, last)) = stored.or(self.after).zip(last) {
@@ -139,7 +142,7 @@ impl FollowEvents {
         for block in events.after(stored.or(self.after)) {
             let block = match (block, journal.as_deref_mut().filter(|it| it.is_remembered())) {
                 (Err(error), Some(remembered)) if error.is(ErrorKind::PositionForeign) => {
-                    remembered.forget("the node is on another network");
+                    remembered.forget("the node is on another network")?;
                     return self.follow(client, last, journal, out);
                 }
                 (block, Some(_)) => {
@@ -179,10 +182,13 @@ impl FollowEvents {
             let names = kind.split(',').map(|it| it.trim().trim_start_matches(&start));
             let meant = Vec::from_iter(names).join(" ");
             if meant != *kind {
-                tell(format_args!(
-                    "warning: {kind:?} selects only the type {start}{kind}; did you mean `dgt contract events {} {meant}`?",
-                    self.name
-                ));
+                warn(
+                    NoDoubt::Certain,
+                    format_args!(
+                        "{kind:?} selects only the type {start}{kind}; did you mean `dgt contract events {} {meant}`?",
+                        self.name
+                    ),
+                );
             }
         }
     }

@@ -9,6 +9,7 @@ use ledger_types::contract;
 use serde_json::json;
 
 use super::schema;
+use crate::ask::{NoDoubt, warn};
 use crate::connection::client::Connection;
 use crate::families::{Code, Families, blocked, contract_named, fields, print_facts, unpermitted};
 use crate::output::{Cell, Column, DocumentFormat, Format, List, Row, print_document, printable};
@@ -80,7 +81,7 @@ pub(super) fn show(
     out.flush()?;
     let unpermitted = unpermitted(connection, name, &definition.versions)?;
     for obstacle in blocked(connection, name, &definition.tables.names)?.into_iter().chain(unpermitted) {
-        eprintln!("warning: {}", printable(&obstacle));
+        warn(NoDoubt::Certain, printable(&obstacle));
     }
     Ok(())
 }

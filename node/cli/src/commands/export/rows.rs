@@ -85,7 +85,7 @@ pub(super) fn transaction(batch: &BatchId, item: &Value) -> Result<Row> {
         Cell::Text(header.family_version),
         Cell::Text(header.signer_public_key),
         // Bytes stay in base64, as in JSON.
-        Cell::shown(&payload),
+        Cell::id(&payload),
         text_of(item, TIME),
         text_of(item, SUMMARY),
         text_of(item, OUTCOME),
@@ -94,7 +94,7 @@ pub(super) fn transaction(batch: &BatchId, item: &Value) -> Result<Row> {
 
 pub(super) fn state(item: &Value) -> Result<Row> {
     let StateValue { address, data } = typed(item)?;
-    Ok(vec![Cell::shown(&address), Cell::shown(&data), text_of(item, SUMMARY)])
+    Ok(vec![Cell::shown(&address), Cell::id(&data), text_of(item, SUMMARY)])
 }
 
 pub(super) fn receipt(item: &Value) -> Result<Row> {

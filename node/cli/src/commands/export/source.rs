@@ -168,7 +168,8 @@ impl Source for Running {
         let start = format!("{from:#018x}");
         let limit = to - from + 1;
         let window = Window::reversed(Some(start), Some(limit), self.head.clone());
-        read_list(&self.connection, "/blocks", &[], &window, |blocks| {
+        // The limit is the range that was requested, which begins above the node's base.
+        let _end = read_list(&self.connection, "/blocks", &[], &window, |blocks| {
             blocks.into_iter().try_for_each(&mut *take)
         })?;
         Ok(())

@@ -22,7 +22,7 @@ use serde::Serialize;
 use super::position_file::{PositionFile, Written};
 use super::tail::{BlockLine, Tail};
 use super::watched::WatchedFile;
-use crate::ask::{confirm, tell};
+use crate::ask::{NoDoubt, confirm, doubt, tell, warn};
 use crate::local::files::is_stream;
 
 /// The time for an editor or logrotate to finish what it has begun.
@@ -71,11 +71,11 @@ impl Journal {
         let journal = Self::open_after(&path, mode, &select, start, written)?;
         // A program that compresses a file deletes it, too, with the lines that came after it had read to the end.
         if is_deleted && let Some(Written { position, file: None }) = journal.written {
-            journal.warn(format_args!(
+            journal.doubt(format_args!(
                 "was deleted while it was written. If its copy ends before block {}, events are missing: fetch them \
                  with --after. Rename a file before you compress it",
                 position.height
-            ));
+            ))?;
         }
         Ok(journal)
     }
@@ -101,7 +101,7 @@ impl Journal {
             let mut journal = Self { path, select, file, id, position_file, written, start };
             journal.mend(&tail)?;
             match &tail.last {
-                Some(last) => journal.continue_after(last, tail.has_foreign_lines),
+                Some(last) => journal.continue_after(last, tail.has_foreign_lines)?,
                 None => journal.continue_without_lines()?,
             }
             journal.file.accept_own_messages()?;
@@ -124,12 +124,13 @@ impl Journal {
     }
 
     /// Makes this a first start.
-    pub(super) fn forget(&mut self, reason: impl Display) {
+    pub(super) fn forget(&mut self, reason: impl Display) -> Result<()> {
         if let Some(Written { position, .. }) = self.written.take() {
-            self.warn(format_args!(
+            self.doubt(format_args!(
                 "had the position {position}, but {reason}. It begins with the next block"
-            ));
+            ))?;
         }
+        Ok(())
     }
 
     /// Whether the journal must be opened again.
@@ -148,10 +149,13 @@ impl Journal {
             if length > bytes && self.file.file().metadata()?.len() == bytes {
                 self.file.file().set_len(0)?;
             }
-            self.warn(format_args!(
-                "was changed while block {} was written, which may be repeated",
-                block.block_num
-            ));
+            self.warn(
+                NoDoubt::Recovering,
+                format_args!(
+                    "was changed while block {} was written, which may be repeated",
+                    block.block_num
+                ),
+            );
             return Ok(false);
         }
         self.has_line(block.position);
@@ -162,34 +166,38 @@ impl Journal {
         (self.written, self.start) = (Some(Written { position, file: Some(self.id) }), Start::Begun);
     }
 
-    fn continue_after(&mut self, last: &BlockLine, has_foreign_lines: bool) {
+    fn continue_after(&mut self, last: &BlockLine, has_foreign_lines: bool) -> Result<()> {
         let height = last.position.height;
         if has_foreign_lines {
-            self.warn(format_args!(
-                "ends with other text than events. It stays, and they continue after block {height}"
-            ));
+            self.warn(
+                NoDoubt::Certain,
+                format_args!(
+                    "ends with other text than events. It stays, and they continue after block {height}"
+                ),
+            );
         }
         match self.written.map(|it| (it.position.height, it.file == Some(self.id))) {
-            Some((before, _)) if before > height => self.warn(format_args!(
+            Some((before, _)) if before > height => self.warn(NoDoubt::Recovering, format_args!(
                 "ends with block {height}, but had reached block {before}. The blocks in between are written again"
             )),
             // The line went into the file just after it was emptied.
-            Some((before, true)) if before < height && last.is_first => self.warn_of_truncation(before),
+            Some((before, true)) if before < height && last.is_first => self.doubt_truncated(before)?,
             _ => {}
         }
         self.has_line(last.position);
+        Ok(())
     }
 
     fn continue_without_lines(&mut self) -> Result<()> {
         match (self.written.take(), self.start) {
             (None, Start::At(_)) => {}
-            (None, _) => self.warn(
+            (None, _) => self.doubt(
                 "has no position, so it begins with the next block. If this is not the first start, events may be \
                  missing: begin a new file with --after and the last position that you have",
-            ),
+            )?,
             (Some(Written { position: Position { height, .. }, .. }), Start::At(first)) => {
                 if first != height.saturating_add(1) {
-                    self.warn(format_args!(
+                    self.warn(NoDoubt::Asked, format_args!(
                         "had reached block {height}, but has no lines now, so it begins with block {first}. To continue \
                          after a rotation, leave out --from and --after"
                     ));
@@ -201,7 +209,7 @@ impl Journal {
                     // The lines that came between the copy and the truncation are in neither file.
                     match self.end_of_copy() {
                         Some(copied) => position = std::cmp::min_by_key(position, copied, |it| it.height),
-                        None => self.warn_of_truncation(position.height),
+                        None => self.doubt_truncated(position.height)?,
                     }
                 }
                 if file.is_some() {
@@ -245,15 +253,19 @@ impl Journal {
         file.store(written).with_context(|| format!("writing {}", PositionFile::path(&self.path).display()))
     }
 
-    fn warn_of_truncation(&self, height: u64) {
-        self.warn(format_args!(
+    fn doubt_truncated(&self, height: u64) -> Result<()> {
+        self.doubt(format_args!(
             "was emptied in place. If its copy ends before block {height}, events are missing: fetch them with --after. \
              A rotation that renames the file loses none"
-        ));
+        ))
     }
 
-    fn warn(&self, text: impl Display) {
-        tell(format_args!("warning: {} {text}", self.path.display()));
+    fn doubt(&self, text: impl Display) -> Result<()> {
+        doubt(format_args!("{} {text}", self.path.display()))
+    }
+
+    fn warn(&self, reason: NoDoubt, text: impl Display) {
+        warn(reason, format_args!("{} {text}", self.path.display()));
     }
 }
 
@@ -262,10 +274,10 @@ fn position_file(events: &Path, select: &[EventSelector]) -> Result<Option<Posit
     match (!is_stream(events)).then(|| PositionFile::open(events, select)).transpose() {
         Err(error) if error.kind() != ErrorKind::WouldBlock => {
             let path = PositionFile::path(events);
-            tell(format_args!(
-                "warning: cannot write {}, so a rotation may lose the position: {error}",
+            doubt(format_args!(
+                "cannot write {}, so a rotation may lose the position: {error}",
                 path.display()
-            ));
+            ))?;
             Ok(None)
         }
         opened => Ok(opened?),

@@ -15,6 +15,7 @@ use super::manifest::Project;
 use super::record::{SCHEMA_VARIABLE, TABLES_VARIABLE};
 use super::sdk;
 use super::toolchain::{TARGET, Toolchain, stdout_of};
+use crate::ask::{NoDoubt, warn};
 use crate::families::Needs;
 use crate::local::files::write_output;
 use crate::output::printable;
@@ -106,9 +107,12 @@ impl<'a> Builder<'a> {
         for package in
             packages.iter().filter(|it| it.source.is_none() && !it.manifest_path.starts_with(workspace_root))
         {
-            eprintln!(
-                "warning: {} is outside the project, so another folder may give another hash",
-                package.name
+            warn(
+                NoDoubt::Certain,
+                format_args!(
+                    "{} is outside the project, so another folder may give another hash",
+                    package.name
+                ),
             );
         }
         Ok(module)
@@ -143,7 +147,7 @@ impl<'a> Builder<'a> {
             anyhow!("nodes would refuse the module: {refusal}\n{}", advice(&refusal))
         })?;
         if compiled.imports("call") && self.project.calls().is_empty() {
-            eprintln!("warning: the contract calls other families, but `calls` in Cargo.toml lists none");
+            warn(NoDoubt::Certain, "the contract calls other families, but `calls` in Cargo.toml lists none");
         }
         Ok((module, compiled))
     }
@@ -170,12 +174,18 @@ impl<'a> Builder<'a> {
         cargo.args(["test", "--lib", "dgt_contract_schema"]).envs(files.clone());
         stdout_of(&mut cargo, "the tests do not compile or run, and one of them gives the payload's schema")?;
         // A contract need not use the macro.
-        let [schema, tables] = files.map(|(_, path)| fs::read_to_string(path).ok());
-        let schema = schema.unwrap_or_default();
+        let [schema, tables] = files.map(|(_, path)| match fs::read_to_string(&path) {
+            Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(None),
+            read => read.map(Some).with_context(|| format!("reading {}", path.display())),
+        });
+        let (schema, tables) = (schema?.unwrap_or_default(), tables?);
         if schema.len() > limits::SCHEMA_BYTES {
-            eprintln!(
-                "warning: the schema is left out, because it has more than {} bytes",
-                limits::SCHEMA_BYTES
+            warn(
+                NoDoubt::Certain,
+                format_args!(
+                    "the schema is left out, because it has more than {} bytes",
+                    limits::SCHEMA_BYTES
+                ),
             );
         }
         let schema = (1..=limits::SCHEMA_BYTES).contains(&schema.len()).then_some(&schema[..]);

@@ -13,6 +13,7 @@ use super::build::Builder;
 use super::manifest::Project;
 use super::record::{Outcome, RECORDS_VARIABLE, Record};
 use super::replay::replay;
+use crate::ask::{NoDoubt, doubt, warn};
 use crate::families::Needs;
 use crate::output::{printable, python_bytes};
 
@@ -61,7 +62,7 @@ pub(super) fn run(out: &mut dyn Write, project: &Project, arguments: &[String]) 
 
 fn report(out: &mut dyn Write, fuels: &BTreeMap<Kind, u64>, count: usize) -> Result<()> {
     let Some(&highest) = fuels.values().max() else {
-        eprintln!("warning: no test sent a transaction with TestHost, so the module did not run");
+        doubt("no test sent a transaction with TestHost, so the module did not run")?;
         return Ok(());
     };
     let mut rows = vec![["SENT AT", "COMMAND", "OUTCOME", "FUEL"].map(String::from)];
@@ -74,8 +75,11 @@ fn report(out: &mut dyn Write, fuels: &BTreeMap<Kind, u64>, count: usize) -> Res
     }
     writeln!(out, "The module agrees with the tests. Transactions compared: {count}")?;
     if highest > DEFAULT_FUEL {
-        eprintln!(
-            "warning: a call may use {DEFAULT_FUEL} fuel, unless `dgt contract deploy --fuel` allows more"
+        warn(
+            NoDoubt::Certain,
+            format_args!(
+                "a call may use {DEFAULT_FUEL} fuel, unless `dgt contract deploy --fuel` allows more"
+            ),
         );
     }
     Ok(())

@@ -8,6 +8,8 @@ use std::{env, fs};
 
 use anyhow::{Context as _, Result, bail, ensure};
 
+use crate::ask::{NoDoubt, warn};
+
 pub(super) const TARGET: &str = "wasm32-unknown-unknown";
 const PIN_FILE: &str = "rust-toolchain.toml";
 
@@ -57,8 +59,11 @@ impl Toolchain {
         }
         let is_other = |pin: &&String| pin.split('.').count() == 3 && !pin.starts_with(release);
         if let Some(pin) = tools.pin.as_ref().filter(is_other) {
-            eprintln!(
-                "warning: {PIN_FILE} names Rust {pin:?}, but this is {release}, which gives another hash"
+            warn(
+                NoDoubt::Certain,
+                format_args!(
+                    "{PIN_FILE} names Rust {pin:?}, but this is {release}, which gives another hash"
+                ),
             );
         }
         Ok(tools)
