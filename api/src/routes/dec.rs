@@ -11,12 +11,17 @@ pub(crate) mod transfer;
 use std::sync::Arc;
 
 use axum::extract::State;
+use bytes::Bytes;
 use dgt_api_types::{Alias, Aliases};
-use txfamilies::dec::RecordGroup;
+use ledger_types::Address;
+use txfamilies::dec::{Account, AccountId, RecordGroup};
 
 use crate::http::call::Call;
 use crate::http::envelope;
 use crate::http::error::ApiResult;
+use crate::http::paging::{ListFilter, Page, SEARCH_TIME};
+use crate::http::query::PageRequest;
+use crate::reading::committed::StateAtHeight;
 use crate::reading::shared::ApiContext;
 use crate::routes::state::page_under;
 
@@ -67,11 +72,30 @@ pub(crate) async fn accounts(State(shared): State<Arc<ApiContext>>, call: Call) 
     shared
         .heavy(move |shared| {
             let request = call.query.page(&shared.limits)?;
-            let (pin, _) = shared.state_at(call.query.head()?)?;
-            let page = page_under(shared, &call, RecordGroup::Accounts.prefix(), None, pin, &request)?;
+            let owner = call.query.get("owner").map(records::parse_account).transpose()?;
+            let (pin, state) = shared.state_at(call.query.head()?)?;
+            let page = match owner {
+                Some(owner) => page_of_owner(state, owner, &request)?,
+                None => page_under(shared, &call, RecordGroup::Accounts.prefix(), None, pin, &request)?,
+            };
             page.respond(&call, &request, pin.id, |(_, value)| {
                 Ok(records::summary(&records::decode(&value)?))
             })
         })
         .await
+}
+
+/// No index leads from an owner to its accounts, so this searches all.
+fn page_of_owner(
+    state: StateAtHeight<'_>,
+    owner: AccountId,
+    request: &PageRequest,
+) -> ApiResult<Page<(Address, Bytes)>> {
+    let accounts = tokens::values(state, (RecordGroup::Accounts.prefix(), Address::ZERO), request)?;
+    // A damaged record is kept, so that the response names it.
+    let accepts = |(_, value): &(Address, Bytes)| {
+        let Ok(account) = records::decode::<Account>(value) else { return true };
+        account.signers(|| records::coin(state)).map_or(true, |owners| owners.terms.contains_key(&owner))
+    };
+    Ok(Page::select(accounts, request, Some(&ListFilter { accepts: &accepts, time_limit: SEARCH_TIME }))?)
 }

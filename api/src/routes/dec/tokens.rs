@@ -77,7 +77,7 @@ pub(crate) async fn offers(State(shared): State<Arc<ApiContext>>, call: Call) ->
 }
 
 /// The values under a prefix, from the requested position on, but from no lower address than `first`.
-fn values<'a>(
+pub(super) fn values<'a>(
     state: StateAtHeight<'a>,
     (prefix, first): (AddressPrefix, Address),
     request: &PageRequest,

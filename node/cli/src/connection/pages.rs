@@ -113,29 +113,35 @@ impl End {
             eprintln!("more items: use --start {}", printable(next));
             return Ok(());
         }
-        self.doubt_pruned()
+        self.pruning().map_or(Ok(()), doubt)
     }
 
     /// Raises a doubt unless the list was read to its end. `items` names them, as in "containers".
     pub(crate) fn whole(self, items: &str) -> Result<()> {
         self.warn_unless_snapshot();
-        if self.next.is_some() {
-            return doubt(format_args!("only the first {} {items} were searched", self.count));
-        }
-        self.doubt_pruned()
+        self.gap(items).map_or(Ok(()), doubt)
     }
 
-    fn doubt_pruned(&self) -> Result<()> {
+    /// The text of that doubt, for a caller that adds advice or whose change has already taken effect.
+    #[must_use]
+    pub(crate) fn gap(&self, items: &str) -> Option<String> {
+        let cut = self.next.is_some().then(|| format!("only the first {} {items} were searched", self.count));
+        cut.or_else(|| self.pruning())
+    }
+
+    /// Whether the list was read to its end, and nothing of it was pruned.
+    pub(crate) fn is_whole(&self) -> bool {
+        self.next.is_none() && self.base.is_none() && self.oldest_state.is_none()
+    }
+
+    fn pruning(&self) -> Option<String> {
         if let Some(base) = self.base.filter(|base| Some(*base) >= self.oldest_state) {
-            doubt(format_args!(
+            return Some(format!(
                 "the list may be incomplete: this node no longer has the blocks up to {base}"
-            ))?;
-        } else if let Some(oldest) = &self.oldest_state {
-            doubt(format_args!(
-                "the history may be incomplete: the state before block {oldest} is no longer kept"
-            ))?;
+            ));
         }
-        Ok(())
+        let oldest = self.oldest_state?;
+        Some(format!("the history may be incomplete: the state before block {oldest} is no longer kept"))
     }
 
     pub(crate) fn warn_unless_snapshot(&self) {

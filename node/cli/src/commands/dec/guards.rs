@@ -1,8 +1,10 @@
 //! Stops a signer who has forgotten `--by` or `--as` from paying out of the wrong account.
 
+use std::collections::BTreeSet;
 use std::io::{IsTerminal as _, stdin};
 
 use anyhow::{Result, bail, ensure};
+use dgt_client::api::{AccountSummary, PendingOrder};
 use ledger_types::acting::role_key;
 use txfamilies::dec::{
     Account, AccountId, Coin, Command, DecRecord, Instruction, Label, Payer, RecordGroup, RecordName, Reuse,
@@ -11,13 +13,16 @@ use txfamilies::dec::{
 use super::lookup::Lookup;
 use super::payers::{EXAMINED, KnownId, Stage, approvals_in, begun};
 use super::standing::{command_line, payer_flag};
-use crate::ask::{confirm, tell};
-use crate::connection::pages::Window;
+use crate::ask::{NoDoubt, confirm, doubt, warn};
+use crate::connection::pages::{Window, read_list, read_pages};
 use crate::parties::acting::Signer;
 use crate::parties::users;
 
-/// How many accounts a payment searches for its transfer id. No index leads from a key to the accounts it signs for.
+/// How many accounts a payment reads if the node is too old to search them.
 const SEARCHED_ACCOUNTS: u64 = 5_000;
+/// How many of a key's accounts, or of their pending orders, are looked at. Each takes requests, and anyone can open
+/// accounts that name a key as an owner.
+const LOOKED_AT: usize = 100;
 
 /// Refuses a command for the key's own account if its transfer id shows that another payer was meant.
 pub(super) fn check_own(
@@ -33,8 +38,7 @@ pub(super) fn check_own(
         return Ok(());
     }
     let acting = [vec![own], accounts_of_roles(node, key)?].concat();
-    let (mut found, accounts) =
-        KnownId::search(node, &coin, &acting, tid, &Window::first(SEARCHED_ACCOUNTS))?;
+    let mut found = payers_with_id(node, &coin, &acting, tid)?;
     found.retain(|it| it.payer != own.into() && acting.iter().any(|signer| it.has_signer(*signer)));
     found.sort_by_key(|it| (!it.has_signer(own), !matches!(it.stage, Stage::Pending(_))));
     let otherwise = format!("To act for this key's own account, use another transfer id or --by {own}");
@@ -52,9 +56,10 @@ pub(super) fn check_own(
                     Stage::Used => "already used for",
                     _ => "pending for",
                 };
-                tell(format_args!(
-                    "warning: {tid} is {stage} {payer}, which this does not cancel: {flag} is missing"
-                ));
+                warn(
+                    NoDoubt::Asked,
+                    format_args!("{tid} is {stage} {payer}, which this does not cancel: {flag} is missing"),
+                );
                 return confirm("Void the id for this key's own account instead?");
             }
             _ if !transfer.has_signer(own) && !is_same => {}
@@ -64,7 +69,7 @@ pub(super) fn check_own(
                 );
                 // Scripts from before `--once` keep working.
                 ensure!(reuse == Reuse::AfterAWeek, "nothing was sent: {slip}\n{otherwise}");
-                tell(format_args!("warning: {slip}"));
+                warn(NoDoubt::Asked, slip);
                 return confirm("Use the key's own account as well?");
             }
             (Stage::Pending(_), _) => bail!(
@@ -86,13 +91,99 @@ pub(super) fn check_own(
             _ => {}
         }
     }
-    if accounts >= SEARCHED_ACCOUNTS {
-        tell(format_args!(
-            "warning: only {accounts} accounts were searched for a pending {tid}, and this command uses the key's \
-             own account; --by names the account and saves the search"
-        ));
+    if found.len() > EXAMINED {
+        doubt_payer(format!("only {EXAMINED} of the accounts that have used {tid} were compared"))?;
     }
     if is_cancel { check_had_coins(node, own) } else { Ok(()) }
+}
+
+/// A search for another payer was cut short.
+fn doubt_payer(gap: impl std::fmt::Display) -> Result<()> {
+    doubt(format_args!(
+        "{gap}, and this command uses the key's own account; --by names the account and saves the search"
+    ))
+}
+
+/// The payers for which one of `acting` may sign, and that have `tid` pending, lapsed or used.
+fn payers_with_id(node: Lookup<'_>, coin: &Coin, acting: &[AccountId], tid: &Label) -> Result<Vec<KnownId>> {
+    let mut accounts = BTreeSet::new();
+    let has_lists = node.has_lists()?;
+    let mut has_searched = has_lists;
+    for owner in acting.iter().filter(|_| has_lists) {
+        // An id that is used or has lapsed is in no list, so each of the owner's accounts must be asked. If the node
+        // cannot list them, the search below takes over.
+        if has_searched && let Ok(Some((owned, gap))) = accounts_of_owner(node, coin, *owner) {
+            accounts.extend(owned);
+            let Some(gap) = gap else { continue };
+            doubt_payer(gap)?;
+        } else {
+            has_searched = false;
+        }
+        accounts.extend(accounts_with_pending(node, *owner, |order| order.id == tid.as_str())?);
+    }
+    let mut found = if has_searched {
+        Vec::from_iter(KnownId::find(node, coin, Payer::Pools, tid)?)
+    } else {
+        let (found, end) = KnownId::search(node, coin, acting, tid, &Window::first(SEARCHED_ACCOUNTS))?;
+        end.gap("accounts").map_or(Ok(()), doubt_payer)?;
+        found
+    };
+    accounts.retain(|account| found.iter().all(|known| known.payer != Payer::Account(*account)));
+    for account in accounts {
+        found.extend(KnownId::find(node, coin, account.into(), tid)?);
+    }
+    Ok(found)
+}
+
+/// The owner's accounts that have a wanted order pending. The node searches all accounts.
+fn accounts_with_pending(
+    node: Lookup<'_>,
+    owner: AccountId,
+    is_wanted: impl Fn(&PendingOrder) -> bool,
+) -> Result<BTreeSet<AccountId>> {
+    let (mut accounts, mut is_cut) = (BTreeSet::new(), false);
+    let end = read_pages(node.0, node.0.client()?.pending_orders(None, Some(&owner)), |orders| {
+        for order in orders.iter().filter(|order| is_wanted(order)) {
+            let account: AccountId = order.account.parse()?;
+            if accounts.len() < LOOKED_AT {
+                accounts.insert(account);
+            }
+            is_cut |= !accounts.contains(&account);
+        }
+        Ok(())
+    });
+    let gap = match end {
+        Ok(_) if is_cut => Some(format!("only the pending orders of {LOOKED_AT} accounts were compared")),
+        Ok(end) => end.gap("pending orders"),
+        Err(error) => Some(format!("the search for pending orders failed: {error:#}")),
+    };
+    gap.map_or(Ok(()), doubt_payer)?;
+    Ok(accounts)
+}
+
+/// Also returns why the list is incomplete. `None` if the node ignores the parameter `owner`, as those up to 0.5.0 do.
+fn accounts_of_owner(
+    node: Lookup<'_>,
+    coin: &Coin,
+    owner: AccountId,
+) -> Result<Option<(Vec<AccountId>, Option<String>)>> {
+    let (mut accounts, text) = (Vec::new(), owner.to_string());
+    let window = Window::first(LOOKED_AT as u64);
+    let end =
+        read_list(node.0, "/dec/accounts", &[("owner", &text)], &window, |page: Vec<AccountSummary>| {
+            for summary in page {
+                accounts.push(summary.account.parse::<AccountId>()?);
+            }
+            Ok(())
+        })?;
+    for account in accounts.iter().filter(|account| **account != owner) {
+        let record = node.any_record(&RecordName::Account(*account))?;
+        let signers = record.as_ref().and_then(|record| approvals_in(record, coin));
+        if !signers.is_some_and(|(_, signers, _)| signers.terms.contains_key(&owner)) {
+            return Ok(None);
+        }
+    }
+    Ok(Some((accounts, end.gap("accounts that name this key as an owner"))))
 }
 
 /// The accounts as which the key could sign with `--as`.
@@ -107,9 +198,10 @@ fn check_had_coins(node: Lookup<'_>, own: AccountId) -> Result<()> {
     if account.is_some_and(|account| account.last_transaction.is_some()) {
         return Ok(());
     }
-    tell(format_args!(
-        "warning: this cancels for {own}, which has never had coins; check --key, --as and --by"
-    ));
+    warn(
+        NoDoubt::Asked,
+        format_args!("this cancels for {own}, which has never had coins; check --key, --as and --by"),
+    );
     confirm("Go on anyway?")
 }
 
@@ -127,20 +219,31 @@ pub(super) fn check_twin(node: Lookup<'_>, own: AccountId, command: &Instruction
         Ok(())
     };
     examine(node.any_record(&RecordName::Account(coin.charter.consortium))?.as_slice())?;
-    if stdin().is_terminal() {
-        node.scan(RecordGroup::Accounts.prefix(), &Window::first(SEARCHED_ACCOUNTS), examine)?;
+    if stdin().is_terminal() && node.has_lists()? {
+        for account in accounts_with_pending(node, own, |_| true)? {
+            if account != coin.charter.consortium {
+                examine(node.any_record(&RecordName::Account(account))?.as_slice())?;
+            }
+        }
+    } else if stdin().is_terminal() {
+        let end = node.scan(RecordGroup::Accounts.prefix(), &Window::first(SEARCHED_ACCOUNTS), examine)?;
+        end.gap("accounts").map_or(Ok(()), doubt_payer)?;
     }
-    for (payer, tid, first) in waiting.into_iter().take(EXAMINED) {
+    let is_cut = waiting.len() > LOOKED_AT;
+    for (payer, tid, first) in waiting.into_iter().take(LOOKED_AT) {
         let theirs = begun(node, payer, &tid, &first)?;
         if theirs.is_ok_and(|it| command.repeats(&it.instruction)) {
             let (verb, noun) = if command.is_offer() { ("offers", "offer") } else { ("pays", "payment") };
-            tell(format_args!(
-                "warning: this {verb} from the key's own account, but the same {noun} is pending for {payer}, and \
+            warn(
+                NoDoubt::Asked,
+                format_args!(
+                    "this {verb} from the key's own account, but the same {noun} is pending for {payer}, and \
                  stays so. To approve that one instead:\n  {}",
-                command_line(node, "approve", payer, &tid)
-            ));
+                    command_line(node, "approve", payer, &tid)
+                ),
+            );
             return confirm("Use the key's own account as well?");
         }
     }
-    Ok(())
+    if is_cut { doubt_payer(format!("only {LOOKED_AT} pending orders were compared")) } else { Ok(()) }
 }
