@@ -5,6 +5,8 @@ pub(super) mod admin_key;
 pub(super) mod belongings;
 pub(super) mod contract_keys;
 pub(super) mod holders;
+mod inventory;
 pub(super) mod member_ids;
 pub(super) mod names;
+pub(super) mod openings;
 pub(super) mod users;

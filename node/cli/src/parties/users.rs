@@ -5,7 +5,7 @@ use ledger_types::user::{self, Members, User, UserRecord};
 use ledger_types::{PublicKey, setting};
 
 use crate::connection::client::Connection;
-use crate::connection::pages::{Window, read_values};
+use crate::connection::pages::{End, Window, read_values};
 use crate::families::suggestion;
 use crate::writing::governance::read_setting;
 
@@ -25,14 +25,22 @@ pub(crate) fn record(node: &Connection, key: &PublicKey) -> Result<Option<UserRe
     node.state(&user::address(key))?.map(|value| decode(&value)).transpose()
 }
 
-/// Passes up to `limit` records to `take`, as of one block. Returns how many there were.
+/// Passes up to `limit` records to `take`, as of one block. Returns how many there were. More are a doubt.
 pub(crate) fn scan(node: &Connection, limit: u64, mut take: impl FnMut(UserRecord)) -> Result<u64> {
     let mut count = 0;
-    read_values(node, user::NAMESPACE, &Window::first(limit), |values| {
-        count += values.len() as u64;
-        values.iter().try_for_each(|value| decode(&value.data.0).map(&mut take))
+    let end = scan_until(node, limit, |record| {
+        count += 1;
+        take(record);
     })?;
+    end.whole("users")?;
     Ok(count)
+}
+
+/// Like [`scan`], for a caller that itself reports a list that was cut short.
+pub(crate) fn scan_until(node: &Connection, limit: u64, mut take: impl FnMut(UserRecord)) -> Result<End> {
+    read_values(node, user::NAMESPACE, &Window::first(limit), |values| {
+        values.iter().try_for_each(|value| decode(&value.data.0).map(&mut take))
+    })
 }
 
 /// All records that one admin key has made, also of removed users.

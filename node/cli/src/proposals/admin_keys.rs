@@ -13,10 +13,11 @@ use ledger_types::{Protocol, PublicKey};
 use prost::Message as _;
 
 use super::voter::{Voters, split};
+use crate::ask::{NoDoubt, warn};
 use crate::connection::client::Connection;
 use crate::connection::pages::{Window, read_list, read_values};
 use crate::output::printable;
-use crate::parties::belongings;
+use crate::parties::belongings::{self, Belongings};
 use crate::parties::names::Names;
 use crate::parties::users::{self, COUNTED};
 use crate::writing::governance::read_setting;
@@ -46,25 +47,24 @@ pub(super) fn describe(connection: &Connection, value: &str) -> Result<bool> {
     let mut counts =
         BTreeMap::from_iter(added.iter().chain(&removed).map(|key| (key.clone(), Dependents::default())));
     let has_users = connection.protocol()? >= Protocol::V4;
+    let mut has_warned = false;
     if has_users && !counts.is_empty() {
         // The member that is to go can make this slow, and must not be able to stop the vote that way.
-        match count(connection, &mut counts) {
-            Ok(true) => {}
-            Ok(false) => {
-                eprintln!("note: only the first {COUNTED} users, policies and containers were counted");
-            }
-            Err(error) => {
-                eprintln!("warning: not all that depends on these keys could be counted: {error:#}");
-            }
-        }
+        let gaps = count(connection, &mut counts).unwrap_or_else(|error| {
+            vec![format!("not all that depends on these keys could be counted: {error:#}")]
+        });
+        gaps.iter().for_each(|gap| warn(NoDoubt::Asked, gap));
+        has_warned = !gaps.is_empty();
     }
-    let mut has_warned = false;
     for key in &added {
         eprintln!("note: the proposal adds the admin key {}", printable(&names.beside(key)));
         if counts[key].users > 0 {
-            eprintln!(
-                "warning: that key was a member before, and its {} would return",
-                counted(counts[key].users, "user")
+            warn(
+                NoDoubt::Asked,
+                format_args!(
+                    "that key was a member before, and its {} would return",
+                    counted(counts[key].users, "user")
+                ),
             );
             has_warned = true;
         }
@@ -73,8 +73,11 @@ pub(super) fn describe(connection: &Connection, value: &str) -> Result<bool> {
         eprintln!("note: the proposal removes the admin key {}", printable(&names.beside(key)));
         for other in [ALLOWED_KEYS, CONTAINER_ADMINS] {
             if split(&read_setting(connection, other)?.unwrap_or_default()).contains(key) {
-                eprintln!(
-                    "warning: that key keeps its power through {other}, until another vote takes it out there"
+                warn(
+                    NoDoubt::Asked,
+                    format_args!(
+                        "that key keeps its power through {other}, until another vote takes it out there"
+                    ),
                 );
                 has_warned = true;
             }
@@ -82,12 +85,15 @@ pub(super) fn describe(connection: &Connection, value: &str) -> Result<bool> {
         let all @ Dependents { users, policy_entries, writer_entries, containers } = counts[key];
         let has_things = has_users && warn_of_belongings(connection, key, &names);
         if has_things || all != Dependents::default() {
-            eprintln!(
-                "warning: that voids {}, {policy_entries} of the policies' entries and {writer_entries} of the \
+            warn(
+                NoDoubt::Asked,
+                format_args!(
+                    "that voids {}, {policy_entries} of the policies' entries and {writer_entries} of the \
                  containers' writers, and the key owns or holds {}. For a new key, see \
                  docs/operate/users.md#replacing-an-admin-key; for a company that leaves, docs/operate/four-companies.md#leaving",
-                counted(users, "user"),
-                counted(containers, "container")
+                    counted(users, "user"),
+                    counted(containers, "container")
+                ),
             );
             has_warned = true;
         }
@@ -99,31 +105,33 @@ pub(super) fn describe(connection: &Connection, value: &str) -> Result<bool> {
 fn warn_of_belongings(connection: &Connection, key: &str, names: &Names) -> bool {
     let Ok(id) = key.parse() else { return false };
     let name = names.get(key).unwrap_or_else(|| format!("{key:.16}"));
-    let keys = belongings::keys_of_member(connection, id, &name);
-    let sentences = keys.and_then(|keys| Ok(belongings::of_keys(connection, &keys)?.sentences));
-    let sentences =
-        sentences.unwrap_or_else(|error| vec![format!("cannot tell what {name} still has: {error:#}")]);
-    sentences.iter().take(NAMED).for_each(|sentence| eprintln!("warning: {sentence}"));
+    let (sentences, gaps) = match belongings::of_member(connection, id, &name) {
+        Ok(Belongings { sentences, gaps, .. }) => (sentences, gaps),
+        Err(error) => (Vec::new(), vec![format!("cannot tell what {name} still has: {error:#}")]),
+    };
+    sentences.iter().take(NAMED).for_each(|sentence| warn(NoDoubt::Asked, sentence));
     if sentences.len() > NAMED {
-        eprintln!("warning: {} more of its roles and users still have something", sentences.len() - NAMED);
+        warn(
+            NoDoubt::Asked,
+            format_args!("{} more of its roles and users still have something", sentences.len() - NAMED),
+        );
     }
-    !sentences.is_empty()
+    gaps.iter().for_each(|gap| warn(NoDoubt::Asked, gap));
+    !sentences.is_empty() || !gaps.is_empty()
 }
 
-/// Returns whether it has seen everything.
-fn count(connection: &Connection, counts: &mut BTreeMap<String, Dependents>) -> Result<bool> {
+/// Returns which lists were cut short.
+fn count(connection: &Connection, counts: &mut BTreeMap<String, Dependents>) -> Result<Vec<String>> {
     let mut add = |key: &str, field: fn(&mut Dependents) -> &mut u64| {
         counts.get_mut(key).into_iter().for_each(|it| *field(it) += 1);
     };
     let member_in = |text: &str| text.parse::<Group>().ok()?.member.as_ref().map(PublicKey::to_string);
-    let mut seen = [0; 3];
-    seen[0] = users::scan(connection, COUNTED, |record| {
+    let users_end = users::scan_until(connection, COUNTED, |record| {
         if !record.removed {
             add(&record.member.to_string(), |it| &mut it.users);
         }
     })?;
-    read_values(connection, POLICY_PREFIX, &Window::first(COUNTED), |values| {
-        seen[1] += values.len() as u64;
+    let policies_end = read_values(connection, POLICY_PREFIX, &Window::first(COUNTED), |values| {
         let policies = values.iter().filter_map(|value| PolicyList::decode(&value.data.0[..]).ok());
         let entries = policies.flat_map(|list| list.policies).flat_map(|policy| policy.entries);
         entries
@@ -131,8 +139,8 @@ fn count(connection: &Connection, counts: &mut BTreeMap<String, Dependents>) -> 
             .for_each(|key| add(&key, |it| &mut it.policy_entries));
         Ok(())
     })?;
-    read_list(connection, "/containers", &[], &Window::first(COUNTED), |containers: Vec<Container>| {
-        seen[2] += containers.len() as u64;
+    let window = Window::first(COUNTED);
+    let containers_end = read_list(connection, "/containers", &[], &window, |containers: Vec<Container>| {
         for Container { owner, writers, private, .. } in containers {
             writers
                 .iter()
@@ -146,7 +154,8 @@ fn count(connection: &Connection, counts: &mut BTreeMap<String, Dependents>) -> 
         }
         Ok(())
     })?;
-    Ok(seen.iter().all(|count| *count < COUNTED))
+    let gaps = [users_end.gap("users"), policies_end.gap("policies"), containers_end.gap("containers")];
+    Ok(gaps.into_iter().flatten().collect())
 }
 
 fn counted(count: u64, noun: &str) -> String {

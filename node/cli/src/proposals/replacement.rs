@@ -5,7 +5,7 @@ use ledger_types::admin_keys::Step;
 use ledger_types::{Protocol, PublicKey, identity, setting};
 
 use super::voter::Voters;
-use crate::ask::tell;
+use crate::ask::{NoDoubt, tell, warn};
 use crate::connection::client::Connection;
 use crate::parties::belongings;
 use crate::parties::member_ids::admin_keys;
@@ -14,9 +14,10 @@ use crate::parties::names::Names;
 const CLAIMS: &str =
     "pending orders and claims: dgt dec approvals. `dgt dec account claim` gives an account other owners";
 
+/// If the protocol cannot be read, a step counts as one, so that no warning is lost.
 fn step_in(node: &Connection, key: &str, value: &str) -> Option<Step> {
     let step = value.parse().ok().filter(|_| key == setting::ADMIN_KEYS);
-    step.filter(|_| node.protocol().is_ok_and(|protocol| protocol >= Protocol::V5))
+    step.filter(|_| !node.protocol().is_ok_and(|protocol| protocol < Protocol::V5))
 }
 
 pub(crate) fn name_of(node: &Connection, id: &PublicKey) -> String {
@@ -34,36 +35,43 @@ pub(super) fn summary(node: &Connection, key: &str, value: &str) -> Option<Strin
 }
 
 /// Tells a voter what is at stake. Returns whether it has warned.
-pub(super) fn describe(node: &Connection, key: &str, value: &str) -> bool {
+pub(super) fn describe(node: &Connection, key: &str, value: &str) -> Result<bool> {
     if [identity::ALLOWED_KEYS, setting::CONTAINER_ADMINS].contains(&key) {
         return warn_of_later_keys(node, value);
     }
-    let Some(Step { id, new: Some((new, _)) }) = step_in(node, key, value) else { return false };
+    let Some(Step { id, new: Some((new, _)) }) = step_in(node, key, value) else { return Ok(false) };
     let name = name_of(node, &id);
-    tell(format_args!(
-        "warning: whoever has the key {new} becomes {name}, with its coins, containers, users and vote. Confirm that key \
+    warn(
+        NoDoubt::Asked,
+        format_args!(
+            "whoever has the key {new} becomes {name}, with its coins, containers, users and vote. Confirm that key \
          with {name} in person, or by a channel that you trust"
-    ));
-    true
+        ),
+    );
+    Ok(true)
 }
 
 /// A later key signs as its member's id, so a list that has it gives no right.
-fn warn_of_later_keys(node: &Connection, list: &str) -> bool {
-    let all = admin_keys(node).unwrap_or_default();
+fn warn_of_later_keys(node: &Connection, list: &str) -> Result<bool> {
+    let all = admin_keys(node)?;
     let later =
         identity::allowed_keys(list).filter_map(|key| key.parse().ok()).filter(|key| all.is_later(key));
-    let warn = |key| {
-        tell(format_args!("warning: {key} has no effect here; list its member's id {}", all.id_of(&key)));
+    let report = |key| {
+        warn(
+            NoDoubt::Asked,
+            format_args!("{key} has no effect here; list its member's id {}", all.id_of(&key)),
+        );
     };
-    later.map(warn).count() > 0
+    Ok(later.map(report).count() > 0)
 }
 
-/// What remains to be done after a vote has replaced a key.
+/// What remains to be done after a key was replaced.
 pub(super) fn advise(node: &Connection, key: &str, value: &str) {
     let Some(Step { id, new: Some((new, _)) }) = step_in(node, key, value) else { return };
-    let last = admin_keys(node).ok().and_then(|all| all.line(&id)?.last().copied());
-    if last.is_some_and(|it| it.key == new && it.voted_ms.is_some()) {
-        let name = name_of(node, &id);
+    let name = name_of(node, &id);
+    let last = admin_keys(node).map(|all| all.line(&id).and_then(|line| line.last().copied()));
+    // If that cannot be read, a vote may have replaced a stolen key.
+    if last.map_or(true, |last| last.is_some_and(|last| last.key == new && last.voted_ms.is_some())) {
         let accounts = match belongings::accounts_of_member(node, id, &name) {
             Ok(lines) if lines.is_empty() => lines,
             Ok(lines) => [lines, vec![CLAIMS.to_owned()]].concat(),
@@ -79,6 +87,7 @@ pub(super) fn advise(node: &Connection, key: &str, value: &str) {
              {accounts}Then each operator of a node with private values runs: dgt private accept {new}"
         ));
     }
+    belongings::warn_of_open_for_member(node, id, &name);
 }
 
 /// Says who could take a member over once its line is open. Returns whether it has warned: where an open line is
@@ -99,10 +108,14 @@ pub(crate) fn warn_of_opening(node: &Connection, id: &PublicKey) -> Result<bool>
             _ => format!("{} and a member that is admitted later", others.join(", ")),
         };
         let is_risky = !voters.needs_a_majority();
-        let level = if is_risky { "warning" } else { "note" };
-        tell(format_args!(
-            "{level}: from now on and for good, {who} can replace the admin key of {name}, and spend its coins"
-        ));
+        let text = format!(
+            "from now on and for good, {who} can replace the admin key of {name}, and spend its coins"
+        );
+        if is_risky {
+            warn(NoDoubt::Asked, text);
+        } else {
+            tell(format_args!("note: {text}"));
+        }
         return Ok(is_risky);
     }
     Ok(false)

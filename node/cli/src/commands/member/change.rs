@@ -61,7 +61,7 @@ impl ChangeUsers {
             &admin.node,
             (admin.plan.member, &admin.name),
             BTreeMap::new(),
-            lost_roles,
+            &lost_roles,
         );
         Ok(())
     }
@@ -90,7 +90,7 @@ impl RemoveUsers {
         // Only afterwards, so that a user cannot delay its removal by owning much.
         let names = records.iter().map(|it| (it.key, format!("the key of {}/{}", admin.name, it.label)));
         let roles = records.iter().flat_map(|it| it.roles.clone()).collect();
-        belongings::review_departure(&admin.node, (admin.plan.member, &admin.name), names.collect(), roles);
+        belongings::review_departure(&admin.node, (admin.plan.member, &admin.name), names.collect(), &roles);
         Ok(())
     }
 }
