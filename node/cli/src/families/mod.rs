@@ -1,6 +1,7 @@
 //! The families that the members define in settings: external families and contracts. For the commands that propose,
 //! review and check these definitions.
 
+mod amounts;
 mod code;
 mod defined;
 mod escrow;
@@ -12,6 +13,7 @@ mod rust_types;
 mod tables;
 mod unsimulated;
 
+pub(super) use amounts::TypedAmount;
 pub(super) use code::Code;
 pub(super) use defined::{Families, contract_named, require_protocol, suggestion};
 pub(super) use needs::Needs;

@@ -10,14 +10,17 @@ use txfamilies::dec::{
 
 use super::claim;
 use super::lookup::Lookup;
-use crate::ask::{confirm, doubt, tell};
+use crate::ask::{NoDoubt, confirm, doubt, tell, warn};
 use crate::output::printable;
 use crate::parties::contract_keys;
 use crate::parties::names::Names;
 
 const GO_ON: &str = "Go on anyway?";
-/// How many of an account's pending orders, and of its offers, a warning names.
-const NAMED: u64 = 5;
+/// How many of an account's pending orders and offers a warning names.
+const NAMED: usize = 10;
+/// The ends of the warning about what a contract gets without a call.
+const COINS: &str = "coins. `dgt contract call --pay` pays within a call";
+const TOKENS: &str = "tokens. They stay with it unless its code gives them away";
 pub(super) const EXPECTED_ISSUER: &str = "Is that the issuer that you expect? (--issuer names it)";
 
 /// Says what is at stake in an order. Returns the question for a person, if there is one. `call` is the one that the
@@ -29,8 +32,10 @@ pub(super) fn tell_of_order(
     call: Option<&ContractCall>,
 ) -> Result<Option<&'static str>> {
     if let Some(tid) = tid.filter(|_| instruction.command() == Some(&Command::Cancel)) {
-        // No lookup may keep anybody from stopping a payment.
-        return Ok(of_cancel(node, account, tid).unwrap_or_default().map(warn));
+        return Ok(of_cancel(node, account, tid)?.map(caution));
+    }
+    if let Some(Command::Payout { to, .. } | Command::Faucet { to, .. }) = instruction.command() {
+        return Ok(of_gift(node, *to, COINS)?.map(caution));
     }
     if !instruction.is_order() {
         return Ok(None);
@@ -60,47 +65,58 @@ pub(super) fn tell_of_order(
         (_, Some(Order::Pay { to, .. })) if *to == account => {
             return doubt(format_args!("{account} is both payer and payee, so this moves nothing")).map(|()| None);
         }
-        (_, Some(Order::Pay { to, purchase: None, .. })) => of_payment(node, *to),
+        (_, Some(Order::Pay { to, purchase: None, .. })) => of_gift(node, *to, COINS)?,
+        (_, Some(Order::TokenTransfer { to, .. } | Order::TokenMint { to, .. })) => of_gift(node, *to, TOKENS)?,
         _ => None,
     };
-    Ok(warning.map(warn))
+    Ok(warning.map(caution))
 }
 
-fn warn(warning: impl std::fmt::Display) -> &'static str {
-    tell(format_args!("warning: {warning}"));
+fn caution(warning: impl std::fmt::Display) -> &'static str {
+    warn(NoDoubt::Asked, warning);
     GO_ON
 }
 
 /// A cancellation succeeds with any id, so a mistyped one would pass for the end of a trade.
 fn of_cancel(node: Lookup<'_>, account: AccountId, tid: &Label) -> Result<Option<String>> {
-    let transfer = node.transfer(account.into(), tid)?;
-    if transfer.status() != TransferStatus::Free || !node.has_lists()? {
-        return Ok(None);
+    let mut live = match other_open_ids(node, account, tid) {
+        Ok(live) if live.is_empty() => return Ok(None),
+        Ok(live) => live,
+        // Without --strict, no lookup may keep anybody from stopping a payment.
+        Err(error) => {
+            return doubt(format_args!("cannot check whether {tid} is mistyped: {error:#}")).map(|()| None);
+        }
+    };
+    if live.len() > NAMED {
+        live[NAMED] = "and more".to_owned();
     }
-    let client = node.0.client()?;
-    let mut live = Vec::new();
-    for order in client.pending_orders(Some(&account), None).at_most(NAMED) {
-        live.push(order?.id);
-    }
-    for offer in client.offers(Some(&account)).at_most(NAMED) {
-        live.extend(Some(offer?).filter(|it| it.seller == account.to_string()).map(|it| it.id));
-    }
-    Ok((!live.is_empty()).then(|| {
-        format!(
-            "{account} has no pending order and no open offer under {tid}, so this stops none of them. It has: {}",
-            printable(&live.join(", "))
-        )
-    }))
+    Ok(Some(format!(
+        "{account} has no pending order and no open offer under {tid}, so this stops none of them. It has: {}",
+        printable(&live.join(", "))
+    )))
 }
 
-/// A failed lookup leaves out the warning, since a payment has never depended on it.
-fn of_payment(node: Lookup<'_>, payee: AccountId) -> Option<String> {
-    contract_among(node, payee, None).unwrap_or_default().map(|contract| {
-        format!(
-            "this pays the contract {contract} without a call, so it books and delivers nothing for these coins. \
-             `dgt contract call --pay` pays within a call"
-        )
-    })
+/// If `tid` is free, the ids of the account's pending orders and offers: all, or one more than are named.
+fn other_open_ids(node: Lookup<'_>, account: AccountId, tid: &Label) -> Result<Vec<String>> {
+    if node.transfer(account.into(), tid)?.status() != TransferStatus::Free || !node.has_lists()? {
+        return Ok(Vec::new());
+    }
+    let (client, seller) = (node.0.client()?, account.to_string());
+    let orders = client.pending_orders(Some(&account), None).map(|order| order.map(|order| Some(order.id)));
+    // The list also has the offers to the account, which anyone can make. So it has no limit that they could fill.
+    let offers = client.offers(Some(&account));
+    let offers = offers.map(|offer| offer.map(|offer| (offer.seller == seller).then_some(offer.id)));
+    Ok(orders.chain(offers).filter_map(Result::transpose).take(NAMED + 1).collect::<Result<_, _>>()?)
+}
+
+/// A failed lookup is only a doubt, since a payment has never depended on it.
+fn of_gift(node: Lookup<'_>, payee: AccountId, what: &str) -> Result<Option<String>> {
+    match contract_among(node, payee, None) {
+        Ok(contract) => Ok(contract.map(|contract| {
+            format!("this pays the contract {contract} without a call, so it books and delivers nothing for these {what}")
+        })),
+        Err(error) => doubt(format_args!("cannot check whether {payee} is a contract: {error:#}")).map(|()| None),
+    }
 }
 
 /// The warning for a transfer of tokens that has a price.
@@ -179,10 +195,13 @@ pub(super) fn check_exchange(node: Lookup<'_>, parties: [AccountId; 2]) -> Resul
         let Some(account) = node.record::<Account>(&RecordName::Account(party))? else { continue };
         let needed = account.signers(|| node.coin())?.needed;
         if needed > 1 {
-            tell(format_args!(
-                "warning: {party} needs {needed} approvals, but an exchange by files collects none. Never approve one \
+            warn(
+                NoDoubt::Asked,
+                format_args!(
+                    "{party} needs {needed} approvals, but an exchange by files collects none. Never approve one \
                  side by itself: it would move without the other"
-            ));
+                ),
+            );
             has_warned = true;
         }
     }

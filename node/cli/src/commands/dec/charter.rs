@@ -6,9 +6,11 @@ use std::path::Path;
 use anyhow::{Context as _, Result, bail};
 use ledger_types::user::Group;
 use serde::Deserialize;
+use toml::Spanned;
 use txfamilies::dec::{AccountId, Charter, CoinDetails, Decimal, Signers, Violation};
 
 use super::lookup::{Lookup, direct_account};
+use crate::families::TypedAmount;
 use dgt::text_file::read_text_file;
 
 #[derive(Deserialize)]
@@ -17,12 +19,12 @@ struct CharterFile {
     name: String,
     symbol: Option<String>,
     link: Option<String>,
-    total: Number,
+    total: Spanned<Number>,
     decimals: u8,
     foundation_share: Number,
     minting_share: Number,
     burns: u32,
-    limit: Number,
+    limit: Spanned<Number>,
     spend_period: u64,
     admin: String,
     consortium: String,
@@ -58,18 +60,33 @@ type Resolve<'a> = &'a dyn Fn(&str) -> Result<AccountId>;
 
 /// Reads a charter file. Paths to key files are relative to the charter's folder.
 pub(super) fn read(node: Lookup<'_>, path: &Path) -> Result<Charter> {
+    let (text, file_name) = (read_text_file(path)?, || path.display().to_string());
+    let file = parse(&text).with_context(file_name)?;
+    // Accounts are looked up at the node. If that cannot be reached, or wants a login, the file is not the cause.
+    node.0.protocol()?;
+    for amount in [&file.total, &file.limit] {
+        // TOML's float has lost the zeros of `500.000`.
+        let typed = text.get(amount.span()).unwrap_or_default().replace(['"', '\'', '_', '+'], "");
+        if let Ok(typed) = typed.parse::<TypedAmount>() {
+            typed.with_decimals(file.decimals)?;
+        }
+    }
     let account = |name: &str| account(node, name, path.parent().unwrap_or(path));
-    parse(&read_text_file(path)?, &account).with_context(|| path.display().to_string())
+    resolve(file, &account).with_context(file_name)
 }
 
-fn parse(text: &str, account: Resolve<'_>) -> Result<Charter> {
+fn parse(text: &str) -> Result<CharterFile> {
     let file: CharterFile = toml::from_str(text)?;
     anyhow::ensure!(file.decimals <= 9, "decimals must be from 0 to 9");
-    file.total.0.positive_units(file.decimals).context("total")?;
+    file.total.get_ref().0.positive_units(file.decimals).context("total")?;
+    Ok(file)
+}
+
+fn resolve(file: CharterFile, account: Resolve<'_>) -> Result<Charter> {
     let symbol = file.symbol.map(|symbol| symbol.parse()).transpose().context("symbol")?;
     Ok(Charter {
         name: file.name.parse().context("name")?,
-        total: file.total.0,
+        total: file.total.get_ref().0,
         decimals: file.decimals,
         foundation_share: file.foundation_share.0,
         minting_share: file.minting_share.0,
@@ -78,7 +95,7 @@ fn parse(text: &str, account: Resolve<'_>) -> Result<Charter> {
         issuers: signers(&file.issuers, account)?,
         consortium: account(&file.consortium)?,
         signers: signers(&file.signers, account)?,
-        limit: file.limit.0,
+        limit: file.limit.get_ref().0,
         spend_period: file.spend_period,
         details: CoinDetails { symbol, link: file.link, ..CoinDetails::default() },
     })

@@ -5,12 +5,13 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, ensure};
 use clap::{ArgGroup, Args, Subcommand};
-use txfamilies::dec::{AccountId, Appointment, CoinPool, Command, Decimal, Label, Order};
+use txfamilies::dec::{AccountId, Appointment, CoinPool, Command, Label, Order};
 
 use super::charter;
 use super::lookup::direct_account;
 use super::wallet::{AsKey, AsSigner, Wallet};
 use crate::ask::tell;
+use crate::families::TypedAmount;
 use crate::parties::contract_keys;
 
 #[derive(Debug, Subcommand)]
@@ -31,7 +32,7 @@ pub(crate) enum Governance {
         /// The pool to pay from: foundation, minting or sale.
         pool: CoinPool,
         /// The amount.
-        amount: Decimal,
+        amount: TypedAmount,
         /// The recipient [default for the foundation pool: the consortium's account].
         #[arg(long, value_name = "ACCOUNT")]
         to: Option<String>,
@@ -42,7 +43,7 @@ pub(crate) enum Governance {
     Burn {
         /// The amount to burn.
         #[arg(requires = "tid")]
-        amount: Decimal,
+        amount: TypedAmount,
         #[command(flatten)]
         signer: AsSigner,
     },
@@ -89,7 +90,7 @@ pub(crate) struct Govern {
     account: String,
     /// The account's payment limit, which its owners cannot exceed or raise; 0 for no limit.
     #[arg(long, group = "change", value_name = "AMOUNT")]
-    limit: Option<Decimal>,
+    limit: Option<TypedAmount>,
     /// Freeze the account, so that it cannot run commands.
     #[arg(long, group = "change")]
     freeze: bool,
@@ -122,11 +123,12 @@ impl Governance {
                     (pool == CoinPool::Foundation).then_some(wallet.node.coin()?.charter.consortium);
                 let to = to.map(|to| wallet.node.party(&to)).transpose()?.or(default);
                 let to = to.with_context(|| format!("a payout from the {pool} pool needs --to"))?;
-                wallet.send(out, Command::Payout { pool, to, amount })
+                wallet.send(out, Command::Payout { pool, to, amount: amount.coins(wallet.node.0)? })
             }
             Self::Burn { amount, signer } => {
                 let wallet = signer.wallet()?;
                 let by = Some(wallet.node.coin()?.charter.consortium);
+                let amount = amount.coins(wallet.node.0)?;
                 Wallet { by, ..wallet }.send(out, Order::Burn { amount })
             }
             Self::Govern(govern) => govern.run(out),
@@ -150,7 +152,7 @@ impl Governance {
                 }
                 let ticket =
                     wallet.ticket(Command::Alias { alias: AccountId::of_text(name.as_str()), account })?;
-                wallet.submit(out, vec![wallet.sign(&ticket, nonce)?], None)
+                wallet.submit(out, vec![wallet.sign(&ticket, nonce)?], None)?.publish()
             }
         }
     }
@@ -174,6 +176,7 @@ impl Govern {
         let account = wallet.node.account(&self.account)?;
         let frozen = (self.freeze || self.unfreeze).then_some(self.freeze);
         let by = Some(wallet.node.coin()?.charter.admin);
-        Wallet { by, ..wallet }.send(out, Order::Govern { account, limit: self.limit, frozen })
+        let limit = self.limit.map(|limit| limit.coins(wallet.node.0)).transpose()?;
+        Wallet { by, ..wallet }.send(out, Order::Govern { account, limit, frozen })
     }
 }
