@@ -18,14 +18,15 @@ use ledger_types::{Protocol, PublicKey, setting};
 use prost::Message;
 use txfamilies::identity::Payload;
 
-use crate::ask::confirm;
+use crate::ask::{NoDoubt, confirm, warn};
 use crate::connection::client::{Connection, UrlFlag};
 use crate::connection::pages::{Window, read_values};
 use crate::families::Families;
 use crate::local::local_node::HomeFlag;
-use crate::output::{Cell, Column, List, ListStyle, Row};
+use crate::output::{Cell, Column, List, ListStyle, Row, printable};
 use crate::parties::admin_key::AdminKey;
 use crate::parties::member_ids::as_id;
+use crate::parties::openings::{Permissions, permits_strangers};
 use crate::parties::{names, users};
 use crate::writing::governance::read_setting;
 use crate::writing::{governance, submit};
@@ -165,13 +166,38 @@ fn check_admin_keys(connection: &Connection, keys: &[&str]) -> Result<()> {
         && let Some(member) = users::members(connection)?.0.into_iter().find(is_locked_out)
     {
         let verbs = if connection.protocol()? >= Protocol::V5 { "enrol or change" } else { "remove" };
-        eprintln!(
-            "warning: the policy permits users of {member}, but not that admin key, which then cannot {verbs} them; add \
+        warn(
+            NoDoubt::Asked,
+            format_args!(
+                "the policy permits users of {member}, but not that admin key, which then cannot {verbs} them; add \
              \"PERMIT_KEY {member}\""
+            ),
         );
         confirm("Go on anyway?")?;
     }
     Ok(())
+}
+
+/// Asks before a change after which any key may sign what only known keys could.
+fn check_opening(connection: &Connection, change: impl FnOnce(&mut Permissions)) -> Result<()> {
+    let RoleList { roles } = read_merged(connection, ROLE_PREFIX)?;
+    let PolicyList { policies } = read_merged(connection, POLICY_PREFIX)?;
+    let present = Permissions::of(&roles, &policies);
+    let mut next = present.clone();
+    change(&mut next);
+    let opened = present.opened_by(&next);
+    if opened.is_empty() {
+        return Ok(());
+    }
+    warn(
+        NoDoubt::Asked,
+        format_args!(
+            "this opens the network to strangers: any key could then sign {}, which only permitted keys can now. To \
+             deny a key instead, see docs/operate/troubleshooting.md#stopping-a-flood",
+            printable(&opened.join(" and "))
+        ),
+    );
+    confirm("Open the network?")
 }
 
 impl Identity {
@@ -189,7 +215,7 @@ impl Identity {
                     names::new_group(connection, key)?.inspect(|group| *key = group.to_string());
                 }
                 if let Some(slip) = slip(&entries) {
-                    eprintln!("warning: {slip}");
+                    warn(NoDoubt::Asked, slip);
                     confirm("Create the policy anyway?")?;
                 }
                 let RoleList { roles } = read_merged(connection, ROLE_PREFIX)?;
@@ -201,6 +227,8 @@ impl Identity {
                         &Vec::from_iter(entries.iter().map(|(_, key)| key.as_str())),
                     )?;
                 }
+                let is_open = permits_strangers(entries.iter().map(|(kind, key)| (*kind, key.as_str())));
+                check_opening(connection, |next| _ = next.policies.insert(name.clone(), is_open))?;
                 signing.submit(out, connection, &Payload::policy(&name, entries))
             }
             Command::Role(RoleCommand::Create { name, policy, signing }) => {
@@ -210,6 +238,7 @@ impl Identity {
                     let entries = policies.iter().filter(|it| it.name == policy).flat_map(|it| &it.entries);
                     check_admin_keys(connection, &Vec::from_iter(entries.map(|entry| entry.key.as_str())))?;
                 }
+                check_opening(connection, |next| _ = next.roles.insert(name.clone(), policy.clone()))?;
                 signing.submit(out, connection, &Payload::role(&name, &policy))
             }
             Command::Policy(PolicyCommand::List { home, style }) => {
@@ -268,7 +297,10 @@ fn warn_unless_enforced(role: &str, defined: &Families) {
         restricted.copied().partition(|name| permitted_as(Protocol::NEWEST, name) == *name);
     if let Some(part) = parts.into_iter().find(|name| identity::family_role(name) == role) {
         let whole = identity::family_role(permitted_as(Protocol::NEWEST, part));
-        eprintln!("warning: the role {role:?} has no effect; the role {whole} applies to {part}");
+        warn(
+            NoDoubt::Certain,
+            format_args!("the role {role:?} has no effect; the role {whole} applies to {part}"),
+        );
         return;
     }
     let defined_names = defined.external.keys().chain(defined.contracts.keys()).map(String::as_str);
@@ -281,12 +313,18 @@ fn warn_unless_enforced(role: &str, defined: &Families) {
     let mut seen = HashSet::new();
     enforced.retain(|name| seen.insert(name.clone()));
     if !enforced.iter().any(|name| name == role) {
-        eprintln!("warning: the role {role:?} has no effect; the enforced roles are {}", enforced.join(", "));
+        warn(
+            NoDoubt::Certain,
+            format_args!("the role {role:?} has no effect; the enforced roles are {}", enforced.join(", ")),
+        );
     }
     if defined.contracts.iter().any(|(name, it)| it.sabre && identity::family_role(name) == role) {
         let other = identity::family_role(sabre::FAMILY);
-        eprintln!(
-            "warning: the family sabre also reaches this contract, and only the role {other} applies there"
+        warn(
+            NoDoubt::Certain,
+            format_args!(
+                "the family sabre also reaches this contract, and only the role {other} applies there"
+            ),
         );
     }
 }
@@ -313,7 +351,8 @@ fn read_merged<L: Message + Default>(connection: &Connection, prefix: &str) -> R
         values.iter().try_for_each(|value| {
             list.merge(&value.data.0[..]).context("the value is not a list of policies or roles")
         })
-    })?;
+    })?
+    .whole("policies and roles")?;
     Ok(list)
 }
 

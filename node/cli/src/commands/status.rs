@@ -12,7 +12,7 @@ use dgt_client::api::{
 use dgt_client::{Client, Request, StatusCode};
 use ledger_types::Protocol;
 use ledger_types::identity::{
-    ANY_KEY, BATCH_SIGNER, DEFAULT_POLICY, TRANSACTOR, policy_address, policy_of, role_address, role_of,
+    BATCH_SIGNER, DEFAULT_POLICY, TRANSACTOR, policy_address, policy_of, role_address, role_of,
 };
 use ledger_types::proto::families::policy::EntryType;
 use ledger_types::user::Group;
@@ -20,6 +20,7 @@ use ledger_types::user::Group;
 use crate::connection::client::Connection;
 use crate::local::local_node::Port;
 use crate::output::{DocumentFormat, DocumentStyle, Format, print_document, printable};
+use crate::parties::openings::is_open;
 use crate::reading::node_status::{
     NamedStatus, named_status, network_state, print_links, print_processors, time_ahead,
 };
@@ -102,7 +103,10 @@ fn rule_lines(node: &Connection) -> Vec<(&'static str, String)> {
         Ok(Err(unknown)) => format!("{} (this dgt supports only up to {})", unknown.needed, Protocol::NEWEST),
         Err(_) => return Vec::new(),
     };
-    let closed = closure(node).ok().flatten().map(|who| ("closed", format!("only {who} may write")));
+    let closed = match closure(node) {
+        Ok(who) => who.map(|who| ("closed", format!("only {who} may write"))),
+        Err(error) => Some(("closed", printable(&format!("unknown: {error:#}")))),
+    };
     [("protocol", protocol)].into_iter().chain(closed).collect()
 }
 
@@ -119,7 +123,7 @@ fn closure(node: &Connection) -> Result<Option<String>> {
     let permits = |key: &str| {
         policy.entries.iter().find(|it| it.key == key).is_some_and(|it| it.r#type() == EntryType::PermitKey)
     };
-    Ok((!permits(ANY_KEY)).then(|| {
+    Ok((!is_open(&policy)).then(|| {
         match policy.entries.len() == 1 && permits(&Group::EVERYBODY.to_string()) {
             true => "the members and their users".to_owned(),
             false => format!("the keys that the policy {name:?} permits"),

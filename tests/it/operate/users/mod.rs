@@ -6,6 +6,7 @@ mod commands;
 mod common;
 mod founding;
 mod leaving;
+mod opening;
 mod owners;
 mod page;
 mod removal;
