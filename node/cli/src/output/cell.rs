@@ -17,7 +17,8 @@ pub(crate) struct Column {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Cell {
     Text(String),
-    /// An id, address or key in hexadecimal. On a terminal, only its first characters are printed.
+    /// An id, address or key in hexadecimal, or base64 for CSV. On a terminal, only its first characters are printed.
+    /// CSV never escapes it.
     Id(String),
     Number(u64),
     /// A value of any type. Tables and CSV show null as an empty cell.

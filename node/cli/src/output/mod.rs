@@ -5,6 +5,7 @@
 mod cell;
 mod document;
 mod format;
+mod formulas;
 mod list;
 pub(super) mod log;
 pub(super) mod progress;
