@@ -9,6 +9,7 @@ use tests::workspace;
 
 use modules::Modules;
 
+mod doubts;
 mod modules;
 
 /// For each package, the workspace packages that it may depend on, including in its tests. The prefix `dgt-` is left out.
@@ -40,7 +41,7 @@ const MAY_IMPORT: &[(&str, &str)] = &[
     ),
     (
         "it",
-        "types ledger txfamilies contracts consensus genesis client component sql node simulator tests agent",
+        "types ledger txfamilies contracts consensus genesis api client component sql node simulator tests agent",
     ),
     ("simulator", "types ledger consensus"),
     ("mutants", "types ledger mutated-consensus"),

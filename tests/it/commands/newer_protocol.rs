@@ -131,6 +131,19 @@ fn an_alias_is_not_paid_in_place_of_a_role_whose_user_cannot_be_decoded() {
 }
 
 #[test]
+fn a_user_with_an_unknown_field_is_not_shown_without_it() {
+    let (node, _) = with_coin();
+    let operator = node.operator();
+    operator.ok("dgt keygen clerk --key-dir .; dgt member enrol clerk.priv --key admin.priv");
+    let clerk = user::address(&operator.read("clerk.pub").parse().unwrap());
+    let shown = operator.json(&format!("dgt state show {clerk}"));
+    let record = String::from_utf8(BASE64.decode(text(&shown, "/data").as_bytes()).unwrap()).unwrap();
+    let values = BTreeMap::from([(clerk, record.replace('}', r#","suspended":true}"#).into_bytes())]);
+    let user = under_protocol_99(&node, move |path, document| replace_values(path, document, &values));
+    assert_says_all(&user.fails("dgt member users"), &NEWER);
+}
+
+#[test]
 fn a_record_that_cannot_be_decoded_is_an_error_that_names_the_protocol() {
     let (node, account) = with_coin();
     let operator = node.operator();

@@ -7,6 +7,7 @@ use anyhow::{Result, anyhow};
 use api::{AdminError, ClientRole, SafeName};
 use clap::{Args, Subcommand};
 
+use crate::ask::{NoDoubt, warn};
 use crate::local::local_node::existing_home;
 use crate::local::node_flags::settings_of;
 use crate::output::{Cell, Column, List, ListStyle};
@@ -104,10 +105,16 @@ impl Clients {
 }
 
 fn warn_if_open(home: &Home) {
-    if let Some(settings) = settings_of(home).ok().filter(|settings| !settings.login) {
+    let settings = settings_of(home).inspect_err(|error| {
+        warn(NoDoubt::TooLate, format_args!("cannot tell whether the login is turned on: {error:#}"));
+    });
+    if let Some(settings) = settings.ok().filter(|settings| !settings.login) {
         let but = if settings.private_member.is_some() { "except for private values, " } else { "" };
-        eprintln!(
-            "warning: {but}the REST interface needs no token, unless the node is started with api.login = true"
+        warn(
+            NoDoubt::Certain,
+            format_args!(
+                "{but}the REST interface needs no token, unless the node is started with api.login = true"
+            ),
         );
     }
 }

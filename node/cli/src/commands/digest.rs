@@ -10,6 +10,7 @@ use ledger::backup::{Advance, Digester, FileDigest, check_complete, has_settled_
 use ledger::private::PRIVATE_FILE;
 use ledger::store::{FileKind, FileLock, FileName};
 
+use crate::ask::{NoDoubt, warn};
 use crate::local::files::lock_to_read;
 use crate::output::progress::Progress;
 use dgt::home::Home;
@@ -95,7 +96,9 @@ impl Digest {
             }
             // Scripts compare folders that have only some stores. But one that saves all four may not know of the ids.
             match check_complete(&path) {
-                Err(error) if !missing.is_empty() => eprintln!("warning: {}: {error}", path.display()),
+                Err(error) if !missing.is_empty() => {
+                    warn(NoDoubt::Certain, format_args!("{}: {error}", path.display()));
+                }
                 checked => checked.with_context(|| path.display().to_string())?,
             }
         }

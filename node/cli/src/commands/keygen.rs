@@ -8,7 +8,7 @@ use clap::{Args, ValueEnum};
 use ledger_types::PublicKey;
 use ledger_types::signature::Curve;
 
-use crate::ask::{confirm, tell};
+use crate::ask::{NoDoubt, confirm, warn};
 use crate::output::printable;
 use dgt::home::keys::{KeyFiles, client_folder, generate};
 use dgt::home::signing_key::SigningKey;
@@ -79,7 +79,7 @@ impl Keygen {
             files.private.display()
         );
         ensure!(self.force, problem);
-        tell(format_args!("warning: {problem}"));
+        warn(NoDoubt::Asked, problem);
         confirm("Destroy this key?")
     }
 

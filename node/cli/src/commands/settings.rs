@@ -46,6 +46,8 @@ impl Settings {
         let end = read_raw_values(&block.pin(&self.connection)?, NAMESPACE, &Window::default(), |values| {
             values.iter().try_for_each(|value| collect(value, &filter, &mut found))
         })?;
+        let head = end.head.clone();
+        end.whole("settings")?;
         found.sort();
         match style.format {
             Format::Default => {
@@ -64,7 +66,7 @@ impl Settings {
                     found.into_iter().map(|(key, value)| (key, Value::from(value))).collect();
                 let format =
                     if style.format == Format::Json { DocumentFormat::Json } else { DocumentFormat::Yaml };
-                print_document(out, format, &json!({"head": end.head, "settings": settings}))
+                print_document(out, format, &json!({"head": head, "settings": settings}))
             }
         }
     }

@@ -20,7 +20,7 @@ impl VerifyProof {
     pub(crate) fn run(self, out: &mut dyn Write) -> Result<()> {
         let (document, mut anchor) = self.source.read(Kind::Proof)?;
         let claim = proven_document(&mut anchor, &document)?;
-        warn_unless_executed(&claim);
+        warn_unless_executed(&claim)?;
         print_document(out, self.style.format, &claim)
     }
 }

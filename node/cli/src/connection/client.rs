@@ -7,20 +7,20 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, anyhow, ensure};
 use bytes::Bytes;
 use clap::Args;
-use dgt_client::api::{Data, NodeState, Vertex, time_ahead_ms};
+use dgt_client::api::{Data, NodeState, time_ahead_ms};
 use dgt_client::{Builder, Client, Credentials, Error, Request, StatusCode, url};
 use ledger_types::{Address, BlockId, NetworkId, Protocol, UnknownProtocol, setting};
 use parking_lot::Mutex;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-use crate::ask::{confirm, tell};
+use crate::ask::{NoDoubt, confirm, warn};
 use crate::connection::decodable::is_decodable;
 use crate::connection::url_flag::url_flag;
 use crate::connection::{credentials, freshness};
 use crate::local::local_node::{HomeFlag, Port};
 use crate::writing::in_flight;
-use dgt::clock::{utc, wall_ms};
+use dgt::clock::wall_ms;
 use dgt::home::Home;
 
 /// Lifts the limit of [`Client::now_ms`].
@@ -125,12 +125,7 @@ impl Connection {
         if let Some(id) = known.or(text.parse().ok()) {
             return Ok(id);
         }
-        // The node has Sawtooth's error for a mistyped id.
-        if !text.bytes().any(|byte| byte.is_ascii_digit()) {
-            text.parse::<api::moment::Moment>().map_err(anyhow::Error::msg)?;
-        }
-        let Vertex { block_num, id, time_ms, .. } = self.ask(|node| node.block_at(text))?;
-        tell(format_args!("note: as of block {block_num}, of {}", utc(time_ms.0)));
+        let id = crate::reading::chosen_block::find(self, text)?;
         *FOUND.lock() = Some((text.to_owned(), id));
         Ok(id)
     }
@@ -248,11 +243,14 @@ impl Connection {
         }
         let told_ms = self.believed_ms()?;
         if let Some(ahead_ms) = time_ahead_ms(wall_ms(), told_ms) {
-            tell(format_args!(
-                "warning: this is signed by the node's time, {} ahead of this clock. If the node is wrong, it is valid \
+            warn(
+                NoDoubt::Asked,
+                format_args!(
+                    "this is signed by the node's time, {} ahead of this clock. If the node is wrong, it is valid \
                  later, or for longer, than you mean",
-                humantime::format_duration(Duration::from_secs(ahead_ms / 1000))
-            ));
+                    humantime::format_duration(Duration::from_secs(ahead_ms / 1000))
+                ),
+            );
             confirm("Sign by the node's time?")?;
         }
         Ok(*TOLD_MS.get_or_init(|| told_ms))

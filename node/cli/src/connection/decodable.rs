@@ -37,7 +37,8 @@ pub(crate) fn is_decodable(address: &Address, value: &[u8]) -> bool {
         }),
         transfer::NAMESPACE => TransferRecord::decode(value).is_ok(),
         transfer::SIDE_NAMESPACE => SideRecord::decode(value).is_ok(),
-        user::NAMESPACE => dgt_client::decode_user(value).is_some(),
+        // The decoder skips unknown fields, but such a field could limit what the user may do.
+        user::NAMESPACE => dgt_client::decode_user(value).is_some_and(|record| record.encode() == value),
         _ => true,
     }
 }

@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use dgt_client::{Builder, Error, Session};
 use parking_lot::Mutex;
 
-use crate::ask::{is_strict, tell};
+use crate::ask::{doubt, is_strict};
 
 /// By URL. A command builds many clients, and some commands compare nodes.
 static SESSIONS: Mutex<BTreeMap<String, Session>> = Mutex::new(BTreeMap::new());
@@ -26,9 +26,8 @@ pub(crate) fn of_command(builder: Builder, url: &str) -> Builder {
         return builder.without_position();
     }
     let warn = |error: &Error| {
-        tell(format_args!(
-            "warning: what this command reads may be out of date. {error} (--strict refuses this)"
-        ));
+        // Under --strict, the session fails the read instead of calling this, so the doubt cannot be refused here.
+        let _ = doubt(format_args!("what this command reads may be out of date. {error}"));
     };
     let open = || if is_strict() { Session::strict() } else { Session::opening_fresh(warn) };
     builder.session(SESSIONS.lock().entry(url.to_owned()).or_insert_with(open).clone())

@@ -7,6 +7,7 @@ use clap::Args;
 use genesis::Genesis;
 use ledger_types::BlockId;
 
+use crate::ask::{NoDoubt, doubt, warn};
 use crate::connection::client::certificate_hint;
 use crate::local::place::read_network;
 use dgt::clock::wall_ms;
@@ -47,8 +48,11 @@ pub(crate) struct SourceTracker {
     sources: Vec<ChainSource>,
     /// The result of the last request to each source.
     results: Vec<Option<Result<(), String>>>,
+    /// The height that each source reported first.
+    first_heights: Vec<Option<u64>>,
     began_ms: u64,
-    newest_block_ms: u64,
+    /// Whether the last run has reached blocks that were made after this tracker.
+    has_caught_up: bool,
     requests_without_blocks: usize,
 }
 
@@ -57,8 +61,9 @@ impl SourceTracker {
         Self {
             sources: sources.to_vec(),
             results: vec![None; sources.len()],
+            first_heights: vec![None; sources.len()],
             began_ms: wall_ms(),
-            newest_block_ms: 0,
+            has_caught_up: false,
             requests_without_blocks: 0,
         }
     }
@@ -70,19 +75,26 @@ impl SourceTracker {
         if let Err(trouble) = &result
             && before != self.results[source]
         {
-            eprintln!("warning: {}: {trouble}{}", self.sources[source], certificate_hint(trouble));
+            warn(
+                NoDoubt::Recovering,
+                format_args!("{}: {trouble}{}", self.sources[source], certificate_hint(trouble)),
+            );
         }
         self.requests_without_blocks += 1;
-        let run = result.ok()?.run?;
+        let delivery = result.ok()?;
+        let first_height = self.first_heights[source].or(delivery.height);
+        self.first_heights[source] = first_height;
+        let run = delivery.run?;
         self.requests_without_blocks = 0;
-        self.newest_block_ms = run.last().time_ms;
+        // If this clock is slow, old blocks look new. So the source's height must have been reached, too.
+        self.has_caught_up = run.last().time_ms > self.began_ms && Some(run.last().height) >= first_height;
         Some(run)
     }
 
     /// Whether the sources have no more blocks. A busy network may never stop producing blocks, so this also returns
-    /// true after fetching a block whose timestamp is later than this tracker's creation.
+    /// true after fetching a block that was made after this tracker.
     pub(crate) fn has_reached_end(&self) -> bool {
-        self.requests_without_blocks >= self.sources.len() || self.newest_block_ms > self.began_ms
+        self.requests_without_blocks >= self.sources.len() || self.has_caught_up
     }
 
     pub(crate) fn all_fail(&self) -> bool {
@@ -102,9 +114,9 @@ pub(crate) fn check_copied(Cursor { height, block }: Cursor, own: Option<BlockId
             own == block,
             "this copy has another history: block {height} is {own} here, but the checkpoint is {block}"
         ),
-        None => eprintln!(
-            "warning: this copy no longer has block {height}, so it cannot be compared with the checkpoint"
-        ),
+        None => doubt(format_args!(
+            "this copy no longer has block {height}, so it cannot be compared with the checkpoint"
+        ))?,
     }
     Ok(())
 }

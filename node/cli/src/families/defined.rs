@@ -109,7 +109,8 @@ fn definitions<T>(
     read_values(connection, &prefix.to_string(), &Window::default(), |values| {
         found.extend(values.iter().filter_map(|value| read(&value.data.0)));
         Ok(())
-    })?;
+    })?
+    .whole("definitions")?;
     Ok(found)
 }
 

@@ -6,6 +6,7 @@ use anyhow::Result;
 use ledger_types::contract::{self, ContractSetting};
 use ledger_types::external::{self, ExternalFamily};
 
+use crate::ask::{NoDoubt, warn};
 use crate::connection::client::Connection;
 use crate::output::{printable, shell_word};
 use crate::proposals::{Voting, open, set_up_tables};
@@ -51,10 +52,9 @@ impl Definition {
                     format!("The first to be accepted closes the other; see `dgt proposal show {id}{url}`")
                 }
             };
-            eprintln!(
-                "warning: another proposal is open: {} = {}. {end}",
-                self.key,
-                printable(rival.value())
+            warn(
+                NoDoubt::Certain,
+                format_args!("another proposal is open: {} = {}. {end}", self.key, printable(rival.value())),
             );
         }
         Ok(!self.is_in_force && same.is_empty() && !rivals.is_empty())

@@ -14,6 +14,7 @@ use super::escrow::limit_warnings;
 use super::permitted::unpermitted;
 use super::rust_types::RustTypes;
 use super::tables::{abandoned, opening};
+use crate::ask::{NoDoubt, warn};
 use crate::connection::client::Connection;
 use crate::output::printable;
 
@@ -188,7 +189,7 @@ impl Review {
     pub(crate) fn print(&self, out: &mut dyn Write) -> Result<()> {
         print_facts(out, &self.facts)?;
         out.flush()?;
-        self.warnings.iter().for_each(|warning| eprintln!("warning: {}", printable(warning)));
+        self.warnings.iter().for_each(|warning| warn(NoDoubt::Asked, printable(warning)));
         Ok(())
     }
 }

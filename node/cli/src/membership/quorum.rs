@@ -8,6 +8,7 @@ use genesis::NetworkFile;
 use ledger_types::topology::QuorumRule;
 use ledger_types::{Quorum, Topology};
 
+use crate::ask::{NoDoubt, warn};
 use crate::output::printable;
 use dgt::clusters;
 
@@ -84,7 +85,7 @@ pub(crate) fn print_advice(out: &mut dyn Write, topology: &Topology) -> Result<(
     }
     if let Some(advice) = clusters::advice(topology) {
         out.flush()?;
-        eprintln!("warning: {advice}");
+        warn(NoDoubt::Certain, advice);
     }
     Ok(())
 }

@@ -62,6 +62,7 @@ fn known_names(node: &Connection) -> Result<Vec<String>> {
             values.iter().filter_map(|value| ContractSetting::read(&value.data.0)).map(|(name, _)| name),
         );
         Ok(())
-    })?;
+    })?
+    .whole("contracts")?;
     Ok(names)
 }

@@ -1,11 +1,11 @@
 //! The ids behind members' later admin keys.
 
+use crate::ask::{doubt, tell};
 use anyhow::Result;
 use dgt::home::signing_key::SigningKey;
 use ledger_types::admin_keys::AdminKeys;
 use ledger_types::{PublicKey, setting};
 
-use crate::ask::tell;
 use crate::connection::client::Connection;
 
 pub(crate) fn admin_keys(node: &Connection) -> Result<AdminKeys> {
@@ -27,9 +27,11 @@ pub(crate) fn as_id(node: &Connection, key: PublicKey) -> Result<PublicKey> {
 }
 
 /// Like [`as_id`], for a command that also works without a node.
-pub(crate) fn as_id_if_known(node: &Connection, key: PublicKey) -> PublicKey {
-    as_id(node, key).unwrap_or_else(|_| {
-        tell("note: no node was reached. If this key has replaced an admin key, give the member's first key instead");
-        key
+pub(crate) fn as_id_if_known(node: &Connection, key: PublicKey) -> Result<PublicKey> {
+    as_id(node, key).or_else(|_| {
+        doubt(
+            "no node was reached. If this key has replaced an admin key, give the member's first key instead",
+        )?;
+        Ok(key)
     })
 }

@@ -12,7 +12,7 @@ use ledger_types::{Protocol, PublicKey, UnknownProtocol};
 use serde_json::Value;
 use txfamilies::dec::AccountId;
 
-use crate::ask::tell;
+use crate::ask::{NoDoubt, tell, warn};
 use crate::connection::client::Connection;
 use crate::families::{require_protocol, suggestion};
 use crate::output::{Cell, DocumentFormat, Format, Row, printable, terminal_width};
@@ -183,7 +183,8 @@ pub(crate) fn key(node: &Connection, text: &str) -> Result<Option<PublicKey>> {
     let (name, label) = text.split_once('/').map_or((text, None), |(name, label)| (name, Some(label)));
     let member = match member(node, name) {
         Ok(member) => member,
-        Err(error) if error.is::<UnknownProtocol>() => return Err(error),
+        // Neither shows that no member has this name.
+        Err(error) if error.is::<UnknownProtocol>() || is_temporary(&error) => return Err(error),
         Err(_) => return Ok(None),
     };
     let key = match label {
@@ -192,6 +193,10 @@ pub(crate) fn key(node: &Connection, text: &str) -> Result<Option<PublicKey>> {
     };
     tell_meaning(text, &key);
     Ok(Some(key))
+}
+
+fn is_temporary(error: &Error) -> bool {
+    error.downcast_ref().is_some_and(dgt_client::Error::is_temporary)
 }
 
 /// The group of `member:NAME` or `member:NAME:ROLE`, or `None` for any other text.
@@ -210,7 +215,7 @@ pub(crate) fn new_group(node: &Connection, text: &str) -> Result<Option<Group>> 
     group.member.iter().try_for_each(|key| voting_member(node, &key.to_string()).map(drop))?;
     tell_meaning(text, &group);
     if !has_users(node, &group)? {
-        tell(format_args!("warning: {text} has no user yet; `dgt member users` lists the roles"));
+        warn(NoDoubt::Certain, format_args!("{text} has no user yet; `dgt member users` lists the roles"));
     }
     Ok(Some(group))
 }
@@ -219,9 +224,12 @@ pub(crate) fn new_group(node: &Connection, text: &str) -> Result<Option<Group>> 
 pub(crate) fn has_users(node: &Connection, group: &Group) -> Result<bool> {
     let Some(role) = &group.role else { return Ok(true) };
     let mut has_any = false;
-    users::scan(node, users::COUNTED, |it| {
+    let end = users::scan_until(node, users::COUNTED, |it| {
         has_any |= !it.removed && it.roles.contains(role) && group.member.is_none_or(|key| key == it.member);
     })?;
+    if !has_any {
+        end.whole("users")?;
+    }
     Ok(has_any)
 }
 

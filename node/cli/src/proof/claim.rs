@@ -4,13 +4,14 @@ use anyhow::{Context as _, Error, Result, anyhow, bail, ensure};
 use dgt_client::api::{Base64, Inclusion, RootKind, RowProof, StateProof};
 use dgt_client::proof::{Anchor, ProofError, Proven, ProvenRow};
 use ledger_types::receipt::{Receipt, StateChange};
-use ledger_types::{Address, Protocol, Transaction};
+use ledger_types::{Address, Protocol, Transaction, user};
 use serde_json::{Value, json};
 use txfamilies::dec::{Ticket, TransferRecord};
 use txfamilies::describe;
 
 use super::answer::{proof, with_block_0};
 use super::source::RECEIPT;
+use crate::ask::{NoDoubt, doubt, warn};
 use crate::connection::decodable::{has_tickets, is_decodable};
 use crate::output::readable::{OUTCOME, SUMMARY, add_outcome, execution_document, tally_of};
 use dgt::clock::utc;
@@ -62,7 +63,9 @@ pub(crate) fn proven_document(anchor: &mut Anchor, document: &Value) -> Result<V
 
 /// Fails if a proven state value is a record that only a newer version can describe.
 fn check_record(anchor: &Anchor, address: &Address, value: &[u8]) -> Result<()> {
-    if is_decodable(address, value) || describe::state(address, value).is_some() {
+    // The description of a user would leave out the fields that this version does not know.
+    let is_user = address.to_string().starts_with(user::NAMESPACE);
+    if is_decodable(address, value) || (!is_user && describe::state(address, value).is_some()) {
         return Ok(());
     }
     Err(undecodable(anchor, &format!("the record at {address}")))
@@ -82,26 +85,32 @@ fn undecodable(anchor: &Anchor, what: &str) -> Error {
 }
 
 /// A valid proof is easily taken for a proof of payment.
-pub(crate) fn warn_unless_executed(claim: &Value) {
+pub(crate) fn warn_unless_executed(claim: &Value) -> Result<()> {
     match (claim[OUTCOME].as_str(), claim[EXECUTED].as_bool()) {
         (Some(NO_EXECUTION), _) => {
-            eprintln!(
-                "warning: this proves no payment: the transfer id was only approved, offered or cancelled"
+            warn(
+                NoDoubt::Certain,
+                "this proves no payment: the transfer id was only approved, offered or cancelled",
             );
         }
-        (Some("offered"), _) => eprintln!(
-            "warning: this proves only that an offer was opened, which moves nothing. `dgt dec transfer --proof` proves \
-             that it was accepted"
+        (Some("offered"), _) => warn(
+            NoDoubt::Certain,
+            "this proves only that an offer was opened, which moves nothing. `dgt dec transfer --proof` proves \
+             that it was accepted",
         ),
-        (Some(outcome), Some(false)) => eprintln!(
-            "warning: this proves only {outcome}. The last approval executes the command: prove that transaction"
+        (Some(outcome), Some(false)) => warn(
+            NoDoubt::Certain,
+            format_args!(
+                "this proves only {outcome}. The last approval executes the command: prove that transaction"
+            ),
         ),
-        (Some(_), None) => eprintln!(
-            "warning: this may be only an approval that executed nothing. `dgt transaction proof` also proves the \
-             receipt, which tells"
-        ),
+        (Some(_), None) => doubt(
+            "this may be only an approval that executed nothing. `dgt transaction proof` also proves the \
+             receipt, which tells",
+        )?,
         _ => {}
     }
+    Ok(())
 }
 
 /// Verifies a node's response and returns the statement that it proves.

@@ -10,6 +10,7 @@ use ledger_types::NetworkId;
 use serde_json::Value;
 
 use crate::connection::client::typed;
+use crate::output::printable;
 use dgt::home::Home;
 use dgt::home::network_file::read_network_text;
 use dgt::text_file::{read_text, read_text_file};
@@ -107,5 +108,12 @@ fn read_json(path: &Path) -> Result<Value> {
         true => read_text(std::io::stdin(), ANSWER_BYTES).context("reading standard input")?,
         false => read_text_file(path)?,
     };
-    serde_json::from_str(&text).with_context(|| format!("{} is not JSON", path.display()))
+    let document: Value =
+        serde_json::from_str(&text).with_context(|| format!("{} is not JSON", path.display()))?;
+    let error = &document["error"];
+    if let Some(message) = error["message"].as_str().filter(|_| document["data"].is_null()) {
+        let code = error["code"].as_u64().map(|code| format!(" {code}")).unwrap_or_default();
+        bail!("{} contains the node's error{code}: {}", path.display(), printable(message));
+    }
+    Ok(document)
 }

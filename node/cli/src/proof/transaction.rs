@@ -49,7 +49,7 @@ fn completed(node: &Connection, mut proof: Value, network: Option<&Path>) -> Res
         let advice = network.map_or("", |_| " (omit --network to use the node's current file)");
         format!("an auditor would refuse this proof with {source}{advice}")
     })?;
-    warn_unless_executed(&claim);
+    warn_unless_executed(&claim)?;
     Ok(proof)
 }
 

@@ -11,7 +11,7 @@ use super::open::{self, OpenProposal};
 use super::topology::{self, change_in};
 use super::voter::Voters;
 use super::{admin_keys, replacement, versions};
-use crate::ask::{confirm, tell};
+use crate::ask::{NoDoubt, confirm, doubt, warn};
 use crate::connection::client::Connection;
 use crate::connection::decodable::is_decodable_definition;
 use crate::families::Review;
@@ -44,7 +44,7 @@ impl VoteChecks {
             // Scripts for the released version can still vote on the settings that it knew.
             let is_code = contract::name_in(proposal.key()).is_some();
             ensure!(!is_code, "nothing was sent: {doubt}. If that shows the same, vote with --force");
-            eprintln!("warning: {doubt}");
+            warn(NoDoubt::Asked, doubt);
             confirm("Vote for it anyway?")?;
         }
         self.check(out, connection, proposal.key(), proposal.value())
@@ -66,7 +66,7 @@ impl VoteChecks {
                 None => settings[..index].contains(setting).then(|| "is given more than once".to_owned()),
             };
             if let Some(twin) = twin {
-                eprintln!("warning: {} = {} {twin}", printable(key), printable(value));
+                warn(NoDoubt::Asked, format_args!("{} = {} {twin}", printable(key), printable(value)));
                 self.ask("Propose it again?")?;
             }
             self.check(out, connection, key, value)?;
@@ -98,11 +98,17 @@ impl VoteChecks {
             Ok(number) if key == setting::PROTOCOL && !self.force => number,
             _ => return Ok(()),
         };
-        let newest = Protocol::NEWEST;
+        let (newest, next) = (Protocol::NEWEST, next_protocol(connection)?);
+        // The ledger rejects any other number, so --force would not help.
+        let otherwise = if number == next {
+            ", or use --force".to_owned()
+        } else {
+            format!(". The network can only be raised to {key}={next}")
+        };
         ensure!(
             number <= newest.number(),
             "this version of dgt supports {key} up to {newest}, so nodes running it would stop at the next \
-             block. Upgrade all nodes to a version that supports {number}, or use --force"
+             block. Upgrade all nodes to a version that supports {number}{otherwise}"
         );
         if number <= Protocol::V2.number() {
             return Ok(());
@@ -111,7 +117,7 @@ impl VoteChecks {
         ensure!(
             versions::supports(&version, number) != Some(false),
             "the node has version {version}, which does not support {key}={number}, so it would stop at the next \
-             block. Upgrade all nodes first, or use --force"
+             block. Upgrade all nodes first{otherwise}"
         );
         ensure!(
             connection.protocol()? >= Protocol::V2,
@@ -132,10 +138,20 @@ pub(crate) fn print_notes(
 ) -> Result<()> {
     out.flush()?;
     let Some(change) = change_in(key, value) else { return describe(out, connection, key, value).map(drop) };
-    if let Err(error) = topology::describe(out, connection, &change, true) {
-        eprintln!("warning: {error:#}");
+    match topology::describe(out, connection, &change, true) {
+        Ok(_) => {}
+        Err(error) if error.is::<dgt_client::Error>() => {
+            doubt(format_args!("the change was not fully checked: {error:#}"))?;
+        }
+        Err(error) => warn(NoDoubt::Certain, format_args!("{error:#}")),
     }
     Ok(())
+}
+
+/// The only number to which the network's protocol can be raised.
+fn next_protocol(connection: &Connection) -> Result<u64> {
+    let present = connection.exact_protocol()?.map_or_else(|unknown| unknown.needed, Protocol::number);
+    Ok(present.saturating_add(1))
 }
 
 /// What a voter should know about a proposed value.
@@ -159,19 +175,20 @@ fn describe(out: &mut dyn Write, connection: &Connection, key: &str, value: &str
             .require_known_protocol(format_args!("cannot decode the proposed value of {}", printable(key)))?;
     }
     let voids = key == setting::AUTHORIZED_KEYS && admin_keys::describe(connection, value)?;
-    let voids = voids || replacement::describe(connection, key, value);
-    let exact = connection.exact_protocol()?;
-    let protocol = exact.unwrap_or(Protocol::NEWEST);
+    let voids = voids || replacement::describe(connection, key, value)?;
+    let protocol = connection.protocol()?;
     let mut review = review_of(connection, key, value)?;
     // Any other value is rejected, or has no effect.
-    let next = exact.map_or_else(|unknown| unknown.needed, Protocol::number).saturating_add(1);
-    if key == setting::PROTOCOL && value == next.to_string() {
+    if key == setting::PROTOCOL
+        && let next = next_protocol(connection)?
+        && value == next.to_string()
+    {
         // Unlike the review's warnings, this one applies to every such vote, so it must not make `--strict` refuse.
-        tell(format_args!("warning: {}", versions::stopping_programs(next)));
+        warn(NoDoubt::Certain, versions::stopping_programs(next));
         review.warnings.extend(versions::warnings(connection, next)?);
     }
     review.print(out)?;
-    let slip = slip(key, value, protocol).inspect(|slip| eprintln!("warning: {slip}"));
+    let slip = slip(key, value, protocol).inspect(|slip| warn(NoDoubt::Asked, slip));
     Ok(voids || slip.is_some() || !review.warnings.is_empty())
 }
 
@@ -182,9 +199,12 @@ pub(super) fn check_room(connection: &Connection, voters: &Voters, new: usize) -
     }
     let open = open::read(connection)?.len() + new;
     if open >= CROWDED {
-        eprintln!(
-            "warning: {open} of at most {OPEN_PROPOSALS} proposals would be open, and none can be withdrawn before \
+        warn(
+            NoDoubt::Certain,
+            format_args!(
+                "{open} of at most {OPEN_PROPOSALS} proposals would be open, and none can be withdrawn before \
              dgt.protocol 3. Keep room for the proposal that raises it"
+            ),
         );
     }
     Ok(())

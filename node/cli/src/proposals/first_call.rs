@@ -2,6 +2,7 @@
 
 use std::io::Write;
 
+use crate::ask::{NoDoubt, warn};
 use anyhow::{Result, bail, ensure};
 use dgt::home::signing_key::SigningKey;
 use dgt::reason::reason;
@@ -31,9 +32,12 @@ pub(crate) fn set_up_tables(
     match call(connection, signer, name, &contract) {
         Ok(true) => writeln!(out, "set up the tables of {name}")?,
         Ok(false) => {}
-        Err(error) => eprintln!(
-            "warning: the tables of {name} were not set up: {}. The first call that uses one tries again",
-            printable(reason(&error).trim_end_matches('.'))
+        Err(error) => warn(
+            NoDoubt::TooLate,
+            format_args!(
+                "the tables of {name} were not set up: {}. The first call that uses one tries again",
+                printable(reason(&error).trim_end_matches('.'))
+            ),
         ),
     }
     Ok(())

@@ -7,7 +7,7 @@ use anyhow::{Result, anyhow, bail};
 use ledger_types::setting;
 use txfamilies::topology::{ChangeStep, TopologyChange};
 
-use crate::ask::confirm;
+use crate::ask::{NoDoubt, confirm, warn};
 use crate::connection::client::Connection;
 use crate::membership::{cautions, check_addresses, evidence, read_changeable, read_membership, words};
 use crate::output::printable;
@@ -50,7 +50,7 @@ pub(super) fn describe(
     for verdict in evidence::verify_all(connection, &membership.committee, change) {
         match verdict {
             Ok(proven) => writeln!(out, "evidence  verified: {proven}")?,
-            Err(error) if allow_false_evidence => eprintln!("warning: {error:#}"),
+            Err(error) if allow_false_evidence => warn(NoDoubt::Certain, format_args!("{error:#}")),
             Err(error) => bail!("{error:#}. Nothing was sent"),
         }
     }
@@ -60,7 +60,7 @@ pub(super) fn describe(
     }
     let mut warnings = cautions::confusable(change, &membership.committee, &next);
     warnings.extend(cautions::retired_keys_at(connection, change));
-    warnings.iter().for_each(|warning| eprintln!("warning: {warning}"));
+    warnings.iter().for_each(|warning| warn(NoDoubt::Asked, warning));
     Ok(!warnings.is_empty())
 }
 

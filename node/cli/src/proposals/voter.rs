@@ -20,7 +20,7 @@ impl Voters {
     pub(crate) fn read(connection: &Connection) -> Result<Self> {
         let keys = read_setting(connection, setting::AUTHORIZED_KEYS)?.unwrap_or_default();
         let threshold = read_setting(connection, setting::APPROVAL_THRESHOLD)?;
-        let has_steps = connection.protocol().is_ok_and(|protocol| protocol >= Protocol::V5);
+        let has_steps = connection.protocol()? >= Protocol::V5;
         Ok(Self {
             keys: split(&keys),
             has_steps,

@@ -11,6 +11,7 @@ use genesis::{Founder, NetworkFile, NetworkSettings};
 use ledger_types::PublicKey;
 use ledger_types::topology::{Cluster, Validator};
 
+use crate::ask::{NoDoubt, warn};
 use crate::membership::quorum::{QuorumChoice, print_quorum};
 use crate::output::printable;
 use dgt::clock;
@@ -166,13 +167,19 @@ fn print_companies(out: &mut dyn Write, companies: &[Company]) -> Result<()> {
         let (name, names) = (printable(name), Vec::from_iter(nodes.iter().map(|node| printable(&node.name))));
         writeln!(out, "member      {name}: {}", names.join(" "))?;
         if nodes.len() > fewest {
-            eprintln!(
-                "warning: {name} has {} nodes, and so more votes than a member with {fewest}",
-                nodes.len()
+            warn(
+                NoDoubt::Certain,
+                format_args!(
+                    "{name} has {} nodes, and so more votes than a member with {fewest}",
+                    nodes.len()
+                ),
             );
         }
         if let Some(other) = companies[..index].iter().find(|other| other.admin_key == *admin_key) {
-            eprintln!("warning: {} and {name} have the same admin key", printable(&other.name));
+            warn(
+                NoDoubt::Certain,
+                format_args!("{} and {name} have the same admin key", printable(&other.name)),
+            );
         }
     }
     Ok(())

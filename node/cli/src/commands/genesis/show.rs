@@ -6,6 +6,7 @@ use anyhow::Result;
 use genesis::NetworkFile;
 use ledger_types::{Protocol, contract};
 
+use crate::ask::{NoDoubt, warn};
 use crate::local::block_0::execute_block_0;
 use crate::membership::quorum::print_quorum;
 use crate::output::printable;
@@ -73,12 +74,12 @@ fn print_control(out: &mut dyn Write, network: &NetworkFile) -> Result<()> {
     }
     out.flush()?;
     if threshold == 1 && topology.validators().count() > 1 {
-        eprintln!("warning: one admin key alone can change every setting and replace every validator");
+        warn(NoDoubt::Certain, "one admin key alone can change every setting and replace every validator");
     } else if threshold == keys && keys > 1 {
-        eprintln!("warning: if one admin key is lost, no setting and no validator can ever be changed");
+        warn(NoDoubt::Certain, "if one admin key is lost, no setting and no validator can ever be changed");
     }
     for slip in settings.other.iter().filter_map(|(key, value)| slip(key, value, judging(settings, key))) {
-        eprintln!("warning: {slip}");
+        warn(NoDoubt::Certain, slip);
     }
     let defined = settings
         .other

@@ -11,7 +11,7 @@ use ledger_types::{Protocol, PublicKey};
 use txfamilies::container::timestamp;
 use txfamilies::user::{self, Payload, Terms, Verb};
 
-use crate::ask::{confirm, tell};
+use crate::ask::{NoDoubt, confirm, tell, warn};
 use crate::connection::client::{Connection, UrlFlag};
 use crate::families::{require_protocol, unpermitted};
 use crate::local::local_node::HomeFlag;
@@ -77,7 +77,7 @@ fn expiry(text: &str) -> Result<Expiry, &'static str> {
     let span = humantime::parse_duration(months.as_deref().unwrap_or(text)).ok();
     let after = || span?.as_millis().try_into().ok().map(Expiry::After);
     if let Some(count) = text.strip_suffix('m').filter(|count| count.parse::<u64>().is_ok()) {
-        tell(format_args!("warning: {text} is {count} minutes; for months, write {count}mo"));
+        warn(NoDoubt::Certain, format_args!("{text} is {count} minutes; for months, write {count}mo"));
     }
     if at().is_some() && !text.contains(':') {
         tell(format_args!(

@@ -13,7 +13,7 @@ use ledger_types::{NetworkId, PublicKey};
 use txfamilies::user::Terms;
 
 use super::admin::{Admin, AdminFlags, TermFlags, label};
-use crate::ask::{confirm, tell};
+use crate::ask::{NoDoubt, confirm, tell, warn};
 use crate::parties::holders::member_key;
 use crate::parties::users;
 use dgt::home::keys::read_private;
@@ -80,9 +80,12 @@ impl EnrolUsers {
                     applicants.insert(key, (file.as_path(), applicant)).filter(|(_, it)| it.label() != label)
                 {
                     let earlier = earlier.label();
-                    tell(format_args!(
-                        "warning: {earlier} and {label} have the same key, so only {label} is enrolled. Each user needs a key of its own"
-                    ));
+                    warn(
+                        NoDoubt::Asked,
+                        format_args!(
+                            "{earlier} and {label} have the same key, so only {label} is enrolled. Each user needs a key of its own"
+                        ),
+                    );
                     confirm("Go on?")?;
                 }
             }

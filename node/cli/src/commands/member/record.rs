@@ -13,7 +13,7 @@ use ledger_types::{Protocol, nonce};
 use txfamilies::BatchSigner as _;
 use txfamilies::member::{self, MemberRecord};
 
-use crate::ask::{confirm, tell};
+use crate::ask::{NoDoubt, confirm, tell, warn};
 use crate::connection::client::Connection;
 use crate::connection::pages::{Window, read_values};
 use crate::output::{Cell, Column, List, ListStyle, printable};
@@ -74,14 +74,14 @@ impl SetMember {
             check_not_taken(node, old.as_ref(), &record)?;
         }
         for unknown in record.nodes.iter().filter(|key| !validators.contains_key(key)) {
-            tell(format_args!("warning: no validator has the net key {unknown}"));
+            warn(NoDoubt::Certain, format_args!("no validator has the net key {unknown}"));
         }
         let dropped = names(old.iter().flat_map(|old| old.nodes.difference(&record.nodes)), &validators);
         if !dropped.is_empty() {
-            tell(format_args!(
-                "warning: these nodes will get no more of the member's values: {}",
-                printable(&dropped)
-            ));
+            warn(
+                NoDoubt::Asked,
+                format_args!("these nodes will get no more of the member's values: {}", printable(&dropped)),
+            );
             confirm("Go on?")?;
         }
         let nonce = nonce::naming(node.network_id()?, dgt_client::new_nonce()?);
@@ -115,10 +115,13 @@ impl ListMembers {
         let mut records = records(&self.connection)?;
         records.sort_by(|one, other| one.name.cmp(&other.name));
         if let Some([twin, _]) = records.array_windows().find(|[one, other]| one.name == other.name) {
-            tell(format_args!(
-                "warning: several keys call themselves {}; get the right one from that member",
-                twin.name
-            ));
+            warn(
+                NoDoubt::Certain,
+                format_args!(
+                    "several keys call themselves {}; get the right one from that member",
+                    twin.name
+                ),
+            );
         }
         let (voters, admin_keys) = (users::members(&self.connection)?.0, admin_keys(&self.connection)?);
         for it in records.iter().filter(|it| admin_keys.is_retired(&it.key)) {
@@ -143,7 +146,8 @@ fn records(node: &Connection) -> Result<Vec<MemberRecord>> {
         let decoded = values.iter().map(|value| MemberRecord::decode(&value.data.0));
         records.extend(decoded.collect::<Result<Vec<_>, _>>().map_err(Error::msg)?);
         Ok(())
-    })?;
+    })?
+    .whole("members")?;
     Ok(records)
 }
 

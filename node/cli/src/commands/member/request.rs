@@ -9,7 +9,7 @@ use dgt_client::{Client, EnrolmentRequest};
 use ledger_types::Protocol;
 
 use super::admin::label;
-use crate::ask::tell;
+use crate::ask::{NoDoubt, tell, warn};
 use crate::connection::client::Connection;
 use crate::families::require_protocol;
 use crate::parties::member_ids::admin_keys;
@@ -54,7 +54,9 @@ impl RequestEnrolment {
             {
                 bail!("{own} belongs to another member for good; make a new key with `dgt keygen`")
             }
-            _ if !is_voting => tell("warning: that member can enrol you only once its key votes on settings"),
+            _ if !is_voting => {
+                warn(NoDoubt::Certain, "that member can enrol you only once its key votes on settings");
+            }
             _ => {}
         }
         let request =

@@ -8,6 +8,7 @@ use dgt_client::api::{NodeState, RegisteredVersion};
 use ledger_types::external::{self, ExternalFamily};
 use serde_json::json;
 
+use crate::ask::{NoDoubt, warn};
 use crate::families::{Families, suggestion};
 
 #[derive(Debug, Args)]
@@ -49,8 +50,11 @@ impl Addition {
         let is_new = |version: &str| old.is_none_or(|old| !old.has_version(version));
         for version in versions.iter().filter(|it| !offered.is_empty() && !offered.contains(it) && is_new(it))
         {
-            eprintln!(
-                "warning: this node has no processor for version {version:?} of {name}, only for {offered:?}"
+            warn(
+                NoDoubt::Certain,
+                format_args!(
+                    "this node has no processor for version {version:?} of {name}, only for {offered:?}"
+                ),
             );
         }
         ensure!(

@@ -5,6 +5,7 @@ use std::io::Write;
 use anyhow::Result;
 use ledger_types::proto::families::setting_vote::Vote;
 
+use crate::ask::doubt;
 use crate::connection::client::Connection;
 use crate::families::print_facts;
 use crate::membership::words;
@@ -36,7 +37,7 @@ pub(super) fn run(
     let voters = Voters::read(connection)?;
     let mut open = open::read(connection)?;
     open.retain(|proposal| proposal.key().starts_with(filter));
-    open.iter().for_each(warn_of_doubt);
+    open.iter().try_for_each(check_id)?;
     let is_narrow = style.format == Format::Default && terminal_width().is_some();
     let width = if is_narrow { NARROW } else { COLUMNS.len() };
     let mut rows: Vec<Row> =
@@ -60,7 +61,7 @@ pub(super) fn run(
 
 pub(super) fn show(out: &mut dyn Write, connection: &Connection, id: &str) -> Result<()> {
     let proposal = open::find(connection, id)?;
-    warn_of_doubt(&proposal);
+    check_id(&proposal)?;
     let (key, value) = (proposal.key(), proposal.value());
     let mut facts = vec![
         ("proposal", proposal.id().to_owned()),
@@ -76,10 +77,8 @@ pub(super) fn show(out: &mut dyn Write, connection: &Connection, id: &str) -> Re
     print_notes(out, connection, key, value)
 }
 
-fn warn_of_doubt(proposal: &OpenProposal) {
-    if let Some(doubt) = proposal.doubt() {
-        eprintln!("warning: {doubt}");
-    }
+fn check_id(proposal: &OpenProposal) -> Result<()> {
+    proposal.doubt().map_or(Ok(()), doubt)
 }
 
 fn row(proposal: &OpenProposal, needed: u64, format: Format) -> Row {
