@@ -33,3 +33,14 @@ test('CSV quotes its cells and disarms formulas', () => {
   assert.equal(toCsv([{ a: -1e-7 }]), '"a"\r\n"-1e-7"\r\n');
   assert.equal(toCsv([{ a: '=1+"2"', b: '-1.5' }]), `"a","b"\r\n"'=1+""2""","-1.5"\r\n`);
 });
+
+test('no text starts a formula in CSV that is split at semicolons or tabs', () => {
+  for (const separator of [';', '\t', '\n', '\r\n']) {
+    for (const formula of ['=2+3', '+A1', '-A1', '@SUM(A1)', ' =2', '"=2', '\u00a0=2']) {
+      const csv = toCsv([{ a: `x${separator}${formula};y`, b: [`${separator}${formula}`], c: separator + formula }]);
+      const cells = csv.split(/[;\t\r\n]/);
+      assert.deepEqual(cells.filter(cell => /^[\s"]*[=+@-]/.test(cell)), [], csv);
+    }
+  }
+  assert.equal(toCsv([{ a: 'a;b-c' }]), '"a"\r\n"a;b-c"\r\n');
+});

@@ -29,18 +29,18 @@ export async function findBlock(visit, wanted = '') {
   const head = await blockAt(visit);
   const [newest, height, time] = [BigInt(head.block_num), parseHeight(wanted), parseTime(wanted)];
   if (!wanted) return head;
-  if (height === undefined) return (await blockAsOf(visit, time)) ?? { ...head, isOpen: true };
+  if (height === undefined) return (await blockAsOf(visit, time, head)) ?? { ...head, isOpen: true };
   if (height > newest) throw notFound(fill(words.aboveHead, newest));
   return blockAt(visit, height);
 }
 
 /**
  * Nothing if the chain may still get blocks up to that time.
- * @type {Loader<[number], Rest.Vertex | undefined>}
+ * @type {Loader<[number, Rest.Vertex], Rest.Vertex | undefined>}
  */
-async function blockAsOf(visit, time) {
+async function blockAsOf(visit, time, head) {
   if (Number.isNaN(time)) throw notFound(words.badMoment);
-  if (time > Date.now() + DAY_MS) return undefined;
+  if (time > Math.max(Date.now(), Number(head.time_ms)) + DAY_MS) return undefined;
   try {
     return (await visit.get('dag', { limit: 1, head: new Date(time).toISOString() })).data[0];
   } catch (error) {

@@ -16,6 +16,7 @@ import { actingAs, signerLink, textWithNames } from '../parts/names.js';
 import { bytesView, payloadView } from '../parts/payload.js';
 import { ROWS, list } from '../parts/table.js';
 import { checks, labels, ledger as words, money } from '../words/en.js';
+import { fill } from '../words/format.js';
 import { checkBar } from './check-bar.js';
 
 export const transaction = page(labels.transaction, async visit => {
@@ -69,6 +70,7 @@ export const transaction = page(labels.transaction, async visit => {
       ),
     ),
     payments.length > 1 && card(money.payments, await deedList(visit, payments.slice(0, ROWS))),
+    payments.length > ROWS && note(fill(money.somePayments, ROWS, payments.length)),
     card(words.changes, changes.length ? changeList(visit, changes, block, describe) : note(words.noChanges)),
     card(labels.payload, payloadView(family, payload)),
     related(data, receipt),

@@ -29,6 +29,7 @@ export const money = {
   period: 'Between payments',
   seconds: '{0} seconds',
   payments: 'Payments',
+  somePayments: 'Only the first {0} of {1} payments are listed.',
   aliases: 'Aliases',
   alias: 'Alias',
   aliasTitle: 'The alias {0}',
