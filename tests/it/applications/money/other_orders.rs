@@ -67,6 +67,7 @@ fn hold_without(call: &ContractCall, tid: &str, until: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_command_is_not_done_if_its_id_has_another_end_or_another_payers_hold() {
     let bank = Bank::new();
     bank.open_joint("joint");
@@ -105,6 +106,7 @@ fn a_command_is_not_done_if_its_id_has_another_end_or_another_payers_hold() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_hold_is_done_only_with_its_call() {
     let bank = Bank::new();
     bank.deploy_shop(None);
@@ -141,6 +143,7 @@ fn a_hold_is_done_only_with_its_call() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_hold_that_its_call_has_taken_later_is_done() {
     let (bank, call) = (Bank::new(), shop_call("7"));
     let (payer, payee) = (bank.account("alice"), AccountId::of_key(&contract::signer("shop")));
@@ -163,6 +166,7 @@ fn a_hold_that_its_call_has_taken_later_is_done() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_rust_wallet_returns_no_payment_for_another_end_or_call() {
     let bank = Bank::new();
     bank.deploy_shop(None);

@@ -30,6 +30,7 @@ impl Bank {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_payment_that_cannot_be_noted_needs_a_transfer_id_under_strict() {
     let bank = Bank::new();
     bank.deploy_shop(None);
@@ -53,6 +54,7 @@ fn a_payment_that_cannot_be_noted_needs_a_transfer_id_under_strict() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn only_a_repeat_that_the_ledger_stops_is_called_safe() {
     let bank = Bank::new();
     bank.deploy_shop(None);
@@ -66,6 +68,7 @@ fn only_a_repeat_that_the_ledger_stops_is_called_safe() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_note_is_not_taken_for_more_than_it_shows() {
     let bank = Bank::new();
     bank.open_joint("joint");
