@@ -187,6 +187,11 @@ impl Testnet {
         self.seats[index].wrapper = wrapper;
     }
 
+    /// Like [`Self::run_under`], inside the wrapper that the node already has.
+    pub fn also_run_under(&mut self, index: usize, wrapper: Vec<OsString>) {
+        self.seats[index].wrapper.extend(wrapper);
+    }
+
     /// Starts a node and waits until it responds to requests.
     pub fn start_node(&mut self, index: usize) {
         self.start_with(index, &[]);

@@ -6,10 +6,13 @@
 
 mod audit;
 mod bursts;
+mod clerks;
 mod gateway;
 mod payers;
 mod rows;
+mod statements;
 mod surroundings;
+mod unsure;
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
@@ -30,6 +33,7 @@ use self::bursts::Bursts;
 use self::payers::{CERTAIN, Payers};
 use self::rows::{History, over_rest, verdict};
 use self::surroundings::{Entrance, Party, Surroundings};
+use self::unsure::{StrictScripts, set_clock_ahead};
 use super::customer::Customer;
 use super::drivers::{self, CLIENTS, Kind, LIBRARIES, Options};
 
@@ -40,6 +44,13 @@ const LATEST_VOTE: Duration = Duration::from_secs(120);
 const PATIENT_MS: u64 = 6_000;
 /// Shorter than most faults, so that payers leave attempts behind.
 const IMPATIENT_MS: u64 = 1_500;
+
+#[derive(Clone, Copy, PartialEq)]
+enum Clocks {
+    Right,
+    /// The scripts of [`unsure`] then run, too.
+    OneIsAhead,
+}
 
 fn cut_off(namespaces: &Namespaces, nodes: &[usize]) {
     let others = (0..NODES).filter(|it| !nodes.contains(it));
@@ -117,10 +128,17 @@ fn judge_payments(network: &Testnet, payers: &Payers) {
 #[test]
 #[ignore = "needs root, nginx, the libraries' tools and the judge"]
 fn rows_are_linearizable_and_payers_are_told_the_truth() {
+    judge(Clocks::Right);
+}
+
+fn judge(clocks: Clocks) {
     let span = Duration::from_secs(number_from_env("DGT_JUDGE_SECONDS", 20));
     let (mut network, mut random) = (Testnet::create(1, NODES as u16), Random::from_env());
     (0..NODES).for_each(|node| begin_with(&network_file(network.home(node)), 5));
     let namespaces = Namespaces::house(&mut network);
+    if clocks == Clocks::OneIsAhead {
+        set_clock_ahead(&mut network);
+    }
     network.start_all();
     network.wait_linked();
     let user = network.user();
@@ -163,6 +181,7 @@ fn rows_are_linearizable_and_payers_are_told_the_truth() {
     clients.push((Party::Rest, rest, Some(entrance)));
 
     let payers = &Payers::new(&network, &Vec::from_iter(paying.iter().map(|(_, signer, ..)| *signer)));
+    let scripts = (clocks == Clocks::OneIsAhead).then(|| StrictScripts::new(&network, &urls, &mut random));
     let (history, bursts, is_over) = (&History::new(), &Bursts::default(), &AtomicBool::new(false));
     let (faults, written) = std::thread::scope(|scope| {
         let clients = Vec::from_iter(clients.into_iter().map(|(party, driver, entrance)| {
@@ -177,8 +196,15 @@ fn rows_are_linearizable_and_payers_are_told_the_truth() {
             let (user, entrance, random) = (&user, enter(Party::Client(kind)), random.fork());
             scope.spawn(move || bursts.work(kind, user, &entrance, random, is_over));
         }
+        if let Some(scripts) = &scripts {
+            scripts.start(scope, &mut random, is_over);
+        }
         let faults = scope
-            .spawn(|| cause_faults(&mut network, &namespaces, surroundings, payers, &mut random, span))
+            .spawn(|| {
+                let faults = cause_faults(&mut network, &namespaces, surroundings, payers, &mut random, span);
+                scripts.iter().for_each(StrictScripts::await_progress);
+                faults
+            })
             .join();
         is_over.store(true, Ordering::Relaxed);
         (faults.unwrap(), Vec::from_iter(clients.into_iter().map(|it| it.join().unwrap())))
@@ -186,6 +212,7 @@ fn rows_are_linearizable_and_payers_are_told_the_truth() {
     network.wait_linked();
     judge_payments(&network, payers);
     bursts.audit(network.client(0));
+    scripts.iter().for_each(|scripts| scripts.audit(&network));
     let url = |node: usize| [network.client(node).url().to_owned()];
     let (mut last, keys) = (start(Kind::Rust, &url(0)), history.keys());
     (0..keys).for_each(|key| drop(history.read(&mut last, key, true).expect("C4")));
