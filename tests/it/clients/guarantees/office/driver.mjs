@@ -84,12 +84,14 @@ async function read(client, wallet, name, { token, head, owner, of, label }) {
   }
 }
 
-async function give(wallet, name, { id: transferId, call: letter, contract = 'notes', approvals, to, ...fields }) {
-  const call = letter && { family: contract, version: '1.0', payload: Uint8Array.of(letter.charCodeAt(0), ...NOTE) };
+async function give(wallet, name, asked) {
+  const { id: transferId, call: letter, contract = 'notes', version, payload, approvals, to, ...fields } = asked;
+  const note = letter && { family: contract, version: '1.0', payload: Uint8Array.of(letter.charCodeAt(0), ...NOTE) };
+  const call = payload ? { family: contract, version, payload: new TextEncoder().encode(payload) } : note;
   const party = { offer: 'buyer', accept: 'seller', holdFor: 'payee' }[name] ?? 'to';
   const order = { ...fields, transferId, ...(to && { [party]: to }) };
   if (name === 'defineToken') return wallet.defineToken({ ...order, unique: !('decimals' in order) });
-  if (name === 'approveCall') return wallet.approveCall(order, call);
+  if (name === 'hold' || name === 'approveCall') return wallet[name](order, call);
   if (name !== 'approvePending') return wallet[name](order);
   const pending = (await all(wallet.pending())).find(it => it.id === transferId);
   const approvedBy = pending.approvedBy.slice(0, approvals);

@@ -87,6 +87,8 @@ def give(wallet: dgt.Wallet, order: Order) -> dgt.Outcome | dgt.Payment:
     to, token, item = order.get("to"), order.get("token"), order.get("item")
     lasts, named = timedelta(milliseconds=order.get("lasts_ms", 0)), {"transfer_id": order["id"]}
     call = order.get("call") and (order.get("contract", "notes"), "1.0", order["call"].encode() + NOTE)
+    if "payload" in order:
+        call = order["contract"], order["version"], order["payload"].encode()
     match order["do"]:
         case "pay" | "approve" as name:
             return getattr(wallet, name)(to, amount, **named)
@@ -105,8 +107,8 @@ def give(wallet: dgt.Wallet, order: Order) -> dgt.Outcome | dgt.Payment:
             return wallet.hold_for(to, amount, lasts=lasts, arbiter=order.get("arbiter"), **named)
         case "release" | "refund" as name:
             return getattr(wallet, name)(order["payer"], order["name"], **named)
-        case "approve_call":
-            return wallet.approve_call(amount, call, lasts=lasts, **named)
+        case "hold" | "approve_call" as name:
+            return getattr(wallet, name)(amount, call, lasts=lasts, **named)
         case "approve_pending":
             [pending] = (it for it in wallet.pending() if it.id == order["id"])
             pending = replace(pending, approved_by=pending.approved_by[: order.get("approvals")])

@@ -107,6 +107,10 @@ impl Office<'_> {
             }
             "release" => wallet.release(self.get("payer"), self.text("name"), id),
             "refund" => wallet.refund(self.get("payer"), self.text("name"), id),
+            "hold" => {
+                let ContractCall { contract, version, payload } = self.call();
+                wallet.hold(self.get("amount"), id, lasts, (&contract, &version, payload)).map(Approval::Paid)
+            }
             "approve_call" => wallet.approve_call(self.get::<Decimal>("amount"), id, lasts, &self.call()),
             "approve_pending" => {
                 let mut pending =
@@ -123,8 +127,15 @@ impl Office<'_> {
         }
     }
 
-    /// `call` is the letter that the contract `notes` gets.
+    /// `call` is the letter that the contract `notes` gets, unless the order has a `version` and a `payload`.
     fn call(&self) -> ContractCall {
+        if let Some(payload) = self.order["payload"].as_str() {
+            return ContractCall {
+                contract: self.get("contract"),
+                version: self.get("version"),
+                payload: payload.into(),
+            };
+        }
         let payload =
             [self.text("call").as_bytes(), &tests::processors::address("notes", "office").0[..]].concat();
         let contract = self.order["contract"].as_str().unwrap_or("notes").to_owned();
