@@ -103,7 +103,7 @@ fn a_validator_and_a_replica_mark_their_answers_while_they_are_not_ready() {
 }
 
 #[test]
-#[ignore = "timed"]
+#[ignore = "timed; mostly idle"]
 fn a_quiet_stream_begins_at_once_and_has_a_comment_within_ten_seconds() {
     let node = Home::new().start();
     let mut stream = TcpStream::connect(node.client().url().strip_prefix("http://").unwrap()).unwrap();

@@ -1,5 +1,5 @@
-//! Three libraries, one behaviour: each plays the scenarios of `suite.json` and `surroundings.json` against scripted
-//! nodes. `DGT_SCENARIO=TEXT` selects those whose names contain the text, also among the payments.
+//! Three libraries, one behaviour: each plays the scenarios of `suite.json`, `surroundings.json` and `bursts.json` against
+//! scripted nodes. `DGT_SCENARIO=TEXT` selects those whose names contain the text, also among the payments.
 //!
 //! A scenario has its `nodes`, each in a [role](play), and `steps`. A step first changes the roles to `then`, and gives
 //! an `order`. The answer must have the fields in `answer`, and come within `most_ms` but not before `least_ms`. At the
@@ -201,27 +201,35 @@ fn the_javascript_library_plays_all_scenarios() {
 }
 
 #[test]
-#[ignore = "timed"]
+#[ignore = "timed; mostly idle"]
 fn the_rust_library_copes_with_its_surroundings() {
     plays_all_scenarios(Kind::Rust, "surroundings.json");
 }
 
 #[test]
-#[ignore = "needs the Python client's dependencies; timed"]
+#[ignore = "needs the Python client's dependencies; timed; mostly idle"]
 fn the_python_library_copes_with_its_surroundings() {
     plays_all_scenarios(Kind::Python, "surroundings.json");
 }
 
 #[test]
-#[ignore = "needs Node.js; timed"]
+#[ignore = "needs Node.js; timed; mostly idle"]
 fn the_javascript_library_copes_with_its_surroundings() {
     plays_all_scenarios(Kind::JavaScript, "surroundings.json");
+}
+
+#[test]
+#[ignore = "needs the libraries' tools; timed"]
+fn all_libraries_cope_with_bursts_of_calls() {
+    for kind in drivers::LIBRARIES {
+        plays_all_scenarios(kind, "bursts.json");
+    }
 }
 
 mod long {
     use super::{Kind, plays_all_scenarios};
 
-    /// Each of these runs alone, and varies a scenario of `surroundings.json`.
+    /// Each of these runs alone, and varies a scenario of `surroundings.json` or `bursts.json`.
     #[test]
     #[ignore = "needs the libraries' tools; timed"]
     fn all_libraries_cope_with_variations_of_their_surroundings() {

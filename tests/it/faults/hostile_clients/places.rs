@@ -79,7 +79,7 @@ fn await_figures(site: &Administered, expected: [f64; 3]) {
 }
 
 #[test]
-#[ignore = "timed"]
+#[ignore = "timed; mostly idle"]
 fn idle_connections_give_way_one_by_one_and_those_at_work_stay() {
     let (site, address) = node_with(5);
     let mut subscriber = open(address, &get("/live"));
@@ -107,7 +107,7 @@ fn idle_connections_give_way_one_by_one_and_those_at_work_stay() {
 }
 
 #[test]
-#[ignore = "timed"]
+#[ignore = "timed; mostly idle"]
 fn a_flood_evicts_nobody_who_has_had_no_time_to_speak() {
     let (_site, address) = node_with(4);
     let mut distant = open(address, b"");
@@ -141,7 +141,7 @@ fn clients_that_never_pause_take_turns_and_lose_no_request() {
 }
 
 #[test]
-#[ignore = "timed"]
+#[ignore = "timed; mostly idle"]
 fn the_oldest_long_poll_is_answered_early_if_all_places_wait() {
     let (site, address) = node_with(3);
     let mut waits = tests::load::set("a", 1);
@@ -221,13 +221,13 @@ fn check_component_port(places: usize, clients: usize) {
 }
 
 #[test]
-#[ignore = "timed"]
+#[ignore = "timed; mostly idle"]
 fn an_idle_client_of_a_full_component_port_gives_way_but_no_subscriber_or_processor() {
     check_component_port(4, 2);
 }
 
 #[test]
-#[ignore = "timed"]
+#[ignore = "timed; mostly idle"]
 fn an_idle_client_of_the_component_port_gives_way_to_one_from_its_own_address() {
     check_component_port(8, 5);
 }

@@ -204,7 +204,7 @@ fn a_silent_processor_is_absent_until_it_answers_and_its_late_answer_is_discarde
 }
 
 #[test]
-#[ignore = "timed"]
+#[ignore = "timed; mostly idle"]
 fn the_end_of_the_callers_time_does_not_make_a_processor_absent() {
     let port = Port::open(&[]);
     let mut peer = processor(&port);
