@@ -61,8 +61,9 @@ def settle(seller: Bank, buyer: Bank) -> None:
     ids = (f"{BOND}/sale-{number}" for number in count(1))
     sale = next(it for it in ids if seller.maker.transfer(it).status != "expired")
 
-    # A repeat says how the order stands, and gives no second one.
-    seller.maker.offer(buyer.account, BOND, SOLD, price=PRICE, lasts=OFFER_LASTS, transfer_id=sale)
+    # A repeat says how the order stands, and gives no second one. If other terms are pending, the checker refuses them.
+    with suppress(dgt.StillPending):
+        seller.maker.offer(buyer.account, BOND, SOLD, price=PRICE, lasts=OFFER_LASTS, transfer_id=sale)
     seller.check(sale, "offer", buyer.account)
     buyer.maker.accept(seller.account, sale, BOND, SOLD, price=PRICE, transfer_id=sale)
     buyer.check(sale, "accept", seller.account, offer=sale)
