@@ -37,7 +37,15 @@ fn the_unit_tests_pass() {
     let user = tests::node::Home::new().user().with("PACKAGE", workspace::root().join("api/javascript"));
     let version = user.ok(r#"node -p 'require(`${process.env.PACKAGE}/package.json`).version'"#);
     assert_eq!(version.trim(), env!("CARGO_PKG_VERSION"));
-    user.ok(r#"node --test "$PACKAGE"/test/*.test.js >&2"#);
+    user.ok(r#"cd "$PACKAGE/test" && node --test $(ls *.test.js | grep -vx patience.test.js) >&2"#);
+}
+
+#[test]
+#[ignore = "needs Node.js; timed; mostly idle"]
+fn the_unit_tests_of_timeouts_pass() {
+    tools::require("node");
+    let user = tests::node::Home::new().user().with("PACKAGE", workspace::root().join("api/javascript"));
+    user.ok(r#"node --test "$PACKAGE/test/patience.test.js" >&2"#);
 }
 
 #[test]
