@@ -28,6 +28,7 @@ use crate::text_file::{read_text_file, write_whole};
 const ETC: &str = "etc";
 const CREDENTIALS: &str = "keys/credentials";
 const NETWORK: &str = "etc/network.toml";
+const SETTINGS: &str = "etc/dgt.toml";
 const LAST_SETTINGS: &str = "etc/last-settings.toml";
 /// The limit for all files together.
 pub const MAX_BYTES: u64 = 16 << 20;
@@ -194,6 +195,18 @@ impl Configuration {
     /// The settings with which the node had last started. `None` if a version up to 0.5.0 ran it.
     pub fn last_settings(&self) -> Result<Option<LastSettings>, DamagedRecord> {
         self.files.get(Path::new(LAST_SETTINGS)).map(|file| LastSettings::parse(&file.content)).transpose()
+    }
+
+    /// Whether the node had a login. Versions up to 0.5.0 kept no record, so then only the settings file tells.
+    pub fn shows_login(&self) -> bool {
+        if self.files.contains_key(Path::new(LAST_SETTINGS)) {
+            return self.record_of_login().is_some();
+        }
+        let in_settings = || {
+            let text = str::from_utf8(&self.files.get(Path::new(SETTINGS))?.content).ok()?;
+            toml::from_str::<toml::Table>(text).ok()?.get("api")?.get("login")?.as_bool()
+        };
+        in_settings() == Some(true)
     }
 
     /// The record of the last settings, unless it shows that the node had no login.

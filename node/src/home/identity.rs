@@ -19,6 +19,7 @@ use crate::home::node_keys::{NewNode, ed25519, net_secret, read_needed};
 use crate::home::peers::{check_first_committee, may_have_later_committee, with_file_addresses};
 use crate::home::refusal::{Refusal, Subject};
 use crate::home::signing_key::SigningKey;
+use crate::home::unfinished_restore::UnfinishedRestore;
 use crate::home::unused::{self, Stored};
 use crate::reason::reason;
 
@@ -110,6 +111,11 @@ impl Identity {
             .then(|| Seat::read(home, settings, &told.genesis, operator))
             .transpose()?;
         let Told { file, genesis, is_new, is_ledger_stale } = told;
+        let is_alone = genesis.topology.validators().count() == 1
+            && seat.as_ref().is_some_and(|seat| seat.own.is_some());
+        if is_alone && operator != Operator::Restored {
+            check_chain_is_new(home)?;
+        }
         if is_new {
             home.check_settling()?;
         }
@@ -184,7 +190,7 @@ impl Identity {
         }
     }
 
-    /// Writes the keys and the network file that the folder lacks.
+    /// Writes the keys and the network file that the folder lacks, and removes the mark of a failed restore.
     ///
     /// # Errors
     /// Fails if a write fails, or if one of the missing key files has been created since the folder was read.
@@ -192,6 +198,7 @@ impl Identity {
         if let Some(keys) = &self.new_node {
             keys.write(home)?;
         }
+        UnfinishedRestore::remove(home)?;
         let Some(file) = &self.new_file else { return Ok(()) };
         // Discard the stale ledger before replacing the network file, so that rerunning the command after a crash
         // finishes the job.
@@ -200,6 +207,20 @@ impl Identity {
         }
         write_whole(&home.network_file(), &file.to_toml())
     }
+}
+
+/// A network's only validator has nobody to fetch blocks from, so without its backup it would begin the chain again.
+fn check_chain_is_new(home: &Home) -> Result<(), Refusal> {
+    if UnfinishedRestore::read(home) < Some(UnfinishedRestore::Set) || unused::has_ledger(&home.data()) {
+        return Ok(());
+    }
+    let what = "the restore of a backup did not finish, and this node would begin its network's chain again";
+    let fix = format!(
+        "run `dgt backup restore` until it succeeds, or `dgt join` if the network has other validators by now. Only \
+         to begin again with an empty ledger, remove {}",
+        UnfinishedRestore::file(home).display()
+    );
+    Err(Refusal::new(Subject::Folder, what, fix))
 }
 
 /// Chooses between the network file in the node's folder and the `given` one. Returns `None` if neither exists.

@@ -18,6 +18,7 @@ use ledger::durable::unless_missing;
 use crate::config::{KEYS, Settings};
 use crate::home::Home;
 use crate::home::refusal::{Refusal, Subject};
+use crate::home::unfinished_restore::UnfinishedRestore;
 use crate::reason::reason;
 use crate::text_file::{read_text_file, write_whole};
 
@@ -93,6 +94,11 @@ impl LastSettings {
     pub fn check_login(home: &Home, settings: &Settings) -> Result<(), Refusal> {
         if settings.login || settings.is_login_given {
             return Ok(());
+        }
+        if UnfinishedRestore::read(home) == Some(UnfinishedRestore::SetWithLogin) {
+            let what = "the restore of a backup did not finish, and the backup's node has had a login";
+            let fix = format!("run `dgt backup restore` until it succeeds, or {SET_LOGIN}");
+            return Err(Refusal::new(Subject::Folder, what, fix));
         }
         let what = match Self::read(home) {
             Ok(Some(last)) if last.had_login() => {

@@ -17,6 +17,7 @@ pub mod peers;
 pub mod ports_file;
 pub mod refusal;
 pub mod signing_key;
+pub mod unfinished_restore;
 pub mod unused;
 pub mod volume;
 pub mod vote_keys;

@@ -11,17 +11,20 @@ use consensus::Quorum;
 use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
 use signal_hook::iterator::Signals;
 
-use crate::ask::{NoDoubt, confirm, warn};
+use crate::ask::{NoDoubt, confirm, doubt, warn};
 use crate::connection::url_flag::url_flag;
 use crate::local::local_node::reached;
-use crate::local::node_flags::NodeFlags;
+use crate::local::node_flags::{NodeFlags, environment};
 use crate::local::process::{has_proc, own_program};
 use crate::output::log;
 use crate::output::shell_word;
+use dgt::config::unknown_variables;
 use dgt::home::Home;
+use dgt::home::declared_start::DeclaredStart;
 use dgt::home::identity::Beginning;
 use dgt::home::keys::KeyFiles;
 use dgt::home::names;
+use dgt::home::unfinished_restore::UnfinishedRestore;
 use dgt::home::unused::has_ledger;
 use dgt::{Node, Operator, Started, Stopper, thread};
 
@@ -51,8 +54,19 @@ pub(super) struct Start {
 impl Start {
     pub(super) fn run(self) -> Result<()> {
         let own = self.node.resolve()?.settings;
+        let home = Home::new(&self.node.home)?;
         if self.network.is_none() && own.peers.is_empty() && own.follow.is_empty() && own.join.is_empty() {
-            doubt_founding(&Home::new(&self.node.home)?)?;
+            doubt_founding(&home)?;
+        }
+        if !own.login {
+            for variable in unknown_variables(environment()) {
+                doubt(format_args!(
+                    "the environment variable {variable} is not a known setting, and the login is off"
+                ))?;
+            }
+        }
+        if !self.restored {
+            doubt_unfinished_restore(&home)?;
         }
         let process_log = log::start(&own.log)?;
         let operator = match (self.restored, self.trust_vote_store) {
@@ -99,6 +113,19 @@ fn doubt_founding(home: &Home) -> Result<()> {
          node belongs to a network, run `dgt backup restore` first, or pass --network FILE",
     );
     confirm("Create a new network?")
+}
+
+/// A node of several validators can do without its backup, and scripts may rely on that. But a set that could not be
+/// read does not tell whether the node had a login. The node itself refuses the starts that are known to be wrong.
+fn doubt_unfinished_restore(home: &Home) -> Result<()> {
+    if UnfinishedRestore::read(home).is_none() || DeclaredStart::read(home)? == DeclaredStart::Restored {
+        return Ok(());
+    }
+    doubt(
+        "the restore of a backup did not finish, so this node lacks the backup's private values and settings, \
+         including any login. Run `dgt backup restore` until it succeeds. To do without a backup, set up the login \
+         again and pass --restored",
+    )
 }
 
 /// Keeps SIGHUP from ending the process. Tools that renew certificates send it, also while a node is still starting.

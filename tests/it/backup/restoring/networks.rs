@@ -1,5 +1,6 @@
 //! A set is checked against the network file with which the node will start.
 
+use tests::node::Start;
 use tests::user::{assert_says, assert_says_all};
 
 use super::{on_new_machine, owner};
@@ -40,6 +41,28 @@ fn after_an_import_or_a_failed_restore_no_start_creates_a_network() {
     user.fails("dgt backup restore cut.tar --network network.toml");
     assert_says(&home.refusal(), REFUSAL);
     user.ok("dgt backup restore set.tar --network network.toml; dgt verify --quick");
+}
+
+#[test]
+fn after_a_failed_restore_the_only_validator_does_not_begin_its_chain_again() {
+    let (home, user) = owner();
+    user.ok("dgt backup create - > set.tar; head -c 2000 set.tar > cut.tar");
+    let start = |place: &str| {
+        let network = home.path().join("etc/network.toml");
+        Start::new(&home.beside(place)).arg("--network").arg(network)
+    };
+    let new = on_new_machine(&user, "new");
+    new.fails("dgt backup restore - --network network.toml < cut.tar");
+    // A later typo does not erase what the first run has found.
+    new.fails("dgt backup restore typo --network network.toml");
+    assert_says(&start("new").refusal(), "would begin its network's chain again");
+    new.ok("dgt backup restore - --network network.toml < set.tar; [ ! -e new/keys/unfinished-restore ]");
+
+    // A script may try a restore before every start, also before the first one.
+    on_new_machine(&user, "first").fails("dgt backup restore - --network network.toml < /dev/null");
+    assert_says(&start("first").arg("--strict").refusal(), "did not finish");
+    assert_says(&start("first").serve().stop(), "did not finish");
+    start("first").arg("--strict").serve().stop();
 }
 
 #[test]

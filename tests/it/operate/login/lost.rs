@@ -42,6 +42,12 @@ fn only_an_explicit_false_turns_the_login_off() {
 }
 
 #[test]
+fn a_strict_start_refuses_a_variable_that_may_be_a_misspelt_login() {
+    let wrapper = ["env".into(), "DGT_API_LOGN=true".into()];
+    assert_says(&Start::under(&Home::new(), &wrapper).arg("--strict").refusal(), "DGT_API_LOGN");
+}
+
+#[test]
 fn a_settings_file_that_is_not_mounted_does_not_mean_the_defaults() {
     let home = Home::new();
     user_in(&home).ok("mkdir -p $DGT_HOME/etc; ln -s $HOME/mount/dgt.toml $DGT_HOME/etc");
@@ -76,6 +82,16 @@ fn a_restore_keeps_the_login_and_names_the_settings_that_differ() {
     user_in(&new).ok("rm -r set; dgt backup create set");
     assert_says(&user_in(&home.beside("next")).run(RESTORE).stderr, LOST);
     assert_eq!(Closed::start_in(new, &[]).exchange("GET /blocks", &[]).status(), 401);
+}
+
+#[test]
+fn a_failed_restore_does_not_drop_the_login_of_its_backup() {
+    let home = backed_up(&[]);
+    let new = home.beside("new");
+    user_in(&new).ok("dgt keys import node.keys; echo damaged > set/block-01.lmdb.dump");
+    user_in(&new).fails("dgt backup restore set --network network.toml");
+    let start = Start::new(&new).arg("--restored").arg("--network").arg(home.path().join("etc/network.toml"));
+    assert_says(&start.refusal(), "the backup's node has had a login");
 }
 
 #[test]

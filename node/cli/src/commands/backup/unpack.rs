@@ -4,7 +4,7 @@
 //! can also be a tar archive, as `docker cp` writes it, and come through standard input.
 
 use std::fs::{self, File, Permissions};
-use std::io::{self, BufReader, ErrorKind, IsTerminal as _, Read};
+use std::io::{self, BufRead as _, BufReader, ErrorKind, IsTerminal as _, Read};
 use std::os::unix::fs::{OpenOptionsExt as _, PermissionsExt as _};
 use std::path::{Component, Path, PathBuf};
 
@@ -32,6 +32,18 @@ pub(super) struct Unpacked {
 impl Unpacked {
     pub(super) fn is_archive(given: &Path) -> bool {
         given == Path::new("-") || given.metadata().is_ok_and(|found| !found.is_dir())
+    }
+
+    /// Whether nothing at all was given. Waits for the first bytes of standard input, and leaves them there.
+    pub(super) fn is_missing_or_empty(given: &Path) -> bool {
+        if given == Path::new("-") {
+            return io::stdin().is_terminal() || io::stdin().lock().fill_buf().is_ok_and(<[u8]>::is_empty);
+        }
+        match given.metadata() {
+            Ok(found) if found.is_dir() => fs::read_dir(given).is_ok_and(|mut files| files.next().is_none()),
+            Ok(found) => found.is_file() && found.len() == 0,
+            Err(error) => error.kind() == ErrorKind::NotFound,
+        }
     }
 
     /// An archive is unpacked into `scratch`, which is replaced, and removed on drop.

@@ -31,6 +31,7 @@ use dgt::backup;
 use dgt::backup::configuration::{Configuration, OtherNode, Placed, check_writer, put};
 use dgt::home::Home;
 use dgt::home::network_file::write_whole;
+use dgt::home::unfinished_restore::UnfinishedRestore;
 use dgt::home::unused::has_ledger;
 use dgt::reason::reason;
 
@@ -74,7 +75,13 @@ impl Restore {
             data.display()
         );
         let home = home_around(&data);
-        home.iter().try_for_each(mark_keys)?;
+        if let Some(home) = &home {
+            mark_keys(home)?;
+            mark_unfinished(home, UnfinishedRestore::NoSet)?;
+            if UnfinishedRestore::read(home).is_some() && !Unpacked::is_missing_or_empty(&self.set) {
+                mark_unfinished(home, UnfinishedRestore::Set)?;
+            }
+        }
         let set = self.unpack(&data, home.as_ref())?;
         self.restore(out, &set, &data, home.as_ref()).map_err(|error| match set.explain(error) {
             error if reason(&error).contains(&format!("{PRIVATE_FILE}.dump")) => {
@@ -99,6 +106,9 @@ impl Restore {
     fn restore(&self, out: &mut dyn Write, set: &Unpacked, data: &Path, home: Option<&Home>) -> Result<()> {
         let failure = || format!("{}: nothing was restored", set.name());
         let saved = self.saved(set.folder(), home)?;
+        if let Some(home) = home.filter(|_| saved.as_ref().is_ok_and(Configuration::shows_login)) {
+            mark_unfinished(home, UnfinishedRestore::SetWithLogin)?;
+        }
         // Nothing seals the file beside dumps, so it never overrules a given one.
         let offered = saved.as_ref().ok().filter(|_| !self.dumps || self.network.is_none());
         let network = Network::choose(&self.place, self.network.as_deref(), offered)?;
@@ -130,6 +140,7 @@ impl Restore {
         // A ledger that stays has not had the rollbacks of a newer file.
         let is_new = |it: &&Network| it.origin != Origin::Folder && !(self.no_ledger && has_ledger(data));
         let mut gaps = Vec::new();
+        gaps.extend(home.and_then(|home| UnfinishedRestore::remove(home).err()).map(|error| reason(&error)));
         if let Some((network, home)) = network.as_ref().filter(is_new).zip(home) {
             let text = network.genesis.file.to_toml();
             match check_writer(home) {
@@ -285,6 +296,18 @@ fn mark_keys(home: &Home) -> Result<()> {
             "if the restore fails, `dgt start` may create a new network: {}",
             reason(&error)
         ))?;
+    }
+    Ok(())
+}
+
+/// Tells the next start that an empty folder is still waiting for its backup.
+fn mark_unfinished(home: &Home, found: UnfinishedRestore) -> Result<()> {
+    let is_empty_node = home.keys().join("net.priv").exists() && !has_ledger(&home.data());
+    if is_empty_node
+        && check_writer(home).is_ok()
+        && let Err(error) = found.write(home)
+    {
+        doubt(format_args!("if the restore fails, `dgt start` will not notice that: {}", reason(&error)))?;
     }
     Ok(())
 }

@@ -1,0 +1,64 @@
+//! `keys/unfinished-restore`: marks a folder without a ledger from the beginning of a restore until it succeeds.
+//!
+//! A service or a script may start the node although its restore has failed. That node lacks the backup's settings, and
+//! takes itself for new. The mark lasts until a restore succeeds or a start is allowed.
+
+use std::path::PathBuf;
+
+use anyhow::{Context as _, Result};
+use ledger::durable::unless_missing;
+
+use crate::home::Home;
+use crate::text_file::{read_text_file, write_whole};
+
+/// What the restores so far have found, from least to most.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum UnfinishedRestore {
+    /// The set was missing or empty, as for a script that tries a restore before a node's very first start.
+    NoSet,
+    /// There is a backup, so the network has run before.
+    Set,
+    /// The backup also shows that the node had a login.
+    SetWithLogin,
+}
+
+impl UnfinishedRestore {
+    /// A mark that is unreadable or damaged counts as [`Self::Set`].
+    pub fn read(home: &Home) -> Option<Self> {
+        let path = Self::file(home);
+        path.symlink_metadata().ok()?;
+        let text = read_text_file(&path).unwrap_or_default();
+        let found = [Self::NoSet, Self::SetWithLogin].into_iter().find(|found| found.text() == text);
+        Some(found.unwrap_or(Self::Set))
+    }
+
+    /// Keeps what an earlier restore has found, if that is more.
+    ///
+    /// # Errors
+    /// If the file cannot be written.
+    pub fn write(self, home: &Home) -> Result<()> {
+        if Self::read(home) >= Some(self) { Ok(()) } else { write_whole(&Self::file(home), self.text()) }
+    }
+
+    /// # Errors
+    /// If the file exists and cannot be removed.
+    pub fn remove(home: &Home) -> Result<()> {
+        if Self::read(home).is_none() {
+            return Ok(());
+        }
+        let path = Self::file(home);
+        unless_missing(std::fs::remove_file(&path)).with_context(|| format!("removing {}", path.display()))
+    }
+
+    pub(crate) fn file(home: &Home) -> PathBuf {
+        home.keys().join("unfinished-restore")
+    }
+
+    fn text(self) -> &'static str {
+        match self {
+            Self::NoSet => "no-set\n",
+            Self::Set => "set\n",
+            Self::SetWithLogin => "set-with-login\n",
+        }
+    }
+}
