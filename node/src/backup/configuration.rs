@@ -234,6 +234,13 @@ impl Configuration {
                 let [in_keys, _] = home.last_settings_files();
                 write_whole(&in_keys, &String::from_utf8_lossy(&file.content))
             })?;
+        } else if let Some(file) = self.files.get(Path::new(LAST_SETTINGS))
+            && LastSettings::is_missing(home)
+            && check_writer(home).is_ok()
+        {
+            // This shows that the node had no login. If it cannot be written, the next start raises a doubt.
+            let [in_keys, _] = home.last_settings_files();
+            let _ = write_whole(&in_keys, &String::from_utf8_lossy(&file.content));
         }
         for (name, file) in self.ordinary_files() {
             if home.path().join(name).symlink_metadata().is_err() {

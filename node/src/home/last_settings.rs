@@ -90,6 +90,16 @@ impl LastSettings {
         matches!(Self::read(home), Ok(Some(last)) if last.had_login())
     }
 
+    pub(crate) fn is_missing(home: &Home) -> bool {
+        matches!(Self::read(home), Ok(None))
+    }
+
+    /// Whether the keys come from another folder, and neither a record nor `settings` tell if their node has a login.
+    pub fn is_login_unknown(home: &Home, settings: &Settings) -> bool {
+        let is_unset = !settings.login && !settings.is_login_given;
+        is_unset && home.has_network_marker().exists() && Self::is_missing(home)
+    }
+
     /// Refuses settings that leave out `api.login`, unless the node is known to have had no login.
     pub fn check_login(home: &Home, settings: &Settings) -> Result<(), Refusal> {
         if settings.login || settings.is_login_given {

@@ -23,6 +23,7 @@ use dgt::home::Home;
 use dgt::home::declared_start::DeclaredStart;
 use dgt::home::identity::Beginning;
 use dgt::home::keys::KeyFiles;
+use dgt::home::last_settings::LastSettings;
 use dgt::home::names;
 use dgt::home::unfinished_restore::UnfinishedRestore;
 use dgt::home::unused::has_ledger;
@@ -67,6 +68,12 @@ impl Start {
         }
         if !self.restored {
             doubt_unfinished_restore(&home)?;
+        }
+        if LastSettings::is_login_unknown(&home, &own) {
+            doubt(
+                "the node's keys were imported, api.login is not set, and no backup has shown whether the node had a \
+                 login, so anybody who reaches it can read the ledger. Set api.login to true or false",
+            )?;
         }
         let process_log = log::start(&own.log)?;
         let operator = match (self.restored, self.trust_vote_store) {

@@ -95,6 +95,27 @@ fn a_failed_restore_does_not_drop_the_login_of_its_backup() {
 }
 
 #[test]
+fn a_strict_start_with_imported_keys_must_know_whether_there_was_a_login() {
+    let home = backed_up(&[]);
+    let network = home.path().join("etc/network.toml");
+    let strict = |home: &Home| Start::new(home).arg("--strict").arg("--network").arg(&network);
+    let unrestored = home.beside("unrestored");
+    user_in(&unrestored).ok("dgt keys import node.keys");
+    assert_says(&strict(&unrestored).refusal(), "Set api.login to true or false");
+    strict(&unrestored).set(&["api.login=false"]).serve().stop();
+
+    // Without the keys, a restore cannot read the backup's settings.
+    let keyless = home.beside("keyless");
+    user_in(&keyless).ok("dgt backup restore set --network network.toml; dgt keys import node.keys");
+    assert_says(&strict(&keyless).refusal(), "Set api.login to true or false");
+
+    let restored = home.beside("restored");
+    user_in(&unrestored).ok("rm -r set; dgt backup create set");
+    user_in(&restored).ok(RESTORE);
+    strict(&restored).serve().stop();
+}
+
+#[test]
 fn a_restore_records_the_login_in_keys_if_it_cannot_write_to_etc() {
     let new = backed_up(&[]).beside("new");
     // Unlike permissions, a folder in the place of the temporary file also stops root.

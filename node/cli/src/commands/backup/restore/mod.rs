@@ -178,7 +178,8 @@ impl Restore {
             let sealed = sealed.context("the set has none")?;
             ensure!(
                 home.keys().join("net.priv").exists(),
-                "only the node's keys open it. Run `dgt keys import`, and restore again with --no-ledger"
+                "only the node's keys open it. Run `dgt keys import`, and restore again with --no-ledger if the \
+                 ledger is in place, or else without that flag"
             );
             Configuration::open(&sealed, home)
         };
