@@ -94,7 +94,7 @@ fn a_role_and_a_replaced_admin_key_pay_and_are_paid() {
     network.commit(0, &sign_batch(&books, &[hold.with_nonce(nonce::acting_as(id, &role, "1"))]));
     user.ok("dgt dec approve B1 --key new.priv");
     assert_eq!(user.ok("dgt dec balance member:alpha:books --strict"), "3\n");
-    for command in ["balance", "statement", "transfer T1 --by"] {
+    for command in ["balance", "statement", "transfer T1 --by", "approvals --by", "trade list"] {
         user.refused(&format!("dgt dec {command} member:alpha:boks --strict"), "may be mistyped");
     }
 }

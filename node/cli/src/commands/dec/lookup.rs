@@ -10,11 +10,11 @@ use ledger_types::receipt::Event;
 use ledger_types::user::Group;
 use ledger_types::{AddressPrefix, Protocol, PublicKey, UnknownProtocol};
 use txfamilies::dec::{
-    AccountId, Alias, Coin, DecRecord, Label, Payer, RecordKind, RecordName, Signers, Target, Token, TokenId,
-    Transfer, Violation,
+    Account, AccountId, Alias, Coin, DecRecord, Label, Payer, RecordKind, RecordName, Signers, Target, Token,
+    TokenId, Transfer, Violation,
 };
 
-use crate::ask::{NoDoubt, confirm, tell, warn};
+use crate::ask::{NoDoubt, confirm, doubt, tell, warn};
 use crate::connection::client::Connection;
 use crate::connection::pages::{End, Window, read_values};
 use crate::output::readable::events_of;
@@ -229,6 +229,28 @@ impl Lookup<'_> {
             self.record::<Alias>(&RecordName::Alias(id))?.is_none(),
             "{id} is the id of an alias, not an account; use the alias's name"
         );
+        Ok(())
+    }
+
+    /// The account by which a list is filtered.
+    pub(super) fn listed_account(self, name: Option<&str>) -> Result<Option<AccountId>> {
+        let Some(name) = name else { return Ok(None) };
+        let id = self.account(name)?;
+        self.doubt_mistyped_role(name, id)?;
+        Ok(Some(id))
+    }
+
+    /// Every spelling of a role has an account, so a mistyped one would show a balance of 0 or an empty list.
+    pub(super) fn doubt_mistyped_role(self, name: &str, id: AccountId) -> Result<()> {
+        if name.starts_with(Group::PREFIX)
+            && self.record::<Account>(&RecordName::Account(id))?.is_none()
+            && let Some(group) = names::group(self.0, name)?
+            && !names::has_users(self.0, &group)?
+        {
+            doubt(format_args!(
+                "{name} has no user and no account, so it may be mistyped; `dgt member users` lists the roles"
+            ))?;
+        }
         Ok(())
     }
 

@@ -8,7 +8,6 @@ use anyhow::{Context as _, Result, bail, ensure};
 use clap::{Args, Subcommand};
 use dgt_client::api::BalanceChange;
 use ledger_types::signature::Curve;
-use ledger_types::user::Group;
 use ledger_types::{Protocol, PublicKey};
 use serde::de::DeserializeOwned;
 use serde_json::json;
@@ -98,24 +97,10 @@ pub(crate) struct Whose {
 impl Whose {
     pub(super) fn id(&self) -> Result<AccountId> {
         let id = self.id_by(as_id)?;
-        if let Some(name) = self.account.as_deref().filter(|name| name.starts_with(Group::PREFIX)) {
-            self.doubt_mistyped_role(name, id)?;
+        if let Some(name) = &self.account {
+            Lookup(&self.connection).doubt_mistyped_role(name, id)?;
         }
         Ok(id)
-    }
-
-    /// Every spelling of a role has an account, so a mistyped one would show a balance of 0.
-    fn doubt_mistyped_role(&self, name: &str, id: AccountId) -> Result<()> {
-        let node = &self.connection;
-        if Lookup(node).record::<Account>(&RecordName::Account(id))?.is_none()
-            && let Some(group) = names::group(node, name)?
-            && !names::has_users(node, &group)?
-        {
-            doubt(format_args!(
-                "{name} has no user and no account, so it may be mistyped; `dgt member users` lists the roles"
-            ))?;
-        }
-        Ok(())
     }
 
     /// Whether any of the arguments was given.
