@@ -41,7 +41,7 @@ fn the_unit_tests_pass() {
 }
 
 #[test]
-#[ignore = "needs Node.js; timed; mostly idle"]
+#[ignore = "needs Node.js; timed"]
 fn the_unit_tests_of_timeouts_pass() {
     tools::require("node");
     let user = tests::node::Home::new().user().with("PACKAGE", workspace::root().join("api/javascript"));
