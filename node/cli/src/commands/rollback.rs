@@ -1,24 +1,20 @@
 //! `dgt rollback`.
 
 use std::io::Write;
-use std::path::Path;
 
-use anyhow::{Context as _, Result, bail};
+use anyhow::{Result, bail};
 use clap::Args;
-use genesis::NetworkFile;
-use ledger::backup::{Rollbacks, Undone};
+use ledger::backup::Undone;
 use ledger::private::PrivateFile;
-use ledger_types::{BlockId, Lineage, NetworkId, Topology};
+use ledger_types::{BlockId, Lineage, NetworkId};
 
 use crate::ask::{NoDoubt, warn};
 use crate::local::node_flags::NodeFlags;
+use crate::local::rolling_back::{append_to_network_file, open_files, report_committee};
 use crate::local::void_votes::VoidVotes;
 use crate::output::progress::Progress;
 use dgt::home::Home;
-use dgt::home::names;
-use dgt::home::network_file::{read_network, write_whole};
-use dgt::home::vote_keys::VoteKeys;
-use dgt::text_file::read_text_file;
+use dgt::home::network_file::read_network;
 
 #[derive(Debug, Args)]
 pub(super) struct Rollback {
@@ -55,10 +51,7 @@ impl Rollback {
         let network = home.network_file();
         let network_file = read_network(&network)?;
         let told = network_file.lineage();
-        // What is undone may be what has filled the disk.
-        ledger::store::release_reserve(&home.data())?;
-        let files =
-            Progress::of(|progress| Rollbacks::open_with_progress(&home.data(), map_bytes, &told, progress))?;
+        let files = open_files(&home, map_bytes, &told)?;
         let rollback = ledger_types::Rollback { height: self.to_height, block: self.to_block };
         let step = step(files.stored(), &told, &rollback, self.from_network)?;
         if step == Step::None {
@@ -103,7 +96,7 @@ impl Rollback {
         }
         // Update the network file first. Once it is updated, the node refuses to start until the rollback is complete.
         if step == Step::Whole {
-            tell(&network, &rollback)?;
+            append_to_network_file(&network, &rollback)?;
         }
         Progress::during("rolling back", || files.run(&rollback, &VoidVotes))?;
         report(out, "rolled", &undone, before, after)?;
@@ -157,14 +150,6 @@ fn step(
     }
 }
 
-/// Appends the rollback to the network file.
-fn tell(path: &Path, rollback: &ledger_types::Rollback) -> Result<()> {
-    let text = read_text_file(path)?;
-    let text = format!("{}\n{}", text.trim_end(), NetworkFile::rollback_toml(rollback));
-    NetworkFile::parse(&text).with_context(|| format!("adding the rollback to {}", path.display()))?;
-    write_whole(path, &text)
-}
-
 fn report(
     out: &mut dyn Write,
     verb: &str,
@@ -179,19 +164,6 @@ fn report(
     writeln!(out, "network         {after}")?;
     writeln!(out, "epoch           {}", to.next_epoch())?;
     Ok(())
-}
-
-/// Prints the validators that vote after the rollback, and whether this node is one of them (SPEC 3.16 E11).
-fn report_committee(out: &mut dyn Write, committee: &Topology, home: &Home) -> Result<()> {
-    let validators: Vec<String> = committee.validators().map(|(id, _)| names::both(committee, id)).collect();
-    writeln!(out, "committee       {}", validators.join(", "))?;
-    // A rollback needs no keys, so unreadable keys are reported instead of causing an error.
-    let seat = match VoteKeys::read(home).as_ref().map(|keys| keys.seat_in(committee)) {
-        Ok(Some((id, key))) => format!("votes as {} with keys/{}.priv", names::both(committee, id), key.name),
-        Ok(None) => "has no vote key in this committee".to_owned(),
-        Err(error) => format!("has no readable vote keys: {error:#}"),
-    };
-    Ok(writeln!(out, "this node       {seat}")?)
 }
 
 fn report_done(

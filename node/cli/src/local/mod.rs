@@ -9,6 +9,7 @@ pub(super) mod own_node;
 pub(super) mod place;
 pub(super) mod ports;
 pub(super) mod process;
+pub(super) mod rolling_back;
 pub(super) mod service;
 pub(super) mod snapshots;
 pub(super) mod verification;

@@ -1,0 +1,44 @@
+//! The steps that `dgt rollback` and `dgt relaunch` share.
+
+use std::io::Write;
+use std::path::Path;
+
+use anyhow::{Context as _, Result};
+use genesis::NetworkFile;
+use ledger::backup::Rollbacks;
+use ledger_types::{Lineage, Rollback, Topology};
+
+use crate::output::progress::Progress;
+use dgt::home::Home;
+use dgt::home::names;
+use dgt::home::network_file::write_whole;
+use dgt::home::vote_keys::VoteKeys;
+use dgt::text_file::read_text_file;
+
+/// Locks and checks the files of a stopped node. `told` is the lineage in its network file.
+pub(crate) fn open_files(home: &Home, map_bytes: usize, told: &Lineage) -> Result<Rollbacks> {
+    // What is undone may be what has filled the disk.
+    ledger::store::release_reserve(&home.data())?;
+    Ok(Progress::of(|progress| Rollbacks::open_with_progress(&home.data(), map_bytes, told, progress))?)
+}
+
+/// Appends the rollback to the network file.
+pub(crate) fn append_to_network_file(path: &Path, rollback: &Rollback) -> Result<()> {
+    let text = read_text_file(path)?;
+    let text = format!("{}\n{}", text.trim_end(), NetworkFile::rollback_toml(rollback));
+    NetworkFile::parse(&text).with_context(|| format!("adding the rollback to {}", path.display()))?;
+    write_whole(path, &text)
+}
+
+/// Prints the validators that vote after the rollback, and whether this node is one of them (SPEC 3.16 E11).
+pub(crate) fn report_committee(out: &mut dyn Write, committee: &Topology, home: &Home) -> Result<()> {
+    let validators: Vec<String> = committee.validators().map(|(id, _)| names::both(committee, id)).collect();
+    writeln!(out, "committee       {}", validators.join(", "))?;
+    // A rollback needs no keys, so unreadable keys are reported instead of causing an error.
+    let seat = match VoteKeys::read(home).as_ref().map(|keys| keys.seat_in(committee)) {
+        Ok(Some((id, key))) => format!("votes as {} with keys/{}.priv", names::both(committee, id), key.name),
+        Ok(None) => "has no vote key in this committee".to_owned(),
+        Err(error) => format!("has no readable vote keys: {error:#}"),
+    };
+    Ok(writeln!(out, "this node       {seat}")?)
+}
