@@ -86,6 +86,10 @@ impl FamilyRegistry for Families {
     fn contracts(&self) -> Option<&dyn ContractEngine> {
         self.built_in.contracts()
     }
+
+    fn relaunch(&self) -> Option<&dyn TransactionFamily> {
+        self.built_in.relaunch()
+    }
 }
 
 /// Confines a family to its namespaces. The ledger lets it write to any output that a client declares, so a mistake in

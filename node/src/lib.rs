@@ -79,6 +79,8 @@ pub mod pruning;
 #[doc(hidden)]
 pub mod reason;
 #[doc(hidden)]
+pub mod relaunch;
+#[doc(hidden)]
 pub mod runs;
 #[doc(hidden)]
 pub mod snapshot;

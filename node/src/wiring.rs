@@ -13,8 +13,8 @@ use genesis::Genesis;
 use ledger::private::PrivateFile;
 use ledger::store::FileLock;
 use ledger::{Ledger, OpenOptions};
-use ledger_types::Topology;
 use ledger_types::family::FamilyRegistry;
+use ledger_types::{Quorum, Topology};
 use tokio::net::TcpListener;
 use tokio::runtime::Runtime;
 use tokio::sync::watch;
@@ -106,8 +106,8 @@ pub struct Started<'a> {
     pub has_login: bool,
     pub height: u64,
     pub beginning: Beginning,
-    /// The number of reachable validators, including this one.
-    pub heard: usize,
+    /// How many more validators must vote before there is a quorum.
+    pub shortfall: usize,
     pub is_quorum_heard: bool,
     /// Why the node is not taking part in consensus, or `None` if it is.
     pub refusal: Option<String>,
@@ -296,7 +296,7 @@ impl OpenNode {
             fresh,
             head,
             finality: Arc::new(Certificates(ledger.clone())),
-            runs: Arc::new(RunServer::start(ledger.clone(), origin, on_panic.clone())?),
+            runs: Arc::new(RunServer::start(ledger.clone(), on_panic.clone())?),
             snapshots: snapshot::serve::start(
                 self.settings.serve_snapshots,
                 &self.home.data(),
@@ -427,7 +427,8 @@ impl RunningNode {
             has_dashboard: service.settings.limits.dashboard,
             height: self.ledger.head().height,
             beginning: service.beginning,
-            heard: status.heard,
+            shortfall: Quorum::of(&service.state.description.epochs.current().topology)
+                .shortfall(status.voting_peers().chain(status.seat.place)),
             is_quorum_heard: status.is_quorum_heard,
             refusal: status.fault().map(str::to_owned),
             stopper,

@@ -18,6 +18,7 @@ use serde::de::IgnoredAny;
 
 use crate::cbor::{Item, read_state};
 use crate::member::{self, MemberRecord};
+use crate::relaunch::{self, Relaunch};
 use crate::topology::{self, Declaration};
 use crate::{bgt, code, container, dec, identity, intkey, request, settings, user, xcert, xo};
 
@@ -74,6 +75,9 @@ pub fn transaction(family: &str, version: &str, payload: &[u8]) -> Option<String
         ("xcert", "1.0") => of_xcert(&xcert::Payload::decode(payload, Protocol::NEWEST).ok()?),
         (code::FAMILY, code::VERSION) => format!("store {}", of_code(payload)),
         (member::FAMILY, member::VERSION) => MemberRecord::decode(payload).ok()?.to_string(),
+        (relaunch::FAMILY, relaunch::VERSION) if let Ok(relaunch) = Relaunch::decode(payload) => {
+            relaunch.to_string()
+        }
         (request::FAMILY, request::VERSION) => request::Payload::decode(payload).ok()?.to_string(),
         (user::FAMILY, user::VERSION) => user::Payload::decode(payload).ok()?.to_string(),
         _ if sabre::is_sabre(family, version) => {
@@ -242,7 +246,7 @@ fn of_xcert(payload: &xcert::Payload) -> String {
 
 /// Returns `name` unchanged if it is a single plain word, and otherwise quotes and escapes it. The result depends on
 /// Unicode tables, so it must not be part of a rejection.
-fn word(name: &str) -> String {
+pub(crate) fn word(name: &str) -> String {
     let is_plain = |character: char| character.is_alphanumeric() || "-_.".contains(character);
     match !name.is_empty() && name.chars().all(is_plain) {
         true => name.to_owned(),

@@ -35,6 +35,8 @@ pub mod member;
 #[doc(hidden)]
 pub mod memory;
 #[doc(hidden)]
+pub mod relaunch;
+#[doc(hidden)]
 pub mod topology;
 #[doc(hidden)]
 pub use memory::MemoryContext;

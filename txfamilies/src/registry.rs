@@ -9,6 +9,7 @@ use crate::dec::{Dec, DecExtension};
 use crate::identity::IdentityFamily;
 use crate::intkey::Intkey;
 use crate::member::MemberFamily;
+use crate::relaunch::RelaunchFamily;
 use crate::request::RequestFamily;
 use crate::settings::SettingsFamily;
 use crate::topology::TopologyFamily;
@@ -55,6 +56,10 @@ impl FamilyRegistry for Registry {
 
     fn describe_all(&self) -> Vec<FamilyDescription> {
         FAMILIES.iter().map(|family| family.describe()).collect()
+    }
+
+    fn relaunch(&self) -> Option<&dyn TransactionFamily> {
+        Some(&RelaunchFamily)
     }
 }
 

@@ -6,11 +6,12 @@
 
 use dgt_api_types::Position;
 use ledger::Reader;
+use ledger_types::BlockId;
 use ledger_types::hash::sha256;
-use ledger_types::{BlockId, Lineage};
 
 use super::committed::ensure_block_kept;
 use super::cursor::{check_block, check_network};
+use super::shared::ApiContext;
 use crate::http::error::{ApiError, ApiResult, ErrorKind};
 
 /// What a client follows, as a position names it.
@@ -43,14 +44,14 @@ impl Bookmark {
     }
 
     /// Also fails for a position of another network, or one that a rollback has undone.
-    pub(crate) fn parse(text: &str, subject: &Subject, lineage: &Lineage) -> ApiResult<Self> {
+    pub(crate) fn parse(text: &str, subject: &Subject, shared: &ApiContext) -> ApiResult<Self> {
         let invalid = |reason: &str| ApiError::with_reason(ErrorKind::SubscriptionInvalid, reason);
         let (block, inside) = match text.match_indices(':').nth(2) {
             Some((colon, _)) => (&text[..colon], Some(&text[colon + 1..])),
             None => (text, None),
         };
         let position: Position = block.parse().map_err(invalid)?;
-        check_network(lineage, &position)?;
+        check_network(shared, &position)?;
         let seen_id = Some(position.block);
         let Some(inside) = inside else {
             return Ok(Self { seen_id, ..Self::before(position.height.saturating_add(1)) });

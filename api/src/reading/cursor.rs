@@ -16,6 +16,7 @@ use std::time::Duration;
 
 use dgt_api_types::{EmittedEvent, EventBlock, EventRequest, EventSelector, Position, U64};
 use ledger::Reader;
+use ledger::store::StoreError;
 use ledger_types::{BlockId, Lineage};
 use tokio::time::Instant;
 
@@ -66,7 +67,7 @@ impl EventCursor {
             let selection = selection_of(select)?;
             let next = match (position, from) {
                 (Some(position), _) => {
-                    check_network(&shared.api.description.lineage, &position)?;
+                    check_network(shared, &position)?;
                     Step::Confirm(position.height, Some(position.block))
                 }
                 (None, Some(0)) => Step::Send(0),
@@ -199,12 +200,36 @@ pub(crate) fn check_block(reader: &Reader, height: u64, wanted: BlockId) -> ApiR
     }
 }
 
+/// Fails if the position is of another network, from before a relaunch, or undone by a rollback.
+pub(crate) fn check_network(shared: &ApiContext, position: &Position) -> ApiResult<()> {
+    let (lineage, reader) = (&shared.api.description.lineage, &shared.api.reader);
+    check_lineage(lineage, position, |height| match reader.header(height) {
+        // A pruned node keeps the headers of all boundaries.
+        Err(StoreError::Pruned { .. }) => Ok(false),
+        // A node that has yet to copy the block must not let a client pass it unawares.
+        header => Ok(header?.is_none_or(|header| lineage.names_relaunch(&header))),
+    })
+}
+
 /// After a rollback, the head can stay below an undone block for a long time. Waiting for it would hide every event
 /// in between, so the network's id decides.
-pub(crate) fn check_network(lineage: &Lineage, position: &Position) -> ApiResult<()> {
+///
+/// Any member can relaunch the network alone, and clients follow a node to its new id once they are told that their
+/// position is undone. So a position from before a relaunch is foreign at any height.
+fn check_lineage(
+    lineage: &Lineage,
+    position: &Position,
+    is_relaunch_at: impl Fn(u64) -> Result<bool, StoreError>,
+) -> ApiResult<()> {
     let Some(network) = position.network else { return Ok(()) };
     let foreign = || ApiError::with_reason(ErrorKind::PositionForeign, lineage.current());
-    let known = lineage.as_of(network).ok_or_else(foreign)?.rollbacks().len();
+    let then = lineage.as_of(network).ok_or_else(foreign)?;
+    for (record, _) in lineage.possible_relaunches().skip(then.possible_relaunches().count()) {
+        if lineage.agreed(record.height) == Some(record.block) && is_relaunch_at(record.height)? {
+            return Err(foreign());
+        }
+    }
+    let known = then.rollbacks().len();
     let lowest = lineage.rollbacks().iter().skip(known).map(|(rollback, _)| rollback.height).min();
     match lowest.filter(|lowest| *lowest < position.height) {
         None => Ok(()),
@@ -226,7 +251,7 @@ fn selected(block: &BlockDelta, selection: &Selection) -> Vec<EmittedEvent> {
 mod tests {
     use ledger_types::{NetworkId, Rollback};
 
-    use super::{BlockId, ErrorKind, Lineage, Position, check_network};
+    use super::{BlockId, ErrorKind, Lineage, Position, check_lineage};
 
     #[test]
     fn only_a_later_rollback_to_a_lower_block_undoes_a_position() {
@@ -242,7 +267,7 @@ mod tests {
             (None, 31, None),
             (Some(NetworkId([8; 32])), 0, Some(ErrorKind::PositionForeign)),
         ] {
-            let refusal = check_network(&lineage, &Position { height, block, network }).err();
+            let refusal = check_lineage(&lineage, &Position { height, block, network }, |_| Ok(true)).err();
             assert_eq!(refusal.map(|it| it.kind), expected, "{height} in {network:?}");
         }
     }

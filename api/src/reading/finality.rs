@@ -12,7 +12,7 @@ use crate::http::error::{ApiResult, ErrorKind};
 const HEADERS: u64 = 256;
 
 pub(crate) struct FinalityProof {
-    /// `None` for the first block, which the members agree on before voting starts.
+    /// `None` for the first block and for a relaunch, which are final because the network file names them.
     pub(crate) certificate: Option<Certificate>,
     /// The block's header, followed by the headers of its descendants, up to the block that the certificate is for.
     pub(crate) headers: Vec<BlockHeader>,
@@ -25,11 +25,11 @@ impl FinalityProof {
     pub(crate) fn of(shared: &ApiContext, height: u64) -> ApiResult<Self> {
         let api = &shared.api;
         // The certificate of a pruned block is gone, too, but that is not the cause to report.
-        header_at(&api.reader, height)?;
+        let header = header_at(&api.reader, height)?;
         let certificate = api.finality.finalization(height)?;
         let last = match &certificate {
             Some(certificate) => certificate.certified().candidate().map(|candidate| candidate.height),
-            None => (height == 0).then_some(0),
+            None => (height == 0 || api.description.lineage.names_relaunch(&header)).then_some(height),
         };
         // Stop at the head: the certificate may name a block that is final but not committed yet, and such a block's
         // header cannot be read.

@@ -57,7 +57,15 @@ pub(super) struct Positions {
 
 pub(super) async fn keep(State(positions): State<Arc<Positions>>, request: Request, next: Next) -> Response {
     let (query, reads_chain) = (Query::of(request.uri()), table::terms_of(&request).reads_chain);
-    let admitted = positions.admit(&query, reads_chain).await.map_err(|error| match error.kind {
+    let network = positions.shared.api.description.lineage.current();
+    let is_for_other_network =
+        request.headers().get(Position::NETWORK_HEADER).is_some_and(|pinned| *pinned != *network.to_string());
+    let admitted = if is_for_other_network {
+        Err(ApiError::with_reason(ErrorKind::PositionForeign, network))
+    } else {
+        positions.admit(&query, reads_chain).await
+    };
+    let admitted = admitted.map_err(|error| match error.kind {
         ErrorKind::FreshUnconfirmed if is_limited(&request) => {
             ApiError::with_reason(error.kind, HIDDEN_CAUSE)
         }
@@ -76,10 +84,12 @@ pub(super) async fn keep(State(positions): State<Arc<Positions>>, request: Reque
         Err(error) => error.into_response(),
     };
     let Head { height, id, .. } = positions.shared.api.reader.head();
-    let own =
-        Position { height, block: id, network: Some(positions.shared.api.description.lineage.current()) };
+    let own = Position { height, block: id, network: Some(network) };
     // A client that took this node's position would never learn that its own is undone.
-    let unchecked = query.get("seen").filter(|_| !reads_chain).and_then(|seen| seen.parse().ok());
+    let unchecked = query
+        .get("seen")
+        .filter(|_| !reads_chain && !is_for_other_network)
+        .and_then(|seen| seen.parse().ok());
     let undone =
         unchecked.filter(|seen| positions.check(seen).is_err_and(|it| it.kind == ErrorKind::PositionUndone));
     if let Ok(position) = HeaderValue::try_from(undone.unwrap_or(own).to_string()) {
@@ -100,7 +110,7 @@ impl Positions {
         let seen = query.get("seen").map(str::parse::<Position>).transpose().map_err(invalid)?;
         if let Some(seen) = &seen {
             // A batch must not reach another network, but needs no block.
-            match check_network(&self.shared.api.description.lineage, seen) {
+            match check_network(&self.shared, seen) {
                 Err(error) if reads_chain || error.kind == ErrorKind::PositionForeign => return Err(error),
                 _ => {}
             }
@@ -155,7 +165,7 @@ impl Positions {
     /// Fails if the position is not of this node's chain, as far as that reaches.
     fn check(&self, seen: &Position) -> ApiResult<()> {
         let reader = &self.shared.api.reader;
-        check_network(&self.shared.api.description.lineage, seen)?;
+        check_network(&self.shared, seen)?;
         let is_known = reader.head().id == seen.block || reader.base() > Some(seen.height);
         if is_known { Ok(()) } else { check_block(reader, seen.height, seen.block) }
     }

@@ -90,7 +90,7 @@ fn start(shared: &ApiContext, headers: &HeaderMap, query: &Query, subject: &Subj
     let from = number(query, "from")?;
     let last_id = headers.get(LAST_EVENT_ID).map(|id| id.to_str().unwrap_or_default());
     if let Some(position) = last_id.or(query.get("position")) {
-        return Bookmark::parse(position, subject, &shared.api.description.lineage);
+        return Bookmark::parse(position, subject, shared);
     }
     let next_block = shared.api.reader.head().height + 1;
     match from {

@@ -262,7 +262,7 @@ error_table! {
     PositionUndone 149 409 "Position Undone"
         "The client's last block is not part of this chain: "
     PositionForeign 150 409 "Position of Another Network"
-        "The position is from another network, or from after a rollback that this node has not performed. This node's network is: "
+        "The position is from another network, from before a relaunch, or from after a rollback that this node has not performed. This node's network is: "
     KeysInvalid 151 400 "Invalid Keys"
         "The 'key' query parameter must list public keys, separated by commas. Each has 64 or 66 lower-case hex characters."
     NodeBehind 152 503 "Node Behind"

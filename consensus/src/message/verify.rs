@@ -2,7 +2,7 @@
 
 use ledger_types::certificate::{Certificate, Certified};
 use ledger_types::hash::sha512_256;
-use ledger_types::{BlockHeader, BlockId, Hash, Rollback, Signature, ValidatorId};
+use ledger_types::{BlockHeader, BlockId, Hash, Signature, ValidatorId};
 use thiserror::Error;
 
 use super::{BlockRange, GuardAnswer, GuardRequest, Heartbeat, Message, Propose, Vote, Wanted};
@@ -210,9 +210,9 @@ fn check_run(run: &BlockRange, committee: &Committee) -> Result<(), VerifyError>
         }
         parent = Some((header, id));
     }
-    let is_final = parent.is_some_and(|(last, block)| match &run.certificate {
+    let is_final = parent.is_some_and(|(last, _)| match &run.certificate {
         Some(certificate) => certificate.finalizes(last),
-        None => committee.origin() == Some(Rollback { height: last.height, block }),
+        None => committee.lineage().needs_no_certificate(last),
     });
     is_final.then_some(()).ok_or(VerifyError::BrokenRun)
 }

@@ -13,7 +13,7 @@ impl Ledger {
     /// Returns `None` if that is impossible, as when the parent's state is pruned.
     pub fn measure_charges(&self, block: &Block) -> Option<Vec<Charge>> {
         let parent = ParentView::new(self.reader(), Some(block.header.height.checked_sub(1)?), Vec::new());
-        let executed = self.executor.without_helpers().replay(&parent, block).ok()?;
+        let executed = self.executor.without_helpers().replay(&parent, block, &self.lineage).ok()?;
         Some(executed.charges().to_vec())
     }
 

@@ -3,7 +3,7 @@
 
 use std::path::Path;
 
-use ledger_types::Lineage;
+use ledger_types::{Lineage, Rollback};
 
 use super::LedgerError;
 use super::base::PRUNING;
@@ -57,13 +57,14 @@ pub(super) fn open_blocks(
         (None, None) => blocks.header(0)?.network_id.into(),
     };
     lineage::begin(blocks.newest(), &lineage)?;
-    check_lineage(blocks.newest(), &lineage)?;
+    check_lineage(&blocks, &lineage)?;
     schema::check_meta(blocks.newest(), FileKind::Block, lineage.current())?;
     Ok((blocks, lineage))
 }
 
 /// Checks that the block store and the network file list the same rollbacks.
-fn check_lineage(blocks: &File, expected: &Lineage) -> Result<(), LedgerError> {
+fn check_lineage(store: &NumberedStore, expected: &Lineage) -> Result<(), LedgerError> {
+    let blocks = store.newest();
     let stored = match lineage::read(blocks)? {
         Some(stored) => stored,
         // A new block store takes its network ids from the network file.
@@ -73,7 +74,7 @@ fn check_lineage(blocks: &File, expected: &Lineage) -> Result<(), LedgerError> {
     let next_of = |longer: &Lineage, shorter: &Lineage| longer.rollbacks()[shorter.rollbacks().len()];
     match (stored.is_begin_of(expected), expected.is_begin_of(&stored)) {
         (true, true) => Ok(()),
-        (true, false) => Err(LedgerError::NotRolledBack { rollback: Box::new(next_of(expected, &stored).0) }),
+        (true, false) => Err(unfinished(store, &stored, next_of(expected, &stored).0)?),
         (false, true) => {
             let (rollback, network_id) = next_of(&stored, expected);
             Err(LedgerError::RolledBack { rollback: Box::new(rollback), network_id })
@@ -84,6 +85,25 @@ fn check_lineage(blocks: &File, expected: &Lineage) -> Result<(), LedgerError> {
             Err(StoreError::OtherNetwork { file: blocks.name().to_owned(), found, expected }.into())
         }
     }
+}
+
+/// The refusal of stores that have the lineage `stored`, and have not completed the record `next`.
+fn unfinished(blocks: &NumberedStore, stored: &Lineage, next: Rollback) -> Result<LedgerError, StoreError> {
+    let head = blocks.last().head()?;
+    let is_relaunch = match stored.origin() {
+        Some(origin) if origin.block == head.id => origin.height.checked_add(1) == Some(next.height),
+        Some(_) if next.block == head.id && head.height >= blocks.first_height() => {
+            let block = blocks.read_block(head.height)?;
+            block.relaunch_transaction().is_some() && stored.agreed(head.height).is_none()
+        }
+        _ => false,
+    };
+    let rollback = Box::new(next);
+    Ok(if is_relaunch {
+        LedgerError::NotRelaunched { rollback }
+    } else {
+        LedgerError::NotRolledBack { rollback }
+    })
 }
 
 /// Checks that the four stores exist that every ledger has.

@@ -111,6 +111,17 @@ pub enum LedgerError {
     NotNext { height: u64, head: u64 },
     #[error("block {height} is final, but this node has not executed it")]
     NotExecuted { height: u64 },
+    /// Like [`Self::NotRolledBack`], where the missing record is one block above the last completed one.
+    #[error(
+        "the network file names block {} at height {}, and this node has not finished the relaunch that creates it: \
+         run `dgt relaunch` with the flags that the members agreed on. If it was a plain rollback instead, run `dgt \
+         rollback --to-height {} --to-block {}`",
+        rollback.block,
+        rollback.height,
+        rollback.height,
+        rollback.block
+    )]
+    NotRelaunched { rollback: Box<Rollback> },
 }
 
 impl LedgerError {

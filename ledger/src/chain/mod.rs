@@ -7,12 +7,14 @@ mod checks;
 mod error;
 mod ids;
 mod init;
+mod merged;
 mod moment;
 mod open;
 mod options;
 mod pages;
 mod pairs;
 mod records;
+mod relaunch;
 mod stopped;
 mod stores;
 mod tree_cache;
@@ -24,6 +26,7 @@ pub use checks::check_complete;
 pub(crate) use checks::{FoundStores, check_heads, check_presence, check_together};
 pub use error::LedgerError;
 pub(crate) use init::MADE;
+pub use merged::MergedLoad;
 pub use moment::{Moment, MomentFile};
 pub use options::{GenesisBlock, OpenOptions};
 pub(crate) use pages::check_before_opening;
@@ -35,7 +38,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
 use ledger_types::processor::{NoProcessors, Processors};
-use ledger_types::{BatchId, BlockHeader, BlockId, Protocol};
+use ledger_types::{BatchId, BlockHeader, BlockId, Lineage, Protocol};
 use parking_lot::Mutex;
 
 use crate::execute::{
@@ -53,6 +56,8 @@ pub struct Ledger {
     consensus: ConsensusFile,
     committed: Arc<CommittedStores>,
     executor: Executor,
+    /// From the operator's network file. It names the blocks that may be relaunches.
+    lineage: Lineage,
     /// Executed blocks that are not committed yet. New blocks may be built on them.
     executed: Mutex<BTreeMap<BlockId, Arc<Executed>>>,
     writing: Mutex<()>,
@@ -80,6 +85,10 @@ impl Ledger {
 
     pub fn reader(&self) -> Reader {
         Reader(self.committed.clone())
+    }
+
+    pub fn lineage(&self) -> &Lineage {
+        &self.lineage
     }
 
     pub fn consensus(&self) -> &ConsensusFile {
@@ -154,8 +163,9 @@ impl Ledger {
     /// Executes a stored block and adds it to the executed blocks. The batch rejections recorded in it are not
     /// rechecked, and its records take the place of processors.
     pub fn replay(&self, block: &ledger_types::Block) -> Result<Arc<Executed>, LedgerError> {
-        let executed =
-            self.on_parent(&block.header.parent, |view| Ok(self.executor.replay(view, block)?))?;
+        let executed = self.on_parent(&block.header.parent, |view| {
+            Ok(self.executor.replay(view, block, &self.lineage)?)
+        })?;
         Ok(self.keep(executed))
     }
 

@@ -5,7 +5,7 @@ use std::ops::RangeInclusive;
 use std::path::Path;
 use std::sync::Arc;
 
-use ledger_types::ValidatorId;
+use ledger_types::{Lineage, ValidatorId};
 use parking_lot::Mutex;
 
 use super::checks::{check_presence_except, first_to_replay};
@@ -24,6 +24,11 @@ use crate::store::{FileKind, FileLock, StoreError};
 impl Ledger {
     /// Opens or creates the ledger in a data directory, and completes any work that a crash interrupted.
     pub fn open(options: &OpenOptions) -> Result<Self, LedgerError> {
+        Self::open_under(options, &options.genesis.lineage)
+    }
+
+    /// The stores must have the lineage in `options`. Blocks are replayed under `lineage`.
+    pub(super) fn open_under(options: &OpenOptions, lineage: &Lineage) -> Result<Self, LedgerError> {
         let directory = &options.directory;
         std::fs::create_dir_all(directory)
             .map_err(|source| LedgerError::Directory { path: directory.clone(), source })?;
@@ -31,20 +36,26 @@ impl Ledger {
         Marker::refuse(directory)?;
         init::complete(directory, |making| {
             let lock = FileLock::take(&making.join("node.lock"))?;
-            Self::open_files(making, lock, options)?.sync()?;
+            Self::open_files(making, lock, options, lineage)?.sync()?;
             Ok(())
         })?;
         let rebuilt: &[_] = if options.rebuild { &[FileKind::Merkle, FileKind::Receipts] } else { &[] };
         check_presence_except(directory, rebuilt)?;
-        Self::open_files(directory, lock, options)
+        Self::open_files(directory, lock, options, lineage)
     }
 
-    fn open_files(directory: &Path, lock: FileLock, options: &OpenOptions) -> Result<Self, LedgerError> {
+    fn open_files(
+        directory: &Path,
+        lock: FileLock,
+        options: &OpenOptions,
+        lineage: &Lineage,
+    ) -> Result<Self, LedgerError> {
         let (committed, consensus) = open_stores(directory, lock, options)?;
         let ledger = Self {
             committed: Arc::new(committed),
             consensus,
             executor: Executor::new(options.registry.clone()),
+            lineage: lineage.clone(),
             executed: Mutex::new(BTreeMap::new()),
             writing: Mutex::new(()),
             file_bytes: options.file_bytes,
@@ -145,7 +156,7 @@ impl Ledger {
         for height in heights {
             let block = self.committed.block.read_block(height)?;
             let parent = ParentView::new(self.reader(), base, group.iter().rev().cloned().collect());
-            let executed = self.executor.replay(&parent, &block)?;
+            let executed = self.executor.replay(&parent, &block, &self.lineage)?;
             // Block 0 stays alone, because the others need a committed ancestor.
             let is_last = write.is_full_with(&executed) || height == 0;
             group.push(Arc::new(executed));

@@ -22,7 +22,7 @@ impl BlockScope<'_> {
         family: Family<'_>,
     ) -> Result<(Cow<'t, Transaction>, Option<User>), Stop> {
         let mut seen = Cow::Borrowed(transaction);
-        if self.rules.protocol < Protocol::V5 {
+        if self.rules.protocol < Protocol::V5 || self.rules.is_relaunch {
             return Ok((seen, None));
         }
         let (name, actor) = (&transaction.header.family_name, nonce::actor_in(&transaction.header.nonce));

@@ -6,7 +6,7 @@ use std::collections::HashSet;
 use ledger_types::block::RejectionReason;
 use ledger_types::processor::{NoProcessors, Processors};
 use ledger_types::receipt::Record;
-use ledger_types::{Batch, BatchId, Block, BlockHeader, Entry, Protocol};
+use ledger_types::{Batch, BatchId, Block, BlockHeader, Entry, Lineage, Protocol};
 
 use super::Executed;
 use super::ahead::Ahead;
@@ -181,8 +181,21 @@ impl Executor {
 
     /// Replays a final block. The batch rejections recorded in it are not rechecked, since the rejected batches are not
     /// stored. Records take the place of processors. If execution produces a different block, the files are damaged.
-    pub(crate) fn replay(&self, parent: &ParentView, block: &Block) -> Result<Executed, CheckError> {
+    ///
+    /// `lineage` must come from the operator, because it decides whether the block may be a relaunch.
+    pub(crate) fn replay(
+        &self,
+        parent: &ParentView,
+        block: &Block,
+        lineage: &Lineage,
+    ) -> Result<Executed, CheckError> {
         let past = parent.open()?;
+        if let ([Entry::Batch(batch)], header) = (&block.entries[..], &block.header)
+            && block.relaunch_transaction().is_some()
+            && lineage.names_relaunch(header)
+        {
+            return self.run_relaunch(&past, header.network_id, header.proposer, batch)?.finish_as(header);
+        }
         let mut run = BlockBuilder::new(self, &past, (&block.header).into())?.without_limits();
         let mut rest = block.entries.iter().enumerate().map(Ok::<_, StoreError>).peekable();
         loop {

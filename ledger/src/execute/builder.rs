@@ -154,6 +154,13 @@ impl<'a> BlockBuilder<'a> {
         self
     }
 
+    /// Makes this the block of a relaunch, whose size no setting limits.
+    pub(super) fn for_relaunch(mut self) -> Self {
+        self.rules.is_relaunch = true;
+        self.rules.max_bytes = limits::BLOCK_BYTES;
+        self.without_limits()
+    }
+
     /// Declares the complete list of entries in advance. If the entries pushed later differ from this list, the caller
     /// must discard the block.
     pub(super) fn with_list(mut self, list: &'a EntryList) -> Self {

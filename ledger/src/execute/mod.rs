@@ -18,7 +18,8 @@
 //! settings with `Context::setting`, also as the parent block left them. No input needs to declare them.
 //!
 //! `ahead` and `rounds` explain parallel execution, `work` the limits on a batch, and `charge` its cost.
-//! `contracts` and `answers` explain the families whose rules are not built in.
+//! `contracts` and `answers` explain the families whose rules are not built in, and `relaunch` the one block that
+//! stands outside the protocols.
 
 mod acting;
 mod ahead;
@@ -39,6 +40,7 @@ mod network;
 mod opening;
 mod outcome;
 mod pace;
+mod relaunch;
 mod rounds;
 mod route;
 mod rules;

@@ -45,6 +45,9 @@ impl<'a> BlockScope<'a> {
         let header = &transaction.header;
         let name = header.family_name.as_str();
         let version = header.family_version.as_str();
+        if self.rules.is_relaunch {
+            return self.registry.relaunch().map(Route::Native).ok_or_else(|| unknown(name, version));
+        }
         if !self.rules.permits(name, version, &header.outputs) {
             return Err(not_permitted(name, version).into());
         }

@@ -34,6 +34,9 @@ pub(super) struct Rules {
     pub(super) keep_versions: Option<NonZeroU64>,
     /// How long a leader asks its processors about one batch.
     pub(super) processor_ms: u64,
+    /// The block is that of a relaunch. The departed members have helped to set the policies and the permitted
+    /// families, so neither applies.
+    pub(super) is_relaunch: bool,
     permitted: Option<Vec<PermittedFamily>>,
     permissions: Permissions,
     /// The names that have been looked up so far.
@@ -57,6 +60,7 @@ impl Rules {
                 .map_or(limits::BLOCK_BYTES, |bytes| bytes.min(limits::BLOCK_BYTES)),
             keep_versions: past.setting(setting::KEEP_VERSIONS)?.and_then(|text| text.trim().parse().ok()),
             permitted: permitted.filter(|list: &Vec<_>| !list.is_empty()),
+            is_relaunch: false,
             permissions: Permissions::default(),
             processor_ms: external::processor_ms(past.setting(setting::PROCESSOR_MS)?.as_deref()),
             defined: Mutex::default(),
@@ -101,7 +105,7 @@ impl Rules {
         batch: &Batch,
         time_ms: u64,
     ) -> Result<Option<Denial>, StoreError> {
-        if self.protocol < Protocol::V2 {
+        if self.protocol < Protocol::V2 || self.is_relaunch {
             return Ok(None);
         }
         self.permissions.denial(batch, time_ms, &|address| past.state(address))

@@ -13,8 +13,11 @@ use crate::ids::{BatchId, BlockId, ConfigHash, NetworkId, TransactionId};
 use crate::limits;
 use crate::receipt::Record;
 use crate::topology::ValidatorId;
+use crate::transaction::Transaction;
 
 const BLOCK_DOMAIN: &[u8] = b"dgt-block";
+/// The family of the only transaction in the block of a relaunch. In any other block it is unknown.
+pub const RELAUNCH_FAMILY: &str = "dgt_relaunch";
 
 /// All the data that a block's id is computed from. Certificates are never part of the header.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -338,6 +341,15 @@ impl Block {
     /// The committed batches, in order.
     pub fn batches(&self) -> impl Iterator<Item = &Batch> {
         self.entries.iter().filter_map(Entry::batch).map(Arc::as_ref)
+    }
+
+    /// The block's only transaction, if the block has the form of a relaunch. Only a
+    /// [lineage](crate::Lineage::names_relaunch) can make such a block valid.
+    pub fn relaunch_transaction(&self) -> Option<&Transaction> {
+        let [Entry::Batch(batch)] = &self.entries[..] else { return None };
+        let [transaction] = &batch.transactions[..] else { return None };
+        (self.header.is_boundary() && transaction.header.family_name == RELAUNCH_FAMILY)
+            .then_some(transaction)
     }
 
     pub fn rejections(&self) -> impl Iterator<Item = &Rejection> {

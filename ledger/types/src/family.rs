@@ -79,6 +79,12 @@ pub trait FamilyRegistry: Send + Sync {
     fn contracts(&self) -> Option<&dyn ContractEngine> {
         None
     }
+
+    /// The family that executes the block of a relaunch. [`Self::find`] must never return it.
+    #[doc(hidden)]
+    fn relaunch(&self) -> Option<&dyn TransactionFamily> {
+        None
+    }
 }
 
 /// The interface through which a transaction accesses the state and its own receipt.

@@ -4,7 +4,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::hash::sha512_256;
-use crate::{BlockId, NetworkId};
+use crate::{BlockHeader, BlockId, NetworkId};
 
 /// The members' agreement to revert to a block and discard all later blocks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -55,6 +55,12 @@ impl Lineage {
         Self { first: self.first, rollbacks: self.rollbacks.iter().take(rollbacks).copied().collect() }
     }
 
+    /// The lineage before the first occurrence of `rollback`, or all of it if there is none.
+    #[must_use]
+    pub fn before(&self, rollback: &Rollback) -> Self {
+        self.up_to(self.rollbacks.iter().take_while(|(earlier, _)| earlier != rollback).count())
+    }
+
     /// The lineage as it was while `id` was current; `None` if the network never had that id.
     pub fn as_of(&self, id: NetworkId) -> Option<Self> {
         (0..=self.rollbacks.len()).map(|count| self.up_to(count)).find(|then| then.current() == id)
@@ -92,6 +98,36 @@ impl Lineage {
     pub fn agreed(&self, height: u64) -> Option<BlockId> {
         let last = self.rollbacks.iter().rev().find(|(rollback, _)| rollback.height <= height);
         last.filter(|(rollback, _)| rollback.height == height).map(|(rollback, _)| rollback.block)
+    }
+
+    /// The records that directly follow a record one block lower, each with the network id that resulted from it. Every
+    /// relaunch (SPEC 3.21) leaves such a pair, but so do two plain rollbacks. A later rollback may have undone them.
+    pub fn possible_relaunches(&self) -> impl Iterator<Item = (Rollback, NetworkId)> + '_ {
+        self.pairs().map(|[_, second]| second)
+    }
+
+    /// Whether this lineage makes the block a relaunch, as far as its header shows: a pair of records names its parent
+    /// and itself, no later rollback has undone it, and it changes the committee with a single transaction.
+    pub fn names_relaunch(&self, header: &BlockHeader) -> bool {
+        let is_named = |[(parent, network_id), (own, _)]: [(Rollback, NetworkId); 2]| {
+            (own.height, parent.block, network_id) == (header.height, header.parent, header.network_id)
+                && own.block == header.id()
+                && self.agreed(own.height) == Some(own.block)
+        };
+        header.is_boundary()
+            && (header.entry_count, header.receipt_count) == (1, 1)
+            && self.pairs().any(is_named)
+    }
+
+    /// Whether the block is final without a certificate: it is the origin, or a relaunch, which never has one.
+    pub fn needs_no_certificate(&self, header: &BlockHeader) -> bool {
+        let is_origin = |origin: Rollback| origin.height == header.height && origin.block == header.id();
+        self.origin().is_some_and(is_origin) || self.names_relaunch(header)
+    }
+
+    fn pairs(&self) -> impl Iterator<Item = [(Rollback, NetworkId); 2]> + '_ {
+        let pairs = self.rollbacks.windows(2).map(|pair| [pair[0], pair[1]]);
+        pairs.filter(|[(first, _), (second, _)]| first.height.checked_add(1) == Some(second.height))
     }
 
     /// Whether this lineage is a prefix of the other, or equal to it.

@@ -12,7 +12,7 @@ use consensus::{Message, Recipients, RunRequest};
 use ledger::pool::Inventory;
 use ledger::store::StoreError;
 use ledger::{Ledger, Pool};
-use ledger_types::{Block, BlockId, Rollback, ValidatorId, batch_list};
+use ledger_types::{Block, BlockId, ValidatorId, batch_list};
 use parking_lot::Mutex;
 
 use crate::network::{Links, StreamKind};
@@ -51,8 +51,6 @@ pub(super) struct Answerer {
     ledger: Arc<Ledger>,
     pool: Arc<Pool>,
     links: Links,
-    /// The block to which the network was last rolled back.
-    origin: Option<Rollback>,
     queue: Receiver<(ValidatorId, Question)>,
     waiting: Arc<Mutex<BTreeMap<ValidatorId, usize>>>,
 }
@@ -74,16 +72,11 @@ impl Questions {
 }
 
 impl Answerer {
-    pub(super) fn new(
-        ledger: Arc<Ledger>,
-        pool: Arc<Pool>,
-        links: Links,
-        origin: Option<Rollback>,
-    ) -> (Questions, Self) {
+    pub(super) fn new(ledger: Arc<Ledger>, pool: Arc<Pool>, links: Links) -> (Questions, Self) {
         let (sender, queue) = channel();
         let waiting = Arc::<Mutex<BTreeMap<_, _>>>::default();
         let questions = Questions { queue: sender, waiting: waiting.clone() };
-        (questions, Self { ledger, pool, links, origin, queue, waiting })
+        (questions, Self { ledger, pool, links, queue, waiting })
     }
 
     /// Answers requests until all senders are gone.
@@ -146,7 +139,7 @@ impl Answerer {
     }
 
     fn run_for(&self, wanted: &RunRequest) -> Result<Option<BlockRange>, StoreError> {
-        let mut run = range::read_up_to(&self.ledger, self.origin, wanted.from_height, wanted.count)?;
+        let mut run = range::read_up_to(&self.ledger, wanted.from_height, wanted.count)?;
         let inventory = Inventory::read(&wanted.inventory);
         if let Some(run) = run.as_mut().filter(|_| !inventory.is_empty()) {
             for body in &mut run.bodies {

@@ -157,7 +157,7 @@ impl Engine {
             let ledger = ledger.clone();
             let pool = pool.clone();
             let links = links.clone();
-            answers::Answerer::new(ledger, pool, links, committee.origin())
+            answers::Answerer::new(ledger, pool, links)
         };
         let backlog = Arc::new(backlog::Backlog::default());
         let failed_view = Arc::new(pace::FailedView::default());

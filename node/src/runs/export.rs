@@ -33,7 +33,7 @@ pub(crate) fn export_runs(
     let mut file = TempFile::create(&path, 0o666).with_context(writing)?;
     let mut height = after;
     let mut bytes = 0;
-    while let Some(run) = prepare(ledger, lineage.origin(), height + 1)? {
+    while let Some(run) = prepare(ledger, height + 1)? {
         file.write_all(&run).with_context(writing)?;
         height = *RunPrefix::read(&mut &run[..])?.heights.end();
         bytes += run.len();

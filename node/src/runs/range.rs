@@ -5,29 +5,21 @@ use consensus::message::{BlockRange, RUN_BODIES, RUN_HEADERS};
 use ledger::Ledger;
 use ledger::store::StoreError;
 use ledger_types::limits::BLOCK_BYTES;
-use ledger_types::{BlockHeader, Rollback};
 
 use crate::votes::finalization;
 
 /// Reads a run of committed blocks that starts at `from_height`.
 ///
-/// A run must end at a proven block: one that has its own finalization or is the target of a rollback. This function
+/// A run must end at a proven block: one that has its own finalization or is the origin or a relaunch. This function
 /// picks the last proven block whose body still fits into the message. If there is none, it picks the first proven
 /// block past the size limit, and blocks that do not fit are sent as headers only.
-///
-/// `origin` is the block that the network last rolled back to.
-pub(crate) fn read(
-    ledger: &Ledger,
-    origin: Option<Rollback>,
-    from_height: u64,
-) -> Result<Option<BlockRange>, StoreError> {
-    read_up_to(ledger, origin, from_height, RUN_BODIES)
+pub(crate) fn read(ledger: &Ledger, from_height: u64) -> Result<Option<BlockRange>, StoreError> {
+    read_up_to(ledger, from_height, RUN_BODIES)
 }
 
 /// Like [`read`], with at most `count` bodies.
 pub(crate) fn read_up_to(
     ledger: &Ledger,
-    origin: Option<Rollback>,
     from_height: u64,
     count: usize,
 ) -> Result<Option<BlockRange>, StoreError> {
@@ -37,8 +29,6 @@ pub(crate) fn read_up_to(
     let mut headers = Vec::new();
     let mut bodies = Bodies::up_to(count);
     let mut end = None;
-    let is_agreed =
-        |header: &BlockHeader| origin == Some(Rollback { height: header.height, block: header.id() });
     // Block 0 needs no proof: all nodes compute it from the network file.
     for height in (from_height.max(1)..=reader.head().height).take(RUN_HEADERS) {
         if !bodies.is_full {
@@ -54,8 +44,8 @@ pub(crate) fn read_up_to(
             let candidate = certificate.certified().candidate();
             candidate.is_some_and(|candidate| candidate.block == header.id())
         });
-        // The target of a rollback needs no certificate, and may have none: the members' agreement makes it final.
-        let proof = own.map(Some).or_else(|| is_agreed(&header).then_some(None));
+        // The origin or a relaunch needs no certificate, and may have none: the members' agreement makes it final.
+        let proof = own.map(Some).or_else(|| ledger.lineage().needs_no_certificate(&header).then_some(None));
         let is_boundary = header.is_boundary();
         headers.push(header);
         end = proof.map(|proof| (headers.len(), proof)).or(end);

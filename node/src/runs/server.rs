@@ -8,7 +8,6 @@ use api::{Claimant, PreparedRun, RunError, RunSource, Turn, Turns};
 use bytes::Bytes;
 use consensus::Message;
 use ledger::Ledger;
-use ledger_types::Rollback;
 use ledger_types::codec::Encoder;
 use ledger_types::limits::BLOCK_BYTES;
 use tokio::sync::{mpsc, oneshot};
@@ -41,18 +40,13 @@ pub(crate) struct RunServer {
 }
 
 impl RunServer {
-    /// `origin` is the block that the network last rolled back to.
-    pub(crate) fn start(
-        ledger: Arc<Ledger>,
-        origin: Option<Rollback>,
-        on_panic: impl FnOnce(String) + Send + 'static,
-    ) -> Result<Self> {
+    pub(crate) fn start(ledger: Arc<Ledger>, on_panic: impl FnOnce(String) + Send + 'static) -> Result<Self> {
         let (requests, mut queue) = mpsc::channel(SLOTS);
         let serve = move || {
             crate::thread::lower_priority(NICENESS);
             while let Some(RunRequest { from_height, answer, turn: _turn }) = queue.blocking_recv() {
                 // The client may have disconnected.
-                let _ = answer.send(prepare(&ledger, origin, from_height));
+                let _ = answer.send(prepare(&ledger, from_height));
             }
         };
         let thread = Joined::spawn("runs", on_panic, serve).context("starting a thread")?;
@@ -74,12 +68,8 @@ impl RunSource for RunServer {
 
 /// Encodes the run that this node would send to a validator, and adds the receipts for each block body. If the receipts
 /// are large, fewer bodies are included.
-pub(super) fn prepare(
-    ledger: &Ledger,
-    origin: Option<Rollback>,
-    from_height: u64,
-) -> Result<Option<Bytes>, RunError> {
-    let Some(mut range) = range::read(ledger, origin, from_height)? else { return Ok(None) };
+pub(super) fn prepare(ledger: &Ledger, from_height: u64) -> Result<Option<Bytes>, RunError> {
+    let Some(mut range) = range::read(ledger, from_height)? else { return Ok(None) };
     let mut receipts = Vec::new();
     for (index, header) in range.headers.iter().enumerate().take(range.bodies.len()) {
         let room = if index == 0 { RECEIPTS_BYTES } else { BLOCK_BYTES.saturating_sub(receipts.len()) };

@@ -44,7 +44,7 @@ impl Chain {
     }
 
     fn run_from(&self, height: u64) -> Vec<u8> {
-        server::prepare(&self.ledger, None, height).unwrap().unwrap().to_vec()
+        server::prepare(&self.ledger, height).unwrap().unwrap().to_vec()
     }
 
     fn at(&self, height: u64) -> Cursor {

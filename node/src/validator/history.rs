@@ -54,7 +54,7 @@ impl HistoryServer {
         }
         let run = match self.links.ended_handover(&peer) {
             Some(handover) if from_height > handover.height => None,
-            _ => self.read(move |role| range::read(&role.ledger, role.lineage.origin(), from_height)).await,
+            _ => self.read(move |role| range::read(&role.ledger, from_height)).await,
         };
         let bytes: usize = run.iter().flat_map(|run| &run.bodies).map(Bytes::len).sum();
         match run {

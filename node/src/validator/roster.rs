@@ -12,10 +12,10 @@ use crate::home::names;
 use crate::network::{Handover, PeerConfig, Roster};
 
 /// Builds the roster from the validators of this epoch and the previous one, plus the newcomers of agreed changes. The
-/// result may include this node.
+/// result may include this node. `previous` is `None` after a relaunch, whose removed validators get no handover.
 pub(super) fn of(
     epoch: &Epoch,
-    previous: &Topology,
+    previous: Option<&Topology>,
     handover: Handover,
     membership: &Membership,
     settings: &Settings,
@@ -47,7 +47,7 @@ pub(super) fn of(
             });
         }
     }
-    for (_, validator) in previous.validators() {
+    for (_, validator) in previous.into_iter().flat_map(Topology::validators) {
         let former = PeerConfig {
             name: format!("{} (former)", validator.name.escape_debug()),
             place: None,

@@ -90,6 +90,11 @@ impl ValidatorContext {
         Ok(Handover { height: epoch.height, ends_ms: boundary.time_ms.saturating_add(HANDOVER_MS) })
     }
 
+    pub(super) fn began_with_relaunch(&self, epoch: &Epoch) -> Result<bool, StoreError> {
+        let boundary = self.role.ledger.reader().header(epoch.height)?;
+        Ok(boundary.is_some_and(|boundary| self.role.lineage.names_relaunch(&boundary)))
+    }
+
     /// The value at a setting's address in the newest state; empty if there is none.
     pub(super) fn state_of(&self, key: &str) -> Result<Bytes, StoreError> {
         let reader = self.role.ledger.reader();

@@ -376,7 +376,7 @@ impl EpochState {
         let previous = context.role.epochs.get(self.epoch.number.saturating_sub(1))?;
         let mut roster = roster::of(
             &self.epoch,
-            &previous.topology,
+            (!context.began_with_relaunch(&self.epoch)?).then_some(&previous.topology),
             context.handover(&self.epoch)?,
             &self.membership,
             &context.settings,

@@ -49,4 +49,8 @@ impl FamilyRegistry for Families {
     fn contracts(&self) -> Option<&dyn ContractEngine> {
         Some(&self.engine)
     }
+
+    fn relaunch(&self) -> Option<&dyn TransactionFamily> {
+        txfamilies::Registry.relaunch()
+    }
 }

@@ -14,7 +14,7 @@ pub(super) fn read(context: &mut dyn Context, key: &str) -> Result<Option<String
 }
 
 /// Sets the value of a setting and adds a `settings/update` event.
-pub(super) fn write(context: &mut dyn Context, key: &str, value: &str) -> Result<(), ApplyError> {
+pub(crate) fn write(context: &mut dyn Context, key: &str, value: &str) -> Result<(), ApplyError> {
     let mut entries = vec![(key, value.to_owned())];
     let protocol = context.protocol();
     if key == setting::PROTOCOL && protocol >= Protocol::V2 {

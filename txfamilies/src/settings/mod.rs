@@ -31,6 +31,7 @@ pub use apply::CLOSED_EVENT;
 #[doc(hidden)]
 pub use apply::SettingsFamily;
 pub use ballot::{decode_candidates, proposer_of};
+pub(crate) use entries::write;
 pub use payload::{CHANGED_VOTE, Payload, proposal_id, propose, proposer_nonce, vote};
 #[doc(hidden)]
 pub use room::{OPEN_PROPOSALS, OPEN_PROPOSALS_BYTES};

@@ -1,5 +1,7 @@
 //! Updates the state with the declarations that nodes send and the proposals that members accept.
 
+use std::collections::BTreeMap;
+
 use bytes::Bytes;
 use ledger_types::family::{ApplyError, Context, FamilyDescription, TransactionFamily};
 use ledger_types::{Protocol, PublicKey, Topology, Transaction, VoteKey, setting};
@@ -73,6 +75,16 @@ pub(crate) fn agree(context: &mut dyn Context, id: &str, value: &str) -> Result<
     let protocol = context.protocol();
     update(context, |membership| membership.agree(protocol, id, TopologyChange::parse(value)?))?;
     add_event(context, "topology/agreed", [("change", id)])
+}
+
+/// Installs the committee and the addresses of a [relaunch](crate::relaunch), which has checked them.
+pub(crate) fn relaunch(
+    context: &mut dyn Context,
+    committee: Topology,
+    addresses: BTreeMap<String, String>,
+) -> Result<(), ApplyError> {
+    let protocol = context.protocol();
+    update(context, |membership| Ok(membership.relaunch(protocol, committee, addresses)))
 }
 
 fn read(context: &mut dyn Context) -> Result<(Membership, Bytes), ApplyError> {

@@ -18,7 +18,7 @@ pub fn endpoint_since(address: &str) -> Protocol {
     if address.contains(".:") { Protocol::V4 } else { Protocol::V1 }
 }
 
-pub(super) fn check_endpoint(name: &str, address: &str, protocol: Protocol) -> Result<(), String> {
+pub(crate) fn check_endpoint(name: &str, address: &str, protocol: Protocol) -> Result<(), String> {
     // Limit the total length too, because a port may have any number of leading zeros.
     let is_valid = address.len() <= HOST_BYTES + ":65535".len() && is_endpoint(address);
     (is_valid && protocol >= endpoint_since(address))

@@ -239,6 +239,19 @@ impl Membership {
         Ok(())
     }
 
+    /// Drops all waiting changes, because the departed members have helped to accept them.
+    pub(super) fn relaunch(
+        &mut self,
+        protocol: Protocol,
+        committee: Topology,
+        addresses: BTreeMap<String, String>,
+    ) -> Vec<DroppedChange> {
+        let dropped = self.drop_changes(|_| Some("The network was relaunched".to_owned()));
+        self.addresses = addresses;
+        self.install(protocol, committee);
+        dropped
+    }
+
     fn name_of(&self, node: VoteKey) -> Result<String, String> {
         let validator = self.committee.find(&node).and_then(|id| self.committee.validator(id));
         validator

@@ -13,8 +13,9 @@ mod membership;
 mod payload;
 
 pub use apply::TopologyFamily;
-pub(crate) use apply::{agree, check_proposal};
+pub(crate) use apply::{agree, check_proposal, relaunch};
 pub use change::{ChangeStep, TopologyChange, check_name, newcomers};
+pub(crate) use endpoint::check_endpoint;
 pub use endpoint::{endpoint_since, is_endpoint};
 pub use membership::{AGREED_CHANGES, AgreedChange, Membership, READY_MS, ROTATION_INTERVAL_MS};
 pub use payload::{Declaration, FAMILY};

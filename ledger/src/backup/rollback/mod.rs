@@ -20,7 +20,7 @@ mod votes;
 use std::path::Path;
 
 use bytes::Bytes;
-use ledger_types::{BlockHeader, Epoch, Lineage, NetworkId, PublicKey, Rollback};
+use ledger_types::{Block, BlockHeader, Epoch, Lineage, NetworkId, PublicKey, Rollback};
 
 use super::page_walk;
 use super::progress::OnAdvance;
@@ -78,6 +78,8 @@ pub struct Undone {
     pub user_changes: u64,
     /// The admin keys that may stop acting, each after its member's id.
     pub admin_keys: Vec<(PublicKey, PublicKey)>,
+    /// The height of the lowest removed block that is a relaunch.
+    pub relaunch: Option<u64>,
 }
 
 impl Rollbacks {
@@ -127,6 +129,10 @@ impl Rollbacks {
 
     pub fn head(&self) -> Head {
         self.head
+    }
+
+    pub fn newest_block(&self) -> Result<Block, StoreError> {
+        self.block.read_block(self.head.height)
     }
 
     /// Returns what a rollback would remove, and writes nothing. Fails if the chain does not contain the target block,
@@ -179,9 +185,11 @@ impl Rollbacks {
             transactions: 0,
             user_changes: 0,
             admin_keys: state::admin_keys_above(&self.merkle, height)?,
+            relaunch: None,
         };
         for height in height + 1..=self.head.height {
             let block = self.block.read_block(height)?;
+            undone.relaunch = undone.relaunch.or(block.relaunch_transaction().map(|_| height));
             undone.batches += block.batches().count() as u64;
             undone.transactions += u64::from(block.header.receipt_count);
             let transactions = block.batches().flat_map(|batch| &batch.transactions);

@@ -1,5 +1,7 @@
 //! Checks the vote store: every record must be intact, and every finalization must match the chain in the block store.
 
+use std::collections::BTreeMap;
+
 use bytes::Bytes;
 use ledger_types::{BlockId, Epoch};
 
@@ -47,12 +49,14 @@ pub trait CertificateCheck {
 }
 
 /// Counts of the finalizations found in the vote store.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct FinalityCheck {
     /// The number of finalizations stored for heights above the base, up to the head.
     pub(super) committed: u64,
     /// The number of finalizations stored for heights above the head. The node commits those blocks at its next start.
     pub(super) ahead: u64,
+    /// The epochs whose boundary has no finalization, and is final only by a rollback.
+    pub(super) unvoted: Vec<Epoch>,
 }
 
 /// Checks every record of the vote store. Without a [`CertificateCheck`], checks only the records' checksums (seals).
@@ -71,8 +75,12 @@ pub(super) fn check(
     // committee is therefore trusted only if the previous committee finalized the boundary, or if the members agreed on
     // a rollback to the boundary or to one of its descendants. The scan below visits finalizations in ascending order
     // of height.
-    let agreed = lineage.origin().map(|origin| origin.height).filter(|height| *height <= head);
+    let heights = lineage.rollbacks().iter().map(|(rollback, _)| rollback.height);
+    let agreed = heights.filter(|height| *height <= head && lineage.agreed(*height).is_some()).max();
     let mut unproven = chain.epochs.iter().skip_while(|epoch| Some(epoch.height) <= agreed).peekable();
+    let agreed_epochs =
+        chain.epochs.iter().filter(|epoch| certificates.is_some() && Some(epoch.height) <= agreed);
+    let mut unvoted = BTreeMap::from_iter(agreed_epochs.map(|epoch| (epoch.height, epoch)));
     let mut finality = FinalityCheck::default();
     let view = file.read()?;
     let (mut done, all) = (0, view.len()?);
@@ -106,6 +114,7 @@ pub(super) fn check(
             let reason = format!("missing, so nothing proves the committee of epoch {number}");
             return Err(StoreError::damaged(file.name(), format!("finalization of height {height}"), reason));
         }
+        unvoted.remove(&found.block_height);
         match found.height {
             0 => return Err(damaged("block 0 cannot be finalized".to_owned())),
             height if Some(height) <= reader.base() => {}
@@ -114,6 +123,7 @@ pub(super) fn check(
         }
         Ok::<_, StoreError>(())
     })?;
+    finality.unvoted = unvoted.into_values().cloned().collect();
     Ok(finality)
 }
 

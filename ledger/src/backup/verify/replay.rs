@@ -8,6 +8,7 @@
 
 use std::sync::Arc;
 
+use ledger_types::Lineage;
 use ledger_types::family::FamilyRegistry;
 use rayon::prelude::*;
 
@@ -37,7 +38,11 @@ pub(super) fn check(
 ) -> Result<Option<u64>, StoreError> {
     files.committed.recent.load(&files.committed.block)?;
     files.committed.nodes.reset_for_replay(memory::limit_bytes());
-    let replay = Replay { committed: &files.committed, executor: Executor::on_one_thread(registry) };
+    let replay = Replay {
+        committed: &files.committed,
+        lineage: &files.lineage,
+        executor: Executor::on_one_thread(registry),
+    };
     let heights = Head::of(files.committed.block.newest())?.map_or(0, |head| head.height.saturating_add(1));
     let state_head = Head::of(&files.committed.merkle)?;
     let stored = state_head.map_or(0, |head| head.height.saturating_add(1));
@@ -73,6 +78,7 @@ pub(super) fn check(
 
 struct Replay<'a> {
     committed: &'a Arc<CommittedStores>,
+    lineage: &'a Lineage,
     executor: Executor,
 }
 
@@ -94,7 +100,7 @@ impl Replay<'_> {
     ) -> Result<Executed, StoreError> {
         let block = self.committed.block.read_block(height)?;
         let parent = ParentView::new(Reader(self.committed.clone()), base, layers);
-        let executed = self.executor.replay(&parent, &block).map_err(|error| match error {
+        let executed = self.executor.replay(&parent, &block, self.lineage).map_err(|error| match error {
             CheckError::Store(error) => error,
             differs => self.damaged(height, format!("re-execution failed: {differs}")),
         })?;

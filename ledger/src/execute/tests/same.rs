@@ -180,7 +180,7 @@ fn parallel_execution_gives_the_same_result_as_sequential_execution() {
             let Case { name, parent, in_turn: expected, .. } = case;
             assert!(is_same_build(&case.build(&at_once), expected), "{name}: build");
             let (block, header) = (expected.executed.block(), expected.executed.header());
-            let replayed = at_once.replay(parent, block).unwrap();
+            let replayed = at_once.replay(parent, block, &header.network_id.into()).unwrap();
             assert!(is_same(&replayed, &expected.executed), "{name}: replay");
             let checked = check(&at_once, parent, header, &proposal(case)).unwrap();
             assert!(is_same(&checked, &expected.executed), "{name}: check");

@@ -15,7 +15,7 @@ use crate::runs::range::Bodies;
 use crate::testing::{batch, commit, committee, finalize, large_batch, validator};
 
 fn run_from(bench: &Bench, from_height: u64) -> Option<BlockRange> {
-    let (_, answerer) = Answerer::new(bench.ledger.clone(), bench.pool.clone(), Links::none(), None);
+    let (_, answerer) = Answerer::new(bench.ledger.clone(), bench.pool.clone(), Links::none());
     match answerer.answer(Question::Run(RunRequest::whole(from_height))).unwrap() {
         None => None,
         Some(Message::Run(run)) => Some(*run),
@@ -39,7 +39,7 @@ fn heights(run: &BlockRange) -> Vec<u64> {
 #[test]
 fn a_question_is_not_answered_again_while_the_answer_waits_for_the_link() {
     let (bench, links) = (Bench::new(1), Links::to([validator(2)]));
-    let (_, answerer) = Answerer::new(bench.ledger.clone(), bench.pool.clone(), links.clone(), None);
+    let (_, answerer) = Answerer::new(bench.ledger.clone(), bench.pool.clone(), links.clone());
     let mut answered = Vec::new();
     let mut is_repeated = |from_height| {
         answerer.is_repeated(validator(2), &Question::Run(RunRequest::whole(from_height)), &mut answered)
@@ -114,7 +114,7 @@ fn a_proof_beyond_the_last_body_is_found() {
 #[test]
 fn one_peer_cannot_delay_the_requests_of_others() {
     let bench = Bench::new(4);
-    let (questions, answerer) = Answerer::new(bench.ledger.clone(), bench.pool.clone(), Links::none(), None);
+    let (questions, answerer) = Answerer::new(bench.ledger.clone(), bench.pool.clone(), Links::none());
     for _ in 0..100 {
         questions.ask(validator(2), Question::Run(RunRequest::whole(1)));
     }

@@ -13,7 +13,7 @@ use crate::network::Links;
 use crate::testing::{commit, committee, finalize, large_batch};
 
 fn answer(bench: &Bench, question: Question) -> Message {
-    let (_, answerer) = Answerer::new(bench.ledger.clone(), bench.pool.clone(), Links::none(), None);
+    let (_, answerer) = Answerer::new(bench.ledger.clone(), bench.pool.clone(), Links::none());
     let message = answerer.answer(question).unwrap().unwrap();
     Message::decode(message.encode().into()).unwrap()
 }

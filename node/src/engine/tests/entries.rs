@@ -36,7 +36,7 @@ pub(super) fn propose(bench: &Bench, batches: &[Verified<Batch>]) -> (BlockHeade
 }
 
 fn entries(bench: &Bench, header: &BlockHeader, indices: &[u32]) -> Option<Bytes> {
-    let (_, answerer) = Answerer::new(bench.ledger.clone(), bench.pool.clone(), Links::none(), None);
+    let (_, answerer) = Answerer::new(bench.ledger.clone(), bench.pool.clone(), Links::none());
     let question = Question::Entries { block: header.id(), indices: indices.to_vec() };
     match answerer.answer(question).unwrap() {
         None => None,
