@@ -8,7 +8,7 @@
 //!   with data, [`aged`] the ledger of many years, [`testnet`] runs a plain network and [`full_site`] one with every
 //!   feature. [`docker`] runs a network in Docker,
 //!   [`kubernetes`] starts a cluster for the chart, [`gateway`] runs a gateway, and [`released`] provides the binaries of releases.
-//! - Nodes with one feature: [`admin`], [`epochs`], [`governance`], [`login`], [`membership`], [`pruning`], [`replicas`]
+//! - Nodes with one feature: [`admin`], [`epochs`], [`governance`], [`login`], [`membership`], [`pruning`], [`relaunched`], [`replicas`]
 //!   and [`tls`]. [`sites`] reads what `dgt deploy` writes.
 //! - Fault injection: [`control_group`] limits nodes' resources, [`namespaces`] cuts their network, [`lab`] slows it,
 //!   and [`faults`] breaks their disks. [`crowd`] submits batches meanwhile.
@@ -70,6 +70,7 @@ pub mod pruning;
 #[path = "../simulator/src/random.rs"]
 pub mod random;
 pub mod refusals;
+pub mod relaunched;
 pub mod released;
 pub mod replicas;
 #[path = "../../api/tests/rest/schema.rs"]

@@ -36,6 +36,7 @@ mod proposal;
 mod prune;
 mod query;
 mod receipt;
+mod relaunch;
 mod rollback;
 mod rotate;
 mod settings;
@@ -64,6 +65,7 @@ use self::verify_certificate::VerifyCertificate;
 use self::verify_proof::VerifyProof;
 use super::outcome::RefusalCode;
 use super::output::{DocumentFormat, Stdout};
+use crate::connection::network_pin;
 use crate::local::files;
 use crate::local::own_node::OwnNode;
 use crate::output::log;
@@ -203,6 +205,9 @@ enum Command {
     Prune(prune::Prune),
     /// Roll a stopped node back to a block that all members agreed on. The chain continues under a new network id.
     Rollback(rollback::Rollback),
+    /// Continue a network without validators and members that are gone for good. Run it on each stopped node that
+    /// stays, after `dgt rollback`.
+    Relaunch(Box<relaunch::Relaunch>),
     /// Apply --restored or --trust-vote-store to a stopped node's next start only. Without a flag, show which of them
     /// will apply.
     NextStart(next_start::NextStart),
@@ -259,11 +264,12 @@ fn explained(error: &anyhow::Error) -> String {
     let mut reason = reason(error);
     let owner = OwnNode::noted().and_then(|own| own.home.ownership()?.explain(&reason));
     reason.extend(owner.map(|cause| format!("; {cause}")));
-    format!("{reason}{}{advice}", crate::connection::client::certificate_hint(&reason))
+    let hints = crate::connection::client::certificate_hint(&reason).to_owned() + &network_pin::hint(error);
+    format!("{reason}{hints}{advice}")
 }
 
 fn program() -> clap::Command {
-    outcome::flag::offered(Cli::command())
+    network_pin::offered(outcome::flag::offered(Cli::command()))
 }
 
 /// The command, and the format of its outcome if it owes one.
@@ -281,6 +287,7 @@ fn parse() -> Result<(Command, Option<DocumentFormat>), clap::Error> {
         return Err(clap::Error::raw(ErrorKind::ValueValidation, masked(&reason)));
     }
     crate::connection::credentials::note_home(&matches);
+    network_pin::note(&matches);
     crate::writing::slowdown::note_flags(&matches);
     let format = outcome::flag::requested(&program, &matches);
     let Cli { command, strict } =
@@ -396,6 +403,7 @@ fn execute(command: Command, out: &mut dyn Write) -> Result<()> {
         Command::Verify(verify) => verify.run(out),
         Command::Prune(prune) => prune.run(out),
         Command::Rollback(rollback) => rollback.run(out),
+        Command::Relaunch(relaunch) => relaunch.run(out),
         Command::NextStart(next) => next.run(out),
         Command::VerifyCertificate(verify) => verify.run(out),
         Command::VerifyProof(verify) => verify.run(out),
@@ -436,7 +444,7 @@ mod tests {
 
     #[test]
     fn tips_and_neighbours_name_real_commands_and_no_guess_is_one() {
-        let mut program = Cli::command();
+        let mut program = super::program();
         // This gives the subcommands their inherited flags.
         program.build();
         let (named, guessed) = named_and_guessed();

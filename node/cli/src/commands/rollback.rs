@@ -9,8 +9,11 @@ use ledger::private::PrivateFile;
 use ledger_types::{BlockId, Lineage, NetworkId};
 
 use crate::ask::{NoDoubt, warn};
+use crate::local::moves::Moves;
 use crate::local::node_flags::NodeFlags;
-use crate::local::rolling_back::{append_to_network_file, open_files, report_committee};
+use crate::local::rolling_back::{
+    append_to_network_file, check_undone_relaunch, open_files, report_committee,
+};
 use crate::local::void_votes::VoidVotes;
 use crate::output::progress::Progress;
 use dgt::home::Home;
@@ -60,6 +63,11 @@ impl Rollback {
         let before = files.stored().current();
         let after = files.stored().clone().then(rollback).current();
         let undone = Progress::during("reading the blocks to undo", || files.check(&rollback))?;
+        check_undone_relaunch(
+            &undone,
+            before,
+            self.dry_run || self.from_network.is_some() || step == Step::Rest,
+        )?;
         let committee = undone.epoch.as_ref().map_or(network_file.topology(), |epoch| &epoch.topology);
         // Also if no block is undone here: after a restore or a snapshot, the private store is ahead of the ledger.
         if PrivateFile::in_folder(&home.data()).exists() {
@@ -90,10 +98,14 @@ impl Rollback {
                 ),
             );
         }
+        let moves = Moves::find(&files, &home, rollback.height)?;
         if self.dry_run {
             report(out, "would roll", &undone, before, after)?;
-            return report_committee(out, committee, &home);
+            report_committee(out, committee, &home)?;
+            return moves.report(out, committee);
         }
+        // Before the blocks that contain the addresses are gone.
+        moves.keep(&home)?;
         // Update the network file first. Once it is updated, the node refuses to start until the rollback is complete.
         if step == Step::Whole {
             append_to_network_file(&network, &rollback)?;
@@ -101,6 +113,7 @@ impl Rollback {
         Progress::during("rolling back", || files.run(&rollback, &VoidVotes))?;
         report(out, "rolled", &undone, before, after)?;
         report_committee(out, committee, &home)?;
+        moves.report(out, committee)?;
         writeln!(
             out,
             "Run this on all other nodes. Start the nodes once all have printed the same network id."
@@ -126,6 +139,9 @@ fn step(
     if let Some((next, _)) = told.rollbacks().get(done.len()) {
         if next != wanted {
             let ledger_types::Rollback { height, block } = next;
+            if done.last().is_some_and(|(last, _)| last.height.checked_add(1) == Some(*height)) {
+                bail!("{}", ledger::LedgerError::NotRelaunched { rollback: Box::new(*next) });
+            }
             bail!(
                 "the network file contains another rollback, which is not complete on this node. Complete that \
                  rollback first, by running: dgt rollback --to-height {height} --to-block {block}"

@@ -4,6 +4,8 @@
 
 use clap::{Arg, ArgAction, Command};
 
+use crate::connection::network_pin;
+
 /// The headings in their order, and the flags under each. A value's name tells a shared flag from a namesake, such as
 /// `--key KEY` of `dgt block show`.
 const HEADINGS: [(&str, &[&str]); 8] = [
@@ -14,7 +16,7 @@ const HEADINGS: [(&str, &[&str]); 8] = [
     ("Key and signing", &["key FILE", "as", "valid"]),
     ("Waiting", &["wait"]),
     ("Output", &["format"]),
-    (CONNECTION, &["url", "fallback", "token-file", "fresh"]),
+    (CONNECTION, &["url", "fallback", "network-id", "token-file", "fresh"]),
     ("Node folder", &["home", "config"]),
     (
         "Node settings",
@@ -35,10 +37,10 @@ const CONNECTION: &str = "Connection and login";
 
 /// Commands, and the flags that they accept but that have no effect there. Released flags are never removed.
 pub(super) const WITHOUT_EFFECT: [(&[&str], &[&str]); 5] = [
-    (&["prune", "rollback"], &["api", "admin", "component", "follow", "log-format", "log-level"]),
+    (&["prune", "rollback", "relaunch"], &["api", "admin", "component", "follow", "log-format", "log-level"]),
     (&["dec exchange offer"], &["wait", "now"]),
     (&["dec exchange accept"], &["wait"]),
-    (&["query reindex"], &["fresh"]),
+    (&["query reindex"], &["fresh", "network-id"]),
     (&["completions", "man", "version"], &["strict"]),
 ];
 
@@ -78,6 +80,10 @@ fn place(flag: &Arg) -> Option<(usize, usize)> {
     // This kind of `--home` is another way to give `--url`, and so follows it.
     if name == "home" && flag.is_global_set() {
         return Some((HEADINGS.iter().position(|(title, _)| *title == CONNECTION)?, 1));
+    }
+    // A command's own flag of that name verifies a network file.
+    if name == "network-id" && flag.get_id() != network_pin::FLAG {
+        return None;
     }
     let with_value = flag.get_value_names().and_then(<[_]>::first).map(|value| format!("{name} {value}"));
     HEADINGS.iter().enumerate().find_map(|(heading, (_, rows))| {

@@ -28,7 +28,7 @@ pub(super) const GROUPS: [(&str, &str); 6] = [
         "Set up and govern a network",
         "testnet keygen member genesis deploy join topology rotate settings proposal processor identity",
     ),
-    ("Back up and recover", "backup keys snapshot archive prune rollback next-start dump load mdb"),
+    ("Back up and recover", "backup keys snapshot archive prune rollback relaunch next-start dump load mdb"),
     ("Audit", "verify verify-proof verify-certificate digest"),
     ("About dgt", "completions man version help"),
 ];

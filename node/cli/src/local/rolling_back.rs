@@ -3,11 +3,12 @@
 use std::io::Write;
 use std::path::Path;
 
-use anyhow::{Context as _, Result};
+use anyhow::{Context as _, Result, ensure};
 use genesis::NetworkFile;
-use ledger::backup::Rollbacks;
-use ledger_types::{Lineage, Rollback, Topology};
+use ledger::backup::{Rollbacks, Undone};
+use ledger_types::{Lineage, NetworkId, Rollback, Topology};
 
+use crate::ask::{NoDoubt, warn};
 use crate::output::progress::Progress;
 use dgt::home::Home;
 use dgt::home::names;
@@ -20,6 +21,23 @@ pub(crate) fn open_files(home: &Home, map_bytes: usize, told: &Lineage) -> Resul
     // What is undone may be what has filled the disk.
     ledger::store::release_reserve(&home.data())?;
     Ok(Progress::of(|progress| Rollbacks::open_with_progress(&home.data(), map_bytes, told, progress))?)
+}
+
+/// Warns of a rollback that undoes a relaunch, and refuses it unless it `is_meant`. Whoever repeats both commands of a
+/// relaunch would otherwise undo it, and on this node alone. `network` is the present id.
+pub(crate) fn check_undone_relaunch(undone: &Undone, network: NetworkId, is_meant: bool) -> Result<()> {
+    let Some(height) = undone.relaunch else { return Ok(()) };
+    let effect = format!(
+        "this undoes the relaunch at height {height}, so the removed validators and members return, and the network \
+         needs them again"
+    );
+    let flag = format!("To undo the relaunch on all nodes, add --from-network {network}");
+    ensure!(
+        is_meant,
+        "{effect}; nothing was changed. If you are only repeating the steps of that relaunch, this node is done. {flag}"
+    );
+    warn(NoDoubt::Certain, effect);
+    Ok(())
 }
 
 /// Appends the rollback to the network file.

@@ -21,7 +21,7 @@ use crate::parties::names::{self, with_names};
 use crate::parties::users::{self, COUNTED};
 
 /// So many possessions of one key are named.
-const NAMED: usize = 20;
+pub(super) const NAMED: usize = 20;
 /// So many open orders of one key are named. Each may need an action.
 const NAMED_OPEN: usize = 1_000;
 /// For so many of a member's users or roles, a request of its own is made.

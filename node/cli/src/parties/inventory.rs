@@ -27,6 +27,8 @@ use dgt::clock::utc;
 
 /// For how many pending orders the run and the rejections are looked up. Each takes a request.
 const DETAILED: usize = 100;
+/// The settings that give rights to the keys that they list.
+pub(super) const LISTS_OF_KEYS: [&str; 2] = [identity::ALLOWED_KEYS, setting::CONTAINER_ADMINS];
 
 /// Texts by the account that they concern.
 #[derive(Default)]
@@ -72,9 +74,14 @@ pub(super) struct Inventory {
 }
 
 impl Inventory {
-    pub(super) fn read(node: &Connection, keys: BTreeSet<PublicKey>) -> Result<Self> {
+    /// An inventory for these keys, to which nothing was added yet.
+    pub(super) fn empty(keys: impl IntoIterator<Item = PublicKey>, now_ms: u64) -> Self {
         let wanted = keys.into_iter().map(|key| AccountId::of_key(&key)).collect();
-        let mut inventory = Self { wanted, now_ms: node.now_ms()?, ..Self::default() };
+        Self { wanted, now_ms, ..Self::default() }
+    }
+
+    pub(super) fn read(node: &Connection, keys: BTreeSet<PublicKey>) -> Result<Self> {
+        let mut inventory = Self::empty(keys, node.now_ms()?);
         let window = Window::first(COUNTED);
         // Whose offers are read; `None` stands for everybody.
         let sellers = if inventory.wanted.len() <= LOOKED_UP && record_lists::has_index(node)? {
@@ -195,7 +202,14 @@ impl Inventory {
         }
     }
 
-    fn add_record(&mut self, record: DecRecord) {
+    /// Like [`Self::forget_others`], for a caller that lists no open orders.
+    pub(super) fn keep_only_possessions(&mut self) {
+        self.forget_others();
+        self.orders.0.clear();
+        self.approved.clear();
+    }
+
+    pub(super) fn add_record(&mut self, record: DecRecord) {
         match record {
             DecRecord::Account(account) => {
                 let id = account.id;
@@ -296,13 +310,17 @@ impl Inventory {
     }
 
     fn add_container(&mut self, Container { name, owner, writers, private, .. }: Container) {
-        for holder in private.into_iter().flat_map(|private| private.holders).filter(|key| *key != owner) {
+        self.add_table(&name, &owner, private.map(|private| private.holders).unwrap_or_default(), writers);
+    }
+
+    pub(super) fn add_table(&mut self, name: &str, owner: &str, holders: Vec<String>, writers: Vec<String>) {
+        for holder in holders.into_iter().filter(|key| key != owner) {
             self.possessions.add_for_key(&holder, format!("holds the private values of {name}"));
         }
         for writer in writers {
             self.possessions.add_for_key(&writer, format!("writes the container {name}"));
         }
-        self.possessions.add_for_key(&owner, format!("owns the container {name}"));
+        self.possessions.add_for_key(owner, format!("owns the container {name}"));
     }
 
     fn read_offers(&mut self, node: &Connection, seller: Option<AccountId>) -> Result<()> {
@@ -355,24 +373,30 @@ impl Inventory {
     /// The policies and settings that name a key itself. Unlike those that name a group, they outlast its removal.
     fn read_rights(&mut self, node: &Connection) -> Result<()> {
         let end = read_values(node, POLICY_PREFIX, &Window::first(COUNTED), |values| {
-            for value in values {
-                for policy in PolicyList::decode(&value.data.0[..])?.policies {
-                    for entry in policy.entries.iter().filter(|entry| entry.r#type() == EntryType::PermitKey)
-                    {
-                        self.possessions
-                            .add_for_key(&entry.key, format!("is permitted by the policy {}", policy.name));
-                    }
-                }
-                self.forget_others();
-            }
-            Ok(())
+            values.iter().try_for_each(|value| self.add_policies(&value.data.0))
         })?;
         self.gaps.extend(end.gap("policies"));
-        for name in [identity::ALLOWED_KEYS, setting::CONTAINER_ADMINS] {
-            for key in allowed_keys(&read_setting(node, name)?.unwrap_or_default()) {
-                self.possessions.add_for_key(key, format!("is listed in the setting {name}"));
-            }
+        for name in LISTS_OF_KEYS {
+            self.add_list(name, &read_setting(node, name)?.unwrap_or_default());
         }
         Ok(())
+    }
+
+    /// Adds the policies that are stored at one address.
+    pub(super) fn add_policies(&mut self, value: &[u8]) -> Result<()> {
+        for policy in PolicyList::decode(value)?.policies {
+            for entry in policy.entries.iter().filter(|entry| entry.r#type() == EntryType::PermitKey) {
+                self.possessions
+                    .add_for_key(&entry.key, format!("is permitted by the policy {}", policy.name));
+            }
+        }
+        self.forget_others();
+        Ok(())
+    }
+
+    pub(super) fn add_list(&mut self, setting: &str, list: &str) {
+        for key in allowed_keys(list) {
+            self.possessions.add_for_key(key, format!("is listed in the setting {setting}"));
+        }
     }
 }

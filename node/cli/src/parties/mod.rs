@@ -12,4 +12,5 @@ pub(super) mod names;
 pub(super) mod openings;
 pub(super) mod record_lists;
 pub(super) mod sole_control;
+pub(super) mod stored_belongings;
 pub(super) mod users;
