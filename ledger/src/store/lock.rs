@@ -7,18 +7,34 @@ use std::time::Duration;
 
 use thiserror::Error;
 
-use super::foreign_lock;
+use super::{foreign_lock, lock_holder};
 
 #[derive(Debug, Error)]
 pub enum LockError {
-    #[error("{} is held by process {holder}: is the node running?", path.display())]
+    #[error(
+        "{} is held by process {holder}{}: {}",
+        path.display(),
+        command.as_ref().map(|command| format!(" ({command})")).unwrap_or_default(),
+        if self.may_be_node() { "is the node running?" } else { "wait until that command has finished, or stop it" }
+    )]
     Held {
         path: PathBuf,
         /// The process id from the lock file, or `unknown`.
         holder: String,
+        /// The holder's program and subcommand, such as `dgt backup create`, if the holder has recorded them.
+        command: Option<String>,
     },
     #[error("{}: {source}", path.display())]
     Io { path: PathBuf, source: std::io::Error },
+}
+
+impl LockError {
+    /// Whether the lock is held by a node or by an unknown process, and not by a command that ends by itself.
+    pub fn may_be_node(&self) -> bool {
+        let Self::Held { command, .. } = self else { return false };
+        let subcommand = command.as_ref().and_then(|command| command.split(' ').nth(1));
+        subcommand.is_none_or(|subcommand| subcommand == "start")
+    }
 }
 
 /// An exclusive lock on a lock file, which contains the owner's process id. Dropping the lock removes the file. If the
@@ -51,6 +67,7 @@ impl FileLock {
             }
             file.set_len(0).and_then(|()| file.rewind()).map_err(io)?;
             writeln!(file, "{}", std::process::id()).map_err(io)?;
+            lock_holder::record(&file);
             return Ok(Self { file: Some(file), path: path.to_owned() });
         }
     }
@@ -88,11 +105,11 @@ fn lock_patiently(file: &File) -> Result<(), TryLockError> {
     })
 }
 
-/// Builds the [`LockError::Held`] error, with the process id read from the lock file.
+/// Builds the [`LockError::Held`] error, with the process id and the command read from the lock file.
 fn held(path: &Path) -> LockError {
     let text = std::fs::read_to_string(path).unwrap_or_default();
     let holder = Some(text.trim()).filter(|id| !id.is_empty()).unwrap_or("unknown").to_owned();
-    LockError::Held { path: path.to_owned(), holder }
+    LockError::Held { path: path.to_owned(), holder, command: lock_holder::recorded(path) }
 }
 
 impl Drop for FileLock {

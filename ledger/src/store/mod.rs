@@ -15,6 +15,7 @@ mod gate;
 mod growth;
 pub(crate) mod lineage;
 mod lock;
+mod lock_holder;
 mod name;
 mod newer_lmdb;
 mod numbered;
