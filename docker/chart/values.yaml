@@ -64,7 +64,7 @@ api:
     keys: ""
     roles: ""
 
-# Whether the pods of the node and the Job get the token of the namespace's default service account, and the cluster's
+# Whether the pods of the node and the Job get the token of their service account, and the cluster's
 # certificate authority. The node needs both to load the keys of its own cluster, as an issuer in `api.jwt.issuers`.
 automountServiceAccountToken: false
 
@@ -92,6 +92,8 @@ backup:
   fullEvery: 30d
   # A backup that takes longer is ended, because one that hangs would forbid all later ones. The default is 20 hours.
   deadlineSeconds: 72000
+  # Replaces `affinity` for the pods that mount only the backups claim.
+  affinity: {}
 
 # For the Prometheus Operator, whose resource definitions must be installed.
 monitoring:
@@ -99,6 +101,8 @@ monitoring:
   podMonitor: false
   # Whether to create a PrometheusRule with dgt's alerts. They cover all nodes, so set it in only one release.
   rules: false
+  # With `rules`: the nodes that were uninstalled on purpose, as NODE or NAMESPACE/NODE. DgtNodeDown ends for them.
+  retired: []
   # The labels by which your Prometheus selects both.
   labels: {}
 
@@ -128,6 +132,14 @@ gateway:
   resources:
     requests: {cpu: 100m, memory: 128Mi}
     limits: {memory: 1Gi}
+  # Added to `podLabels`.
+  podLabels: {}
+  # Empty for the values of the same name below. Give the gateway a service account of its own if that account can sign.
+  serviceAccountName: ""
+  priorityClassName: ""
+  affinity: {}
+  # Empty for different machines, if possible. A constraint without `labelSelector` counts this gateway's pods.
+  topologySpreadConstraints: []
   # For the gateway's pods, for example to reach a key's agent.
   extraEnv: []
   extraVolumes: []
@@ -144,10 +156,17 @@ job:
 resources:
   requests: {cpu: "1", memory: 1Gi}
   limits: {memory: 4Gi}
-# These three apply to all pods, so that all claims are created in the same zone.
+# These three apply to all pods, so that all claims are created in the same zone. Only `affinity.podAntiAffinity` is
+# limited to the node and the Job, so that a backup or a gateway can share a machine with a node.
 nodeSelector: {}
 affinity: {}
 tolerations: []
+# For the node and the Job. A constraint without `labelSelector` counts the member's nodes.
+topologySpreadConstraints: []
+# These three apply to all pods. The chart creates neither the service account nor the priority class.
+serviceAccountName: ""
+priorityClassName: ""
+podLabels: {}
 podAnnotations: {}
 # Null lets the platform choose, as OpenShift does.
 podSecurityContext:

@@ -31,6 +31,21 @@ app.kubernetes.io/instance: {{ include "dgt.node" . | quote }}
 app.kubernetes.io/part-of: {{ include "dgt.member" . | quote }}
 {{- end -}}
 
+{{/* Takes the root context, the pod's component, and optionally labels for this kind of pod only. */}}
+{{- define "dgt.podLabels" -}}
+{{- $root := first . -}}
+{{- $fixed := printf "%s\napp.kubernetes.io/component: %s" (include "dgt.labels" $root) (index . 1) -}}
+{{- $fixed -}}
+{{- $added := deepCopy ($root.Values.podLabels | default dict) -}}
+{{- range slice . 2 }}{{ range $key, $value := . }}{{ $_ := set $added $key $value }}{{ end }}{{ end -}}
+{{- range $key, $value := $added }}
+{{- if hasKey (fromYaml $fixed) $key }}
+{{- fail (printf "`podLabels` must not contain %s: the chart finds its pods by that label" $key) }}
+{{- end }}
+{{ quote $key }}: {{ quote $value }}
+{{- end }}
+{{- end -}}
+
 {{/* The pod of this node, but not those of its Jobs. */}}
 {{- define "dgt.nodeSelector" -}}
 app.kubernetes.io/name: dgt

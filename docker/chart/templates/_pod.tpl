@@ -1,20 +1,47 @@
-{{/* What the pods of the node, the Job and the CronJob have in common. Those of the node and the Job set `readsSettings`. */}}
+{{/*
+What all pods have in common. Takes `Values`, and `own`: the values that apply to this kind of pod only. A pod gets a token
+or rules for spreading only from `own`.
+*/}}
 {{- define "dgt.pod" -}}
-automountServiceAccountToken: {{ and .readsSettings .Values.automountServiceAccountToken | default false }}
+{{- $own := .own | default dict -}}
+automountServiceAccountToken: {{ $own.automountServiceAccountToken | default false }}
+{{- range $name := list "serviceAccountName" "priorityClassName" }}
+{{- with get $own $name | default (get $.Values $name) }}
+{{ $name }}: {{ quote . }}
+{{- end }}
+{{- end }}
 # A Service named dgt would set DGT_PORT and other variables that look like settings.
 enableServiceLinks: false
 securityContext:
   {{- /* By default, each start would let the group read the private keys. */}}
-  {{- $own := dict "runAsNonRoot" true "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") }}
-  {{- merge $own (.Values.podSecurityContext | default dict) | toYaml | nindent 2 }}
+  {{- $security := dict "runAsNonRoot" true "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") }}
+  {{- merge $security (.Values.podSecurityContext | default dict) | toYaml | nindent 2 }}
 imagePullSecrets:
   {{- range .Values.image.pullSecrets }}
   - name: {{ quote . }}
   {{- else }} []
   {{- end }}
 nodeSelector: {{ toJson .Values.nodeSelector }}
-affinity: {{ toJson .Values.affinity }}
+{{- /* With a node on each machine, the rule that keeps the nodes apart would leave no machine for any other pod. */}}
+affinity: {{ $own.affinity | default (omit (.Values.affinity | default dict) "podAntiAffinity") | toJson }}
 tolerations: {{ toJson .Values.tolerations }}
+{{- with $own.topologySpreadConstraints }}
+topologySpreadConstraints:
+  {{- range . }}
+  {{- /* Kubernetes counts no pod for a constraint without a selector. */}}
+  - {{ hasKey . "labelSelector" | ternary . (merge (dict "labelSelector" (dict "matchLabels" (fromYaml $.spread))) .) | toJson }}
+  {{- end }}
+{{- end }}
+{{- end -}}
+
+{{/* The pod of the node, or of the Job that takes its place on the node's claims. */}}
+{{- define "dgt.homePod" -}}
+{{- include "dgt.pod" (dict "Values" .Values "own" .Values "spread" (include "dgt.memberSelector" .)) -}}
+{{- end -}}
+
+{{/* A pod that mounts only the backups claim. */}}
+{{- define "dgt.backupPod" -}}
+{{- include "dgt.pod" (dict "Values" .Values "own" .Values.backup) -}}
 {{- end -}}
 
 {{/* The annotations of a pod that mounts the keys. Velero's file system backup ignores the labels of claims. */}}

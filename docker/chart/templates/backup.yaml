@@ -16,11 +16,9 @@ spec:
       activeDeadlineSeconds: {{ int (.Values.backup.deadlineSeconds | default 72000) }}
       template:
         metadata:
-          labels:
-            {{- include "dgt.labels" . | nindent 12 }}
-            app.kubernetes.io/component: backup
+          labels: {{- include "dgt.podLabels" (list . "backup") | nindent 12 }}
         spec:
-          {{- include "dgt.pod" . | nindent 10 }}
+          {{- include "dgt.backupPod" . | nindent 10 }}
           restartPolicy: Never
           containers:
             - name: dgt

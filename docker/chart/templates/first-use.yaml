@@ -14,11 +14,9 @@ metadata:
 spec:
   template:
     metadata:
-      labels:
-        {{- include "dgt.labels" . | nindent 8 }}
-        app.kubernetes.io/component: first-use
+      labels: {{- include "dgt.podLabels" (list . "first-use") | nindent 8 }}
     spec:
-      {{- include "dgt.pod" . | nindent 6 }}
+      {{- include "dgt.backupPod" . | nindent 6 }}
       restartPolicy: OnFailure
       containers:
         - name: dgt

@@ -21,9 +21,7 @@ spec:
     matchLabels: {{- include "dgt.gatewaySelector" . | nindent 6 }}
   template:
     metadata:
-      labels:
-        {{- include "dgt.labels" . | nindent 8 }}
-        app.kubernetes.io/component: gateway
+      labels: {{- include "dgt.podLabels" (list . "gateway" $gateway.podLabels) | nindent 8 }}
       annotations:
         # A gateway reads the certificates that it trusts only when it starts.
         checksum/trusted: {{ .Values.trustedCertificates | default "" | sha256sum | quote }}
@@ -31,13 +29,9 @@ spec:
         {{ quote $key }}: {{ quote $value }}
         {{- end }}
     spec:
-      {{- include "dgt.pod" . | nindent 6 }}
-      topologySpreadConstraints:
-        - maxSkew: 1
-          topologyKey: kubernetes.io/hostname
-          whenUnsatisfiable: ScheduleAnyway
-          labelSelector:
-            matchLabels: {{- include "dgt.gatewaySelector" . | nindent 14 }}
+      {{- $apart := dict "maxSkew" 1 "topologyKey" "kubernetes.io/hostname" "whenUnsatisfiable" "ScheduleAnyway" }}
+      {{- $own := merge (deepCopy $gateway) (dict "topologySpreadConstraints" (list $apart)) }}
+      {{- include "dgt.pod" (dict "Values" .Values "own" $own "spread" (include "dgt.gatewaySelector" .)) | nindent 6 }}
       containers:
         - name: dgt
           {{- include "dgt.container" . | nindent 10 }}

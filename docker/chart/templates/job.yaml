@@ -14,12 +14,10 @@ spec:
   backoffLimit: 0
   template:
     metadata:
-      labels:
-        {{- include "dgt.labels" . | nindent 8 }}
-        app.kubernetes.io/component: job
+      labels: {{- include "dgt.podLabels" (list . "job") | nindent 8 }}
       annotations: {{- include "dgt.homeAnnotations" dict | trim | nindent 8 }}
     spec:
-      {{- include "dgt.pod" (dict "Values" .Values "readsSettings" true) | nindent 6 }}
+      {{- include "dgt.homePod" . | nindent 6 }}
       restartPolicy: Never
       initContainers: {{- include "dgt.importKeys" . | nindent 8 }}
       containers:

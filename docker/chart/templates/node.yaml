@@ -13,15 +13,13 @@ spec:
     matchLabels: {{- include "dgt.nodeSelector" . | nindent 6 }}
   template:
     metadata:
-      labels:
-        {{- include "dgt.labels" . | nindent 8 }}
-        app.kubernetes.io/component: node
+      labels: {{- include "dgt.podLabels" (list . "node") | nindent 8 }}
       annotations:
         # A node reads its settings only when it starts.
         checksum/config: {{ include (print .Template.BasePath "/config.yaml") . | sha256sum | quote }}
         {{- include "dgt.homeAnnotations" (dict "own" .Values.podAnnotations) | trim | nindent 8 }}
     spec:
-      {{- include "dgt.pod" (dict "Values" .Values "readsSettings" true) | nindent 6 }}
+      {{- include "dgt.homePod" . | nindent 6 }}
       terminationGracePeriodSeconds: 60
       initContainers: {{- include "dgt.importKeys" . | nindent 8 }}
       containers:

@@ -1,5 +1,7 @@
 //! What Helm makes of the chart, without a cluster.
 
+use std::collections::BTreeMap;
+
 use serde_json::{Value, json};
 use tests::admin::Administered;
 use tests::binary::{Ran, run};
@@ -244,6 +246,30 @@ fn the_chart_has_the_alerts_and_a_pod_monitor_only_on_request() {
     user.ok("promtool test rules test.yml");
 }
 
+#[test]
+#[ignore = "needs Helm and promtool"]
+fn the_alert_for_an_uninstalled_node_ends_once_the_node_is_retired() {
+    let values = |rules: bool| json!({"monitoring": {"podMonitor": true, "rules": rules, "retired": ["a2", "test/a3"]}});
+    let template = "template a1 --namespace live -s templates/monitoring.yaml";
+    assert_says(&helm_with(template, &values(false)).failed(1), "the release that has `monitoring.rules`");
+    let output = helm_with(template, &values(true)).ok();
+    assert_says(&output, r#"{targetLabel: namespace, replacement: "live"}"#);
+
+    let gone = [("live", "a2"), ("live", "a3"), ("test", "a3")].map(|(namespace, node)| {
+        json!({"series": format!(r#"up{{job="dgt",namespace="{namespace}",instance="{node}"}}"#), "values": "1 stale"})
+    });
+    let check = json!({
+        "expr": "max by (namespace, instance) (ALERTS)", "eval_time": "5m",
+        "exp_samples": [{"labels": r#"{namespace="live",instance="a3"}"#, "value": 1}],
+    });
+    let test = json!({"interval": "1m", "input_series": gone, "promql_expr_test": [check]});
+    tests::tools::require("promtool");
+    let user = Home::new().user();
+    user.save("alerts.yml", output.lines().find_map(|line| line.strip_prefix("spec: ")).unwrap());
+    user.save("test.yml", json!({"rule_files": ["alerts.yml"], "tests": [test]}).to_string());
+    user.ok("promtool test rules test.yml");
+}
+
 /// The object of this kind that the values add for a gateway.
 fn gateway_object(kind: &str, values: &Value) -> String {
     let output = helm_with("template a1 -s templates/gateway.yaml", values).ok();
@@ -308,4 +334,79 @@ fn the_gateway_follows_the_nodes_values_and_an_empty_list_admits_nobody() {
     ] {
         assert_says(&helm_with("template a1", &values).failed(1), words);
     }
+}
+
+/// The objects that contain a pod, by the pod's component: `node`, `job`, `first-use`, `backup` and `gateway`.
+fn pods_with(values: &str) -> BTreeMap<String, String> {
+    let mut pods = BTreeMap::new();
+    for job in ["", " --set stopped=true,job.args={verify}"] {
+        let words = format!("template a1 --set gateway.enabled=true,gateway.tlsSecret=tls{job}");
+        let output = helm_with_text(&words, values).ok();
+        for (_, pod) in output.split("\n---").filter_map(|object| object.split_once("  template:\n")) {
+            let component =
+                pod.lines().find_map(|line| line.trim().strip_prefix("app.kubernetes.io/component: "));
+            pods.insert(component.unwrap().to_owned(), pod.to_owned());
+        }
+    }
+    assert_eq!(pods.len(), 5, "{:?}", pods.keys());
+    pods
+}
+
+/// The components whose pods contain these words.
+fn having<'a>(pods: &'a BTreeMap<String, String>, words: &str) -> Vec<&'a str> {
+    pods.iter().filter(|(_, pod)| pod.contains(words)).map(|(component, _)| component.as_str()).collect()
+}
+
+#[test]
+#[ignore = "needs Helm"]
+fn the_rule_that_keeps_nodes_apart_blocks_no_other_pod() {
+    let zone = "  nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: []}}";
+    let values = format!("{}{zone}\n", pages::kubernetes("apart"));
+    let pods = pods_with(&values);
+    assert_eq!(having(&pods, "podAntiAffinity"), ["job", "node"]);
+    assert_eq!(having(&pods, "nodeAffinity").len(), 5);
+    // The CronJob cannot lock the node's folder, because its pod does not mount the folder.
+    assert_eq!(having(&pods, "a1-data"), ["job", "node"]);
+
+    let own = "backup: {affinity: {podAffinity: {}}}\ngateway: {affinity: {podAntiAffinity: {}}}";
+    let pods = pods_with(&format!("{values}{own}"));
+    assert_eq!(having(&pods, "podAffinity"), ["backup", "first-use"]);
+    assert_eq!(having(&pods, "podAntiAffinity"), ["gateway", "job", "node"]);
+    assert_eq!(having(&pods, "nodeAffinity"), ["job", "node"]);
+}
+
+#[test]
+#[ignore = "needs Helm"]
+fn pods_get_labels_a_priority_a_service_account_and_rules_for_spreading() {
+    let spread = |key: &str| json!({"maxSkew": 1, "topologyKey": key, "whenUnsatisfiable": "DoNotSchedule"});
+    let mut values = json!({
+        "podLabels": {"team": "ledger", "tier": "1"}, "priorityClassName": "high", "serviceAccountName": "dgt",
+        "topologySpreadConstraints": [spread("rack")],
+    });
+    let pods = pods_with(&values.to_string());
+    for words in [r#""tier": "1""#, r#"priorityClassName: "high""#, r#"serviceAccountName: "dgt""#] {
+        assert_eq!(having(&pods, words).len(), 5, "{words}");
+    }
+    assert_eq!(having(&pods, "\"rack\""), ["job", "node"]);
+    assert_eq!(having(&pods, r#""app.kubernetes.io/part-of":"alpha"}},"maxSkew""#), ["job", "node"]);
+    assert_eq!(having(&pods, "ScheduleAnyway"), ["gateway"]);
+    assert_eq!(having(&pods, "automountServiceAccountToken: false").len(), 5);
+
+    values["topologySpreadConstraints"][0]["labelSelector"] = json!({"matchLabels": {"team": "ledger"}});
+    values["gateway"] = json!({
+        "podLabels": {"tier": "2"}, "priorityClassName": "low", "serviceAccountName": "signer",
+        "topologySpreadConstraints": [spread("room")],
+    });
+    let pods = pods_with(&values.to_string());
+    for words in [r#""tier": "2""#, "\"low\"", "\"signer\"", "\"room\"", r#"component":"gateway""#] {
+        assert_eq!(having(&pods, words), ["gateway"], "{words}");
+    }
+    assert_eq!(having(&pods, r#""team": "ledger""#).len(), 5);
+    assert_eq!(having(&pods, r#"{"matchLabels":{"team":"ledger"}}"#), ["job", "node"]);
+
+    // With --reuse-values, a release has none of the values that were added since.
+    let older = "{podLabels: null, priorityClassName: null, serviceAccountName: null, topologySpreadConstraints: null}";
+    assert_eq!(pods_with(older), pods_with("{}"));
+    let taken = json!({"podLabels": {"app.kubernetes.io/component": "ledger"}});
+    assert_says(&helm_with("template a1", &taken).failed(1), "must not contain app.kubernetes.io/component");
 }

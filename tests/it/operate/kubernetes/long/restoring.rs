@@ -44,6 +44,9 @@ fn a_job_restores_a_set_of_the_cronjob_and_backs_up_only_a_stopped_node() {
     network.fill_wallets();
     let alpha = &network.companies[0];
     alpha.run("kubectl exec a1-0 -- dgt client add teller --role read");
+    // The cluster has one machine, so the backup's pod must be able to run beside the node.
+    alpha.run(&format!("cat >> own.yaml <<END\n{}END\nstart", pages::kubernetes("apart")));
+    alpha.wait_ready();
     let log = alpha.run(&pages::backup("helm-back-up"));
     let set = log.lines().find_map(|line| line.strip_prefix("/backups/")?.strip_suffix(": created")).unwrap();
     assert_eq!(std::fs::read_dir(alpha.claim("a1-data").join("backup")).unwrap().count(), 0);
@@ -75,7 +78,7 @@ fn a_job_restores_a_set_of_the_cronjob_and_backs_up_only_a_stopped_node() {
     assert_says(&alpha.run("kubectl exec a1-0 -- dgt client list"), "teller");
 
     assert_says(&alpha.run(&pages::backup("helm-replace").replace("SET", set)), "/dgt/data: restored");
-    alpha.wait_for("dgt healthcheck", "--trust-vote-store");
+    alpha.wait_for("dgt healthcheck", "as the only validator");
     let [trust] = pages::jobs("trust");
     alpha.run(&format!("stop\n{trust}\nstart"));
     alpha.wait_ready();
