@@ -60,29 +60,44 @@ pub fn advice(topology: &Topology) -> Option<String> {
     })
 }
 
-/// If the available validators do not form a quorum, names the clusters that lack votes. If no individual cluster lacks
-/// votes, reports the totals for the whole committee.
+/// If the available validators do not form a quorum, says which votes are missing. Names clusters only if too few of
+/// them have their own quorum, since the network may be able to spare a whole cluster.
 ///
-/// Example: `b: 1 of 2 heard, 2 must vote`.
+/// Examples: `b: 1 of 2 heard, 2 must vote` and `9 of 16 heard, 11 must vote`.
 pub fn lacking(topology: &Topology, is_there: impl Fn(ValidatorId) -> bool) -> Option<String> {
     let quorum = Quorum::of(topology);
     let there: Vec<ValidatorId> =
         topology.validators().map(|(id, _)| id).filter(|id| is_there(*id)).collect();
-    if quorum.is_met_by(there.iter().copied()) {
-        return None;
-    }
+    let totals = || {
+        format!(
+            "{} of {} heard, {} must vote",
+            there.len(),
+            topology.validators().count(),
+            quorum.flat_quorum()
+        )
+    };
+    let is_met = quorum.is_met_by(there.iter().copied());
+    (!is_met).then(|| short_clusters(topology, &there, "heard").unwrap_or_else(totals))
+}
+
+/// Names the clusters in which `there` is no quorum, unless enough other clusters have one. `state` describes the
+/// validators in `there`, as in `b: 1 of 2 heard, 2 must vote`.
+pub(crate) fn short_clusters(topology: &Topology, there: &[ValidatorId], state: &str) -> Option<String> {
+    let quorum = Quorum::of(topology);
     let of_cluster = |(index, cluster): (u16, &Cluster)| {
-        let heard = there.iter().filter(|id| id.cluster == index).count();
+        let present = there.iter().filter(|id| id.cluster == index).count();
         let needed = quorum.node_quorum(index).unwrap_or_default();
         let size = cluster.size();
-        (heard < needed).then(|| format!("{}: {heard} of {size} heard, {needed} must vote", cluster.name))
+        (present < needed)
+            .then(|| format!("{}: {present} of {size} {state}, {needed} must vote", cluster.name))
     };
     let short: Vec<String> = occupied(topology).filter_map(of_cluster).collect();
-    let all = topology.validators().count();
-    Some(match short.is_empty() {
-        true => format!("{} of {all} heard, {} must vote", there.len(), quorum.flat_quorum()),
-        false => short.join("; "),
-    })
+    let list = short.join("; ");
+    match quorum.cluster_quorum().saturating_sub(count(topology) - short.len()) {
+        0 => None,
+        needed if needed == short.len() => Some(list),
+        needed => Some(format!("{list}; only {needed} of these {} clusters must recover", short.len())),
+    }
 }
 
 #[cfg(test)]

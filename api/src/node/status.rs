@@ -123,6 +123,11 @@ impl NodeStatus {
         self.obstacle.as_ref().filter(|it| it.kind.is_fault()).map(|it| it.detail.as_str())
     }
 
+    /// The other validators that can vote now.
+    pub fn voting_peers(&self) -> impl Iterator<Item = ValidatorId> {
+        self.links.iter().filter(|link| link.is_voting == Some(true)).map(|link| link.validator)
+    }
+
     /// The endpoints of the connected peers.
     pub(crate) fn peers(&self) -> impl Iterator<Item = &str> {
         self.links.iter().filter(|link| link.is_up).map(|link| link.endpoint.as_str())

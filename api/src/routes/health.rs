@@ -9,6 +9,7 @@ use axum::http::HeaderValue;
 use axum::middleware::Next;
 use axum::response::Response;
 use dgt_api_types::{Health, READY_HEADER};
+use ledger_types::Quorum;
 
 use crate::http::envelope;
 use crate::http::error::{ApiError, ApiResult, ErrorKind};
@@ -60,10 +61,12 @@ pub(crate) async fn spare(State(shared): State<Arc<ApiContext>>) -> ApiResult {
         if let Some(reason) = status.not_ready() {
             return Err(ApiError::not_ready(reason));
         }
-        if status.following.is_none() && status.may_fail.unwrap_or(0) == 0 {
+        // `may_fail` is the worst case. With several clusters, this node may be spared although another may not.
+        let quorum = Quorum::of(&shared.api.description.epochs.current().topology);
+        if status.following.is_none() && !quorum.is_met_by(status.voting_peers()) {
             let voting = status.voting;
             return Err(cannot_spare(&format!(
-                "{voting} can vote, and one more failure may leave too few validators for a quorum"
+                "{voting} can vote, and without this node the others are no quorum"
             )));
         }
         match source.why_needed(asked, height) {

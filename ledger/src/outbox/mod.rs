@@ -182,13 +182,22 @@ impl Outbox {
         owner.map_or(0, |owner| self.lines.work_ms(owner, now_ms))
     }
 
-    /// The bytes that have yet to reach a validator, and how long the oldest have waited. None do while its link is down.
+    /// The bytes that wait for the link to a validator, and how long the oldest have waited. None do while the link is
+    /// down. The lines count only against a full link: otherwise they wait for a quorum, another peer or a block.
     pub fn backlog(&self, peer: &NetKey, now_ms: u64) -> (usize, u64) {
         let outlet =
             self.peers.get(peer).map(|(outlet, _)| outlet).filter(|outlet| outlet.link != Link::Down);
-        let Some((bytes, made_ms)) = outlet.map(Outlet::backlog) else { return (0, 0) };
-        let oldest_ms = made_ms.into_iter().chain(self.lines.oldest_ms()).min();
-        (bytes + self.lines.bytes, now_ms.saturating_sub(oldest_ms.unwrap_or(now_ms)))
+        let Some(outlet) = outlet else { return (0, 0) };
+        let (bytes, made_ms) = outlet.backlog();
+        let lines = (outlet.is_full && outlet.place.is_some()).then_some(&self.lines);
+        let oldest_ms = made_ms.into_iter().chain(lines.and_then(Lines::oldest_ms)).min();
+        (bytes + lines.map_or(0, |lines| lines.bytes), now_ms.saturating_sub(oldest_ms.unwrap_or(now_ms)))
+    }
+
+    /// The most bytes that have yet to reach any one linked peer, whatever they wait for.
+    pub fn largest_unsent_bytes(&self) -> usize {
+        let linked = self.peers.values().filter(|(outlet, _)| outlet.link != Link::Down);
+        linked.map(|(outlet, _)| outlet.backlog().0 + self.lines.bytes).max().unwrap_or(0)
     }
 
     pub fn is_left_out(&self, peer: &NetKey) -> bool {

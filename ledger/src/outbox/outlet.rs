@@ -43,6 +43,8 @@ pub(super) struct Outlet {
     window: Window,
     has_answered: bool,
     is_behind: bool,
+    /// Whether the last flush has left no room. Unlike `has_room`, it holds between an acknowledgement and the next poll.
+    pub(super) is_full: bool,
     /// In units of `1 / EARNING_MS` milliseconds.
     debt: u64,
     pub(super) is_left_out: bool,
@@ -100,6 +102,7 @@ impl Outlet {
             }
             send(&frame);
         }
+        self.is_full = self.link != Link::Down && !self.has_room();
         self.is_behind =
             self.waiting.front().is_some_and(|it| self.is_behind || it.made_ms + LAG_MS <= now_ms);
     }

@@ -135,6 +135,19 @@ impl Quorum {
         Some(fatal.map_or(in_total, |fatal| in_total.min(fatal - 1)))
     }
 
+    /// How many further nodes must join these, in the best case, to form a quorum. 0 if they are a quorum already.
+    pub fn shortfall(&self, up: impl IntoIterator<Item = ValidatorId>) -> usize {
+        let counts = self.counts(up);
+        // For each cluster with validators, the number of nodes that it is missing for its node quorum.
+        let mut gaps: Vec<usize> = (0..counts.len())
+            .filter(|cluster| self.shape[*cluster] > 0)
+            .map(|cluster| self.node_quorums[cluster].saturating_sub(counts[cluster]))
+            .collect();
+        gaps.sort_unstable();
+        let for_clusters: usize = gaps.iter().take(self.cluster_quorum).sum();
+        for_clusters.max(self.flat_quorum.saturating_sub(counts.iter().sum()))
+    }
+
     /// The minimum number of nodes that any two quorums share.
     pub fn overlap(&self) -> usize {
         2 * self.flat_quorum - self.shape.iter().sum::<usize>()

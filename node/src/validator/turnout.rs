@@ -87,64 +87,63 @@ impl<'a> Turnout<'a> {
         })
     }
 
-    /// A rollback is advised last, and only when all are heard: a missing validator may be all that the others wait for.
+    /// A rollback is mentioned only when all are heard: a missing validator may be all that the others wait for.
     fn too_few_vote(&self) -> String {
         let missing = self.missing();
-        let advice = match missing.is_empty() {
-            false => {
-                "Start those nodes first: moved nodes vote once every validator has responded. If a validator is \
-                 permanently lost, see docs/operate/recovery.md, Restored nodes"
-            }
-            true => {
-                "If this persists, too many nodes were restored at once. If their files were saved after the old \
-                 nodes had stopped permanently, as in a move, no vote was lost. In that case, stop each restored \
-                 node and run `dgt next-start --trust-vote-store` on it. Otherwise the network needs `dgt rollback`: \
-                 see docs/operate/recovery.md"
-            }
+        let advice = if missing.is_empty() {
+            "If this persists, too many nodes were restored at once, and the network may need `dgt rollback`. Run \
+             `dgt doctor` for the next step"
+        } else {
+            "Start those nodes first, and then run `dgt doctor` for the next step"
         };
         format!(
-            "Too few validators vote, so no block can become final. Of {} validators, {} must vote (the quorum). \
+            "Too few validators vote, so no block can become final. Of {} validators, {} must vote (the quorum{}). \
              However, {} may have lost their vote history, or are waiting for other nodes that have lost their \
              vote history{missing}. {advice}",
             self.validators.len(),
             self.committee.quorum().flat_quorum(),
+            self.short_clusters(self.voting(), "can vote"),
             names::list(self.committee.topology(), self.those(&[Presence::Abstains])),
         )
     }
 
-    /// With several clusters, this also names those that are short of votes.
     fn too_few_heard(&self) -> String {
-        let topology = self.committee.topology();
-        let heard: Vec<ValidatorId> = self.heard().collect();
-        let needed = self.committee.quorum().flat_quorum();
-        let until = match needed.saturating_sub(heard.len()) {
-            0 => "enough of them are back".to_owned(),
-            1 => "one more is back".to_owned(),
-            more => format!("{more} more are back"),
+        let quorum = self.committee.quorum();
+        let more = match quorum.shortfall(self.heard()) {
+            1 => "one more is".to_owned(),
+            more => format!("{more} more are"),
         };
-        let lacking =
-            clusters::lacking(topology, |id| heard.contains(&id)).filter(|_| clusters::count(topology) > 1);
-        let lacking = lacking.map(|lacking| format!("; {lacking}")).unwrap_or_default();
+        let abstaining = names::list(self.committee.topology(), self.those(&[Presence::Abstains]));
+        let abstaining =
+            (!abstaining.is_empty()).then(|| format!(". Heard, but not allowed to vote yet: {abstaining}"));
         format!(
-            "{} of {} validators are heard, but {needed} must vote (the quorum{lacking}). Therefore writes are \
-             refused until {until}; reads continue{}{}",
-            heard.len(),
+            "{} of {} validators are heard, but {} must vote (the quorum{}). Therefore writes are refused until \
+             {more} back; reads continue{}{}{}",
+            self.heard().count(),
             self.validators.len(),
+            quorum.flat_quorum(),
+            self.short_clusters(self.heard(), "heard"),
             self.missing(),
+            abstaining.unwrap_or_default(),
             self.if_left_behind(),
         )
+    }
+
+    /// With several clusters, a clause that names those in which the network needs more validators than `there`.
+    fn short_clusters(&self, there: impl Iterator<Item = ValidatorId>, state: &str) -> String {
+        let topology = self.committee.topology();
+        let short = clusters::short_clusters(topology, &Vec::from_iter(there), state);
+        short.filter(|_| clusters::count(topology) > 1).map(|short| format!("; {short}")).unwrap_or_default()
     }
 
     /// A sentence to append to a message if this node's committee may be a past one. The validators that joined later
     /// are strangers to this node, so they cannot tell it.
     pub(super) fn if_left_behind(&self) -> &'static str {
-        match self.is_quorum_heard() || self.voting().count() > 1 {
-            true => "",
-            false => {
-                ". If the committee has changed since this node's newest block, stop the node and run `dgt join` with \
-                 the URL of a running validator. If the network was rolled back meanwhile, roll this node back too"
-            }
+        if self.is_quorum_heard() || self.voting().count() > 1 {
+            return "";
         }
+        ". The validators' addresses, the committee or the network's id may have changed. Run `dgt doctor` for the \
+         next step"
     }
 
     /// Sentences to append to a message, which name the validators that are not heard.
@@ -206,12 +205,16 @@ mod tests {
         let advice = |last| shortage([Abstains, Abstains, Abstains, last], 0).unwrap().detail;
         assert!(!advice(Absent).contains("rollback") && !advice(Mute).contains("rollback"));
         let all_up = advice(Abstains);
-        assert!(all_up.split_once("--trust-vote-store").unwrap().1.contains("dgt rollback"), "{all_up}");
+        assert!(all_up.contains("dgt rollback") && !all_up.contains("--trust-vote-store"), "{all_up}");
     }
 
     #[test]
     fn the_cluster_that_lacks_votes_is_named() {
         let Obstacle { detail, .. } = shortage([Votes, Votes, Votes, Absent], 2).unwrap();
         assert!(detail.contains("3 of 4") && detail.contains("b: 1 of 2 heard, 2 must vote"), "{detail}");
+        let Obstacle { detail, .. } = shortage([Votes, Votes, Absent, Absent], 2).unwrap();
+        assert!(detail.contains("until 2 more are back"), "{detail}");
+        let Obstacle { detail, .. } = shortage([Votes, Votes, Votes, Abstains], 2).unwrap();
+        assert!(detail.contains("b: 1 of 2 can vote, 2 must vote"), "{detail}");
     }
 }

@@ -6,11 +6,11 @@ use std::time::Duration;
 
 use anyhow::Result;
 use clap::Args;
-use consensus::Quorum;
 
-use crate::ask::{NoDoubt, confirm, doubt, warn};
+use crate::ask::{NoDoubt, confirm, doubt, is_strict, warn};
 use crate::connection::url_flag::url_flag;
 use crate::local::local_node::reached;
+use crate::local::merged_load::doubt_merged_load;
 use crate::local::node_flags::{NodeFlags, environment};
 use crate::local::process::{has_proc, own_program};
 use crate::local::service::{ignore_hangups, raise_limit_of_open_files, stop_at_signals};
@@ -73,6 +73,10 @@ impl Start {
                 "the node's keys were imported, api.login is not set, and no backup has shown whether the node had a \
                  login, so anybody who reaches it can read the ledger. Set api.login to true or false",
             )?;
+        }
+        // The ledger itself logs this warning, so a start that would go on anyway need not open the files twice.
+        if is_strict() {
+            doubt_merged_load(&home)?;
         }
         let process_log = log::start(&own.log)?;
         let operator = match (self.restored, self.trust_vote_store) {
@@ -199,7 +203,7 @@ fn greet(out: &mut dyn Write, started: &Started<'_>) -> std::io::Result<()> {
 
 /// Suggests commands for the user to try, omitting those that the node would currently refuse.
 fn suggest(out: &mut dyn Write, started: &Started<'_>) -> std::io::Result<()> {
-    let Started { topology, seat, api, scheme, height, heard, is_quorum_heard, refusal, .. } = started;
+    let Started { topology, seat, api, scheme, height, shortfall, is_quorum_heard, refusal, .. } = started;
     let program = std::env::args().next().unwrap_or_else(|| "dgt".to_owned());
     let api = reached(*api);
     // Otherwise a command needs the certificate or the token from the folder.
@@ -217,9 +221,8 @@ fn suggest(out: &mut dyn Write, started: &Started<'_>) -> std::io::Result<()> {
     }
     let is_validator = seat.place.is_some();
     if is_validator && !is_quorum_heard {
-        let quorum = Quorum::of(topology).flat_quorum();
-        let (more, plural) = match quorum.saturating_sub(*heard).max(1) {
-            1 => (1, ""),
+        let (more, plural) = match *shortfall {
+            0 | 1 => (1, ""),
             more => (more, "s"),
         };
         writeln!(

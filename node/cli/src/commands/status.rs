@@ -169,8 +169,9 @@ fn quorum(node: &NodeState) -> String {
     let must_vote = node.quorum as usize;
     let voting = node.voting.filter(|voting| *voting < heard);
     let is_reached = is_heard && (voting.is_none() || node.may_fail.is_some());
+    let are_enough_in_total = voting.unwrap_or(heard) >= must_vote;
     let voting = voting.map(|voting| format!(", {voting} of {all} can vote")).unwrap_or_default();
-    let clusters = match !is_heard && heard >= must_vote {
+    let clusters = match !is_reached && are_enough_in_total {
         true => ", but a cluster lacks its own quorum: see the links below",
         false => "",
     };

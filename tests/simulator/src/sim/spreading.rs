@@ -113,9 +113,8 @@ impl Shell {
     }
 
     /// What the outbox keeps for the peer for which it keeps most, in bytes.
-    pub(super) fn outbox_bytes(&self, common: &Common) -> usize {
-        let now_ms = common.clocks(self.node).monotonic_ms;
-        (0..common.places.len()).map(|peer| self.outbox.backlog(&key_of(peer), now_ms).0).max().unwrap_or(0)
+    pub(super) fn outbox_bytes(&self) -> usize {
+        self.outbox.largest_unsent_bytes()
     }
 
     fn send_cargo(&mut self, common: &mut Common, to: usize, cargo: Outgoing) {

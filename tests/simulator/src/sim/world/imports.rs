@@ -49,9 +49,8 @@ impl World {
             return;
         }
         // An outbox has what is pending, and may repeat it.
-        let is_bloated = |shell: &&Shell| {
-            shell.outbox_bytes(&self.common) > 2 * shell.pool.budget.bytes + 2 * LARGEST_WINDOW
-        };
+        let is_bloated =
+            |shell: &&Shell| shell.outbox_bytes() > 2 * shell.pool.budget.bytes + 2 * LARGEST_WINDOW;
         let bloated = self.shells(self.common.running).find(is_bloated).map(|shell| shell.place);
         if let Some(place) = bloated {
             self.common.oracle.violate(format!("L5: the outbox of {place} grows without bound"));
