@@ -1,32 +1,45 @@
 # Alerts with `severity: page` need immediate action; those with `severity: ticket` can wait until the morning.
 # docs/reference/metrics.md explains the metrics. A test checks that a node exports the metrics and labels used here.
+#
+# One cause pages once: a general alert waits, and yields if a more specific one fires. It never yields to an alert that
+# is only pending, or that this Prometheus cannot raise. The order of the rules matters, since each sees the results of
+# those above it.
+#
+# Under Kubernetes, `namespace` and `instance` identify a node. Elsewhere the first label is absent, and matches itself.
 groups:
   - name: dgt
     rules:
-      # Under Kubernetes, a pod that is gone is no target any more.
+      # Nodes that were taken out of service on purpose. The Helm chart records the same series.
+      - record: dgt:node_retired
+        expr: up{job="dgt", retired="true"}
+
+      # Under Kubernetes, a pod that is gone is no target any more. The alert then keeps itself firing, until the node
+      # returns or is retired. The range of a day lets it survive an outage of Prometheus.
       - alert: DgtNodeDown
-        expr: up{job="dgt"} == 0 or (max_over_time(up{job="dgt"}[1h]) unless on (instance) up{job="dgt"})
+        expr: up{job="dgt", retired!="true"} == 0 or ((max_over_time(up{job="dgt"}[1d]) or max without (alertname, alertstate, severity) (max_over_time(ALERTS{alertname="DgtNodeDown", alertstate="firing"}[1d]))) unless on (namespace, instance) (up{job="dgt"} or max_over_time(dgt:node_retired[1d])))
         for: 1m
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.instance }} is not responding"
-          description: "The node has exited, or its REST port is unreachable. Read its log, then restart it. If that fails, run `dgt doctor`."
+          description: "The node has exited, or its REST port is unreachable. Read its log, then restart it. If that fails, run `dgt doctor`. If the node was removed on purpose, see Retiring a node in docs/operate/monitoring.md."
 
+      # A node stops at about 32 MiB of free disk space. DgtDiskFull names that cause.
       - alert: DgtFault
-        expr: dgt_fault == 1
+        expr: dgt_fault == 1 unless on (namespace, instance) dgt_disk_free_bytes < 67108864
         for: 30s
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.instance }} has stopped taking part in the network"
           description: "`dgt status` shows the reason under `fault`. For the fix, see Messages in docs/operate/troubleshooting.md."
 
+      # A node with a fault may hear nobody, which says nothing about the other validators.
       - alert: DgtNoQuorum
-        expr: dgt_quorum_heard == 0
+        expr: dgt_quorum_heard == 0 unless on (namespace, instance) dgt_fault == 1
         for: 30s
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.instance }} is connected to too few validators for a quorum"
-          description: "Writes are refused until enough validators are back. `dgt peer list` shows why each link is down."
+          description: "Writes are refused until enough validators are back. `dgt status` says how many, and `dgt peer list` why each link is down."
 
       - alert: DgtNothingDecided
         expr: dgt_obstacle{kind="stalled"} == 1
@@ -36,17 +49,9 @@ groups:
           summary: "{{ $labels.instance }} is connected to a quorum, but no blocks are being committed"
           description: "Run `dgt status` on all nodes; compare heights, views and who can vote. Then read the logs."
 
-      - alert: DgtNotReady
-        expr: dgt_ready == 0
-        for: 2m
-        labels: {severity: page}
-        annotations:
-          summary: "{{ $labels.instance }} is not ready"
-          description: "`dgt status` and GET /readyz give the reason; see Obstacles in docs/operate/troubleshooting.md."
-
       # Of the pages about a disk, the more urgent one silences the others. The reserve concerns the whole network.
       - alert: DgtDiskReserve
-        expr: max by (job) (dgt_obstacle{kind="disk_reserve"} == 1)
+        expr: max by (namespace, job) (dgt_obstacle{kind="disk_reserve"} == 1)
         for: 30s
         labels: {severity: page}
         annotations:
@@ -54,7 +59,7 @@ groups:
           description: "`dgt status` names the validators that need more space; see docs/operate/budgets.md."
 
       - alert: DgtDiskFull
-        expr: dgt_disk_free_bytes < 268435456 unless on (instance) dgt_obstacle{kind="disk_reserve"} == 1
+        expr: dgt_disk_free_bytes < 268435456 unless on (namespace, instance) dgt_obstacle{kind="disk_reserve"} == 1
         for: 1m
         labels: {severity: page}
         annotations:
@@ -64,7 +69,7 @@ groups:
       # A backup empties a disk as fast as a flood does. So the alert needs either a ledger that grows that fast, or
       # 90 minutes without a pause. An import of a quarter of an hour ends before it fires, and catching up does not count.
       - alert: DgtDiskFillsFast
-        expr: dgt_disk_free_bytes + 43200 * deriv(dgt_disk_free_bytes[5m]) < 0 and on (instance) (43200 * sum by (instance) (rate(dgt_usage_stored_bytes_total[2m])) > on (instance) dgt_disk_free_bytes or on (instance) (dgt_disk_free_bytes + 43200 * max_over_time(deriv(dgt_disk_free_bytes[10m])[90m:10m]) < 0 and dgt_disk_free_bytes offset 90m > 0)) unless on (instance) (dgt_lag_blocks > 1000 or ALERTS{alertname="DgtDiskFull"} or dgt_obstacle{kind="disk_reserve"} == 1)
+        expr: dgt_disk_free_bytes + 43200 * deriv(dgt_disk_free_bytes[5m]) < 0 and on (namespace, instance) (43200 * sum by (namespace, instance) (rate(dgt_usage_stored_bytes_total[2m])) > on (namespace, instance) dgt_disk_free_bytes or on (namespace, instance) (dgt_disk_free_bytes + 43200 * max_over_time(deriv(dgt_disk_free_bytes[10m])[90m:10m]) < 0 and dgt_disk_free_bytes offset 90m > 0)) unless on (namespace, instance) (dgt_lag_blocks > 1000 or ALERTS{alertname="DgtDiskFull"} or dgt_obstacle{kind="disk_reserve"} == 1)
         for: 20m
         labels: {severity: page}
         annotations:
@@ -74,7 +79,7 @@ groups:
       # Members with equal disks run out together, which stops the network. The median slope ignores a single step,
       # such as a backup set.
       - alert: DgtDiskFillsUp
-        expr: dgt_disk_free_bytes + 259200 * quantile_over_time(0.5, deriv(dgt_disk_free_bytes[20m])[6h:20m]) < 268435456 and dgt_disk_free_bytes offset 3h > 0 unless on (instance) (ALERTS{alertname=~"DgtDiskFull|DgtDiskFillsFast", alertstate="firing"} or dgt_obstacle{kind="disk_reserve"} == 1)
+        expr: dgt_disk_free_bytes + 259200 * quantile_over_time(0.5, deriv(dgt_disk_free_bytes[20m])[6h:20m]) < 268435456 and dgt_disk_free_bytes offset 3h > 0 unless on (namespace, instance) (ALERTS{alertname=~"DgtDiskFull|DgtDiskFillsFast", alertstate="firing"} or dgt_obstacle{kind="disk_reserve"} == 1)
         for: 30m
         labels: {severity: page}
         annotations:
@@ -82,7 +87,7 @@ groups:
           description: "Free some disk space, or the node will have to stop voting."
 
       - alert: DgtBudgetIgnored
-        expr: max by (member, name) (dgt_budget_overdraft_bytes) > 0
+        expr: max by (namespace, member, name) (dgt_budget_overdraft_bytes) > 0
         for: 30s
         labels: {severity: page}
         annotations:
@@ -90,7 +95,7 @@ groups:
           description: "Some node probably ignores budgets, or runs version 0.5.0 or older; see docs/operate/budgets.md."
 
       - alert: DgtPrivateWritesStopped
-        expr: dgt_private_trouble == 1
+        expr: dgt_private_trouble == 1 unless on (namespace, instance) dgt_disk_free_bytes < 268435456
         for: 2m
         labels: {severity: page}
         annotations:
@@ -99,20 +104,12 @@ groups:
 
       # Nodes up to 0.5.0 do not distinguish lost values from those that they never received.
       - alert: DgtPrivateValuesMissing
-        expr: min_over_time(dgt_private_rows_lost[15m]) > 0 or (min_over_time(dgt_private_rows{status="missing"}[15m]) > 0 unless on (instance) dgt_private_rows_lost)
+        expr: min_over_time(dgt_private_rows_lost[15m]) > 0 or (min_over_time(dgt_private_rows{status="missing"}[15m]) > 0 unless on (namespace, instance) dgt_private_rows_lost)
         for: 15m
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.instance }} is missing the private values of {{ $value }} rows"
           description: "Keep the older backups, because new ones do not contain these values. `dgt private usage --containers` names the containers and members. See When values are missing in docs/build/private.md."
-
-      - alert: DgtLastSpareValidator
-        expr: dgt_validators_voting < dgt_validators and (dgt_validators_voting <= dgt_quorum or dgt_validators_may_fail == 0)
-        for: 5m
-        labels: {severity: page}
-        annotations:
-          summary: "{{ $labels.instance }}: the network will halt if one more validator fails"
-          description: "`dgt peer list` names the validators that are down or cannot vote."
 
       - alert: DgtLiar
         expr: dgt_offenders > 0
@@ -136,10 +133,42 @@ groups:
           summary: "A quorum has contradicted the processor of {{ $labels.family }} at {{ $labels.instance }}"
           description: "Compare the processor's program and settings with the other members', then restart the processor. The node's log names the transactions."
 
+      # The nodes for which a page already says why they cannot commit a write. A replica falls behind while its network
+      # is halted.
+      - record: dgt:node_paged
+        expr: max by (namespace, instance) (ALERTS{alertname=~"DgtFault|DgtNoQuorum|DgtNothingDecided", alertstate="firing"} or ALERTS{alertname="DgtDiskFull", alertstate="firing"} and on (namespace, instance) dgt_fault == 1 or dgt_node{validator=~"replica"} and on (namespace, network_id) (dgt_node and on (namespace, instance) ALERTS{alertname="DgtNoQuorum", alertstate="firing"}))
+
+      # It fires after two minutes. The first 90 s are in the expression, so it is not pending beside the cause's alert.
+      - alert: DgtNotReady
+        expr: max_over_time(dgt_ready[90s]) == 0 and dgt_ready and dgt_ready offset 90s == 0 unless on (namespace, instance) max_over_time(dgt:node_paged[90s])
+        for: 30s
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} is not ready"
+          description: "`dgt status` and GET /readyz give the reason; see Obstacles in docs/operate/troubleshooting.md."
+
+      # The nodes that a page reports as unable to vote, with the name by which their peers know them.
+      - record: dgt:validator_paged
+        expr: max by (namespace, instance, network_id, name) ((max_over_time(dgt_node[1d]) or max_over_time(dgt:validator_paged[1h])) and on (namespace, instance) (dgt:node_paged or ALERTS{alertname=~"DgtNodeDown|DgtNotReady|DgtProcessorOutvoted", alertstate="firing"}))
+
+      # For each node, the validators whose votes it misses.
+      - record: dgt:peer_missing
+        expr: max by (namespace, instance, name) (dgt_link_up == 0 or dgt_peer_votes == 0) + on (namespace, instance) group_left (network_id) dgt_node
+
+      # It fires after five minutes, of which three are in the expression. It yields if this node has a page, as in a
+      # halted network, or if every missing validator has one. Another member's node usually has none here.
+      - alert: DgtLastSpareValidator
+        expr: max_over_time(dgt_validators_voting[3m]) < dgt_validators and (max_over_time(dgt_validators_voting[3m]) <= dgt_quorum or max_over_time(dgt_validators_may_fail[3m]) == 0) and dgt_validators_voting offset 3m < dgt_validators unless on (namespace, instance) (dgt:validator_paged or (dgt:peer_missing unless on (namespace, instance) (dgt:peer_missing unless on (namespace, network_id, name) dgt:validator_paged)))
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }}: the network will halt if one more validator fails"
+          description: "`dgt peer list` names the validators that are down or cannot vote."
+
       # A member is heavy if it causes most of the cost, over 10 MB a minute and four times its daily average. So is one
       # that keeps spending the last tenth of its burst. `dgt doctor` has the same thresholds, except for the average.
       - alert: DgtHeavyMember
-        expr: max by (member, name) (increase(dgt_usage_cost_bytes_total[1m]) > 1e7 > on (instance) group_left sum by (instance) (increase(dgt_usage_cost_bytes_total[1m])) / 2 > 4 * 60 * rate(dgt_usage_cost_bytes_total[1d]) or increase(dgt_usage_cost_bytes_total[1m]) > 0 and dgt_budget_level_bytes < (dgt_budget_burst_bytes > 0) / 10) unless on (member) dgt_budget_overdraft_bytes > 0
+        expr: max by (namespace, member, name) (increase(dgt_usage_cost_bytes_total[1m]) > 1e7 > on (namespace, instance) group_left sum by (namespace, instance) (increase(dgt_usage_cost_bytes_total[1m])) / 2 > 4 * 60 * rate(dgt_usage_cost_bytes_total[1d]) or increase(dgt_usage_cost_bytes_total[1m]) > 0 and dgt_budget_level_bytes < (dgt_budget_burst_bytes > 0) / 10) unless on (namespace, member) dgt_budget_overdraft_bytes > 0
         for: 15s
         labels: {severity: ticket}
         annotations:
@@ -195,7 +224,7 @@ groups:
           description: "The link is too slow for the load, or the peer is too busy; see Saturated links in docs/operate/troubleshooting.md."
 
       - alert: DgtVotesMissed
-        expr: rate(dgt_votes_missed_total[10m]) / on (instance) group_left sum by (instance) (rate(dgt_views_ended_total[10m])) > 0.1
+        expr: rate(dgt_votes_missed_total[10m]) / on (namespace, instance) group_left sum by (namespace, instance) (rate(dgt_views_ended_total[10m])) > 0.1
         for: 10m
         labels: {severity: ticket}
         annotations:
@@ -203,7 +232,7 @@ groups:
           description: "The validator is down, slow or poorly connected. Contact the member that runs it."
 
       - alert: DgtViewsNullified
-        expr: sum by (instance) (rate(dgt_views_ended_total{outcome="nullified"}[10m])) / sum by (instance) (rate(dgt_views_ended_total[10m])) > 0.2
+        expr: sum by (namespace, instance) (rate(dgt_views_ended_total{outcome="nullified"}[10m])) / sum by (namespace, instance) (rate(dgt_views_ended_total[10m])) > 0.2
         for: 10m
         labels: {severity: ticket}
         annotations:
@@ -211,7 +240,7 @@ groups:
           description: "Leaders are down, or the network's delays are longer than dgt.consensus.delta0_ms allows."
 
       - alert: DgtFinalitySlow
-        expr: histogram_quantile(0.99, sum by (instance, le) (rate(dgt_finality_seconds_bucket[5m]))) > 2
+        expr: histogram_quantile(0.99, sum by (namespace, instance, le) (rate(dgt_finality_seconds_bucket[5m]))) > 2
         for: 10m
         labels: {severity: ticket}
         annotations:
@@ -260,7 +289,7 @@ groups:
           description: "Proposals from a node with a wrong clock get no votes from peers. Check NTP on both machines."
 
       - alert: DgtPrivateValuesUndelivered
-        expr: min_over_time(dgt_private_rows{status="missing"}[15m]) > 0 and on (instance) dgt_private_rows_lost == 0
+        expr: min_over_time(dgt_private_rows{status="missing"}[15m]) > 0 and on (namespace, instance) dgt_private_rows_lost == 0
         for: 1h
         labels: {severity: ticket}
         annotations:
@@ -300,7 +329,7 @@ groups:
           description: "See docs/operate/backup.md. Silence this alert for a node that is backed up in another way."
 
       - alert: DgtUsersExpire
-        expr: max by (member) (dgt_users_expiring) > 0
+        expr: max by (namespace, member) (dgt_users_expiring) > 0
         for: 10m
         labels: {severity: ticket}
         annotations:
@@ -372,7 +401,7 @@ groups:
           description: "The node keeps the earlier keys, even withdrawn ones, for api.jwt.keys_max_age_hours, and then refuses that provider's JWTs. The log and `dgt doctor` name the provider and the cause."
 
       - alert: DgtServerErrors
-        expr: sum by (instance, route) (rate(dgt_http_requests_total{code=~"5.."}[5m])) > 0.1
+        expr: sum by (namespace, instance, route) (rate(dgt_http_requests_total{code=~"5.."}[5m])) > 0.1
         for: 5m
         labels: {severity: ticket}
         annotations:

@@ -51,7 +51,7 @@ tests:
           - exp_labels: {severity: page, job: dgt, instance: pod}
             exp_annotations:
               summary: "pod is not responding"
-              description: "The node has exited, or its REST port is unreachable. Read its log, then restart it. If that fails, run `dgt doctor`."
+              description: "The node has exited, or its REST port is unreachable. Read its log, then restart it. If that fails, run `dgt doctor`. If the node was removed on purpose, see Retiring a node in docs/operate/monitoring.md."
       - {eval_time: 50h, alertname: DgtDiskFillsUp, exp_alerts: []}
       - {eval_time: 52h, alertname: DgtDiskFillsUp, exp_alerts: []}
       - eval_time: 76h
@@ -61,3 +61,25 @@ tests:
             exp_annotations:
               summary: "The disk of a will be full within 30 days"
               description: "Enlarge the disk; see docs/operate/sizing.md. Members with disks of the same size run out of space at the same time."
+
+  - name: A node that is gone pages until it returns or is retired
+    interval: 5m
+    input_series:
+      - {series: 'up{job="dgt", namespace="n", instance="gone", team="ledger"}', values: "1x12 stale"}
+      - {series: 'up{job="dgt", namespace="n", instance="back"}', values: "1x12 stale _x346 1x320"}
+      # These are retired for a quarter of an hour, after 30 hours.
+      - {series: 'up{job="dgt", namespace="n", instance="uninstalled"}', values: "1x12 stale"}
+      - {series: 'dgt:node_retired{namespace="n", instance="uninstalled"}', values: "_x360 1x2 stale"}
+      - {series: 'up{job="dgt", instance="unlisted"}', values: "1x12 0x346 stale"}
+      - {series: 'up{job="dgt", instance="unlisted", retired="true"}', values: "_x360 0x2 stale"}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="DgtNodeDown", alertstate="firing"})
+        eval_time: 29h
+        exp_samples: [{labels: "{}", value: 4}]
+      - expr: max without (alertname, alertstate) (max_over_time(ALERTS[25h]))
+        eval_time: 56h
+        exp_samples:
+          - {labels: '{job="dgt", namespace="n", instance="gone", team="ledger", severity="page"}', value: 1}
+      - expr: count(ALERTS{alertname="DgtNodeDown", alertstate="firing"})
+        eval_time: 56h
+        exp_samples: [{labels: "{}", value: 1}]

@@ -31,7 +31,7 @@ tests:
           - exp_labels: {severity: page, job: dgt, instance: a}
             exp_annotations:
               summary: "a is not responding"
-              description: "The node has exited, or its REST port is unreachable. Read its log, then restart it. If that fails, run `dgt doctor`."
+              description: "The node has exited, or its REST port is unreachable. Read its log, then restart it. If that fails, run `dgt doctor`. If the node was removed on purpose, see Retiring a node in docs/operate/monitoring.md."
       - eval_time: 9m
         alertname: DgtLinkDown
         exp_alerts: []

@@ -19,10 +19,14 @@ spec:
         serverName: {{ quote $node }}
         ca:
           secret: {name: {{ include "dgt.secret" . }}, key: admin.crt}
-      # The alerts expect this job, and name the instance. The pod's address changes at each start.
+      # The alerts expect this job, and name the namespace and instance. The pod's address changes at each start.
       relabelings:
         - {targetLabel: job, replacement: dgt}
+        - {targetLabel: namespace, replacement: {{ quote .Release.Namespace }}}
         - {targetLabel: instance, replacement: {{ quote $node }}}
+{{- end }}
+{{- if and $monitoring.retired (not $monitoring.rules) }}
+{{- fail "`monitoring.retired` has no effect here: set it in the release that has `monitoring.rules`" }}
 {{- end }}
 {{- if $monitoring.rules }}
 ---
@@ -31,5 +35,14 @@ kind: PrometheusRule
 metadata:
   name: {{ include "dgt.member" . | quote }}
   labels: {{ merge (include "dgt.labels" . | fromYaml) ($monitoring.labels | default dict) | toJson }}
-spec: {{ .Files.Get "alerts.yml" | fromYaml | toJson }}
+{{- $groups := (.Files.Get "alerts.yml" | fromYaml).groups }}
+{{- $retired := list }}
+{{- range $monitoring.retired }}
+{{- $labels := dict "namespace" (ternary (dir .) $.Release.Namespace (contains "/" .)) "instance" (base .) }}
+{{- $retired = append $retired (dict "record" "dgt:node_retired" "expr" "vector(1)" "labels" $labels) }}
+{{- end }}
+{{- if $retired }}
+{{- $groups = append $groups (dict "name" "dgt-retired" "rules" $retired) }}
+{{- end }}
+spec: {{ dict "groups" $groups | toJson }}
 {{- end }}

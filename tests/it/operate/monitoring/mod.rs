@@ -2,6 +2,8 @@
 //! have the correct values.
 
 mod deadlines;
+mod outages;
+mod pages;
 mod promql;
 mod saturation;
 
@@ -19,9 +21,10 @@ use tests::testnet::Testnet;
 use tests::wait::{until, wait};
 use tests::workspace;
 
-/// The labels and metrics that Prometheus itself adds. The labels identify the scraped node, and `up` shows whether it
-/// responded. `ALERTS` lists the active alerts.
-const ADDED_LABELS: [&str; 4] = ["instance", "job", "alertname", "alertstate"];
+/// The labels and metrics that Prometheus itself adds. The labels identify the scraped node or an alert, and `up` shows
+/// whether the node responded. `ALERTS` lists the active alerts.
+const ADDED_LABELS: [&str; 7] =
+    ["namespace", "instance", "job", "retired", "alertname", "alertstate", "severity"];
 const ADDED_METRICS: [&str; 2] = ["up", "ALERTS"];
 
 fn monitoring(name: &str) -> String {
@@ -77,19 +80,43 @@ fn dashboard() -> Vec<Asked> {
     asked
 }
 
-/// Reads the name and expression of each alert. Each name and each expression must be on a single line.
+/// Reads the name and expression of each alert and recording rule. Each name and each expression must be on a single
+/// line. A recorded series stands for the metrics from which it is computed.
 fn alerts() -> Vec<Asked> {
     let text = monitoring("alerts.yml");
     let value = |line: &str, key: &str| line.trim().strip_prefix(key).map(str::to_owned);
-    let names: Vec<String> = text.lines().filter_map(|line| value(line, "- alert: ")).collect();
+    let name = |line: &str| value(line, "- alert: ").or_else(|| value(line, "- record: "));
+    let names: Vec<String> = text.lines().filter_map(name).collect();
     let expressions: Vec<String> = text.lines().filter_map(|line| value(line, "expr: ")).collect();
+    assert_eq!(expressions.len(), names.len(), "every rule should have an expression");
     let count = |word: &str| text.lines().filter(|line| line.trim().starts_with(word)).count();
-    for word in ["expr: ", "labels: {severity: ", "summary: ", "description: "] {
-        assert_eq!(count(word), names.len(), "every alert should have a line that starts with {word}");
+    for word in ["labels: {severity: ", "summary: ", "description: "] {
+        assert_eq!(count(word), count("- alert: "), "every alert should have a line that starts with {word}");
     }
     let different: BTreeSet<&String> = names.iter().collect();
     assert_eq!(different.len(), names.len(), "an alert is defined twice");
-    names.iter().zip(&expressions).map(|(name, expression)| Asked::read(name.clone(), expression)).collect()
+    let mut rules: Vec<Asked> = Vec::new();
+    for (name, expression) in names.iter().zip(&expressions) {
+        let mut rule = Asked::read(name.clone(), expression);
+        for selector in std::mem::take(&mut rule.query.selectors) {
+            match rules.iter().find(|earlier| earlier.place == selector.metric) {
+                Some(earlier) => rule.query.selectors.extend(earlier.query.selectors.clone()),
+                None if selector.metric == *name => {}
+                None => rule.query.selectors.push(selector),
+            }
+        }
+        rules.push(rule);
+    }
+    rules
+}
+
+#[test]
+fn every_alert_that_tells_nodes_apart_also_tells_namespaces_apart() {
+    let text = monitoring("alerts.yml");
+    let clauses = [" on (", " by ("].into_iter().flat_map(|keyword| text.split(keyword).skip(1));
+    let labels = clauses.map(|rest| rest.split_once(')').unwrap().0);
+    // DgtNetworkIdsDiffer compares all monitored nodes.
+    assert_eq!(Vec::from_iter(labels.filter(|labels| !labels.starts_with("namespace"))), ["network_id"]);
 }
 
 /// Checks that the node exports every metric and label that the query uses. For an `=` matcher, the label's value must
@@ -284,6 +311,7 @@ fn promtool_accepts_the_configuration_and_the_alerts_fire_as_expected() {
         ["test", "rules", "alerts_test.yml"],
         ["test", "rules", "alerts_days_test.yml"],
         ["test", "rules", "alerts_members_test.yml"],
+        ["test", "rules", "alerts_outages_test.yml"],
     ] {
         let ran = run(Command::new("promtool").args(arguments).current_dir(&folder));
         assert_eq!(ran.code, Some(0), "{ran:?}");
