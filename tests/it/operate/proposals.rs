@@ -368,7 +368,11 @@ fn those_who_vote_on_kept_states_learn_what_time_they_cover() {
     let home = Home::new();
     let keys = ["a", "b"].map(|name| keygen(&home, name, "ed25519"));
     let node = governed(&home, &[&keys[0], &keys[1]], "2");
-    let note = ["1000 states cover 17 minutes at one block a second (too few recent blocks", "--allow-newer"];
+    let note = [
+        "1000 states cover 17 minutes at one block a second (too few recent blocks",
+        "--allow-newer",
+        "During a full backup",
+    ];
     let created = by(&node, "a", "create dgt.state.keep_versions=1000");
     assert_says_all(&created.stderr, &note);
     let listed = proposal(&node, "list");

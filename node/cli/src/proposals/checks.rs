@@ -18,7 +18,7 @@ use crate::families::Review;
 use crate::output::printable;
 use crate::proposals::setting_slips::slip;
 use crate::reading::block_rate::BlockTimes;
-use crate::reading::kept_states::{CONSEQUENCE, KeptStates};
+use crate::reading::kept_states::{CONSEQUENCE, DURING_BACKUPS, KeptStates};
 
 /// Before protocol 3, the number of open proposals from which the user is warned that they may stop governance.
 const CROWDED: usize = OPEN_PROPOSALS / 4 * 3;
@@ -171,7 +171,9 @@ pub(crate) fn review_of(connection: &Connection, key: &str, value: &str) -> Resu
         BlockTimes::of_node(connection).and_then(|times| kept.coverage(&times, times.recent_rate()?));
     // An estimate must not keep anybody from voting.
     let coverage = coverage.unwrap_or_else(|error| kept.assumed_coverage(&format!("{error:#}")));
-    Ok(Review { facts: vec![("keeps", coverage), ("effect", CONSEQUENCE.to_owned())], ..Review::default() })
+    let facts =
+        vec![("keeps", coverage), ("effect", CONSEQUENCE.to_owned()), ("backups", DURING_BACKUPS.to_owned())];
+    Ok(Review { facts, ..Review::default() })
 }
 
 /// Prints what a setting changes and what speaks against it. Returns whether anything does.

@@ -12,6 +12,12 @@ const LEAST_KEPT: u64 = 64;
 pub(crate) const CONSEQUENCE: &str = "older histories and past states cannot be read, and a listing or export that takes longer than that \
      needs --allow-newer";
 
+/// A backup's read transaction keeps LMDB from reusing the pages that the deletion of old states rewrites. No node knows
+/// when the other members run backups, so every voter is told.
+pub(crate) const DURING_BACKUPS: &str = "from the deciding vote on, each block deletes old states. During a full \
+     backup, a node cannot reuse that space, so a busy node's state file can grow to several times its size, and \
+     never shrinks. Check that no member is running a full backup, and run later ones at quiet times";
+
 /// How many of the newest states a network keeps.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct KeptStates(pub(crate) u64);

@@ -128,7 +128,11 @@ fn names_stand_for_keys_and_none_passes_for_another() {
     assert_says(&at_terminal("dgt container list"), "alpha/ann");
     assert_says(&at_terminal("dgt container history t 1"), " beta ");
     assert_says(&at_terminal("dgt batch list"), "alpha/ann");
-    assert_says(&at_terminal("dgt proposal list"), " (gamma)");
+    assert_says(&at_terminal("dgt proposal list"), "proposed by gamma");
+    let (piped, gamma) = (user.run("dgt proposal list"), user.read("gamma/admin.pub").trim().to_owned());
+    assert_says(&piped.stderr, "proposed by gamma");
+    assert_eq!((piped.stdout.lines().count(), piped.stdout.matches(&gamma).count()), (2, 2), "{piped:?}");
+    assert_eq!(user.json("dgt proposal list")[0]["names"][&gamma], "gamma");
     let ann = user.read("ann.pub").trim().to_owned();
     assert_says(&user.ok("dgt container list"), &ann);
     let shown = || user.ok("dgt container show t");

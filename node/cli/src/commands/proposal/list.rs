@@ -24,7 +24,10 @@ const COLUMNS: &[Column] = &[
     Column { key: "proposer", heading: "PROPOSER" },
     Column { key: "accepted_by", heading: "ACCEPTED_BY" },
     Column { key: "rejected_by", heading: "REJECTED_BY" },
+    Column { key: "names", heading: "NAMES" },
 ];
+/// How many columns a table or CSV has. Scripts read them by position, so only JSON and YAML have the names.
+const FLAT: usize = 9;
 /// How many columns a terminal shows. Public keys are too wide for them, and follow below the table.
 const NARROW: usize = 6;
 
@@ -39,22 +42,30 @@ pub(super) fn run(
     open.retain(|proposal| proposal.key().starts_with(filter));
     open.iter().try_for_each(check_id)?;
     let is_narrow = style.format == Format::Default && terminal_width().is_some();
-    let width = if is_narrow { NARROW } else { COLUMNS.len() };
+    let width = match style.format {
+        _ if is_narrow => NARROW,
+        Format::Default | Format::Csv => FLAT,
+        Format::Json | Format::Yaml => COLUMNS.len(),
+    };
+    let names = Names::of(connection, open.iter().flat_map(keys_of));
     let mut rows: Vec<Row> = open
         .iter()
-        .map(|proposal| row(connection, proposal, voters.needed_for(proposal.key()), style.format))
+        .map(|proposal| row(connection, proposal, &names, voters.needed_for(proposal.key()), style.format))
         .collect();
     rows.iter_mut().for_each(|row| row.truncate(width));
     List::new(out, style.format, &COLUMNS[..width]).print_all(&rows)?;
     for proposal in open.iter().filter(|_| style.format == Format::Default) {
         let review = review_of(connection, proposal.key(), proposal.value())?;
         if is_narrow {
-            print_voters(out, proposal, &voters_of(connection, proposal))?;
+            print_voters(out, proposal, &names)?;
             review.print(out)?;
-        } else if !review.facts.is_empty() || !review.warnings.is_empty() {
+        } else if !review.facts.is_empty()
+            || !review.warnings.is_empty()
+            || keys_of(proposal).any(|key| names.get(key).is_some())
+        {
             // Scripts expect one line for each proposal.
             out.flush()?;
-            eprintln!("\n{}", printable(proposal.id()));
+            print_voters(&mut std::io::stderr(), proposal, &names)?;
             review.print(&mut std::io::stderr())?;
         }
     }
@@ -70,7 +81,7 @@ pub(super) fn show(out: &mut dyn Write, connection: &Connection, id: &str) -> Re
         ("setting", format!("{key} = {value}")),
         ("votes", proposal.tally(Voters::read(connection)?.needed_for(key))),
     ];
-    let names = voters_of(connection, &proposal);
+    let names = Names::of(connection, keys_of(&proposal));
     for (vote, label) in [(Vote::Accept, "accepted"), (Vote::Reject, "rejected")] {
         facts.extend(proposal.voters(vote).iter().map(|key| (label, format!("by {}", names.beside(key)))));
     }
@@ -83,7 +94,7 @@ fn check_id(proposal: &OpenProposal) -> Result<()> {
     proposal.doubt().map_or(Ok(()), doubt)
 }
 
-fn row(connection: &Connection, proposal: &OpenProposal, needed: u64, format: Format) -> Row {
+fn row(connection: &Connection, proposal: &OpenProposal, names: &Names, needed: u64, format: Format) -> Row {
     let (key, value) = (proposal.key(), proposal.value());
     let in_words = || {
         change_in(key, value).as_ref().map(words::summary).or_else(|| budget::summary(connection, key, value))
@@ -103,11 +114,14 @@ fn row(connection: &Connection, proposal: &OpenProposal, needed: u64, format: Fo
         Cell::Id(proposal.proposer().to_owned()),
         keys(&accepted),
         keys(&rejected),
+        Cell::Json(keys_of(proposal).filter_map(|key| Some((key, names.get(key)?))).collect()),
     ]
 }
 
-fn voters_of(connection: &Connection, proposal: &OpenProposal) -> Names {
-    Names::of(connection, [Vote::Accept, Vote::Reject].into_iter().flat_map(|vote| proposal.voters(vote)))
+/// The keys that made a proposal or voted on it.
+fn keys_of(proposal: &OpenProposal) -> impl Iterator<Item = &str> {
+    let voters = [Vote::Accept, Vote::Reject].into_iter().flat_map(|vote| proposal.voters(vote));
+    voters.chain([proposal.proposer()])
 }
 
 fn print_voters(out: &mut dyn Write, proposal: &OpenProposal, names: &Names) -> Result<()> {
@@ -115,7 +129,7 @@ fn print_voters(out: &mut dyn Write, proposal: &OpenProposal, names: &Names) -> 
     for (vote, verb) in [(Vote::Accept, "accepted"), (Vote::Reject, "rejected")] {
         for key in proposal.voters(vote) {
             let verb = if vote == Vote::Accept && key == proposal.proposer() { "proposed" } else { verb };
-            writeln!(out, "  {verb} by {}", printable(&names.beside(key)))?;
+            writeln!(out, "  {verb} by {}", names.get(key).unwrap_or_else(|| printable(key)))?;
         }
     }
     Ok(())
