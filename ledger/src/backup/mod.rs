@@ -17,7 +17,7 @@ pub use dump::{
     dump_with_progress, load, merge, open_dump, write_held_dump,
 };
 pub use progress::{Advance, OnAdvance};
-pub use rollback::{Rollbacks, Undone, Votes};
+pub use rollback::{Rollbacks, Undone, UndoneValue, Votes};
 pub use set::{
     CreatedSet, Increment, IncrementalSet, Manifest, NewSet, OnProgress, Restoring, SetError, SetFile,
     SetPrivate, SetProgress, SetRunFile, Sharing, Staged, StoredSet, check_files, check_set, unknown_files,

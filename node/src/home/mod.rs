@@ -1,5 +1,6 @@
 //! The layout and permissions of a node's folder: `<home>/{etc,keys,data,logs,backup}`.
 
+pub mod announced_addresses;
 pub mod company;
 pub mod declared_start;
 pub mod file_system;
@@ -17,7 +18,9 @@ pub mod peers;
 pub mod ports_file;
 pub mod refusal;
 pub mod signing_key;
+pub mod unexported_key;
 pub mod unfinished_restore;
+pub mod unfinished_switch;
 pub mod unused;
 pub mod volume;
 pub mod vote_keys;

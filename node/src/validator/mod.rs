@@ -22,6 +22,7 @@
 //! Links, pool and REST keep running meanwhile. They reach the current engine through `term`.
 
 mod agent_watch;
+mod announcements;
 mod backlogs;
 mod declarer;
 mod founder;

@@ -22,7 +22,7 @@ use super::founder::{Launch, is_alone};
 use super::seat::{self, Departure, Restraint};
 use super::shared::ValidatorContext;
 use super::term::{Activity, CurrentTerm, Term};
-use super::{offenders, reached, roster};
+use super::{announcements, offenders, reached, roster};
 use crate::engine::{Engine, Occasion, Parts, begin_incarnation};
 use crate::follower::{Follower, guard_older_votes};
 use crate::home::vote_keys::{StoredVoteKey, VoteKeys};
@@ -275,13 +275,17 @@ impl EpochState {
             (None, Some(previous)) => Departure::find(&context.role.epochs, previous.epoch.number, &keys)?
                 .or(previous.departure.clone()),
         };
+        let membership = context.membership()?;
+        if let Some(previous) = previous {
+            announcements::record(context, &previous.membership, &membership);
+        }
         Ok(Self {
             epoch,
             keys,
             departure,
             reached: reached::read(&context.home, context.role.lineage.current())?,
             rejoins: previous.is_some_and(|it| it.rejoins && (it.is_past() || is_alone(&it.epoch.topology))),
-            membership: context.membership()?,
+            membership,
             stored_membership: context.state_of(setting::TOPOLOGY)?,
             timing: context.timing(&context.families()?)?,
             declarer: Declarer::default(),
@@ -365,6 +369,7 @@ impl EpochState {
             && let Some(membership) =
                 Membership::decode(&stored).filter(|it| it.committee == self.epoch.topology)
         {
+            announcements::record(context, &self.membership, &membership);
             self.membership = membership;
             self.stored_membership = stored;
             self.set_roster(context)?;
@@ -381,6 +386,7 @@ impl EpochState {
             &self.membership,
             &context.settings,
         );
+        announcements::add_to(&mut roster, &self.membership, &context.home);
         let is_listed = roster.peers.remove(&context.net_key).is_some();
         // Peers refuse a node that is not in the roster, so an unlisted node normally does not dial them. However, a
         // later epoch may list this node. So the node still dials if it knows that a later epoch exists, or if it has

@@ -20,7 +20,7 @@ mod votes;
 use std::path::Path;
 
 use bytes::Bytes;
-use ledger_types::{Block, BlockHeader, Epoch, Lineage, NetworkId, PublicKey, Rollback};
+use ledger_types::{Address, Block, BlockHeader, Epoch, Lineage, NetworkId, PublicKey, Rollback};
 
 use super::page_walk;
 use super::progress::OnAdvance;
@@ -80,6 +80,16 @@ pub struct Undone {
     pub admin_keys: Vec<(PublicKey, PublicKey)>,
     /// The height of the lowest removed block that is a relaunch.
     pub relaunch: Option<u64>,
+}
+
+/// A value in the state, before and after the blocks that a rollback removes. An absent value is empty.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct UndoneValue {
+    /// The value at the agreed block. `None` if that state is no longer kept.
+    pub kept: Option<Bytes>,
+    pub newest: Bytes,
+    /// The time of the block whose state contains `newest`.
+    pub time_ms: u64,
 }
 
 impl Rollbacks {
@@ -197,6 +207,23 @@ impl Rollbacks {
                 transactions.filter(|it| it.header.family_name == ledger_types::user::FAMILY).count() as u64;
         }
         Ok(undone)
+    }
+
+    /// What a rollback to `height` does to the value at an address. `None` if no later state is stored.
+    pub fn undone_value(&self, address: &Address, height: u64) -> Result<Option<UndoneValue>, LedgerError> {
+        let Some(head) = Head::of(&self.merkle)?.filter(|head| head.height > height) else { return Ok(None) };
+        let view = self.merkle.read()?;
+        let at = |height: u64| {
+            let value = state_file::StateView::new(&view).value(address, height);
+            value
+                .map(Option::unwrap_or_default)
+                .map_err(|error| state_file::store_error(self.merkle.name(), &error))
+        };
+        Ok(Some(UndoneValue {
+            kept: (height >= state_file::oldest(&view)?).then(|| at(height)).transpose()?,
+            newest: at(head.height)?,
+            time_ms: self.block.header(head.height.min(self.head.height))?.time_ms,
+        }))
     }
 
     /// The lowest block that these files can return to, if `height` is below it. A node with a base cannot compute a

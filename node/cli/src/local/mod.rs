@@ -4,6 +4,8 @@ pub(super) mod block_0;
 pub(super) mod compose_file;
 pub(super) mod files;
 pub(super) mod local_node;
+pub(super) mod merged_load;
+pub(super) mod moves;
 pub(super) mod node_flags;
 pub(super) mod own_node;
 pub(super) mod place;

@@ -2,8 +2,9 @@
 
 use tests::load::batch;
 use tests::node::{Home, Node, Start};
+use tests::page::Page;
 use tests::released;
-use tests::sites::network_id;
+use tests::sites::{network_id, texts_in};
 use tests::testnet::free_ports;
 use tests::user::assert_says;
 use tests::wait::until;
@@ -54,6 +55,26 @@ fn nodes_dial_the_files_addresses_unless_their_settings_have_others() {
     second.stop();
     let stored = format!("at 127.0.0.1:{}", base + 1);
     until("doctor dials the stored address", || home.user().run(&doctor).stdout, |it| it.contains(&stored));
+}
+
+#[test]
+fn the_recipe_for_moving_leaves_no_old_address_in_the_site() {
+    let home = Home::new();
+    let user = home.user();
+    user.ok(
+        "dgt member init alpha --node a1=old.example:8101; dgt member init beta --node b1=b.example:8101",
+    );
+    let id = found(&home, "alpha.pub beta.pub");
+    user.ok(&format!("dgt deploy compose alpha --network network.toml --network-id {id} --out site"));
+    let recipe = Page::read("docs/operate/runbook.md").block("readdress");
+    let recipe =
+        recipe.replace("OLD", "old.example:8101").replace("NEW", "new.example:8201").replace("ID", &id);
+    let ran = user.run(&format!("cd site\n{recipe}"));
+    assert_eq!((ran.code, ran.stderr.as_str()), (Some(0), ""));
+    for (path, text) in texts_in(&home.scratch("site")) {
+        assert!(!text.contains("old.example"), "{}", path.display());
+    }
+    assert_says(&text(&home, "site/docker-compose.yml"), "8201:8101");
 }
 
 #[test]

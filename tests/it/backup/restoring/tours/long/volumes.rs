@@ -43,10 +43,20 @@ fn move_all(site: &FullSite) {
         in_site(company, &announce, &[]);
     }
     let before = head(site);
-    for (company, port) in site.companies().into_iter().zip(ports) {
+    let address_of = |company: &Company| {
+        let address = in_site(company, "sed -n 's/^address = //p' ../alpha.pub", &[]);
+        address.trim().trim_matches('"').to_owned()
+    };
+    let old = site.companies().map(address_of);
+    for company in site.companies() {
+        for (old, port) in old.iter().zip(ports) {
+            let new = format!("{}:{port}", host_address());
+            follow(company, "readdress", &[("OLD", old), ("NEW", &new), ("ID", &id_of(company))]);
+        }
+        old.iter()
+            .for_each(|old| assert_eq!(in_site(company, &format!("grep -rlF {old} . || true"), &[]), ""));
         follow(company, "move-out", &[]);
         company.lose_machine();
-        in_site(company, &format!(r#"sed -i 's/- "[0-9]*:8101"/- "{port}:8101"/' docker-compose.yml"#), &[]);
     }
     for company in [&site.alpha, &site.beta, &site.gamma] {
         follow(company, "move-in", &[]);
