@@ -43,6 +43,19 @@ services:
     depends_on:
       c1-1: {condition: service_healthy}
 
+  testnet:
+    <<: *container
+    profiles: [tools]
+    tmpfs: [/dgt]
+    network_mode: none
+    healthcheck: {disable: true}
+    working_dir: /net
+    entrypoint: [dgt, testnet]
+    command: [states, .]
+    volumes:
+      - network:/net
+      - c1-1:/net/dgt_clust/c1/dgt1
+
   c1-1:
     <<: *node
     environment:

@@ -79,6 +79,26 @@ services:
       c2-3: {condition: service_healthy}
       c2-4: {condition: service_healthy}
 
+  testnet:
+    <<: *container
+    profiles: [tools]
+    tmpfs: [/dgt]
+    network_mode: none
+    healthcheck: {disable: true}
+    working_dir: /net
+    entrypoint: [dgt, testnet]
+    command: [states, .]
+    volumes:
+      - network:/net
+      - c1-1:/net/dgt_clust/c1/dgt1
+      - c1-2:/net/dgt_clust/c1/dgt2
+      - c1-3:/net/dgt_clust/c1/dgt3
+      - c1-4:/net/dgt_clust/c1/dgt4
+      - c2-1:/net/dgt_clust/c2/dgt1
+      - c2-2:/net/dgt_clust/c2/dgt2
+      - c2-3:/net/dgt_clust/c2/dgt3
+      - c2-4:/net/dgt_clust/c2/dgt4
+
   c1-1:
     <<: *node
     environment:

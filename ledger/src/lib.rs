@@ -27,7 +27,9 @@ pub mod store;
 #[cfg(test)]
 mod testing;
 
-pub use chain::{GenesisBlock, Ledger, LedgerError, Moment, MomentFile, OpenOptions, Proposed, Pruning};
+pub use chain::{
+    GenesisBlock, Ledger, LedgerError, MergedLoad, Moment, MomentFile, OpenOptions, Proposed, Pruning,
+};
 pub use index::index_bytes;
 pub use place::Head;
 pub use pool::{AdmitError, BatchSource, Pool};

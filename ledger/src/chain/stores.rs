@@ -4,7 +4,7 @@ use std::path::Path;
 
 use super::base::{PRUNING, end_pruning};
 use super::checks::{FoundStores, check_together, open_blocks, require_id_log};
-use super::{LedgerError, OpenOptions, pages};
+use super::{LedgerError, MergedLoad, OpenOptions, pages};
 use crate::ids::{IdLog, IdStore};
 use crate::memory;
 use crate::reader::CommittedStores;
@@ -42,6 +42,17 @@ pub(super) fn open_stores(
     check(FileKind::Ids)?;
     let FoundStores { lineage, mut block, mut receipts, merkle, consensus } =
         FoundStores::open(directory, expected, &open)?;
+    // Only a warning: if the dump is from the same chain, the node can catch up like a restored one.
+    for (file, kind) in [
+        (block.newest(), FileKind::Block),
+        (&merkle, FileKind::Merkle),
+        (receipts.newest(), FileKind::Receipts),
+    ] {
+        if let Some(merged) = MergedLoad::in_file(file, kind)? {
+            tracing::warn!("{merged}");
+            break;
+        }
+    }
     // Everything from here on can delete something, so it must be known that the files belong together.
     check_together(&block, &receipts, &merkle)?;
     let log = IdLog::new(open_first(FileKind::Ids)?);

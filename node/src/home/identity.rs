@@ -20,6 +20,7 @@ use crate::home::peers::{check_first_committee, may_have_later_committee, with_f
 use crate::home::refusal::{Refusal, Subject};
 use crate::home::signing_key::SigningKey;
 use crate::home::unfinished_restore::UnfinishedRestore;
+use crate::home::unfinished_switch;
 use crate::home::unused::{self, Stored};
 use crate::reason::reason;
 
@@ -104,6 +105,7 @@ impl Identity {
         given: Option<&Path>,
         operator: Operator,
     ) -> Result<Self, Refusal> {
+        unfinished_switch::check(home)?;
         let Some(told) = told(home, given)? else { return Self::alone(home, settings) };
         let seat = settings
             .follow

@@ -5,6 +5,7 @@ use std::process::{Child, Stdio};
 
 use tests::node::{Home, Node, Start, folder};
 use tests::postgres::Postgres;
+use tests::relaunched::Consortium;
 use tests::testnet::free_ports;
 use tests::user::{User, assert_says};
 use tests::wasm;
@@ -110,7 +111,8 @@ const FOUNDING: &[Step] = &[
     ),
     Run("genesis new", "network.toml"),
     Run("genesis show", "banks"),
-    Let("NETWORK_ID", "dgt genesis show network.toml | grep -oE '[0-9a-f]{64}' | sed -n 1p"),
+    Run("genesis id", ""),
+    Let("NETWORK_ID", "dgt genesis id network.toml"),
     Run("deploy compose", "docker compose"),
     Run("deploy helm", "helm install"),
 ];
@@ -136,10 +138,23 @@ const NETWORK: &[Step] = &[
     Run("member budget", "unlimited"),
     Run("member budget set", "applied a budget of 10GB/day 1GB"),
     Run("member budget suspend", "the suspension of"),
-    Let("NETWORK_ID", "dgt genesis show net/network.toml | grep -oE '[0-9a-f]{64}' | sed -n 1p"),
+    Let("NETWORK_ID", "dgt genesis id net/network.toml"),
     Run("join", "dgt topology add"),
     Run("rotate", "now votes with the key"),
     Run("testnet down", "stopped"),
+    Run("testnet save", "saved baseline"),
+    Run("testnet restore", "restored baseline"),
+    Run("testnet states", "baseline"),
+    Run("testnet forget", "deleted baseline"),
+];
+
+const RELAUNCH: &[Step] = &[
+    Let(
+        "NEW_ID",
+        "dgt relaunch --validators a1,b1 --members alpha,beta --threshold 2 --dry-run | sed -n 's/^network  *//p' \
+         | tail -1",
+    ),
+    Run("relaunch", "relaunched at height"),
 ];
 
 const CONTRACT: &[Step] = &[
@@ -197,7 +212,7 @@ fn take_on_node(steps: &[Step], equip: impl FnOnce(User) -> User) -> Node {
 #[test]
 fn every_example_is_run() {
     let user = Home::new().user();
-    let steps = [TABLES, PAYMENTS, RUNNING_NODE, STOPPED_NODE, FOUNDING, NETWORK, CONTRACT, MIRROR];
+    let steps = [TABLES, PAYMENTS, RUNNING_NODE, STOPPED_NODE, FOUNDING, NETWORK, RELAUNCH, CONTRACT, MIRROR];
     let run = steps.into_iter().flatten().filter_map(|step| match step {
         Run(command, _) => Some(*command),
         Prepare(_) | Let(..) => None,
@@ -259,6 +274,16 @@ fn the_examples_of_a_running_network_run() {
         (format!("testnet create --port-base {base}"), format!("http://127.0.0.1:{}", base + 1));
     let network = Detached(Home::new().user().with("DGT_API_URL", &url));
     take(NETWORK, network.0.clone(), &[("testnet create", &create), (DEFAULT_URL, &url)]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_examples_of_a_relaunch_run() {
+    let mut consortium = Consortium::create("");
+    consortium.alpha.start();
+    let agreed = consortium.stop_all();
+    consortium.alpha.home.on_folder(&agreed.rollback()).ok();
+    take(RELAUNCH, consortium.alpha.user(), &[]);
 }
 
 #[test]

@@ -4,4 +4,5 @@ mod examples;
 mod first_start;
 mod genesis;
 mod pages;
+mod saved_states;
 mod testnet;

@@ -7,6 +7,7 @@ use anyhow::Result;
 use clap::{ArgGroup, Args};
 use consensus::store::Operator;
 
+use crate::local::merged_load::doubt_merged_load;
 use dgt::home::Home;
 use dgt::home::declared_start::DeclaredStart;
 
@@ -31,6 +32,9 @@ pub(super) struct NextStart {
 impl NextStart {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
         let home = Home::new(&self.home)?;
+        if self.trust_vote_store {
+            doubt_merged_load(&home)?;
+        }
         let flags = [
             (self.restored, Operator::Restored),
             (self.trust_vote_store, Operator::Trusts),

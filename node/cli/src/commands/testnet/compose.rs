@@ -132,6 +132,7 @@ fn project(name: &str, plan: Plan) -> String {
     text += "\nservices:\n";
     text += &create_service(name, plan);
     text += &ready_service(plan);
+    text += &testnet_service(plan);
     for validator in plan.validators() {
         text += &node_service(plan, validator, Reach::Host);
     }
@@ -262,11 +263,26 @@ fn create_service(name: &str, plan: Plan) -> String {
     let nodes = plan.nodes();
     let quorum = plan.quorum().flag(", ");
     let voters = plan.voters_flag(", ");
-    let mut text = format!(
+    let text = format!(
         "  create:\n    <<: *container\n    tmpfs: [{HOME}]\n    user: \"0:0\"\n    cap_add: [CHOWN, DAC_OVERRIDE]\n    network_mode: none\n    \
          healthcheck: {{disable: true}}\n    command:\n      [testnet, create, --clusters={clusters}, --nodes={nodes}{quorum}{voters}, \
-         --name={name}, --volumes={USER}, --out={NET}]\n    volumes:\n      - network:{NET}\n"
+         --name={name}, --volumes={USER}, --out={NET}]\n"
     );
+    text + &all_volumes(plan)
+}
+
+/// A Docker container that runs `dgt testnet` on the volumes, for saved states. Its profile keeps `up` from starting it.
+fn testnet_service(plan: Plan) -> String {
+    let text = format!(
+        "\n  testnet:\n    <<: *container\n    profiles: [tools]\n    tmpfs: [{HOME}]\n    network_mode: none\n    \
+         healthcheck: {{disable: true}}\n    working_dir: {NET}\n    entrypoint: [dgt, testnet]\n    command: [states, .]\n"
+    );
+    text + &all_volumes(plan)
+}
+
+/// Mounts the volumes so that they look like the folder of a test network.
+fn all_volumes(plan: Plan) -> String {
+    let mut text = format!("    volumes:\n      - network:{NET}\n");
     for validator in plan.validators() {
         _ = writeln!(text, "      - {validator}:{NET}/{}", site::node_place(validator));
     }

@@ -12,6 +12,7 @@ mod down;
 mod keys;
 mod plan;
 mod site;
+mod states;
 mod status;
 mod up;
 mod volumes;
@@ -31,6 +32,14 @@ pub(super) enum Testnet {
     Down(down::Down),
     /// Show which nodes are running, and their status.
     Status(status::Status),
+    /// Save the ledgers and keys of all nodes as a named state. The nodes must be stopped.
+    Save(states::Save),
+    /// Switch all nodes to a saved state. The nodes must be stopped.
+    Restore(states::Restore),
+    /// List the saved states.
+    States(states::States),
+    /// Delete a saved state.
+    Forget(states::Forget),
 }
 
 impl Testnet {
@@ -40,6 +49,10 @@ impl Testnet {
             Self::Up(up) => up.run(out),
             Self::Down(down) => down.run(out),
             Self::Status(status) => status.run(out),
+            Self::Save(save) => save.run(out),
+            Self::Restore(restore) => restore.run(out),
+            Self::States(states) => states.run(out),
+            Self::Forget(forget) => forget.run(out),
         }
     }
 }

@@ -5,11 +5,12 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, bail};
 use clap::Args;
+use genesis::NetworkFile;
 use ledger_types::ValidatorId;
 
 use crate::connection::client::Connection;
 use crate::local::local_node::Port;
-use crate::local::process;
+use crate::local::{compose_file, process};
 use dgt::config::Transport;
 use dgt::config::{parse_validator, resolve};
 use dgt::home::Home;
@@ -17,6 +18,22 @@ use dgt::home::network_file::read_network;
 
 pub(super) fn network_file(root: &Path) -> PathBuf {
     root.join("network.toml")
+}
+
+/// Reads the network file that the test network began with.
+pub(super) fn read(root: &Path) -> Result<NetworkFile> {
+    let file = network_file(root);
+    if file.exists() {
+        return read_network(&file);
+    }
+    if root.join(compose_file::FILE).exists() {
+        bail!(
+            "{} is a Compose project, whose files are in Docker volumes. Start and stop it with docker-compose. For \
+             saved states, run a command such as `docker-compose run --rm testnet save . NAME` in that folder",
+            root.display()
+        );
+    }
+    bail!("{} does not exist; create a network with `dgt testnet create`", file.display())
 }
 
 /// The folder with the admin key, which can change the network's settings.
@@ -72,10 +89,7 @@ impl Selection {
     pub(super) fn members(&self) -> Result<Vec<Member>> {
         let root = std::path::absolute(&self.dir).with_context(|| format!("{}", self.dir.display()))?;
         let file = network_file(&root);
-        if !file.exists() {
-            bail!("{} does not exist; create a network with `dgt testnet create`", file.display());
-        }
-        let network = read_network(&file)?;
+        let network = read(&root)?;
         let all: Vec<ValidatorId> = network.topology().validators().map(|(place, _)| place).collect();
         if let Some(unknown) = self.only.iter().find(|place| !all.contains(place)) {
             bail!("{unknown} is not in the network defined by {}", file.display());

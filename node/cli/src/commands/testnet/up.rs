@@ -12,10 +12,12 @@ use dgt_client::api::Health;
 use dgt_client::{Client, Request};
 
 use super::site::{Member, Selection};
+use crate::local::merged_load::doubt_merged_load;
 use crate::local::ports::is_taken;
 use crate::local::process;
 use crate::output::{Cell, Column, List, ListStyle, Row};
 use dgt::config::KEYS;
+use dgt::home::unfinished_switch;
 
 const COLUMNS: &[Column] = &[
     Column { key: "node", heading: "NODE" },
@@ -53,6 +55,10 @@ struct Starting {
 impl Up {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
         let members = self.selection.members()?;
+        for member in members.iter().filter(|member| member.process().is_none()) {
+            unfinished_switch::check(&member.home)?;
+            doubt_merged_load(&member.home)?;
+        }
         check_ports(&members)?;
         let probed = if self.selection.is_whole() { "/readyz" } else { "/healthz" };
         let mut nodes = Vec::new();
