@@ -10,6 +10,8 @@
 
 use std::path::PathBuf;
 
+use genesis::{Founder, NetworkFile};
+
 use crate::binary::Ran;
 use crate::client::{Client, HeadBlock};
 use crate::epochs::{network_file, network_id};
@@ -130,10 +132,22 @@ impl Consortium {
         let companies = [("alpha", "a1", 0), ("beta", "b1", 3), ("gamma", "g1", 6), ("delta", "d1", 9)];
         let [alpha, beta, gamma, delta] = companies
             .map(|(name, node, step)| Partner::new(Home::within(&folder, node), name, node, first + step));
-        alpha.home.user().ok(&format!(
-            "dgt genesis new --name banks {flags} --member alpha.pub beta.pub gamma.pub delta.pub
-             for node in a1 b1 g1 d1; do cp network.toml $node/etc/; done"
+        let user = alpha.home.user();
+        user.ok(&format!(
+            "dgt genesis new --name banks {flags} --member alpha.pub beta.pub gamma.pub delta.pub"
         ));
+        // The command records the members' names only in a closed network.
+        let founder = |partner: &Partner| Founder {
+            name: partner.name.to_owned(),
+            admin_key: user.read(&format!("{}/admin.pub", partner.name)).parse().expect("a public key"),
+            nodes: vec![partner.node_name.to_owned()],
+        };
+        let file = NetworkFile::parse(&user.read("network.toml")).expect("a network file");
+        if file.members().is_empty() {
+            let founders = [&alpha, &beta, &gamma, &delta].map(founder).into();
+            user.save("network.toml", file.with_members(founders, false).expect("valid members").to_toml());
+        }
+        user.ok("for node in a1 b1 g1 d1; do cp network.toml $node/etc/; done");
         Self { alpha, beta, gamma, delta }
     }
 

@@ -64,7 +64,8 @@ impl Members {
         match self.names.iter().find(|(_, name)| *name == typed) {
             Some((id, _)) => Ok(*id),
             None => bail!(
-                "no member is called {typed:?}, or several claim that name{}. {}",
+                "no member has recorded the name {typed:?}, or several claim it{}\nYou can also give a member's .pub \
+                 file or key. {}",
                 suggestion(typed, self.names.values()),
                 self.listing()
             ),
