@@ -15,6 +15,9 @@ use crate::http::audit::AuditNote;
 use crate::http::error::{ApiError, ApiResult, ErrorKind};
 use crate::http::tls::{is_confidential, is_from_loopback};
 
+pub(super) const LOGIN_NEEDS_TOKEN: &str =
+    "with api.login, fetching a backup needs an operator's token; see `dgt operator add`";
+
 /// Passes a request on only if its sender has the required role.
 pub(super) async fn require(
     State((admin, required)): State<(AdminContext, OperatorRole)>,
@@ -84,7 +87,7 @@ fn check_anonymous(request: &Request, has_login: bool) -> Result<(), String> {
         }
         // Any user of the machine could read the ledger this way, past the login.
         path if has_login && path.strip_prefix("/backups/").is_some_and(|rest| rest.contains('/')) => {
-            "with api.login, fetching a backup needs an operator's token; see `dgt operator add`"
+            LOGIN_NEEDS_TOKEN
         }
         _ if is_from_loopback(request) && has_literal_host(request) => return Ok(()),
         _ => "a node without operators accepts this request only via localhost; see `dgt operator add`",

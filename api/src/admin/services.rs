@@ -108,6 +108,11 @@ pub trait BackupStore: Send + Sync + 'static {
         is_cancelled: &(dyn Fn() -> bool + Sync),
     ) -> Result<CreatedBackup, AdminError>;
 
+    /// Whether a new set would contain private values, unless its request leaves them out.
+    fn has_private_store(&self) -> bool {
+        false
+    }
+
     /// Reads up to `limit` bytes of a file that belongs to a set. The result is empty at the end of the file.
     fn read(&self, name: &SafeName, file: &SafeName, offset: u64, limit: u64) -> Result<Vec<u8>, AdminError>;
 

@@ -26,6 +26,7 @@ use crate::backup::Gaps;
 use crate::backup::configuration::Sealed;
 use crate::backup::last_backup::LastBackup;
 use crate::home::Home;
+use crate::home::unexported_key::is_bundle_outdated;
 use crate::private::Holder;
 use crate::{backup, clock, thread};
 
@@ -131,7 +132,8 @@ impl LiveBackups {
         let loss_ms = gap.is_some().then(|| LastBackup::loss_ms(&self.home, time_ms));
         warn_unless_noted(self.note_values(request, time_ms, loss_ms.as_ref()));
         omitted.extend(gap.filter(|_| !request.no_private));
-        backup::finish(created, why_full, request.keep, Gaps { skipped, omitted, loss_ms })
+        let created = backup::finish(created, why_full, request.keep, Gaps { skipped, omitted, loss_ms })?;
+        Ok(CreatedBackup { is_bundle_outdated: is_bundle_outdated(&self.home), ..created })
     }
 
     /// Also returns why the set is a full one, if the options ask for an incremental one.
@@ -241,6 +243,10 @@ impl BackupStore for LiveBackups {
             Err(error) => tracing::warn!(set = %request.name, %error, "backup failed"),
         }
         created
+    }
+
+    fn has_private_store(&self) -> bool {
+        self.private.exists()
     }
 
     fn read(&self, name: &SafeName, file: &SafeName, offset: u64, limit: u64) -> Result<Vec<u8>, AdminError> {

@@ -209,6 +209,11 @@ fn fetching_the_private_dump_needs_an_operator_and_is_never_cached() {
         .at(0)
         .refused(&format!("dgt backup create first --url {url} --fetch sets"), "needs an operator's token");
     assert_eq!(marked_files(&members.file("sets")), [""; 0]);
+    // The refusal precedes the backup, and so the stream's first byte.
+    let streamed = members.at(0).run(&format!("dgt backup create - --url {url}"));
+    assert_eq!((streamed.code, streamed.stdout.len()), (Some(1), 0), "{}", streamed.stderr);
+    assert_says(&streamed.stderr, "needs an operator's token");
+    members.at(0).ok(&format!("dgt backup create - --no-private --url {url} > public.tar"));
 
     let token = members.at(0).ok("dgt operator add cron --role backup --home $DGT_HOME");
     let create =

@@ -53,8 +53,15 @@ fn only_the_files_of_a_set_are_served() {
 #[test]
 fn with_a_login_only_operators_can_fetch() {
     let site = Administered::start_in(Home::new(), &["api.login=true"]);
-    assert_says(&site.dgt("", "backup create set --fetch sets").failed(1), "needs an operator's token");
+    for create in ["backup create set --fetch sets", "backup create -"] {
+        assert_says(&site.dgt("", create).failed(1), "needs an operator's token");
+    }
     site.dgt(&site.add("cron", "backup"), "backup create set --fetch sets").ok();
+    assert_eq!(
+        site.node.stop().matches("backup created").count(),
+        1,
+        "a refused backup is not written first"
+    );
 }
 
 #[test]
