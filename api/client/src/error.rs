@@ -109,7 +109,10 @@ fn reported(network: Option<NetworkId>) -> String {
 
 fn pin_advice(network: Option<NetworkId>) -> &'static str {
     match network {
-        Some(_) => "Check the URL. After a rollback, check which writes were undone, and then pin the new id",
+        Some(_) => {
+            "Check the URL. After a rollback or a relaunch, confirm the new id with the members, and check which \
+             writes were undone, before you pin that id"
+        }
         None => {
             "Check that the URL is a node of version 0.4.0 or later, and that no proxy drops the header dgt-position"
         }

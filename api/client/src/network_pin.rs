@@ -2,6 +2,9 @@
 //!
 //! Every response of a node names its network in the position header. That is enough for a read, whose response the
 //! client discards. A post cannot be taken back, so a node gets one only after it has named the pinned network.
+//!
+//! A node can change its network between two requests, by a rollback, and a load balancer can choose another node. So each
+//! request also names the pinned network in [`Position::NETWORK_HEADER`], and a node of another network refuses it.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 

@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 use std::{fmt, io};
 
-use dgt_api_types::{ErrorKind, READY_HEADER};
+use dgt_api_types::{ErrorKind, Position, READY_HEADER};
 use ledger_types::NetworkId;
 use ureq::config::RedirectAuthHeaders;
 use ureq::http::header::{AUTHORIZATION, RETRY_AFTER, WWW_AUTHENTICATE};
@@ -344,6 +344,9 @@ impl Node {
         }
         if let Some(token) = token {
             head = head.header(AUTHORIZATION, format!("Bearer {token}"));
+        }
+        if let Some(pin) = &self.network_pin {
+            head = head.header(Position::NETWORK_HEADER, pin.id.to_string());
         }
         let is_read = request.method == Method::GET;
         let agent =

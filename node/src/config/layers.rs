@@ -10,13 +10,15 @@ use super::settings::{Settings, admin_beside};
 use super::source::SettingSource;
 
 /// Environment variables that configure CLI commands and do not correspond to a node setting.
-const OTHER_VARIABLES: [&str; 9] = [
+const OTHER_VARIABLES: [&str; 11] = [
+    "DGT_ACCEPT_UNVOTED",
     "DGT_ADMIN_URL",
     "DGT_API_URL",
     "DGT_CONFIG",
     "DGT_CREDENTIALS",
     "DGT_HOME",
     "DGT_NETWORK_FILE",
+    "DGT_NETWORK_ID",
     "DGT_STRICT",
     "DGT_TOKEN",
     "DGT_TRUST_CHAIN_TIME",

@@ -6,7 +6,7 @@ use std::time::Duration;
 use anyhow::{Result, anyhow, bail, ensure};
 use api::ForwardMark;
 use dgt_client::{Builder, Client, Credentials, Error, Request, StatusCode};
-use ledger_types::Batch;
+use ledger_types::{Batch, NetworkId};
 
 use super::format::EncodedRun;
 use super::verify::Cursor;
@@ -62,6 +62,12 @@ pub struct SourceFailure {
 impl RemoteNode {
     pub fn new(url: &str, credentials: &Credentials) -> Self {
         Self::with_limit(url, credentials, ANSWER_BYTES)
+    }
+
+    /// Like [`Self::new`], but the source gets a request only while it belongs to this network.
+    pub fn of_network(url: &str, credentials: &Credentials, id: NetworkId) -> Self {
+        let builder = builder(url, credentials).without_position().response_bytes(ANSWER_BYTES);
+        Self(builder.network_id(id).build().map_err(|error| error.to_string()))
     }
 
     /// For requests whose answers, of up to `answer_bytes`, are read into memory.

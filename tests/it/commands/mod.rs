@@ -18,6 +18,7 @@ mod outputs;
 mod over_budget;
 mod own_node;
 mod permissions;
+mod pinning;
 mod processors;
 mod proofs;
 mod proxies;

@@ -8,13 +8,15 @@ use clap::{Args, Subcommand};
 use genesis::Genesis;
 use ledger_types::BlockId;
 
-use crate::ask::confirm_routine;
-use crate::local::place::{next_start, read_network};
+use crate::ask::{NoDoubt, confirm_routine, warn};
+use crate::connection::network_pin::read_pinned_network;
+use crate::local::place::next_start;
 use crate::local::snapshots::{KEEP_IDS, is_for_ledger, print_outcome, request, with_progress};
 use crate::output::shell_word;
+use crate::proof::unvoted::AcceptUnvoted;
 use dgt::home::Home;
 use dgt::runs::ChainSource;
-use dgt::snapshot::{self, Target, finish_installed};
+use dgt::snapshot::{self, Outcome, Target, finish_installed};
 
 #[derive(Debug, Subcommand)]
 pub(super) enum Snapshot {
@@ -54,6 +56,8 @@ pub(super) struct Trusted {
     /// The network file used to verify the snapshot [default: etc/network.toml in --home].
     #[arg(long, value_name = "FILE")]
     network: Option<PathBuf>,
+    #[command(flatten)]
+    unvoted: AcceptUnvoted,
     /// The node's folder.
     #[arg(long, env = "DGT_HOME", default_value = "dgt_clust/c1/dgt1", value_name = "DIR")]
     home: PathBuf,
@@ -62,11 +66,11 @@ pub(super) struct Trusted {
 impl Trusted {
     fn genesis(&self) -> Result<Genesis> {
         if let Some(given) = &self.network {
-            return read_network(given);
+            return read_pinned_network(given);
         }
         let own = Home::new(&self.home)?.network_file();
         ensure!(own.exists(), "a network file is needed to verify the snapshot: pass it with --network FILE");
-        read_network(&own)
+        read_pinned_network(&own)
     }
 }
 
@@ -76,6 +80,11 @@ impl Snapshot {
             Self::Save { folder, from, trusted } => {
                 let request = request(from, trusted.genesis()?, trusted.block)?;
                 let outcome = with_progress(|report| snapshot::save(&folder, &request, report))?;
+                if let Some(warning) =
+                    trusted.unvoted.warning(&outcome.unvoted, &request.trust.genesis.lineage)
+                {
+                    warn(NoDoubt::TooLate, warning);
+                }
                 writeln!(out, "{}: saved", folder.display())?;
                 print_outcome(out, &outcome)
             }
@@ -104,7 +113,9 @@ fn install(out: &mut dyn Write, sources: Vec<ChainSource>, trusted: &Trusted, re
         confirm_routine(&format!("This discards all blocks and receipts in {}. Go on?", data.display()))?;
     }
     let request = request(sources, genesis, trusted.block)?;
-    let outcome = with_progress(|report| target.install(&request, report))?;
+    let accept =
+        |outcome: &Outcome| trusted.unvoted.confirm(&outcome.unvoted, &request.trust.genesis.lineage);
+    let outcome = with_progress(|report| target.install_if(&request, report, accept))?;
     writeln!(out, "{}: installed", data.display())?;
     print_outcome(out, &outcome)?;
     writeln!(out, "{KEEP_IDS}")?;

@@ -17,7 +17,7 @@ use serde_json::Value;
 use crate::ask::{NoDoubt, confirm, warn};
 use crate::connection::decodable::is_decodable;
 use crate::connection::url_flag::url_flag;
-use crate::connection::{credentials, freshness};
+use crate::connection::{credentials, freshness, network_pin};
 use crate::local::local_node::{HomeFlag, Port};
 use crate::writing::in_flight;
 use dgt::clock::wall_ms;
@@ -170,7 +170,8 @@ impl Connection {
             !(self.fresh && freshness::is_examining()),
             "--fresh does not apply: this command examines the node itself, whether or not the node is up to date"
         );
-        Ok(freshness::of_command(Client::builder(&url), &url)
+        let builder = network_pin::pinned().into_iter().fold(Client::builder(&url), Builder::network_id);
+        Ok(freshness::of_command(builder, &url)
             .stall_timeout(PATIENCE)
             .repeating_stalled_reads()
             .on_retry(in_flight::warn_of_retry)
@@ -237,9 +238,10 @@ impl Connection {
         Ok(node)
     }
 
-    /// The network id that the node reports.
+    /// The id of the node's network. A pinned command gets only the pinned id, and so never signs for another.
     pub(crate) fn network_id(&self) -> Result<NetworkId> {
-        Ok(self.ask(Client::status)?.node.network_id)
+        let reported = self.ask(Client::status)?.node.network_id;
+        Ok(network_pin::pinned().unwrap_or(reported))
     }
 
     /// The chain's time as the node tells it, for judging what it has stored.

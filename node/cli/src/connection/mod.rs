@@ -1,4 +1,4 @@
-//! The connection to a node's REST interface and admin port: addresses, logins, fresh reads and paging.
+//! The connection to a node's REST interface and admin port: addresses, logins, the pinned network, fresh reads and paging.
 
 pub(super) mod admin_client;
 pub(super) mod client;
@@ -6,6 +6,7 @@ pub(super) mod credentials;
 pub(super) mod decodable;
 pub(super) mod default_node;
 pub(super) mod freshness;
+pub(super) mod network_pin;
 pub(super) mod pages;
 pub(super) mod sources;
 pub(super) mod url_flag;

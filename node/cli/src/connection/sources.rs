@@ -9,7 +9,7 @@ use ledger_types::BlockId;
 
 use crate::ask::{NoDoubt, doubt, warn};
 use crate::connection::client::certificate_hint;
-use crate::local::place::read_network;
+use crate::connection::network_pin::read_pinned_network;
 use dgt::clock::wall_ms;
 use dgt::home::Home;
 use dgt::runs::{ChainSource, Checkpoint, Cursor, Fetched, VerifiedRun};
@@ -31,11 +31,11 @@ pub(crate) struct NetworkChoice {
 impl NetworkChoice {
     pub(crate) fn read(&self) -> Result<Genesis> {
         if let Some(given) = &self.network {
-            return read_network(given);
+            return read_pinned_network(given);
         }
         let path = Home::new(&self.home)?.network_file();
         ensure!(path.exists(), "a network file is needed to verify blocks: pass it with --network FILE");
-        read_network(&path)
+        read_pinned_network(&path)
     }
 
     pub(crate) fn checkpoint(&self, genesis: &Genesis) -> Result<Option<Cursor>> {

@@ -40,7 +40,7 @@ pub(super) const WITHOUT_EFFECT: [(&[&str], &[&str]); 5] = [
     (&["prune", "rollback", "relaunch"], &["api", "admin", "component", "follow", "log-format", "log-level"]),
     (&["dec exchange offer"], &["wait", "now"]),
     (&["dec exchange accept"], &["wait"]),
-    (&["query reindex"], &["fresh", "network-id"]),
+    (&["query reindex"], &["fresh"]),
     (&["completions", "man", "version"], &["strict"]),
 ];
 

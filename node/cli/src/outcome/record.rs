@@ -50,6 +50,8 @@ pub(crate) enum RefusalCode {
     NotComparable,
     /// The idempotency key that was to be cancelled is used.
     TooLate,
+    /// No node belongs to the pinned network.
+    OtherNetwork,
 }
 
 /// What is known of a batch.
@@ -153,6 +155,7 @@ impl Record {
                 }
                 self.details.insert("error".to_owned(), error);
             }
+            Error::OtherNetwork { .. } => self.refusal = Some(RefusalCode::OtherNetwork),
             Error::NoAnswer { .. }
             | Error::BrokenAnswer { .. }
             | Error::Http { .. }

@@ -11,6 +11,34 @@ use tests::user::assert_says;
 
 #[test]
 #[ignore = "needs PostgreSQL"]
+fn a_pinned_feed_publishes_nothing_to_a_source_of_another_network() {
+    let (site, other) = (Mirrored::start(), tests::node::Home::new().start());
+    site.commit(&[create_publishable("t", "k LONG")]);
+    site.sql("CREATE TABLE stage (k int); SELECT ledger.publish('stage', 't'); INSERT INTO stage VALUES (1)");
+    let posts = Arc::new(AtomicUsize::new(0));
+    let (count, own, other_url) =
+        (posts.clone(), site.client.url().to_owned(), other.client().url().to_owned());
+    // Like a fork, this source serves the blocks that both networks share.
+    let fork = serve(move |request| {
+        if request.posts_batches() {
+            count.fetch_add(1, Ordering::Relaxed);
+            return response("503 Service Unavailable");
+        }
+        let is_shared = ["/runs", "/network"].iter().any(|route| request.target().starts_with(route));
+        request.pass_to(if is_shared { &own } else { &other_url })
+    });
+    let mut feed =
+        feed_command(&site.home, &format!("{fork},{}", site.client.url()), &site.postgres.url(MIRROR));
+    feed.env("DGT_NETWORK_ID", tests::epochs::network_id(&site.client));
+    run(feed.args(["--once", "--key", ".dgt/keys/member.priv"])).ok();
+    assert_eq!(
+        (&*site.sql("SELECT count(height) FROM ledger.outbox"), posts.load(Ordering::Relaxed)),
+        ("1", 0)
+    );
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
 fn a_gateways_error_is_no_verdict_on_published_rows() {
     let site = Mirrored::start();
     site.commit(&[create_publishable("t", "k LONG, text STRING")]);

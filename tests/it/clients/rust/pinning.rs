@@ -82,7 +82,8 @@ fn the_new_id_after_a_rollback_is_not_adopted() {
 
     let new_id = unpinned.network_id().unwrap();
     assert_ne!(new_id, id);
-    let errors = [client.head().err(), client.status().err(), client.commit(&batch("late"), PATIENCE).err()];
+    // The post comes first, while the client still takes the node for a member of its network.
+    let errors = [client.commit(&batch("late"), PATIENCE).err(), client.head().err(), client.status().err()];
     for error in errors {
         assert!(
             matches!(error, Some(Error::OtherNetwork { found, .. }) if found == Some(new_id)),

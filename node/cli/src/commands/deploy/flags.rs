@@ -7,6 +7,7 @@ use clap::Args;
 use ledger_types::{BlockId, NetworkId};
 
 use crate::joining::node_url;
+use crate::proof::unvoted::AcceptUnvoted;
 
 #[derive(Debug, Args)]
 pub(crate) struct DeployFlags {
@@ -17,7 +18,7 @@ pub(crate) struct DeployFlags {
     pub(super) network: Option<PathBuf>,
     /// The network's id, which is used to verify the network file. Get the id from the other members, through a
     /// different channel than the file.
-    #[arg(long, value_name = "ID")]
+    #[arg(long, env = "DGT_NETWORK_ID", hide_env_values = true, value_name = "ID")]
     pub(super) network_id: NetworkId,
     /// Join a running network: the URLs of nodes from which to copy the chain, separated by commas. This command
     /// queries the first one.
@@ -26,6 +27,8 @@ pub(crate) struct DeployFlags {
     /// The id of a recent block, from a member you trust. The nodes then copy only a chain that contains it.
     #[arg(long, value_name = "ID", requires = "join")]
     pub(super) block: Option<BlockId>,
+    #[command(flatten)]
+    pub(super) unvoted: AcceptUnvoted,
     /// The cluster of the new validators [default: the only cluster].
     #[arg(long, requires = "join")]
     pub(super) cluster: Option<String>,

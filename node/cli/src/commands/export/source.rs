@@ -9,8 +9,9 @@ use ledger_types::AddressPrefix;
 use serde_json::Value;
 
 use crate::connection::client::Connection;
+use crate::connection::network_pin::read_pinned_network;
 use crate::connection::pages::{End, Outliving, Window, read_list};
-use crate::local::place::{Place, read_network};
+use crate::local::place::Place;
 use crate::output::readable::ReceiptSource;
 use crate::reading::chosen_block::Timeline;
 use dgt::home::unused::has_ledger;
@@ -49,7 +50,7 @@ impl Stopped {
         let file = place
             .network_file()?
             .context("the network file is missing; it must be in ../etc, next to the data folder")?;
-        let genesis = read_network(&file)?;
+        let genesis = read_pinned_network(&file)?;
         let reader = match Reader::of_stopped(&data, genesis.lineage.current()) {
             Err(error @ LedgerError::Lock(_)) => {
                 bail!("{error} To export from a running node, pass the node's folder with --home")

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
 use bytes::Bytes;
+use dgt_client::Error;
 use dgt_client::api::History;
 use genesis::Genesis;
 use ledger_types::{Epoch, Lineage};
@@ -12,6 +13,7 @@ use mirror::{MirrorScope, RunRows};
 
 use crate::connection::client::Connection;
 use crate::local::block_0::with_block_0;
+use crate::proof::unvoted::AcceptUnvoted;
 use dgt::home::signing_key::SigningKey;
 use dgt::runs::{ChainSource, Cursor};
 
@@ -28,6 +30,7 @@ pub(super) struct FeedPlan {
     pub(super) scope: MirrorScope,
     pub(super) key: Option<SigningKey>,
     pub(super) once: bool,
+    pub(super) unvoted: AcceptUnvoted,
     pub(super) strict: bool,
 }
 
@@ -39,7 +42,10 @@ impl FeedPlan {
             let client = Connection::new(url.clone())
                 .client_with(|builder| builder.timeout(CHECK_PATIENCE).no_redirects());
             let history = client.and_then(|client| Connection::of(&client).data::<History>("/network", &[]));
-            history.is_ok_and(|history| history.first_network_id != self.lineage.first())
+            match history {
+                Ok(history) => history.first_network_id != self.lineage.first(),
+                Err(error) => matches!(error.downcast_ref(), Some(Error::OtherNetwork { .. })),
+            }
         };
         ensure!(
             !self.sources.iter().all(is_foreign),

@@ -6,6 +6,7 @@ use dgt_client::api::OverBudget;
 use ledger_types::{Batch, BatchId};
 use tokio::sync::mpsc;
 
+use crate::connection::{credentials, network_pin};
 use dgt::runs::{ChainSource, RemoteNode, SourceFailure};
 use dgt::thread;
 
@@ -38,9 +39,7 @@ pub(super) struct Poster {
 impl Poster {
     pub(super) fn start(sources: &[ChainSource]) -> Result<Self> {
         let nodes = Vec::from_iter(sources.iter().map(|source| match source {
-            ChainSource::Node(url) => {
-                Some((source.to_string(), RemoteNode::new(url, &crate::connection::credentials::all())))
-            }
+            ChainSource::Node(url) => Some((source.to_string(), node_at(url))),
             ChainSource::Folder(_) => None,
         }));
         let (requests, mut queue) = mpsc::channel(1);
@@ -68,6 +67,14 @@ impl Poster {
         let result = self.results.recv().await.context("the thread that posts batches panicked")?;
         self.is_busy = false;
         Ok(result)
+    }
+}
+
+/// Blocks are verified against the network file, but a post is not: a fork that shares the newest block would accept it.
+fn node_at(url: &str) -> RemoteNode {
+    match network_pin::pinned() {
+        Some(id) => RemoteNode::of_network(url, &credentials::all(), id),
+        None => RemoteNode::new(url, &credentials::all()),
     }
 }
 

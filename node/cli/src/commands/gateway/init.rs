@@ -21,6 +21,7 @@ use super::new_caller::CallerFlags;
 use crate::ask::{doubt, tell};
 use crate::connection::client::Connection;
 use crate::output::shell_word;
+use crate::proof::unvoted::{AcceptUnvoted, unvoted_at_node};
 
 #[derive(Debug, Args)]
 pub(crate) struct Init {
@@ -33,8 +34,10 @@ pub(crate) struct Init {
     #[arg(long, value_name = "FILE")]
     network: Option<PathBuf>,
     /// Fail unless the network has this id.
-    #[arg(long, value_name = "ID")]
+    #[arg(long, env = "DGT_NETWORK_ID", hide_env_values = true, value_name = "ID")]
     network_id: Option<NetworkId>,
+    #[command(flatten)]
+    unvoted: AcceptUnvoted,
     /// The address on which the gateway will listen.
     #[arg(long, value_name = "ADDRESS", default_value_t = DEFAULT_ADDRESS)]
     listen: SocketAddr,
@@ -48,8 +51,10 @@ pub(crate) struct Init {
 impl Init {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
         let urls = self.node_urls()?;
-        let (network_text, network) = self.network_file(&urls)?;
+        let (network_text, anchor) = self.network_file(&urls)?;
+        let network = anchor.network_id();
         let node = self.caller.connect(&urls, Some(network))?;
+        self.confirm_unvoted(&node, &anchor)?;
         let caller = self.caller.resolve(self.name.clone(), &self.folder, &node)?;
         // With only a network file, the gateway may be meant for another machine than the default node's.
         if self.network.is_none() || !self.urls.is_empty() {
@@ -107,8 +112,24 @@ impl Init {
         check_nodes(&urls).map(|()| urls)
     }
 
-    /// The text of the network file, and the id that it defines.
-    fn network_file(&self, urls: &[String]) -> Result<(String, NetworkId)> {
+    /// With a network file, the command also works while no node is reachable.
+    fn confirm_unvoted(&self, node: &Connection, anchor: &Anchor) -> Result<()> {
+        let lineage = &anchor.genesis().lineage;
+        if lineage.origin().is_none() {
+            return Ok(());
+        }
+        match node.ask(|node| node.history(lineage.current())) {
+            Ok(mut history) => self.unvoted.confirm(&unvoted_at_node(node, &mut history.anchor), lineage),
+            Err(_) if self.network.is_some() => {
+                self.unvoted.note_unchecked(lineage);
+                Ok(())
+            }
+            Err(_) => self.unvoted.confirm(&anchor.unvoted_in_network(None), lineage),
+        }
+    }
+
+    /// The text of the network file, and the network that it defines.
+    fn network_file(&self, urls: &[String]) -> Result<(String, Anchor)> {
         let (text, source) = match &self.network {
             Some(path) => (read_network_text(path)?, path.display().to_string()),
             None => {
@@ -118,7 +139,8 @@ impl Init {
                 (history.network_file, "the node's network file".to_owned())
             }
         };
-        let found = Anchor::with_file(&text).with_context(|| source.clone())?.network_id();
+        let anchor = Anchor::with_file(&text).with_context(|| source.clone())?;
+        let found = anchor.network_id();
         ensure!(
             self.network_id.is_none_or(|trusted| trusted == found),
             "{source} belongs to network {found}, which is not the network that you trust. Do not copy the id from this \
@@ -132,6 +154,6 @@ impl Init {
                  pass --network FILE or --network-id ID"
             ))?;
         }
-        Ok((text, found))
+        Ok((text, anchor))
     }
 }

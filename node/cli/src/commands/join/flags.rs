@@ -7,6 +7,7 @@ use clap::Args;
 use ledger_types::{BlockId, NetworkId};
 
 use crate::joining::node_url;
+use crate::proof::unvoted::AcceptUnvoted;
 use dgt::config::parse_endpoint;
 
 #[derive(Debug, Args)]
@@ -17,12 +18,14 @@ pub(crate) struct Join {
     pub(super) urls: Vec<String>,
     /// The network's id, which is used to verify the network file. Get the id from a member you trust; `dgt status`
     /// shows it.
-    #[arg(long, value_name = "ID")]
+    #[arg(long, env = "DGT_NETWORK_ID", hide_env_values = true, value_name = "ID")]
     pub(super) network_id: NetworkId,
     /// The id of a recent block, also from a member you trust. The node then copies only a chain that contains it,
     /// which protects against a chain forged with the keys of former validators.
     #[arg(long, value_name = "ID")]
     pub(super) block: Option<BlockId>,
+    #[command(flatten)]
+    pub(super) unvoted: AcceptUnvoted,
     /// Install a snapshot from the URLs, so that the node need not copy and execute the blocks before it. Needs
     /// --block.
     #[arg(long, requires = "block")]

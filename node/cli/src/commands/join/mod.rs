@@ -28,11 +28,12 @@ impl Join {
     /// Runs the command. No file is written until all checks have passed.
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
         let home = Home::new(&self.home)?;
-        let connection = Connection::new(self.urls[0].clone());
+        let connection = self.first_node();
         connection.require_known_protocol("a node of this version cannot join the network")?;
         let membership = read_changeable(&connection)?;
         let network = self.network(&connection)?;
         folder::check_network(&home, &network.file)?;
+        self.unvoted.confirm(&network.unvoted, &network.file.lineage())?;
         let keys = MachineKeys::read_or_make(&home)?;
         let change = self.change(&network.committee, &keys)?;
         change.iter().try_for_each(|change| check_addresses(&connection, change))?;
@@ -54,6 +55,13 @@ impl Join {
         next_steps::for_members(out, &connection, &membership, change.as_ref())?;
         let gap = next_steps::Gap::find(&home, &self, network.file.lineage().current());
         next_steps::for_operator(out, &self, gap, &own, is_restored)
+    }
+
+    /// The first node that does not report another network. If all do, the first one's failure explains that.
+    fn first_node(&self) -> Connection {
+        let is_foreign = |node: &Connection| node.network_id().is_ok_and(|id| id != self.network_id);
+        let mut nodes = self.urls.iter().cloned().map(Connection::new);
+        nodes.find(|node| !is_foreign(node)).unwrap_or_else(|| Connection::new(self.urls[0].clone()))
     }
 
     /// Asks the other URLs if the first fails: it may have pruned `--block`.

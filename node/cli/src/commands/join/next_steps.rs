@@ -86,7 +86,8 @@ impl Gap {
     /// Sources that do not answer are left out. `None` also if the node's head cannot be read.
     pub(super) fn find(home: &Home, join: &Join, network_id: NetworkId) -> Option<Self> {
         let mut bases = Vec::new();
-        for state in join.urls.iter().filter_map(|url| Connection::new(url.clone()).node_state().ok()) {
+        let states = join.urls.iter().filter_map(|url| Connection::new(url.clone()).node_state().ok());
+        for state in states.filter(|state| state.network_id == network_id) {
             bases.push(state.base?.0);
         }
         let last_height = bases.into_iter().min()?;

@@ -1,0 +1,117 @@
+//! `--network-id` and `DGT_NETWORK_ID`: keep a command away from the nodes of every other network.
+//!
+//! The parser [offers](offered) the flag to each command that reads or writes a ledger through REST, and
+//! [notes](note) its value once. The pin belongs to the whole process, so no code path can build a
+//! [`Connection`](super::client::Connection) without it. The library's client then checks every node.
+
+use std::path::Path;
+use std::sync::OnceLock;
+
+use anyhow::{Result, ensure};
+use clap::parser::ValueSource;
+use clap::{Arg, ArgMatches, Command, value_parser};
+use dgt_client::Error;
+use genesis::Genesis;
+use ledger_types::NetworkId;
+
+use crate::local::place::read_network;
+
+const VARIABLE: &str = "DGT_NETWORK_ID";
+/// The flag's id in the parser. `dgt join` and others have a `--network-id` of their own, which verifies a network file.
+pub(crate) const FLAG: &str = "pinned_network";
+/// The commands that reach nodes without the shared `--url`.
+const WITH_OWN_SOURCES: [&str; 4] = ["archive", "export", "feed", "snapshot"];
+
+static PIN: OnceLock<Pin> = OnceLock::new();
+
+struct Pin {
+    id: NetworkId,
+    is_from_flag: bool,
+}
+
+impl Pin {
+    fn origin(&self) -> &'static str {
+        if self.is_from_flag { "--network-id" } else { VARIABLE }
+    }
+}
+
+pub(crate) fn offered(program: Command) -> Command {
+    program.mut_subcommands(|command| {
+        if WITH_OWN_SOURCES.contains(&command.get_name()) {
+            command.arg(flag())
+        } else {
+            beside_shared_url(command)
+        }
+    })
+}
+
+fn beside_shared_url(command: Command) -> Command {
+    let is_rest_url =
+        |url: &&Arg| url.get_id() == "url" && url.get_env().is_some_and(|name| name == "DGT_API_URL");
+    let is_inherited = command.get_arguments().find(is_rest_url).map(Arg::is_global_set);
+    match is_inherited {
+        Some(is_inherited) => command.arg(flag().global(is_inherited)),
+        None => command.mut_subcommands(beside_shared_url),
+    }
+}
+
+fn flag() -> Arg {
+    Arg::new(FLAG)
+        .long("network-id")
+        .value_name("ID")
+        .value_parser(value_parser!(NetworkId))
+        .env(VARIABLE)
+        .hide_env_values(true)
+        .global(true)
+        .help("Use only nodes of the network with this id, which `dgt genesis id` prints")
+}
+
+pub(crate) fn note(matches: &ArgMatches) {
+    let levels = std::iter::successors(Some(matches), |level| level.subcommand().map(|(_, inner)| inner));
+    let pins = levels.filter_map(|level| {
+        let id = *level.try_get_one(FLAG).ok()??;
+        Some(Pin { id, is_from_flag: level.value_source(FLAG) == Some(ValueSource::CommandLine) })
+    });
+    if let Some(pin) = pins.last() {
+        PIN.get_or_init(|| pin);
+    }
+}
+
+/// The id of the only network that this command may use.
+pub(crate) fn pinned() -> Option<NetworkId> {
+    PIN.get().map(|pin| pin.id)
+}
+
+/// Reads the network file against which a command verifies blocks. Fails if its id is not the pinned one.
+pub(crate) fn read_pinned_network(file: &Path) -> Result<Genesis> {
+    let genesis = read_network(file)?;
+    let found = genesis.lineage.current();
+    if let Some(pin) = PIN.get() {
+        ensure!(
+            found == pin.id,
+            "{} belongs to the network {found}, but {} pins the network {}. Confirm the right id with the members",
+            file.display(),
+            pin.origin(),
+            pin.id
+        );
+    }
+    Ok(genesis)
+}
+
+/// Returns ` --network-id ID` for a command that is suggested to the user, unless that command inherits the variable.
+pub(crate) fn repeated_flag() -> String {
+    PIN.get()
+        .filter(|pin| pin.is_from_flag)
+        .map(|pin| format!(" --network-id {}", pin.id))
+        .unwrap_or_default()
+}
+
+/// A line to append to a failure that a forgotten variable may have caused.
+pub(crate) fn hint(failure: &anyhow::Error) -> String {
+    let is_foreign =
+        failure.chain().any(|cause| matches!(cause.downcast_ref(), Some(Error::OtherNetwork { .. })));
+    match PIN.get() {
+        Some(pin) if is_foreign => format!("\nhint: the pinned id comes from {}", pin.origin()),
+        _ => String::new(),
+    }
+}
