@@ -807,7 +807,7 @@ export type Inclusion = {
   path: string[];
   root: 'entries_root' | 'receipts_root';
 };
-export type Committee = { epoch: bigint; topology: Topology; hash: string; boundary?: Header };
+export type Committee = { epoch: bigint; topology: Topology; hash: string; boundary?: Header; isVoted?: boolean };
 export type Rollback = { height: bigint; block: string; network: string };
 /** A network's original id, its rollbacks (newest first), its proven committees and the trusted id of block 0. */
 export type Anchor = { first: string; rollbacks: Rollback[]; committees: Committee[]; genesis?: string };
@@ -834,10 +834,17 @@ export interface Header {
 export type StateValue = { address: string; data: string | null };
 export type ProvenEvent = { type: string; values: Record<string, string> };
 export type ProvenTransaction = { batch: string; family: string; signer: string; payload: string };
+/**
+ * A block that is final only by a rollback record of the network file, and the validators that it appoints, if any.
+ * A relaunch creates such a block, but so can anybody who appends a record to the file.
+ */
+export type Unvoted = { height: bigint; id: string; validators: string[] };
 /** The facts that a proof establishes. */
 export interface Claim {
   header: Header;
   signers: string[];
+  /** What the proof relies on although nobody voted for it. If this is not empty, confirm it with the members. */
+  unvoted: Unvoted[];
   values?: StateValue[];
   events?: ProvenEvent[];
   /** In base64: the data of each event, then the receipt data. */

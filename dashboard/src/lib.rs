@@ -72,7 +72,11 @@ pub fn file(address: &str) -> Option<WebFile> {
     };
     let mut content = read(path)?.data;
     if media_type.starts_with("text/") {
-        content = for_browsers(&String::from_utf8_lossy(&content)).into_bytes().into();
+        let mut text = for_browsers(&String::from_utf8_lossy(&content));
+        if path.ends_with(".js") {
+            text = text.split_inclusive('\n').map(without_padding).collect();
+        }
+        content = text.into_bytes().into();
     }
     Some(WebFile { media_type, content })
 }
@@ -90,4 +94,23 @@ fn for_browsers(script: &str) -> String {
         line.starts_with("//") || block.is_some_and(|(_, after)| after.is_empty())
     };
     script.lines().map(str::trim).flat_map(|line| [if is_comment(line) { "" } else { line }, "\n"]).collect()
+}
+
+/// Drops the spaces beside commas, colons and braces in a line of a script, except in strings. From the first character
+/// that could begin a template, a regular expression or a comment, the line is kept as it is.
+fn without_padding(line: &str) -> String {
+    const PUNCTUATION: [char; 4] = [',', ':', '{', '}'];
+    let mut kept = String::with_capacity(line.len());
+    let mut is_in_string = false;
+    for (at, character) in line.char_indices() {
+        match character {
+            '\\' => return kept + &line[at..],
+            '`' | '/' | '"' if !is_in_string => return kept + &line[at..],
+            '\'' => is_in_string = !is_in_string,
+            ' ' if !is_in_string && (kept.ends_with(PUNCTUATION) || line[at + 1..].starts_with(PUNCTUATION)) => continue,
+            _ => {}
+        }
+        kept.push(character);
+    }
+    kept
 }

@@ -22,18 +22,18 @@ async function claimOf(client, trust, document) {
  * @param {Dgt.Trust} trust
  * @param {string} address
  * @param {{ head?: string }} options
- * @returns {Promise<{ value: Dgt.Bytes | null, block: Dgt.Header }>}
+ * @returns {Promise<{ value: Dgt.Bytes | null, block: Dgt.Header, unvoted: Dgt.Unvoted[] }>}
  */
 export async function proveState(client, trust, address, options = {}) {
   const { head } = checkedOptions(options, 'head');
   const { data } = await client.get(`/state/${checked(address, ADDRESS)}`, { proof: true, head });
-  const { header, values, transactionId } = await claimOf(client, trust, { data });
+  const { header, values, transactionId, unvoted } = await claimOf(client, trust, { data });
   const [found] = values ?? [];
   // A receipt has values, too, but a later transaction of its block may have replaced them.
   if (transactionId || found?.address !== address || header.id !== (head ?? header.id)) {
     throw new InvalidProof('The proof belongs to another address or block.');
   }
-  return { value: found.data === null ? null : fromBase64(found.data), block: header };
+  return { value: found.data === null ? null : fromBase64(found.data), block: header, unvoted };
 }
 
 /**

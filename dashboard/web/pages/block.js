@@ -6,7 +6,7 @@ import { findBlock } from '../node/ledger.js';
 import { outcomeBadge, transactionList } from '../parts/deeds.js';
 import { el } from '../parts/dom.js';
 import { badge, href, id, idLink, leaderOf, text, time } from '../parts/inline.js';
-import { baseNote, card, commands, curl, dgt, facts, heading, loading, note } from '../parts/layout.js';
+import { baseNote, card, commands, curl, dgt, facts, heading, loading, note, notice } from '../parts/layout.js';
 import { signerTable } from '../parts/signers.js';
 import { ROWS, pageLink, pager, records } from '../parts/table.js';
 import { checks, labels, ledger as words } from '../words/en.js';
@@ -82,8 +82,11 @@ function blockFacts(block) {
 async function signers({ get }, block) {
   const { data } = await get(`blocks/${block.id}/certificate`);
   const { data: network } = await get('network', { from_epoch: data.epoch });
-  const { topology } = data.epoch === '0' ? network : network.epochs[0];
-  return signerTable(block, data, topology);
+  const epoch = data.epoch === '0' ? undefined : network.epochs[0];
+  return [
+    epoch && !epoch.certificate && notice('warn', words.unvoted),
+    signerTable(block, data, (epoch ?? network).topology),
+  ];
 }
 
 /** @type {Loader<[Rest.Vertex]>} */

@@ -11,7 +11,7 @@ import { valueList } from '../parts/items.js';
 import { command, curl, facts, loading, note, notice } from '../parts/layout.js';
 import { download } from '../parts/table.js';
 import { checks as words, labels, reasons } from '../words/en.js';
-import { number } from '../words/format.js';
+import { fill, number } from '../words/format.js';
 
 /** The storage key includes the path, because a proxy may serve several networks from one origin. */
 export const TRUST_KEY = `trust ${location.pathname}`;
@@ -86,11 +86,14 @@ function provenDeed({ transaction, events }) {
 export function showVerdict(verdict) {
   if (verdict.result === 'invalid')
     return notice('bad', verdict.reason === reasons.epoch ? words.incomplete : words.invalid, verdict.reason);
-  const { header, signers, transactionId, transaction, values } = verdict.claim;
+  const { header, signers, unvoted, transactionId, transaction, values } = verdict.claim;
   return [
     verdict.result === 'proven'
-      ? notice('good', words.proven)
+      ? notice(unvoted.length ? 'warn' : 'good', words.proven)
       : notice('warn', words.consistent, link(href('check'), words.addTrust)),
+    unvoted.map(it =>
+      notice('warn', fill(words.unvoted, it.height), text(it.validators.join(', '), Infinity), note(words.unvotedHelp)),
+    ),
     facts(
       ...(transactionId ? deedFacts(provenDeed(verdict.claim)) : []),
       [labels.block, [number(header.height), ' · ', time(header.time)]],

@@ -67,10 +67,11 @@ function outlook({ following, may_fail, obstacle }) {
 
 /** @type {(node: NodeStatus, validators: Validator[]) => string} */
 function arithmetic(node, validators) {
-  const total = fill(words.heard, node.heard, node.validators, node.quorum);
+  // Without a quorum, the node's obstacle states how many validators are missing, and in which clusters.
+  const total = fill(node.may_fail === null ? words.reachable : words.heard, node.heard, node.validators, node.quorum);
   if (node.voting < node.heard) return `${total} ${fill(words.voting, node.voting)}`;
   // Mention clusters only if the per-cluster quorums tolerate fewer failures than the overall count does.
-  if ((node.may_fail ?? -1) >= node.heard - node.quorum) return total;
+  if (node.may_fail === null || node.may_fail >= node.heard - node.quorum) return total;
   const down = new Set(node.links.filter(link => !link.is_voting).map(link => link.validator));
   const [weakest] = [...new Set(validators.map(it => it.cluster))]
     .map(name => {
@@ -78,10 +79,7 @@ function arithmetic(node, validators) {
       return { name, up: all.filter(it => !down.has(it.validator)).length, needed: groupQuorum(all.length) };
     })
     .sort((a, b) => a.up - a.needed - (b.up - b.needed));
-  const cluster = [visible(weakest.name), weakest.up, weakest.needed];
-  return node.may_fail === null
-    ? fill(words.shortCluster, ...cluster, node.heard, node.validators)
-    : `${total} ${fill(words.clusterQuorum, ...cluster)}`;
+  return `${total} ${fill(words.clusterQuorum, visible(weakest.name), weakest.up, weakest.needed)}`;
 }
 
 /** @type {Part<[NodeStatus]>} */

@@ -66,6 +66,13 @@ impl CertificateWriter {
     pub(crate) fn write(&mut self, run: &VerifiedRun) -> Result<(), StoreError> {
         let ledger = &self.votes.0;
         let proof = run.certificate().and_then(|it| Some((it, it.certified().candidate()?)));
+        if proof.is_none() && run.last().next_cfg_hash.is_some() {
+            tracing::warn!(
+                height = run.last().height,
+                "no committee voted for the validators that this block appoints; only a rollback record in the \
+                 network file makes the block final. Unless the members have relaunched the network, that file is forged"
+            );
+        }
         let mut changes = Vec::new();
         if let Some((certificate, finalized)) = proof {
             for height in ledger.head().height + 1..=finalized.height {

@@ -6,7 +6,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, anyhow, ensure};
-use dgt_client::proof::{Anchor, ProofError};
+use dgt_client::proof::{Anchor, ProofError, Unvoted};
 use dgt_client::{Credentials, api};
 use genesis::Genesis;
 use ledger_types::{Epoch, Lineage};
@@ -34,6 +34,8 @@ struct BaseFile {
 /// A final block, and the committees up to that of its child.
 pub struct ArchiveBase {
     pub block: Cursor,
+    /// Those of the committees that nobody voted for.
+    pub unvoted: Vec<Unvoted>,
     /// From epoch 1 on.
     pub(super) epochs: Vec<Epoch>,
     proofs: Vec<api::Epoch>,
@@ -94,7 +96,9 @@ impl ArchiveBase {
         ensure!(epoch.height <= height, ProofError::OutsideEpoch { height: next, epoch: epoch.number });
         let block = Cursor { height, block: child.parent };
         RunVerifier::new(&genesis.lineage, epoch).verify(run, block)?;
-        Ok(Self { block, epochs, proofs })
+        let uncertified = epochs.iter().zip(&proofs).filter(|(_, proof)| proof.certificate.is_none());
+        let unvoted = uncertified.map(|(epoch, _)| Unvoted::committee(epoch.clone())).collect();
+        Ok(Self { block, unvoted, epochs, proofs })
     }
 
     pub(super) fn write_to(&self, folder: &Path) -> Result<()> {

@@ -65,7 +65,8 @@ pub(super) struct Downloaded {
 impl Downloaded {
     pub(super) fn outcome(&self) -> Outcome {
         let chunks = self.offer.chunks.len() + self.ids.len();
-        Outcome { header: self.offer.block.header.clone(), chunks, fetched: self.fetched }
+        let unvoted = self.offer.unvoted.clone();
+        Outcome { header: self.offer.block.header.clone(), chunks, fetched: self.fetched, unvoted }
     }
 }
 

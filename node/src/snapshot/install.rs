@@ -45,10 +45,23 @@ impl Target {
     }
 
     pub fn install(self, request: &Request, report: &mut Report<'_>) -> Result<Outcome> {
+        self.install_if(request, report, |_| Ok(()))
+    }
+
+    /// Like [`Self::install`], but `accept` sees the verified snapshot before the node's files change, and may refuse it.
+    /// The download is kept either way.
+    pub fn install_if(
+        self,
+        request: &Request,
+        report: &mut Report<'_>,
+        accept: impl FnOnce(&Outcome) -> Result<()>,
+    ) -> Result<Outcome> {
         let Self { home, installation, network_file } = self;
         let folder = download_folder(&home);
         let _lock = folder.claim()?;
         let downloaded = download(&folder, request, installation.min_height(), report)?;
+        report(Event::Downloaded);
+        accept(&downloaded.outcome())?;
         let Downloaded { offer, ids, bytes, .. } = &downloaded;
         let proven = offer.boundaries.iter().chain([&offer.block]).map(|it| &it.header);
         let headers: Vec<BlockHeader> = [&request.trust.block_0].into_iter().chain(proven).cloned().collect();

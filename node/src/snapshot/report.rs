@@ -1,5 +1,6 @@
 //! What a download tells its caller.
 
+use dgt_client::proof::Unvoted;
 use ledger_types::BlockHeader;
 
 use crate::runs::ChainSource;
@@ -17,6 +18,8 @@ pub enum Event<'a> {
     Building(&'a ChainSource),
     /// Names a source, the part for which it failed, and why. Another source may still have that part.
     Failure(&'a str),
+    /// All chunks of the snapshot that is to be installed are verified.
+    Downloaded,
 }
 
 /// A complete and verified snapshot.
@@ -25,4 +28,6 @@ pub struct Outcome {
     pub chunks: usize,
     /// How many chunks were taken from the sources. The others were left from an earlier command.
     pub fetched: usize,
+    /// What is final only by the network file's rollback records.
+    pub unvoted: Vec<Unvoted>,
 }

@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 use anyhow::{Context as _, Result, anyhow, ensure};
 use bytes::Bytes;
 use dgt_client::api;
-use dgt_client::proof::{Anchor, ProofError};
+use dgt_client::proof::{Anchor, ProofError, Unvoted};
 use genesis::Genesis;
 use ledger::ids::IdChunk;
 use ledger::snapshot::{StateChunk, StateManifest};
@@ -49,6 +49,7 @@ pub(super) struct Offer {
     pub(super) manifest: StateManifest,
     pub(super) chunks: Vec<StateChunk>,
     pub(super) ids_hash: Hash,
+    pub(super) unvoted: Vec<Unvoted>,
     /// The blocks that the id log must have, and what they are.
     landmarks: BTreeMap<(u64, BlockId), &'static str>,
 }
@@ -174,7 +175,8 @@ impl Trust {
         ids_hash: Hash,
     ) -> Result<Offer> {
         let api::Snapshot { header, certificate, manifest, .. } = &proof.snapshot;
-        committees.check(certificate.as_ref(), std::slice::from_ref(header))?;
+        let proven = committees.check(certificate.as_ref(), std::slice::from_ref(header))?;
+        let unvoted = committees.unvoted_in_network(Some(&proven));
         let block = FinalHeader::decode(header, certificate.as_ref())?;
         let manifest = StateManifest::decode(manifest.0.clone())?;
         let chunks = manifest.chunks(&block.header.state_root)?;
@@ -199,7 +201,7 @@ impl Trust {
         let named = [(&self.block_0, "block 0 of the network file"), (anchor, "--block")];
         let proven = boundaries.iter().map(|it| (&it.header, "the boundary in the epoch proofs"));
         landmarks.extend(proven.chain(named).map(|(header, what)| ((header.height, header.id()), what)));
-        Ok(Offer { proof, block, boundaries, epochs, manifest, chunks, ids_hash, landmarks })
+        Ok(Offer { proof, block, boundaries, epochs, manifest, chunks, ids_hash, unvoted, landmarks })
     }
 }
 

@@ -9,6 +9,7 @@ use ledger_types::codec::Encoder;
 use ledger_types::{BlockHeader, BlockId, Epoch, NetworkId, PublicKey, Quorum};
 
 use super::error::{ProofError, Result, ensure};
+use super::unvoted::Unvoted;
 
 /// The prefix of everything that a vote key signs (SPEC 3.4).
 const SIGNING_DOMAIN: &[u8] = b"FBFT1";
@@ -22,6 +23,8 @@ pub struct Anchor {
     block_0: Option<BlockId>,
     /// Indexed by epoch number.
     epochs: Vec<Epoch>,
+    /// The numbers of the epochs whose boundary came without a certificate, ascending.
+    unvoted_epochs: Vec<u64>,
 }
 
 /// A block that is proven to be final.
@@ -31,13 +34,25 @@ pub struct Final {
     /// The names of the validators whose votes finalized the block or one of its descendants. Empty if the network file
     /// defines the block or one of its descendants, so that no certificate is needed.
     pub signers: Vec<String>,
+    /// The committees and blocks on the way to this block that nobody voted for, oldest first. If this is not empty, the
+    /// proof is only as good as the source of the network file's rollback records.
+    pub unvoted: Vec<Unvoted>,
+}
+
+impl Final {
+    /// Adds what another proof relies on, for a statement that needs both proofs.
+    pub fn rely_on(&mut self, other: Self) {
+        let more = Vec::from_iter(other.unvoted.into_iter().filter(|block| !self.unvoted.contains(block)));
+        self.unvoted.extend(more);
+    }
 }
 
 impl Anchor {
     /// Trusts a network file.
     pub fn of(genesis: Genesis) -> Self {
         // Pass a zero block id. The id only determines the order of leaders, which does not affect certificates.
-        Self { epochs: vec![Epoch::first(genesis.topology.clone(), BlockId::ZERO)], block_0: None, genesis }
+        let epochs = vec![Epoch::first(genesis.topology.clone(), BlockId::ZERO)];
+        Self { epochs, unvoted_epochs: Vec::new(), block_0: None, genesis }
     }
 
     /// Trusts the text of a network file. Unlike [`NetworkFile::parse`](genesis::NetworkFile::parse), this accepts a file
@@ -86,6 +101,27 @@ impl Anchor {
         self.epochs.get(usize::try_from(number).ok()?)
     }
 
+    /// What nobody voted for in the whole network, for a caller that is about to adopt the network file. `newest` is the
+    /// newest block that this anchor has verified, if any.
+    ///
+    /// A source can withhold epochs. So the newest rollback is listed too, unless that block or a boundary reaches it.
+    pub fn unvoted_in_network(&self, newest: Option<&Final>) -> Vec<Unvoted> {
+        let mut unvoted = self.unvoted_up_to(u64::MAX);
+        let blocks = newest.iter().flat_map(|block| &block.unvoted).filter(|block| block.epoch.is_none());
+        let boundary = self.newest().height;
+        unvoted.extend(blocks.filter(|block| block.height > boundary).cloned());
+        let reached = newest.map_or(boundary, |block| block.header.height.max(boundary));
+        let unreached = self.genesis.lineage.origin().filter(|origin| origin.height > reached);
+        let unreached = unreached.map(|origin| Unvoted::block(origin.height, origin.block));
+        unvoted.extend(unreached.filter(|origin| !unvoted.contains(origin)));
+        unvoted
+    }
+
+    fn unvoted_up_to(&self, epoch: u64) -> Vec<Unvoted> {
+        let numbers = self.unvoted_epochs.iter().take_while(|number| **number <= epoch);
+        numbers.filter_map(|number| self.epoch(*number).cloned()).map(Unvoted::committee).collect()
+    }
+
     /// Verifies that the block of a certificate response is final.
     pub fn verify_certificate(&mut self, proof: &api::Certificate) -> Result<Final> {
         self.follow(&proof.epochs)?;
@@ -105,13 +141,17 @@ impl Anchor {
             if number > self.newest().number {
                 let epoch = self.check_epoch(proof);
                 self.epochs.push(epoch.map_err(|cause| ProofError::Epoch { number, cause: cause.into() })?);
+                if proof.certificate.is_none() {
+                    self.unvoted_epochs.push(number);
+                }
             }
         }
         Ok(())
     }
 
     fn check_epoch(&self, proof: &api::Epoch) -> Result<Epoch> {
-        let boundary = self.check(proof.certificate.as_ref(), std::slice::from_ref(&proof.header))?.header;
+        let (boundary, ..) =
+            self.check_chain(proof.certificate.as_ref(), std::slice::from_ref(&proof.header))?;
         let epoch = Epoch::after(&boundary, proof.topology.clone()).ok_or(ProofError::UnnamedCommittee)?;
         ensure(epoch.number == proof.epoch.0, ProofError::OtherEpoch(epoch.number))?;
         Ok(epoch)
@@ -120,6 +160,21 @@ impl Anchor {
     /// Checks that the first of `headers` is final. Each header must be the parent of the next, and the certificate
     /// must be a finalization of the last one. A block defined by the network file needs no certificate.
     pub fn check(&self, certificate: Option<&Base64>, headers: &[Base64]) -> Result<Final> {
+        let (header, last, signers) = self.check_chain(certificate, headers)?;
+        // The last header decides, because an unvoted committee could sign a descendant of any block.
+        let mut unvoted = self.unvoted_up_to(last.epoch);
+        if certificate.is_none() && self.block_0 != Some(last.id()) {
+            unvoted.push(Unvoted::block(last.height, last.id()));
+        }
+        Ok(Final { header, signers, unvoted })
+    }
+
+    /// Returns the first header, the last one, and the names of the signers.
+    fn check_chain(
+        &self,
+        certificate: Option<&Base64>,
+        headers: &[Base64],
+    ) -> Result<(BlockHeader, BlockHeader, Vec<String>)> {
         let headers = headers.iter().map(|bytes| BlockHeader::decode(bytes.0.clone()));
         let headers: Vec<BlockHeader> =
             headers.collect::<Result<_, _>>().map_err(|error| self.undecodable("block header", &error))?;
@@ -138,7 +193,7 @@ impl Anchor {
             Some(certificate) => self.check_certificate(certificate.0.clone(), last)?,
             None => self.check_defined(last).map(|()| Vec::new())?,
         };
-        Ok(Final { header: first.clone(), signers })
+        Ok((first.clone(), last.clone(), signers))
     }
 
     fn check_network(&self, header: &BlockHeader) -> Result<()> {

@@ -75,8 +75,11 @@ impl Anchor {
         transaction: &Inclusion,
         receipt: &Inclusion,
     ) -> Result<Proven<Committed>> {
-        let Proven { fact: transaction, block } = self.verify_transaction(transaction)?;
-        let receipt = self.verify_receipt(receipt).map_err(|error| ProofError::Receipt(error.into()))?.fact;
+        let Proven { fact: transaction, mut block } = self.verify_transaction(transaction)?;
+        let Proven { fact: receipt, block: of_receipt } =
+            self.verify_receipt(receipt).map_err(|error| ProofError::Receipt(error.into()))?;
+        // A genuine transaction could come with a receipt from a forged block.
+        block.rely_on(of_receipt);
         ensure(receipt.transaction == transaction.id, ProofError::OtherReceipt)?;
         Ok(Proven { fact: Committed { transaction, receipt }, block })
     }

@@ -10,6 +10,9 @@
 //!
 //! An [`Anchor`] takes all four steps. [`check`] implements the last one. It shares no code with the Merkle trees that
 //! generate proofs, so it does not inherit their bugs.
+//!
+//! A rollback record in the network file can stand in for the certificate of step 1 or 2. [`Final::unvoted`] lists where
+//! a proof relies on that.
 
 mod anchor;
 pub mod check;
@@ -17,6 +20,7 @@ mod claim;
 mod error;
 mod history;
 mod row;
+mod unvoted;
 
 pub use anchor::{Anchor, Final};
 pub use claim::{Committed, Proven, TransactionProof};
@@ -24,3 +28,4 @@ pub use error::ProofError;
 pub(crate) use error::ensure;
 pub use history::NetworkHistory;
 pub use row::ProvenRow;
+pub use unvoted::Unvoted;

@@ -11,6 +11,7 @@ export const ledger = {
   inView: '{0}, in view {1}',
   emptyBlocks: '{0} empty blocks',
   decidedBy: 'Who decided it',
+  unvoted: 'No committee voted for these validators.',
   signed: 'Voted FINALIZE',
   notSigned: 'Not included',
   signers: '{0} of {1} validators signed. A certificate needs only a quorum, so the others may have been late.',

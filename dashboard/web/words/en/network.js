@@ -11,7 +11,7 @@ export const network = {
   voting: 'Only {0} can vote.',
   heard: '{0} of {1} validators are reachable; {2} must vote.',
   clusterQuorum: 'Clusters also need their own quorum: {0} has {1} up and needs {2}.',
-  shortCluster: 'Cluster {0} has {1} validators up and needs {2}. In all, {3} of {4} validators are reachable.',
+  reachable: '{0} of {1} validators are reachable.',
   replica: 'REPLICA',
   follows: 'This copy of the chain is at most {0} behind.',
   thisNode: 'This node, {0}, {1}.',

@@ -17,6 +17,8 @@ export const checks = {
   unchecked: 'Not checked.',
   rowProof: 'Only dgt can verify the proof of a container’s row:',
   addTrust: 'Add your network file to prove it',
+  unvoted: 'No committee voted for block {0}, or for any validators that it appoints:',
+  unvotedHelp: 'Only a rollback in the network file makes it final. Confirm the network id with the members.',
   signedBy: 'Signed by',
   elsewhere: 'Verify it without this node',
   caveat:

@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use ledger_types::Epoch;
 use ledger_types::family::FamilyRegistry;
 
 use super::audit::Scattered;
@@ -73,6 +74,9 @@ pub struct Summary {
     pub finalizations: Option<u64>,
     /// The number of finalized blocks above the block store's head. The node commits these blocks at its next start.
     pub finalized_ahead: u64,
+    /// The epochs whose committee nobody voted for: their boundary has no finalization, and is final only by a rollback.
+    /// Empty if certificates were not checked.
+    pub unvoted: Vec<Epoch>,
     /// The height of the receipt store's head. If it is `None` or below the block store's head, the node replays the
     /// missing blocks at its next start.
     pub receipts_height: Option<u64>,
@@ -106,6 +110,7 @@ pub fn verify(
     summary.pages = pages;
     summary.finalizations = options.certificates.map(|_| finality.committed);
     summary.finalized_ahead = finality.ahead;
+    summary.unvoted = finality.unvoted;
     if let Some(registry) = options.registry.clone() {
         let report = &mut |done, all| progress(VerifyStep::Execution, done, all);
         summary.executed_height = replay::check(&files, registry, report)?;
@@ -151,6 +156,7 @@ pub(super) fn walk_chain(
         state_values: 0,
         finalizations: None,
         finalized_ahead: 0,
+        unvoted: Vec::new(),
         receipts_height: receipts.head().map(|head| head.height),
         state_height: state.head().map(|head| head.height),
         state_oldest: state.oldest(),

@@ -10,6 +10,7 @@ use ledger_types::Epoch;
 
 use crate::connection::sources::{NetworkChoice, SourceTracker, check_copied};
 use crate::local::block_0::execute_block_0;
+use crate::proof::unvoted::{AcceptUnvoted, UnvotedRuns};
 use dgt::runs::{self, ArchiveBase, ChainSource, RunReader, RunVerifier};
 
 /// The long-poll timeout: how long a request waits for a new block. A waiting request can delay the completion of an
@@ -32,6 +33,8 @@ pub(super) struct Archive {
     every: Option<Duration>,
     #[command(flatten)]
     network: NetworkChoice,
+    #[command(flatten)]
+    unvoted: AcceptUnvoted,
 }
 
 impl Archive {
@@ -45,6 +48,7 @@ impl Archive {
         if archive.cursor().height == 0
             && let Some(base) = ArchiveBase::of(&self.from, &credentials, &genesis, &first)?
         {
+            self.unvoted.check(&base.unvoted, &genesis.lineage)?;
             let height = base.block.height;
             ensure!(
                 checkpoint.is_none_or(|it| it.height > height || it == base.block),
@@ -64,9 +68,11 @@ impl Archive {
         let mut reader =
             RunReader::new(&self.from, &credentials, verifier, archive.cursor())?.through(checkpoint);
         let mut tracker = SourceTracker::new(&self.from);
+        let mut unvoted = UnvotedRuns::new(self.unvoted, &genesis.lineage);
         let mut is_done = false;
         while !is_done {
             let run = tracker.note(reader.fetch(self.every.map_or(Duration::ZERO, |_| POLL)));
+            unvoted.check(run.as_ref(), tracker.has_reached_end())?;
             run.iter().try_for_each(|run| archive.append(run))?;
             is_done = self.every.is_none() && tracker.has_reached_end();
             let age = if is_done { Duration::ZERO } else { self.every.unwrap_or(Duration::MAX) };

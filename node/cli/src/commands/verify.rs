@@ -8,8 +8,9 @@ use api::BodyCounts;
 use clap::Args;
 
 use crate::ask::doubt;
-use crate::local::verification::verify_files;
+use crate::local::verification::verify_files_if;
 use crate::output::progress::Progress;
+use crate::proof::unvoted::AcceptUnvoted;
 use dgt::home::Home;
 
 #[derive(Debug, Args)]
@@ -24,6 +25,8 @@ pub(super) struct Verify {
     /// Check only hashes, certificates, receipts, state and indexes, without executing the blocks again.
     #[arg(long)]
     quick: bool,
+    #[command(flatten)]
+    unvoted: AcceptUnvoted,
 }
 
 impl Verify {
@@ -47,7 +50,9 @@ impl Verify {
         };
         // First, so that no folder with a damaged file is called clean.
         let private = Progress::during("checking the private store", || dgt::private::verify(&directory))?;
-        verify_files(out, &directory, network_file.as_deref(), self.quick)?;
+        verify_files_if(out, &directory, network_file.as_deref(), self.quick, |unvoted, lineage| {
+            self.unvoted.check(unvoted, lineage)
+        })?;
         if let Some(BodyCounts { ok, missing, invalid }) = private {
             writeln!(out, "  private rows   {ok} ok, {missing} missing, {invalid} invalid")?;
         }

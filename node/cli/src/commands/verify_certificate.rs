@@ -7,6 +7,7 @@ use clap::Args;
 use serde_json::json;
 
 use crate::output::{DocumentStyle, print_document};
+use crate::proof::unvoted::{AcceptUnvoted, add_unvoted};
 use crate::proof::{Kind, Source, final_block};
 use dgt::clock::utc;
 
@@ -15,6 +16,8 @@ pub(crate) struct VerifyCertificate {
     #[command(flatten)]
     source: Source,
     #[command(flatten)]
+    unvoted: AcceptUnvoted,
+    #[command(flatten)]
     style: DocumentStyle,
 }
 
@@ -22,7 +25,8 @@ impl VerifyCertificate {
     pub(crate) fn run(self, out: &mut dyn Write) -> Result<()> {
         let (document, mut anchor) = self.source.read(Kind::Certificate)?;
         let found = final_block(&mut anchor, &document["data"])?;
-        let document = json!({
+        self.unvoted.check(&found.unvoted, &anchor.genesis().lineage)?;
+        let mut document = json!({
             "block_id": found.header.id().to_string(),
             "block_num": found.header.height,
             "epoch": found.header.epoch,
@@ -32,6 +36,7 @@ impl VerifyCertificate {
             "time": utc(found.header.time_ms),
             "valid": true,
         });
+        add_unvoted(&mut document, &found.unvoted);
         print_document(out, self.style.format, &document)
     }
 }

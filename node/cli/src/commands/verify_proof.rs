@@ -6,12 +6,15 @@ use anyhow::Result;
 use clap::Args;
 
 use crate::output::{DocumentStyle, print_document};
-use crate::proof::{Kind, Source, proven_document, warn_unless_executed};
+use crate::proof::unvoted::AcceptUnvoted;
+use crate::proof::{Kind, Source, proven_with_block, warn_unless_executed};
 
 #[derive(Debug, Args)]
 pub(crate) struct VerifyProof {
     #[command(flatten)]
     source: Source,
+    #[command(flatten)]
+    unvoted: AcceptUnvoted,
     #[command(flatten)]
     style: DocumentStyle,
 }
@@ -19,7 +22,8 @@ pub(crate) struct VerifyProof {
 impl VerifyProof {
     pub(crate) fn run(self, out: &mut dyn Write) -> Result<()> {
         let (document, mut anchor) = self.source.read(Kind::Proof)?;
-        let claim = proven_document(&mut anchor, &document)?;
+        let (claim, block) = proven_with_block(&mut anchor, &document)?;
+        self.unvoted.check(&block.unvoted, &anchor.genesis().lineage)?;
         warn_unless_executed(&claim)?;
         print_document(out, self.style.format, &claim)
     }

@@ -3,11 +3,12 @@
 use std::collections::BTreeMap;
 
 use anyhow::{Context as _, Result, ensure};
-use dgt_client::proof::{Anchor, NetworkHistory};
+use dgt_client::proof::{Anchor, NetworkHistory, Unvoted};
 use genesis::NetworkFile;
 use ledger_types::{BlockId, NetworkId, Topology};
 
 use crate::connection::client::Connection;
+use crate::proof::unvoted::unvoted_at_node;
 use dgt::runs::{Checkpoint, Cursor};
 
 pub(crate) struct ServedNetwork {
@@ -16,6 +17,7 @@ pub(crate) struct ServedNetwork {
     pub(crate) epoch: u64,
     pub(crate) committee: Topology,
     pub(crate) checkpoint: Option<Checkpoint>,
+    pub(crate) unvoted: Vec<Unvoted>,
     /// Each validator's `HOST:PORT`, by name. Unlike the other fields, the addresses are not verified. This is safe
     /// because every link authenticates its peer.
     pub(crate) addresses: BTreeMap<String, String>,
@@ -40,12 +42,14 @@ impl ServedNetwork {
             let block = Cursor { height: proven.header.height, block };
             checkpoint = Some(Checkpoint { block, network: Some(anchor.network_id()) });
         }
+        let unvoted = unvoted_at_node(node, &mut anchor);
         let newest = anchor.newest();
         Ok(Self {
             file: anchor.genesis().file.clone(),
             epoch: newest.number,
             committee: newest.topology.clone(),
             checkpoint,
+            unvoted,
             addresses: answer.addresses,
             anchor,
         })

@@ -10,6 +10,7 @@ use ledger_types::BlockId;
 use crate::ask::{NoDoubt, warn};
 use crate::local::block_0::with_block_0;
 use crate::output::progress::Progress;
+use crate::proof::unvoted::describe;
 use dgt::runs::ChainSource;
 use dgt::snapshot::{Event, Outcome, Report, Request, Trust};
 
@@ -42,6 +43,7 @@ pub(crate) fn with_progress<T>(work: impl FnOnce(&mut Report<'_>) -> T) -> T {
                 "waiting for {source} to build a snapshot; that node's log reports how long this takes"
             );
         }
+        Event::Downloaded => bar.clear(),
         Event::Failure(failure) => {
             bar.clear();
             warn(NoDoubt::Recovering, failure);
@@ -52,8 +54,11 @@ pub(crate) fn with_progress<T>(work: impl FnOnce(&mut Report<'_>) -> T) -> T {
 }
 
 pub(crate) fn print_outcome(out: &mut dyn Write, outcome: &Outcome) -> Result<()> {
-    let Outcome { header, chunks, fetched } = outcome;
+    let Outcome { header, chunks, fetched, unvoted } = outcome;
     writeln!(out, "  block   {} {}", header.height, header.id())?;
     writeln!(out, "  time    {}", dgt::clock::utc(header.time_ms))?;
+    for block in unvoted {
+        writeln!(out, "  unvoted {}", describe(block))?;
+    }
     Ok(writeln!(out, "  chunks  {chunks}, of which {fetched} were fetched now")?)
 }

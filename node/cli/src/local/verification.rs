@@ -8,14 +8,16 @@ use std::time::{Duration, Instant};
 use anyhow::Result;
 use bytes::Bytes;
 use consensus::{Committee, Ed25519Verifier, Record, certificates};
+use dgt_client::proof::Unvoted;
 use ledger::GenesisBlock;
 use ledger::backup::{CertificateCheck, CheckedChain, Finalized, Summary, VerifyOptions, VerifyStep, verify};
 use ledger::store::{FileKind, FileName};
-use ledger_types::BlockId;
 use ledger_types::certificate::Certified;
+use ledger_types::{BlockId, Lineage};
 
 use crate::local::place::read_network;
 use crate::output::progress::Progress;
+use crate::proof::unvoted::describe;
 
 /// Verifies the files in `directory`, and prints a summary. Unless `quick` is set, the blocks are executed again.
 pub(crate) fn verify_files(
@@ -23,6 +25,17 @@ pub(crate) fn verify_files(
     directory: &Path,
     network_file: Option<&Path>,
     quick: bool,
+) -> Result<()> {
+    verify_files_if(out, directory, network_file, quick, |_, _| Ok(()))
+}
+
+/// Like [`verify_files`]. Before the files are called clean, `accept` sees the committees that nobody voted for.
+pub(crate) fn verify_files_if(
+    out: &mut dyn Write,
+    directory: &Path,
+    network_file: Option<&Path>,
+    quick: bool,
+    accept: impl FnOnce(&[Unvoted], &Lineage) -> Result<()>,
 ) -> Result<()> {
     let started = Instant::now();
     let network = network_file.map(Network::read).transpose()?;
@@ -44,7 +57,12 @@ pub(crate) fn verify_files(
         VerifyStep::Execution => progress.show("execution", "blocks", done, Some(all)),
     });
     progress.clear();
-    print(out, directory, &checked?, quick, started.elapsed())
+    let summary = checked?;
+    let unvoted = Vec::from_iter(summary.unvoted.iter().cloned().map(Unvoted::committee));
+    if let Some(network) = &network {
+        accept(&unvoted, &network.genesis.lineage)?;
+    }
+    print(out, directory, &summary, &unvoted, quick, started.elapsed())
 }
 
 /// The network data against which the files are verified.
@@ -95,6 +113,7 @@ fn print(
     out: &mut dyn Write,
     directory: &Path,
     summary: &Summary,
+    unvoted: &[Unvoted],
     quick: bool,
     elapsed: Duration,
 ) -> Result<()> {
@@ -106,6 +125,9 @@ fn print(
         writeln!(out, "  base           {base}; up to it, the id log and the kept headers were checked")?;
     }
     writeln!(out, "  epoch          {}", summary.epoch)?;
+    for committee in unvoted {
+        writeln!(out, "  unvoted        {}", describe(committee))?;
+    }
     writeln!(out, "  batches        {}", summary.batches)?;
     writeln!(out, "  transactions   {}", summary.transactions)?;
     writeln!(out, "  rejections     {}", summary.rejections)?;

@@ -2,7 +2,7 @@
 
 use anyhow::{Context as _, Error, Result, anyhow, bail, ensure};
 use dgt_client::api::{Base64, Inclusion, RootKind, RowProof, StateProof};
-use dgt_client::proof::{Anchor, ProofError, Proven, ProvenRow};
+use dgt_client::proof::{Anchor, Final, ProofError, Proven, ProvenRow};
 use ledger_types::receipt::{Receipt, StateChange};
 use ledger_types::{Address, Protocol, Transaction, user};
 use serde_json::{Value, json};
@@ -11,6 +11,7 @@ use txfamilies::describe;
 
 use super::answer::{proof, with_block_0};
 use super::source::RECEIPT;
+use super::unvoted::add_unvoted;
 use crate::ask::{NoDoubt, doubt, warn};
 use crate::connection::decodable::{has_tickets, is_decodable};
 use crate::output::readable::{OUTCOME, SUMMARY, add_outcome, execution_document, tally_of};
@@ -32,10 +33,16 @@ enum Fact {
 
 /// Verifies a saved response, or the output of `dgt transaction proof`, and returns the statement that it proves.
 pub(crate) fn proven_document(anchor: &mut Anchor, document: &Value) -> Result<Value> {
-    let (mut claim, fact) = proven(anchor, &document["data"])?;
+    proven_with_block(anchor, document).map(|(claim, _)| claim)
+}
+
+/// Like [`proven_document`], and also returns the statement's block.
+pub(crate) fn proven_with_block(anchor: &mut Anchor, document: &Value) -> Result<(Value, Final)> {
+    let (mut claim, fact, mut block) = proven(anchor, &document["data"])?;
     let mut events = None;
     if !document[RECEIPT].is_null() {
-        let (said, other) = proven(anchor, &document[RECEIPT]).context("invalid proof of the receipt")?;
+        let (said, other, of_receipt) =
+            proven(anchor, &document[RECEIPT]).context("invalid proof of the receipt")?;
         let (Fact::Transaction(transaction), Fact::Receipt(receipt)) = (&fact, other) else {
             bail!(
                 "the file must contain the proof of a transaction in the field \"data\", and the proof of that \
@@ -46,8 +53,10 @@ pub(crate) fn proven_document(anchor: &mut Anchor, document: &Value) -> Result<V
         claim["changes"] = said["summary"].clone();
         claim["receipt"] = said["receipt"].clone();
         events = Some(receipt.events);
+        block.rely_on(of_receipt);
     }
-    let Fact::Transaction(transaction) = fact else { return Ok(claim) };
+    add_unvoted(&mut claim, &block.unvoted);
+    let Fact::Transaction(transaction) = fact else { return Ok((claim, block)) };
     let header = &transaction.header;
     if let Some(command) = Ticket::decode(&header.family_name, &header.family_version, &transaction.payload) {
         if command.may_be_approval() && events.is_none() {
@@ -63,7 +72,7 @@ pub(crate) fn proven_document(anchor: &mut Anchor, document: &Value) -> Result<V
     } else if has_tickets(&header.family_name) {
         return Err(undecodable(anchor, &format!("the transaction {}", transaction.id)));
     }
-    Ok(claim)
+    Ok((claim, block))
 }
 
 /// Fails if a proven state value is a record that only a newer version can describe.
@@ -135,7 +144,7 @@ pub(crate) fn warn_unless_executed(claim: &Value) -> Result<()> {
 }
 
 /// Verifies a node's response and returns the statement that it proves.
-fn proven(anchor: &mut Anchor, answer: &Value) -> Result<(Value, Fact)> {
+fn proven(anchor: &mut Anchor, answer: &Value) -> Result<(Value, Fact, Final)> {
     let (mut claim, fact, found) = if !answer["container"].is_null() {
         let proof: RowProof = proof(answer)?;
         let verdict = with_block_0(anchor, |anchor| anchor.verify_row(&proof));
@@ -169,10 +178,10 @@ fn proven(anchor: &mut Anchor, answer: &Value) -> Result<(Value, Fact)> {
     claim["block_num"] = found.header.height.into();
     claim["epoch"] = found.header.epoch.into();
     claim["network_id"] = anchor.network_id().to_string().into();
-    claim["signers"] = found.signers.into();
+    claim["signers"] = found.signers.clone().into();
     claim["time"] = utc(found.header.time_ms).into();
     claim["valid"] = true.into();
-    Ok((claim, fact))
+    Ok((claim, fact, found))
 }
 
 fn value(StateProof { address, value, .. }: &StateProof) -> Value {

@@ -8,8 +8,10 @@ use dgt_client::proof::Anchor;
 use ledger_types::{Address, NetworkId};
 use serde_json::{Value, json};
 
-use super::claim::{proven_document, warn_unless_executed};
+use super::claim::{proven_with_block, warn_unless_executed};
 use super::source::{NETWORK, RECEIPT};
+use super::unvoted::describe;
+use crate::ask::tell;
 use crate::connection::client::{Connection, typed};
 use crate::connection::pages::path_of;
 use crate::reading::claimed_history;
@@ -45,10 +47,16 @@ fn completed(node: &Connection, mut proof: Value, network: Option<&Path>) -> Res
         *epochs = all_epochs(node, anchor.network_id())?.into();
     }
     proof[NETWORK] = text.into();
-    let claim = proven_document(&mut anchor, &proof).with_context(|| {
+    let (claim, block) = proven_with_block(&mut anchor, &proof).with_context(|| {
         let advice = network.map_or("", |_| " (omit --network to use the node's current file)");
         format!("an auditor who checks this proof with {source} would refuse it{advice}")
     })?;
+    for unvoted in &block.unvoted {
+        tell(format_args!(
+            "note: {}. Tell the auditor, who will be warned and needs the current network id",
+            describe(unvoted)
+        ));
+    }
     warn_unless_executed(&claim)?;
     Ok(proof)
 }

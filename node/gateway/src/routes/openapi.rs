@@ -208,8 +208,10 @@ fn own_schemas() -> Map<String, Value> {
     schemas.extend(responses.take_definitions(true));
     let with_data = |data: Value| json!({"type": "object", "required": ["data"], "properties": {"data": data}, "additionalProperties": true});
     let object = |description: &str| json!({"type": "object", "description": description, "additionalProperties": true});
-    let statement =
-        object("What the proof proves, as `dgt verify-proof -F json` prints it. `valid` is always true.");
+    let statement = object(
+        "What the proof proves, as `dgt verify-proof -F json` prints it. `valid` is always true. If `unvoted` is present, the proof \
+         relies on a committee or a block that nobody voted for, as after a relaunch.",
+    );
     let mut proof = with_data(object("The proof of a row, a state value, a transaction or a receipt."));
     proof["properties"]["receipt"] = object("With the proof of a transaction: the proof of its receipt.");
     let plain = [

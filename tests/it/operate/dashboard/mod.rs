@@ -20,6 +20,7 @@ mod runs;
 mod sample;
 mod trades;
 mod transfer_ids;
+mod unvoted;
 mod usage;
 mod long {
     mod busy;

@@ -48,7 +48,7 @@ export async function checkFinal(anchor, { certificate, headers, epochs }) {
     const epoch = BigInt(proof.epoch);
     if (epoch < committees.length) continue;
     const { header } = await checkChain(anchor, [proof.header], proof.certificate);
-    const committee = { ...committeeOf(epoch, proof.topology), boundary: header };
+    const committee = { ...committeeOf(epoch, proof.topology), boundary: header, isVoted: !!proof.certificate };
     ensure(header.epoch + 1n === epoch && header.nextCommittee === committee.hash, 'committee');
     committees.push(committee);
   }
@@ -67,9 +67,22 @@ async function checkChain(anchor, encoded, certificate) {
   // Block 0 and the target block of a rollback need no certificate, because the network file defines them.
   const defined = last.height ? agreedBlock(anchor, last.height) : (anchor.genesis ?? last.id);
   ensure(certificate || last.id === defined, 'genesis');
-  const committee = anchor.committees[Number(last.epoch)];
-  return { header: headers[0], signers: certificate ? await checkCertificate(certificate, last, committee) : [] };
+  // The last header decides, because an unvoted committee could sign a descendant of any block.
+  const committees = anchor.committees.slice(0, Number(last.epoch) + 1);
+  const signers = certificate ? await checkCertificate(certificate, last, committees[committees.length - 1]) : [];
+  const unvoted = committees.flatMap(({ boundary, isVoted, topology }) =>
+    boundary && !isVoted ? [unvotedAt(boundary, topology.clusters)] : [],
+  );
+  if (!certificate && last.height) unvoted.push(unvotedAt(last, []));
+  return { header: headers[0], signers, unvoted };
 }
+
+/** @type {(header: Dgt.Header, clusters: Dgt.Topology['clusters']) => Dgt.Unvoted} */
+const unvotedAt = ({ height, id }, clusters) => ({
+  height,
+  id,
+  validators: clusters.flatMap(cluster => cluster.validators.flatMap(it => it.name || [])),
+});
 
 /** @type {(anchor: Dgt.Anchor, header: Dgt.Header) => void} */
 function checkHeader(anchor, { height, id, network, epoch, committee }) {

@@ -16,9 +16,11 @@ export async function verify(document, network, trust) {
     const anchor = anchorOf(network, trust);
     const claim = await ('certificate' in document.data ? checkFinal : checkProof)(anchor, document.data);
     if (document.receipt) {
-      const { transactionId, values, events } = await checkProof(anchor, document.receipt);
+      const { transactionId, values, events, unvoted } = await checkProof(anchor, document.receipt);
       ensure(claim.transaction && events && transactionId === claim.transactionId, 'transaction');
       Object.assign(claim, { values, events });
+      // A genuine transaction could come with a receipt from a forged block.
+      claim.unvoted.push(...unvoted.filter(({ id }) => !claim.unvoted.some(it => it.id === id)));
     }
     return { result: trust ? 'proven' : 'consistent', claim };
   } catch (error) {

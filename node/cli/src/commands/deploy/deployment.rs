@@ -82,6 +82,10 @@ impl Deployment {
         let served = connection.as_ref().map(fetch).transpose()?;
         let network =
             given.or_else(|| Some(served.as_ref()?.file.clone())).context("pass --network or --join")?;
+        match &served {
+            Some(served) => flags.unvoted.confirm(&served.unvoted, &network.lineage())?,
+            None => flags.unvoted.note_unchecked(&network.lineage()),
+        }
         let nodes = own.iter().map(|node| DeployedNode::new(node, &network)).collect::<Result<_>>()?;
         let (admin_key, has_ipv6) = (company.admin_key, flags.ipv6);
         let mut deployment =

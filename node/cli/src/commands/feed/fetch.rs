@@ -15,6 +15,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 
 use super::plan::FeedPlan;
 use crate::connection::sources::SourceTracker;
+use crate::proof::unvoted::UnvotedRuns;
 use dgt::runs::{Cursor, Fetched, RunReader, RunVerifier, VerifiedRun};
 use dgt::thread;
 
@@ -67,6 +68,7 @@ pub(super) fn start(
         runtime: Handle::current(),
     };
     let once = plan.once;
+    let mut unvoted = UnvotedRuns::new(plan.unvoted, &plan.lineage);
     let mut is_in_step = false;
     let mut confirmation = Confirmation::default();
     let mut next = move |sender: &mpsc::Sender<_>| {
@@ -75,6 +77,7 @@ pub(super) fn start(
         confirmation.note(&fetched);
         let has_current_source = confirmation.is_given;
         let run = tracker.note(fetched);
+        unvoted.check(run.as_ref(), tracker.has_reached_end())?;
         ensure!(!(once && tracker.all_fail()), "all sources failed");
         let was_in_step = is_in_step;
         let has_reached_end = tracker.has_reached_end() && !(once && confirmation.is_worth_waiting_for());

@@ -34,6 +34,7 @@ use mirror::connect::Destination;
 
 use crate::ask::{NoDoubt, warn};
 use crate::connection::sources::NetworkChoice;
+use crate::proof::unvoted::AcceptUnvoted;
 use dgt::home::keys::read_private;
 use dgt::home::signing_key::SigningKey;
 use dgt::runs::ChainSource;
@@ -56,6 +57,8 @@ pub(super) struct Feed {
     from: Vec<ChainSource>,
     #[command(flatten)]
     network: NetworkChoice,
+    #[command(flatten)]
+    unvoted: AcceptUnvoted,
     /// The private key file for signing the rows of published tables [default: publish nothing].
     #[arg(long, value_name = "FILE")]
     key: Option<PathBuf>,
@@ -105,6 +108,7 @@ impl Feed {
             scope,
             key: self.key.as_deref().map(read_publishing_key).transpose()?,
             once: self.once,
+            unvoted: self.unvoted,
             strict: crate::ask::is_strict(),
         };
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();

@@ -1,21 +1,78 @@
 //! `dgt genesis show`.
 
 use std::io::Write;
+use std::path::PathBuf;
 
-use anyhow::Result;
+use anyhow::{Context as _, Result};
+use clap::Args;
 use genesis::NetworkFile;
 use ledger_types::budget::{Budget, DEFAULT_KEY};
-use ledger_types::{Protocol, contract};
+use ledger_types::{Lineage, Protocol, contract};
 
 use crate::ask::{NoDoubt, warn};
+use crate::connection::client::Connection;
+use crate::joining::node_url;
 use crate::local::block_0::execute_block_0;
 use crate::membership::quorum::print_quorum;
 use crate::output::printable;
+use crate::proof::unvoted::{AcceptUnvoted, describe, unvoted_at_node};
 use crate::proposals::setting_slips::{judging, slip};
+use crate::reading::claimed_history;
 use dgt::clock;
-use dgt::home::network_file::check_time;
+use dgt::home::network_file::{check_time, read_network};
 
-pub(super) fn run(out: &mut dyn Write, network: &NetworkFile) -> Result<()> {
+#[derive(Debug, Args)]
+pub(crate) struct Show {
+    /// The network file.
+    file: PathBuf,
+    /// Also query this node for today's validators, and for committees that nobody voted for. You need not trust the
+    /// node, because its response is verified against the file.
+    #[arg(long, value_name = "URL", value_parser = node_url)]
+    from: Option<String>,
+    #[command(flatten)]
+    unvoted: AcceptUnvoted,
+}
+
+impl Show {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        let network = read_network(&self.file)?;
+        print_file(out, &network)?;
+        let lineage = network.lineage();
+        match &self.from {
+            Some(url) => self.print_history(out, &Connection::new(url.clone()), &lineage),
+            None => {
+                self.unvoted.note_unchecked(&lineage);
+                Ok(())
+            }
+        }
+    }
+
+    fn print_history(&self, out: &mut dyn Write, node: &Connection, lineage: &Lineage) -> Result<()> {
+        let page = |from: u64| node.data("/network", &[("from_epoch", &from.to_string())]);
+        let history = claimed_history::of_pages(page, lineage.current());
+        let mut anchor = history.context("cannot check the network file against the node")?.anchor;
+        let unvoted = unvoted_at_node(node, &mut anchor);
+        let newest = anchor.newest();
+        let names =
+            Vec::from_iter(newest.topology.validators().map(|(_, validator)| validator.name.as_str()));
+        writeln!(
+            out,
+            "epoch       {} at the node, with the validators {}",
+            newest.number,
+            printable(&names.join(", "))
+        )?;
+        if unvoted.is_empty() {
+            writeln!(out, "unvoted     none: each committee was elected by the one before it")?;
+        }
+        for block in &unvoted {
+            writeln!(out, "unvoted     {}", describe(block))?;
+        }
+        out.flush()?;
+        self.unvoted.check(&unvoted, lineage)
+    }
+}
+
+fn print_file(out: &mut dyn Write, network: &NetworkFile) -> Result<()> {
     let genesis = network.genesis()?;
     let head = execute_block_0(&genesis)?;
     writeln!(out, "name        {}", network.name())?;
@@ -33,6 +90,12 @@ pub(super) fn run(out: &mut dyn Write, network: &NetworkFile) -> Result<()> {
     writeln!(out, "state root  {}", head.state_root)?;
     writeln!(out, "clusters    {}", genesis.topology.clusters().len())?;
     print_quorum(out, &genesis.topology)?;
+    if genesis.lineage.origin().is_some() {
+        writeln!(
+            out,
+            "founders    the validators and admin keys below are those of block 0; a rollback may have replaced them"
+        )?;
+    }
     print_control(out, network)?;
     check_time(network)
 }

@@ -204,10 +204,7 @@ fn lose_the_quorum(browser: &mut Browser, network: &mut Testnet) {
     browser.screenshots("network-nullified");
     browser.click("Resume");
     network.stop(6);
-    browser.see(
-        " WAIT No quorum: writes are refused, reads still work. Cluster c2 has 2 validators up and needs 3.",
-    );
-    browser.see("6 of 8 validators are reachable");
+    browser.see(" WAIT No quorum: writes are refused, reads still work. 6 of 8 validators are reachable.");
     browser.see("Not ready: 6 of 8 validators are heard");
     browser.see("Missing: c2-3, omega (place c2-4)");
     browser.screenshots("network-wait");

@@ -1,0 +1,5 @@
+//! A committee or a block that nobody voted for is visible as such in every checker.
+
+mod checkers;
+mod forged;
+mod relaunched;
