@@ -115,6 +115,7 @@ pub fn finish(
         deleted: deleted.iter().flatten().map(|folder| folder.display().to_string()).collect(),
         folder,
         has_configuration: set.has_configuration(),
+        is_bundle_outdated: false,
         is_incremental,
         lacking_since_ms: loss_ms.as_ref().map(|loss| loss.end),
         last_whole_ms: loss_ms.map(|loss| loss.start),

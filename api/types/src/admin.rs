@@ -72,6 +72,9 @@ pub struct CreatedBackup<M = Value> {
     /// Whether the set has the file `configuration.sealed`, which the manifest does not list.
     #[serde(default)]
     pub has_configuration: bool,
+    /// Whether the node has rotated its vote key, and no key bundle has been exported since.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_bundle_outdated: bool,
     /// Whether the set continues an earlier one. Older nodes do not say.
     #[serde(default)]
     pub is_incremental: bool,

@@ -81,6 +81,7 @@ impl VoteKeys {
             }
             self.files(&name).write(&old.private, true)?;
         }
+        super::unexported_key::note(&self.folder, next.public)?;
         // Remove the old .pub file first. A private key still loads if its .pub file is missing, but not if that file
         // contains a different key.
         self.remove(&[self.files(CURRENT).public])?;

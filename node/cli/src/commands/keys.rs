@@ -7,11 +7,11 @@ use anyhow::{Context as _, Result, ensure};
 use clap::Subcommand;
 
 use crate::ask::{NoDoubt, doubt, warn};
-use dgt::home::Home;
 use dgt::home::key_bundle::KeyBundle;
 use dgt::home::key_import::{Imported, TAKE_BUNDLE};
 use dgt::home::keys::KeyFiles;
 use dgt::home::network_file::write_with_mode;
+use dgt::home::{Home, unexported_key};
 
 #[derive(Debug, Subcommand)]
 pub(super) enum Keys {
@@ -54,6 +54,7 @@ fn export(out: &mut dyn Write, home: &Home, file: &Path, force: bool) -> Result<
     let text = bundle.to_toml()?;
     if file == Path::new("-") {
         out.write_all(text.as_bytes())?;
+        out.flush()?;
     } else {
         let name = file.display();
         ensure!(force || file.symlink_metadata().is_err(), "{name} exists; use --force to replace it");
@@ -73,11 +74,25 @@ fn export(out: &mut dyn Write, home: &Home, file: &Path, force: bool) -> Result<
         write_with_mode(file, &text, 0o600)?;
         writeln!(out, "wrote {name}; keep it secret")?;
     }
+    note_saved(home, &bundle);
     let admin = KeyFiles::new(&home.keys(), "admin").private;
     if admin.exists() {
         eprintln!("note: a bundle contains no admin key; save {} separately", admin.display());
     }
     Ok(())
+}
+
+/// The folder may be read-only, which is no fault of the bundle.
+fn note_saved(home: &Home, bundle: &KeyBundle) {
+    if let Err(error) = unexported_key::note_saved(home, bundle) {
+        warn(
+            NoDoubt::TooLate,
+            format_args!(
+                "cannot record in {} that this bundle is current, so backups will keep warning: {error}",
+                home.keys().display()
+            ),
+        );
+    }
 }
 
 fn import(out: &mut dyn Write, home: &Home, file: &Path, replace: bool) -> Result<()> {
@@ -89,6 +104,7 @@ fn import(out: &mut dyn Write, home: &Home, file: &Path, replace: bool) -> Resul
         writeln!(out, "the former vote key is now {}", aside.display())?;
     }
     let imported = bundle.import(home)?;
+    note_saved(home, &bundle);
     let folder = home.keys();
     let folder = folder.display();
     match imported {

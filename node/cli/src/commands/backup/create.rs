@@ -3,16 +3,16 @@
 use std::io::Write;
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
-use anyhow::{Context as _, Error, Result, anyhow, ensure};
+use anyhow::{Context as _, Error, Result, anyhow, bail, ensure};
 use api::{BackupOptions, BackupRequest, CreatedBackup};
 use clap::{ArgGroup, Args};
 use genesis::Genesis;
 use ledger::backup::{CreatedSet, NewSet, OnProgress, SetError, Sharing, StoredSet, unknown_files};
 use ledger::durable::TempFolder;
 use ledger::private::PrivateFile;
-use ledger::store::{FileName, LockError};
+use ledger::store::FileName;
 use ledger::{Ledger, OpenOptions};
 
 use super::fetch::Fetch;
@@ -20,11 +20,13 @@ use super::report::{print_configuration, print_manifest, with_progress};
 use super::{remote, stream};
 use crate::ask::{NoDoubt, doubt, warn};
 use crate::connection::admin_client::{AdminClient, OptionalAdmin};
+use crate::local::own_node::open_ports;
 use crate::local::place::{Place, read_network};
+use crate::local::process::wait_until;
 use crate::output::printable;
 use dgt::backup::configuration::{Sealed, check_writer};
 use dgt::backup::last_backup::LastBackup;
-use dgt::home::Home;
+use dgt::home::{Home, unexported_key};
 use dgt::reason::reason;
 use dgt::{backup, clock};
 
@@ -67,10 +69,18 @@ pub(crate) struct Create {
     /// Move the new backup from the node into this folder, and verify it there. --keep then applies to this folder.
     #[arg(long, value_name = "DIR", requires = "url", conflicts_with_all = ["home", "directory"])]
     fetch: Option<PathBuf>,
+    /// Fail unless the node is running. Use this in scheduled jobs: the backup of a stopped node locks the node's folder,
+    /// so the node cannot start until the backup ends.
+    #[arg(long)]
+    running: bool,
+    /// With --running, first wait up to this long for the node to start.
+    #[arg(long, value_name = "SECONDS", requires = "running", conflicts_with = "url")]
+    wait: Option<u32>,
 }
 
 impl Create {
     pub(super) fn run(mut self, out: &mut dyn Write) -> Result<()> {
+        self.wait_for_node()?;
         if self.set == Path::new("-") {
             let created = self.streamed()?;
             return self.report(
@@ -100,12 +110,26 @@ impl Create {
                 remote::create(&client, &self.request()?, options)?
             }
             (None, _) => {
+                self.check_may_lock()?;
                 let created = self.of_stopped_node()?;
                 self.note_success();
                 created
             }
         };
         self.report(out, &created)
+    }
+
+    /// Whoever starts a node and its backup together cannot know when the node will have opened its ports.
+    fn wait_for_node(&self) -> Result<()> {
+        if let Some(seconds) = self.wait
+            && let Some(home) = home_around(&self.place.data()?)
+            && open_ports(&home).is_none()
+        {
+            eprintln!("waiting up to {seconds} s for the node in {} to start", home.path().display());
+            let deadline = Instant::now() + Duration::from_secs(seconds.into());
+            wait_until(deadline, || Ok(open_ports(&home).is_some()))?;
+        }
+        Ok(())
     }
 
     /// Creates the set where the node keeps its own, and moves it to standard output.
@@ -124,6 +148,7 @@ impl Create {
             let created = remote::create(&client, &request, options)?;
             return stream::from_node(&client, &request, &created).map(|()| created);
         }
+        self.check_may_lock()?;
         let scratch;
         self.set = match home {
             Some(home) => home.backup().join(name),
@@ -138,6 +163,23 @@ impl Create {
         stream::from_folder(&self.set, &created)?;
         self.note_success();
         Ok(created)
+    }
+
+    /// Call this before the node's files are read directly, which takes the lock on the data folder.
+    fn check_may_lock(&self) -> Result<()> {
+        if !self.running {
+            return Ok(());
+        }
+        let data = self.place.data()?;
+        let home = home_around(&data);
+        if let Some(home) = home.as_ref().filter(|home| open_ports(home).is_some()) {
+            bail!("a running node can write a backup only to {}", home.backup().join("NAME").display());
+        }
+        bail!(
+            "no node is running in {}, so no backup was made. Start the node, or leave out --running to back up the \
+             stopped node",
+            home.as_ref().map_or(data.as_path(), Home::path).display()
+        )
     }
 
     fn of_stopped_node(&self) -> Result<CreatedBackup> {
@@ -155,6 +197,7 @@ impl Create {
             );
         }
         let skipped = unknown_files(&self.place.data()?).context("listing the data folder")?;
+        let is_bundle_outdated = home.as_ref().is_some_and(unexported_key::is_bundle_outdated);
         let loss_ms = home.and_then(|home| LastBackup::known_loss_ms(&home, clock::wall_ms()));
         if loss_ms.is_some() && !self.no_private {
             omitted.push(
@@ -164,7 +207,9 @@ impl Create {
                     .to_owned(),
             );
         }
-        backup::finish(created, why_full, self.keep, backup::Gaps { skipped, omitted, loss_ms })
+        let created =
+            backup::finish(created, why_full, self.keep, backup::Gaps { skipped, omitted, loss_ms })?;
+        Ok(CreatedBackup { is_bundle_outdated, ..created })
     }
 
     /// Tells a stopped node of its backup. Its folder may be read-only, which is no fault of the set.
@@ -193,6 +238,10 @@ impl Create {
                      that file separately"
                 ),
             );
+        }
+        if created.is_bundle_outdated {
+            let warning = unexported_key::WARNING;
+            warn(NoDoubt::Certain, format_args!("{warning}. Save a new bundle with `dgt keys export FILE`"));
         }
         if self.incremental && remote::is_from_older_node(created) {
             warn(NoDoubt::Certain, "this is a full backup, because the node is too old for --incremental");
@@ -297,7 +346,7 @@ fn looks_remote(path: &Path) -> bool {
 
 fn with_advice(error: Error, home: Option<&Home>) -> Error {
     match (error.downcast_ref(), home) {
-        (Some(SetError::Lock(LockError::Held { .. })), Some(home)) => {
+        (Some(SetError::Lock(lock)), Some(home)) if lock.may_be_node() => {
             anyhow!("{error} A running node can write a backup to {}", home.backup().join("NAME").display())
         }
         _ => error,

@@ -83,7 +83,8 @@ impl Fetch<'_> {
         let fetched = fetched.with_context(|| format!("fetching the backup {name}"))?;
         let CreatedBackup { why_full, skipped, omitted, last_whole_ms, lacking_since_ms, .. } = created;
         let loss_ms = last_whole_ms.zip(lacking_since_ms).map(|(start, end)| start..end);
-        backup::finish(fetched, why_full, keep, backup::Gaps { skipped, omitted, loss_ms })
+        let fetched = backup::finish(fetched, why_full, keep, backup::Gaps { skipped, omitted, loss_ms })?;
+        Ok(CreatedBackup { is_bundle_outdated: created.is_bundle_outdated, ..fetched })
     }
 
     fn empty_draft(&self) -> Result<Draft> {

@@ -1,0 +1,32 @@
+//! Backups and `dgt doctor` warn while no key bundle contains the node's vote key.
+
+use tests::node::Home;
+use tests::user::assert_says;
+
+const WARNING: &str = "no key bundle has been exported since the vote key was rotated";
+
+#[test]
+fn backups_warn_from_a_rotation_until_the_next_export() {
+    let home = Home::new();
+    let node = home.start();
+    let user = node.operator();
+    // The warning must not stop a nightly job.
+    let back_up = |name: &str| {
+        let ran = user.run(&format!("dgt backup create \"$DGT_HOME\"/backup/{name} --incremental --strict"));
+        assert_eq!(ran.code, Some(0), "{ran:?}");
+        ran.stderr
+    };
+    user.ok("dgt keys export old.keys");
+    assert_eq!(back_up("first"), "");
+    user.ok("dgt rotate");
+    assert_says(&back_up("rotated"), WARNING);
+    assert_says(&user.run("dgt doctor").stdout, WARNING);
+    assert_says(&user.run("dgt backup create - > streamed.tar").stderr, WARNING);
+    user.ok("dgt keys import old.keys");
+    user.refused("dgt keys export old.keys", "exists");
+    node.stop();
+    assert_says(&back_up("stopped"), WARNING);
+    user.ok("dgt keys export new.keys");
+    assert_eq!(back_up("exported"), "");
+    assert!(!user.run("dgt doctor").stdout.contains(WARNING));
+}
