@@ -182,6 +182,16 @@ impl RunVerifier {
                 lineage.of_height(height)
             );
         }
+        for header in &part.headers {
+            if let Some(agreed) = lineage.agreed(header.height).filter(|agreed| *agreed != header.id()) {
+                bail!(
+                    "another history: the network file names block {agreed} at height {}, but the source has block \
+                     {}. The source may belong to another relaunch or rollback",
+                    header.height,
+                    header.id()
+                );
+            }
+        }
         // Without a certificate, the last block must be the target of a rollback that is still in effect.
         let last = part.headers.last().filter(|_| part.certificate.is_none());
         let agreed = last.and_then(|last| lineage.agreed(last.height));

@@ -76,6 +76,10 @@ impl FamilyRegistry for WithProbe {
     fn contracts(&self) -> Option<&dyn ContractEngine> {
         self.0.contracts()
     }
+
+    fn relaunch(&self) -> Option<&dyn TransactionFamily> {
+        self.0.relaunch()
+    }
 }
 
 /// The chain has no consensus, so a rollback finds no votes.
@@ -136,15 +140,19 @@ impl Chain {
     /// Closes the chain and tries to open its files again. Rebuilds state and receipts only if `rebuild` is set.
     pub(crate) fn try_open(&mut self, rebuild: bool) -> Result<Ledger, LedgerError> {
         self.close();
-        Ledger::open(&OpenOptions {
+        Ledger::open(&OpenOptions { rebuild, ..self.options() })
+    }
+
+    pub(crate) fn options(&self) -> OpenOptions {
+        OpenOptions {
             directory: self.data(),
             map_bytes: MAP_BYTES,
-            rebuild,
+            rebuild: false,
             file_bytes: 0,
             check_bytes: u64::MAX,
             genesis: self.genesis.clone(),
             registry: Arc::new(WithProbe(self.families.clone())),
-        })
+        }
     }
 
     pub(crate) fn execute_with(&mut self, executor: Executor) {
@@ -171,7 +179,17 @@ impl Chain {
 
     pub(crate) fn roll_back_to(&mut self, head: Head) -> Undone {
         let rollback = Rollback { height: head.height, block: head.id };
+        self.tell(rollback);
+        self.complete(rollback)
+    }
+
+    /// Adds a record to the lineage of the network file, but not to the stores.
+    pub(crate) fn tell(&mut self, rollback: Rollback) {
         self.genesis.lineage = self.genesis.lineage.clone().then(rollback);
+    }
+
+    /// Runs a rollback that the network file has, and opens the chain.
+    pub(crate) fn complete(&mut self, rollback: Rollback) -> Undone {
         self.close();
         let files = Rollbacks::open(&self.data(), MAP_BYTES, &self.genesis.lineage).unwrap();
         let undone = files.check(&rollback).unwrap();
@@ -343,7 +361,7 @@ impl Chain {
         copy_files(&self.data(), &self.kept());
     }
 
-    fn close(&mut self) {
+    pub(crate) fn close(&mut self) {
         self.ledger = None;
     }
 

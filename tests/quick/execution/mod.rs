@@ -18,6 +18,7 @@ mod protocol_4;
 mod protocol_5;
 mod protocol_6;
 mod rejections;
+mod relaunch;
 mod sawtooth;
 mod transfers;
 mod users;

@@ -51,7 +51,8 @@ const SOURCES_5: [&str; 3] =
     ["ledger/src/execute/acting.rs", "ledger/types/src/acting.rs", "ledger/types/src/admin_keys.rs"];
 
 /// Source files whose code produces no rejections.
-const NO_RULES: [&str; 5] = ["client.rs", "describe.rs", "ignored.rs", "memory.rs", "registry.rs"];
+const NO_RULES: [&str; 6] =
+    ["client.rs", "describe.rs", "ignored.rs", "memory.rs", "registry.rs", "relaunch.rs"];
 
 /// The source folders of the families that were added after protocol version 1. Each of these families has its own
 /// tests for its error messages.
@@ -94,6 +95,7 @@ const NO_REJECTION_2: &[&str] = &[
     "Replaced by {id}",
     " changes are waiting",
     " has rotated its key",
+    "The network was relaunched",
     // Only a bug in the rules could unbalance the books.
     "The command would create or lose coins or tokens",
     // A change checks new names first, and removing a validator leaves a vacant place.
