@@ -277,31 +277,40 @@ mod long {
         });
     }
 
+    fn switch_with_compose(save: &str, restore: &str) {
+        require_docker();
+        let folder = folder();
+        write_project(&folder, 2, 2);
+        let project = Project::new(&folder, "net/docker-compose.yml");
+        let user = Home::within(&folder, "net")
+            .user()
+            .with("COMPOSE_PROJECT_NAME", project.name())
+            .with("DOCKER_CONFIG", std::env::home_dir().unwrap_or_default().join(".docker"))
+            .with("DGT_IMAGE", image(Release::This));
+        let nodes = nodes(&user.read("net/docker-compose.yml"), "127.0.0.1");
+        let urls = Vec::from_iter(nodes.iter().map(|(_, client)| client.url().to_owned()));
+        let follow = |script: String| {
+            user.ok(&format!("cd net\n{}", script.replace("docker-compose", compose_program())));
+        };
+        project.compose(&["up", "--detach"]);
+        switch_back_and_forth(
+            &user,
+            &urls,
+            |name| follow(recipe(save, name)),
+            |name| follow(discarding(&recipe(restore, name), name)),
+        );
+    }
+
+    #[test]
+    #[ignore = "needs Docker"]
+    fn volumes_switch_between_saved_states() {
+        switch_with_compose("compose-save", "compose-restore");
+    }
+
     #[test]
     #[ignore = "needs Docker and the LMDB tools"]
-    fn with_compose_two_clusters_switch_between_saved_states_and_stock_dumps() {
-        require_docker();
+    fn volumes_switch_between_stock_dumps() {
         tools::require("mdb_load");
-        for [save, restore] in [["compose-save", "compose-restore"], ["compose-dump", "compose-load"]] {
-            let folder = folder();
-            write_project(&folder, 2, 4);
-            let project = Project::new(&folder, "net/docker-compose.yml");
-            let user = Home::within(&folder, "net")
-                .user()
-                .with("COMPOSE_PROJECT_NAME", project.name())
-                .with("DGT_IMAGE", image(Release::This));
-            let nodes = nodes(&user.read("net/docker-compose.yml"), "127.0.0.1");
-            let urls = Vec::from_iter(nodes.iter().map(|(_, client)| client.url().to_string()));
-            let follow = |script: String| {
-                user.ok(&format!("cd net\n{}", script.replace("docker-compose", compose_program())));
-            };
-            project.compose(&["up", "--detach"]);
-            switch_back_and_forth(
-                &user,
-                &urls,
-                |name| follow(recipe(save, name)),
-                |name| follow(discarding(&recipe(restore, name), name)),
-            );
-        }
+        switch_with_compose("compose-dump", "compose-load");
     }
 }
