@@ -1,15 +1,17 @@
 """Pays an invoice once, however often it is run. The network needs protocol 6.
 
-Usage: python pay.py URL KEY_FILE ACCOUNT AMOUNT INVOICE
+Usage: DGT_NETWORK_ID=ID python pay.py URL KEY_FILE ACCOUNT AMOUNT INVOICE
 """
 
+import os
 import sys
 from decimal import Decimal
 
 import dgt
 
 url, key_file, payee, amount, invoice = sys.argv[1:]
-wallet = dgt.Wallet(dgt.Client(url), dgt.Key.load(key_file))
+client = dgt.Client(url, network_id=os.environ["DGT_NETWORK_ID"])
+wallet = dgt.Wallet(client, dgt.Key.load(key_file))
 
 try:
     payment = wallet.pay(payee, Decimal(amount), transfer_id=invoice, once=True)

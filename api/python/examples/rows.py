@@ -1,8 +1,9 @@
 """Creates a container, puts rows into it, and queries them.
 
-Usage: python rows.py URL KEY_FILE
+Usage: DGT_NETWORK_ID=ID python rows.py URL KEY_FILE
 """
 
+import os
 import sys
 from datetime import datetime, timezone
 from decimal import Decimal
@@ -10,7 +11,7 @@ from decimal import Decimal
 import dgt
 
 url, key_file = sys.argv[1:]
-client = dgt.Client(url)
+client = dgt.Client(url, network_id=os.environ["DGT_NETWORK_ID"])
 invoices = dgt.Container(client, "invoices", dgt.Key.load(key_file))
 
 if not any(container["name"] == "invoices" for container in client.items("/containers")):

@@ -66,7 +66,7 @@ def mock_of_aws(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Iterator[Non
 
 @pytest.mark.usefixtures("mock_of_aws")
 def test_the_adapter_for_aws(node: Node, client: dgt.Client, key: dgt.Key, name: str) -> None:
-    page: dict[str, Any] = {"payee": dgt.account_of(key.public)}
+    page: dict[str, Any] = {"payee": dgt.account_of(key.public), "network": client.network_id()}
     exec(block("create", node) + block("adapter", node), page)
     external = page["key"]
     node.fund(dgt.account_of(external.public), 30)
@@ -84,7 +84,8 @@ def test_the_javascript_example(node: Node, client: dgt.Client, key: dgt.Key, tm
     subprocess.run(["openssl", "ecparam", "-genkey", "-name", "secp256k1", "-out", pem], check=True)
     node.fund(dgt.account_of(dgt.Key.load(pem).public), 30)
     program = block("javascript", node).replace("dgt-client", (ROOT / "api/javascript/src/index.js").as_uri())
-    (tmp_path / "pay.mjs").write_text(f"const payee = '{dgt.account_of(key.public)}';\n{program}")
+    given = f"const payee = '{dgt.account_of(key.public)}', network = '{client.network_id()}';"
+    (tmp_path / "pay.mjs").write_text(f"{given}\n{program}")
     for _ in range(2):
         subprocess.run(["node", "pay.mjs"], cwd=tmp_path, check=True, timeout=60)
     assert dgt.Wallet(client, key).balance() == 12

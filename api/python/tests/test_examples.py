@@ -6,11 +6,17 @@ import sys
 from importlib import metadata, resources
 from pathlib import Path
 
+import pytest
 from conftest import intkey_address, intkey_batch, run_dgt
 
 import dgt
 
 PACKAGE = Path(__file__).parents[1]
+
+
+@pytest.fixture(autouse=True)
+def pinned(client, monkeypatch):
+    monkeypatch.setenv("DGT_NETWORK_ID", client.network_id())
 
 
 def command(example, *arguments):

@@ -196,6 +196,7 @@ def test_the_readme(node, key, capsys):
     blocks = re.findall(r"```python\n(.*?)```", (Path(__file__).parents[1] / "README.md").read_text(), re.DOTALL)
     [block] = (block for block in blocks if "private=True" in block)
     given = {"dgt": dgt, "key": key, "token": node.token, "beta_public_key": MEMBER.public}
+    given["network"] = dgt.Client(node.url, token=node.token).network_id()
     exec(block.replace("http://127.0.0.1:8108", node.url), given)
     assert capsys.readouterr().out == "950000\n[(950000,)]\n"
 

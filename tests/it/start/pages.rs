@@ -70,8 +70,11 @@ fn a_table_a_payment_and_both_programs_work_in_order() {
             }
         }
     }
+    for program in [".venv/bin/python pay.py", "node pay.mjs"] {
+        user.refused(program, if program.contains("python") { "DGT_NETWORK_ID" } else { "a network's id" });
+    }
     // Three invoices were paid once each, and running the programs again pays none of them.
-    let again = user.ok(".venv/bin/python pay.py; node pay.mjs");
+    let again = user.ok("export DGT_NETWORK_ID=$(dgt genesis id); .venv/bin/python pay.py; node pay.mjs");
     assert_eq!(again.matches("already paid").count(), 4, "{again}");
     assert_eq!(user.ok("dgt dec balance ~/.dgt/keys/default.pub"), "999839.75\n");
 }

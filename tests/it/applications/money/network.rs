@@ -22,10 +22,11 @@ pub(super) fn examples() -> String {
         .map(|page| Page::read(format!("docs/{page}")));
     // The harness starts this network itself, so that it uses free ports and is stopped if a test fails.
     let start = "dgt testnet create --clusters 1 --nodes 1 --out net\ndgt testnet up net\n";
+    let pin = "export DGT_NETWORK_ID=$(dgt genesis id net/network.toml)\n";
     let not_run =
         Vec::from_iter(money.blocks().chain(tokens.blocks()).filter(|(language, _)| *language != "console"));
-    assert_eq!(not_run, [("sh", start)], "every other block must be a transcript");
-    [money, tokens, trades].map(|page| page.all("console")).concat()
+    assert_eq!(not_run, [("sh", &*format!("{start}{pin}"))], "every other block must be a transcript");
+    format!("$ {pin}{}", [money, tokens, trades].map(|page| page.all("console")).concat())
 }
 
 /// An extra transcript that covers the commands for which the pages have no example.

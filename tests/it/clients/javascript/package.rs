@@ -170,7 +170,8 @@ fn run_manual(user: &User, site: &Value) {
     let program = Page::read("api/javascript/README.md").all("js");
     user.save("app/manual.js", program.replace("'http://127.0.0.1:8108'", &site["nodes"].to_string()));
     let shown = Vec::from_iter(program.lines().filter_map(|line| Some(line.split_once("// prints ")?.1)));
-    assert_eq!(Vec::from_iter(user.ok("node app/manual.js").lines()), shown);
+    let printed = user.ok("export DGT_NETWORK_ID=$(dgt genesis id); node app/manual.js");
+    assert_eq!(Vec::from_iter(printed.lines()), shown);
 }
 
 fn run_in_node(network: &mut Testnet, user: &User, site: &Value) -> Vec<String> {
