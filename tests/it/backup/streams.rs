@@ -3,6 +3,7 @@
 use std::net::TcpStream;
 use std::process::{Child, Stdio};
 
+use tests::front::{response_with, serve};
 use tests::node::{Home, names};
 use tests::page::Page;
 use tests::testnet::free_ports;
@@ -110,6 +111,7 @@ fn the_manuals_recipe_keeps_encrypted_sets_in_a_bucket() {
         .operator()
         .with_programs(tools::installed("rclone/bin"))
         .with("S3_URL", format!("http://{address}"))
+        .with("S3_REGION", "eu-central-1")
         .with("S3_KEY", "test-key")
         .with("S3_SECRET", "test-secret")
         .with("PASSPHRASE", "test-passphrase");
@@ -141,4 +143,29 @@ fn the_manuals_recipe_keeps_encrypted_sets_in_a_bucket() {
     user.ok("rm -r $DGT_HOME/data/*; cp $DGT_HOME/etc/network.toml .");
     user.ok(&page.block("download"));
     assert_eq!(home.digests()[..3], digests[..3]);
+}
+
+#[test]
+#[ignore = "needs rclone"]
+fn the_manuals_recipe_creates_a_bucket_in_its_region() {
+    for (region, location) in [("eu-central-1", Some("eu-central-1")), ("us-east-1", None)] {
+        // Like AWS, this mock checks the region in each signature, and the location of a new bucket.
+        let url = serve(move |request| {
+            let signed = request.header("authorization").and_then(|header| header.split('/').nth(2));
+            let body = String::from_utf8_lossy(&request.body);
+            let named = body.split("<LocationConstraint>").nth(1).and_then(|rest| rest.split('<').next());
+            let code = if signed != Some(region) {
+                "AuthorizationHeaderMalformed"
+            } else if request.head.starts_with("PUT ") && named != location {
+                "IllegalLocationConstraintException"
+            } else {
+                return response_with("200 OK", "");
+            };
+            response_with("400 Bad Request", format!("<Error><Code>{code}</Code></Error>"))
+        });
+        let user = Home::new().user().with_programs(tools::installed("rclone/bin"));
+        let secrets = "S3_KEY=test-key S3_SECRET=test-secret PASSPHRASE=test-passphrase";
+        let recipe = Page::read("docs/reference/backups.md").block("rclone");
+        user.ok(&format!("S3_URL={url} S3_REGION={region} {secrets}\n{recipe}"));
+    }
 }

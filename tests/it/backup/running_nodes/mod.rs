@@ -6,3 +6,4 @@ mod live;
 mod nightly;
 mod numbered;
 mod pages;
+mod scheduled;

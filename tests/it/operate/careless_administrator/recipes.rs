@@ -19,6 +19,8 @@ impl Machine {
         let now = || self.user.ok("date -u +%Y%m%dT%H%M%S");
         until("the script has a new name for the set", now, |now| !backup.join(now.trim()).exists());
         let script = Page::read("docs/reference/backups.md").block("back-up");
+        // The refusal for a stopped node advises this.
+        let script = if self.is_running() { script } else { script.replace(" --running", "") };
         self.run(&format!("cd {folder:?}\n{script}")).ok();
         let newest = names(&folder.join("sets")).pop().unwrap();
         cp(&folder.join("sets").join(newest), &copy.join("SET"));

@@ -7,7 +7,6 @@ use tests::node::Home;
 use tests::page::Page;
 use tests::testnet::free_ports;
 use tests::user::assert_says;
-use tests::wait::until;
 use tests::workspace;
 
 const INSTALLED: &str = "/usr/local/bin/dgt";
@@ -50,7 +49,7 @@ fn dgt_accepts_the_command_of_the_unit() {
 
 #[test]
 #[ignore = "needs systemd-analyze"]
-fn the_timers_service_backs_up_a_running_and_a_stopped_node() {
+fn systemd_accepts_the_timer_and_its_service() {
     tests::tools::require("systemd-analyze");
     let read = |kind: &str| {
         std::fs::read_to_string(workspace::root().join(format!("docs/systemd/dgt-backup@.{kind}")))
@@ -63,18 +62,6 @@ fn the_timers_service_backs_up_a_running_and_a_stopped_node() {
     user.save("dgt@c1-1.service", "[Service]\nExecStart=/bin/true\n");
     let found = user.run("systemd-analyze verify --man=no ./dgt-backup@c1-1.service ./dgt-backup@c1-1.timer");
     assert_eq!((found.code, found.stderr.as_str()), (Some(0), ""), "{found:?}");
-
-    let unit = read("service").unwrap();
-    let value = |key: &str| unit.lines().find_map(|line| line.strip_prefix(key)).unwrap();
-    let command = value("ExecStart=").replace(INSTALLED, "dgt").replace("$$", "$").replace("%%", "%");
-    let night = format!("cd '{}'; export {}; {command}", home.path().display(), value("Environment="));
-    let node = home.start();
-    let first = user.ok(&night);
-    node.user().ok("dgt bgt set alice 1");
-    node.stop();
-    // The sets are named by the second.
-    until("the next second", || user.ok("date -u +%Y%m%dT%H%M%S"), |now| !first.contains(now.trim()));
-    assert_says(&user.ok(&night), "later blocks are in runs");
 }
 
 #[test]
