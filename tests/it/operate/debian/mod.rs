@@ -1,5 +1,6 @@
-//! The Debian packages, their systemd unit, and the other files of a release.
+//! The Debian packages, their systemd units, and the other files of a release.
 
+mod long;
 mod package;
 mod release;
 mod tarball;

@@ -2,15 +2,35 @@
 
 mod release;
 
+use std::path::PathBuf;
+use std::process::Command;
+
+use tests::binary::{self, run};
+use tests::node::Home;
+use tests::workspace;
+
+/// The folder that contains the packages under test.
+pub(super) fn packages(home: &Home) -> PathBuf {
+    if let Some(given) = std::env::var_os("DGT_PACKAGES") {
+        return given.into();
+    }
+    let mut build = Command::new(workspace::root().join("packaging/deb"));
+    // Compressing an unoptimized binary would take a minute.
+    build.env("DPKG_DEB_COMPRESSOR_TYPE", "none");
+    run(build.arg("--binary").arg(binary::dgt()).arg(home.scratch(""))).ok();
+    home.scratch("")
+}
+
 mod long {
     use std::ffi::OsString;
-    use std::path::PathBuf;
     use std::process::Command;
 
-    use tests::binary::{self, run};
+    use tests::binary::run;
     use tests::node::Home;
     use tests::page::Page;
     use tests::{tools, workspace};
+
+    use super::packages;
 
     /// Only the module `myhostname` knows the peers' name here. The two nodes need each other to commit.
     const SET_UP: &str = "\
@@ -27,17 +47,6 @@ $ dgt config show --home dgt_clust/c1/dgt1
 network.peers ...c1-2=peer.localhost:8102...
 $ dgt testnet up .
 ";
-
-    fn packages(home: &Home) -> PathBuf {
-        if let Some(given) = std::env::var_os("DGT_PACKAGES") {
-            return given.into();
-        }
-        let mut build = Command::new(workspace::root().join("packaging/deb"));
-        // Compressing an unoptimized binary would take a minute.
-        build.env("DPKG_DEB_COMPRESSOR_TYPE", "none");
-        run(build.arg("--binary").arg(binary::dgt()).arg(home.scratch(""))).ok();
-        home.scratch("")
-    }
 
     #[test]
     #[ignore = "needs Debian 13, iproute2 and root"]

@@ -5,6 +5,7 @@ mod long {
     mod backup;
     mod compose;
     mod moving;
+    mod off_machine;
     mod volumes;
 }
 
