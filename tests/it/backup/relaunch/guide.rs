@@ -1,7 +1,6 @@
 //! Two of four companies continue alone, with the commands of docs/operate/relaunch.md.
 
 use tests::epochs::network_id;
-use tests::load::batch;
 use tests::page::Page;
 use tests::relaunched::{Consortium, shown, start_together};
 use tests::user::{assert_says, assert_says_all};
@@ -13,12 +12,15 @@ fn in_business() -> Consortium {
     let consortium = Consortium::start_with("--closed");
     let Consortium { alpha, beta, gamma, delta } = &consortium;
     alpha.user().save("coin.toml", Page::read("docs/operate/four-companies.md").block("terms"));
+    gamma.user().ok("dgt keygen; dgt member request gamma teller-7 > teller.request");
     for (partner, command) in [
         (alpha, "dgt dec emission coin.toml"),
         (beta, "dgt dec emission coin.toml"),
         (gamma, "dgt dec emission coin.toml"),
         (alpha, "dgt dec payout sale 100 --to member:alpha"),
         (alpha, "dgt dec payout sale 40 --to member:gamma"),
+        (gamma, "dgt member enrol teller.request --role teller"),
+        (alpha, "dgt dec payout sale 5 --to member:gamma:teller"),
         (delta, "dgt container create orders 'id LONG PRIMARY KEY'"),
         (
             delta,
@@ -56,6 +58,7 @@ fn two_companies_continue_by_the_guide() {
             &tried.stderr,
             &[
                 "warning: gamma still has 40 coins; holds the private values of secrets",
+                "warning: member:gamma:teller still has 5 coins",
                 "warning: delta still owns the container orders; owns the container secrets",
                 "warning: no member that stays holds the private values of secrets",
             ],
@@ -107,31 +110,6 @@ fn two_companies_continue_by_the_guide() {
         partner.home.digests()
     });
     assert_eq!(of_alpha[..3], of_beta[..3]);
-}
-
-#[test]
-#[ignore = "slow"]
-fn a_rollback_alone_leaves_two_of_four_without_a_quorum_and_can_still_be_followed_by_a_relaunch() {
-    let (mut consortium, agreed) = super::common::stopped();
-    let Consortium { alpha, beta, .. } = &mut consortium;
-    for partner in [&mut *alpha, &mut *beta] {
-        partner.home.on_folder(&agreed.rollback()).ok();
-        partner.start();
-    }
-    alpha.client().wait_refusal("2 of 4");
-    let refused = tests::wait::until(
-        "writes are refused",
-        || alpha.client().try_submit(&[batch("no quorum")]).unwrap(),
-        |answer| answer.status == 503,
-    );
-    assert_eq!(alpha.client().head(), agreed, "{refused:?}");
-
-    for partner in [&mut *alpha, &mut *beta] {
-        partner.stop();
-        tests::relaunched::relaunch(&partner.home, tests::relaunched::TWO_STAY);
-    }
-    start_together([&mut *alpha, &mut *beta]);
-    beta.client().commit(&batch("with a quorum"));
 }
 
 mod long {

@@ -1,5 +1,6 @@
 //! A relaunch that is killed, or whose disk fails, at each of its writes.
 
+use tests::epochs::{network_file, network_id};
 use tests::faults::mount::Mount;
 use tests::faults::{Action, Faults, Operation, Rule};
 use tests::lmdb::{FILES, IDS};
@@ -38,9 +39,7 @@ fn check_interruptions(action: Action, operations: &[Operation]) {
                 assert_eq!(shown(&user.ok(&command), "network"), id, "{rule}");
                 let (digests, network_file) = contents(&alpha.home);
                 assert_eq!((&digests[..3], &network_file), (&done[..3], &done_file), "{rule}");
-                if stages[2] == 0 {
-                    beta.user().under(faults.wrapper()).run(&command);
-                }
+                beta.user().under(faults.wrapper()).run(&command);
             }
         }
     }
@@ -59,15 +58,15 @@ fn stage(home: &Home, id: &str, agreed: u64) -> usize {
     match Start::new(home).spawn().serving() {
         Err(refused) => {
             assert_says(&refused.failed(1), "dgt relaunch");
-            // Other flags must not complete it, and a dry run must not touch it.
-            let before = contents(home);
+            // Another id must not complete it.
+            let before = std::fs::read(network_file(home)).unwrap();
             home.on_folder(&format!("relaunch {TWO_STAY} --to-network {}", "1".repeat(64))).failed(1);
             assert_eq!(shown(&dry_run(home, TWO_STAY).ok(), "network"), id);
-            assert_eq!(contents(home).1, before.1);
+            assert_eq!(std::fs::read(network_file(home)).unwrap(), before);
             1
         }
         Ok(node) => {
-            let is_relaunched = tests::epochs::network_id(node.client()) == id;
+            let is_relaunched = network_id(node.client()) == id;
             assert_eq!(node.client().head().height, agreed + u64::from(is_relaunched));
             node.stop();
             if is_relaunched { 2 } else { 0 }

@@ -1,8 +1,12 @@
-//! A relaunch of the site with every feature, and what the members do afterwards.
+//! Rarer relaunches: of the site with every feature, after a start without a quorum, and a second time.
 
 use tests::full_site::{DEALS, Form, FullSite};
-use tests::relaunched::shown;
+use tests::load::batch;
+use tests::relaunched::{Consortium, TWO_STAY, relaunch, shown, start_together};
 use tests::user::assert_says;
+use tests::wait::until;
+
+use super::common::stopped;
 
 #[test]
 #[ignore = "needs OpenSSL and ssh-agent"]
@@ -32,4 +36,45 @@ fn pruned_and_installed_nodes_are_relaunched_and_keep_their_private_values() {
         company.stop();
         company.on_node("verify").ok();
     }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_rollback_alone_leaves_two_of_four_without_a_quorum_and_can_still_be_followed_by_a_relaunch() {
+    let (mut consortium, agreed) = stopped();
+    let Consortium { alpha, beta, .. } = &mut consortium;
+    for partner in [&mut *alpha, &mut *beta] {
+        partner.home.on_folder(&agreed.rollback()).ok();
+        partner.start();
+    }
+    alpha.client().wait_refusal("2 of 4");
+    let refused = until(
+        "writes are refused",
+        || alpha.client().try_submit(&[batch("no quorum")]).unwrap(),
+        |answer| answer.status == 503,
+    );
+    assert_eq!(alpha.client().head(), agreed, "{refused:?}");
+
+    for partner in [&mut *alpha, &mut *beta] {
+        partner.stop();
+        relaunch(&partner.home, TWO_STAY);
+    }
+    start_together([&mut *alpha, &mut *beta]);
+    beta.client().commit(&batch("with a quorum"));
+}
+
+#[test]
+#[ignore = "slow"]
+fn one_company_continues_alone_even_after_an_earlier_relaunch() {
+    let (mut consortium, first) = Consortium::relaunched();
+    consortium.stop_all();
+    // Beta gives up before a single block was committed, so no further rollback is needed.
+    let alpha = &mut consortium.alpha;
+    let id = relaunch(&alpha.home, "--validators a1 --members alpha --threshold 1");
+    assert_ne!(id, first.new_id);
+    start_together([&mut *alpha]);
+    alpha.client().commit(&batch("alone"));
+    assert_says(&alpha.as_admin("dgt proposal create sawtooth.publisher.max_batches_per_block=9"), "applied");
+    alpha.stop();
+    alpha.home.on_folder("verify").ok();
 }

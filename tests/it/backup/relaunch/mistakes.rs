@@ -80,21 +80,26 @@ fn a_folder_without_a_ledger_is_refused_and_gets_none() {
 
 #[test]
 #[ignore = "slow"]
-fn blocks_after_the_rollback_are_refused() {
+fn blocks_after_the_rollback_and_a_name_that_changed_hands_are_refused() {
     let (mut consortium, agreed) = stopped();
     for partner in consortium.partners() {
         partner.home.on_folder(&agreed.rollback()).ok();
     }
     consortium.start_all();
-    consortium.alpha.client().commit(&batch("after the rollback"));
+    // Gamma also takes the name that beta has given up.
+    consortium.beta.as_admin("dgt member set second --node b1");
+    consortium.wait_same_head();
+    consortium.gamma.as_admin("dgt member set beta --node g1");
     let newest = consortium.stop_all();
     let home = &consortium.alpha.home;
     let before = contents(home);
     let refused = home.on_folder(&format!("relaunch {TWO_STAY} {ANY_ID}")).failed(1);
     assert_says_all(&refused, &["blocks were committed after this node's last rollback", &newest.id]);
     assert_eq!(contents(home), before);
-    // What the message advises.
-    consortium.alpha.relaunch_from(&newest, TWO_STAY);
+
+    home.on_folder(&newest.rollback()).ok();
+    assert_says(&dry_run(home, TWO_STAY).failed(1), "or several claim it");
+    relaunch(home, &TWO_STAY.replace("beta", "beta.pub"));
 }
 
 #[test]

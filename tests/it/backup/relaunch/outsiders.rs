@@ -44,7 +44,7 @@ fn peers_replicas_archives_and_newcomers_adopt_no_relaunch_by_themselves() {
     outsider.refused(&format!("dgt archive old --from {url} --network network.toml"), "network");
     let join =
         format!("dgt join {url} --network-id {} --name e1 --address 127.0.0.1:1 --home e1", done.old_id);
-    outsider.refused(&join, &done.new_id);
+    outsider.refused(&join, "get the new network id from a member");
     assert!(!outsider.file("e1/etc/network.toml").exists());
     let founders = std::fs::read_to_string(&old_file).unwrap();
     for home in [&gamma.home, &replica_home] {
@@ -77,20 +77,4 @@ fn rival_relaunches_are_separate_networks_that_share_only_batches_without_a_netw
     assert_eq!(gamma.client().outcome(&anywhere.header_signature), Outcome::Unknown);
     gamma.client().commit(&anywhere);
     assert_says(&gamma.client().rejection(&named), "signed for another network");
-}
-
-#[test]
-#[ignore = "slow"]
-fn one_company_continues_alone_even_after_an_earlier_relaunch() {
-    let (mut consortium, first) = Consortium::relaunched();
-    consortium.stop_all();
-    // Beta gives up before a single block was committed, so no further rollback is needed.
-    let alpha = &mut consortium.alpha;
-    let id = relaunch(&alpha.home, "--validators a1 --members alpha --threshold 1");
-    assert_ne!(id, first.new_id);
-    start_together([&mut *alpha]);
-    alpha.client().commit(&batch("alone"));
-    assert_says(&alpha.as_admin("dgt proposal create sawtooth.publisher.max_batches_per_block=9"), "applied");
-    alpha.stop();
-    alpha.home.on_folder("verify").ok();
 }
