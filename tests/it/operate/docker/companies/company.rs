@@ -23,6 +23,8 @@ pub(super) struct Company {
     project: Project,
     /// The shell's working directory.
     folder: Mutex<PathBuf>,
+    /// The `export` lines so far, with which each later command begins.
+    profile: Mutex<String>,
     /// All that the commands have printed.
     printed: Mutex<String>,
 }
@@ -38,6 +40,7 @@ impl Company {
             home: Home::within(&folder, ""),
             project: Project::new(&folder, "site/docker-compose.yml"),
             folder: Mutex::new(folder.path().to_owned()),
+            profile: Mutex::default(),
             printed: Mutex::default(),
         }
     }
@@ -81,9 +84,13 @@ impl Company {
             // The image's name is the one thing that differs from the default.
             return self.set(&format!("DGT_IMAGE={}", image(Release::This)));
         }
+        let mut profile = self.profile.lock().unwrap();
+        if line.starts_with("export ") {
+            *profile += &format!("{line}\n");
+        }
         let user = self.home.user().asking(&self.client(0)).with("COMPOSE_PROJECT_NAME", self.project.name());
         // Whatever a container reads must be readable even if the administrator is careful.
-        let mut shell = user.command(&format!("umask 077; {line}"));
+        let mut shell = user.command(&format!("{profile}umask 077; {line}"));
         // Docker finds a user's own Compose plugin there.
         shell.envs(std::env::home_dir().map(|home| ("DOCKER_CONFIG", home.join(".docker"))));
         let ran = run(shell.current_dir(&*folder));

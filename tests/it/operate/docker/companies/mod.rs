@@ -36,7 +36,11 @@ fn found(companies: &[Company], init: &str, genesis: &str) -> String {
             });
         }
     });
-    companies.iter().for_each(|company| company.wait_votes_in(0));
+    let [pin] = commands("pin");
+    for company in companies {
+        company.wait_votes_in(0);
+        company.run_with(&pin, &[("=ID", &format!("={id}"))]);
+    }
     id
 }
 
@@ -77,6 +81,7 @@ fn a_company_types_at_most_eight_commands() {
 
 mod long {
     mod gateway;
+    mod relaunch;
     mod years;
 
     use super::{assert_says, four_companies, pay};

@@ -1,5 +1,7 @@
 //! The runbook: what the companies do after the first day, and another shape.
 
+use std::ops::Range;
+
 use tests::docker::{Release, image};
 use tests::page::Page;
 use tests::user::assert_says;
@@ -7,15 +9,46 @@ use tests::user::assert_says;
 use crate::operate::docker::companies::company::Company;
 use crate::operate::docker::companies::{commands, found, four_companies, pay, runbook};
 
-/// The second and the third company accept the open proposal that `dgt proposal list` shows with `words`.
-fn accept(companies: &[Company], words: &str) {
+/// The voters accept the open proposal that `dgt proposal list` shows with `words`.
+fn accept(voters: &[Company], words: &str) {
     let [list, vote] = runbook("vote");
-    for company in &companies[1..3] {
+    for company in voters {
         company.wait_for(&list, words);
         let listed = company.run(&format!("{list} -F csv"));
         let id = listed.lines().nth(1).unwrap().split(',').next().unwrap();
         company.run_with(&vote, &[("PROPOSAL", id)]);
     }
+}
+
+pub(super) struct Admission {
+    /// The runbook's block with which the first company proposes the node.
+    pub(super) proposal: &'static str,
+    /// The positions of the companies that accept.
+    pub(super) voters: Range<usize>,
+    /// The first epoch in which the node votes.
+    pub(super) epoch: u64,
+}
+
+/// Follows "A fifth company" until epsilon's node votes, and its admin key is authorized.
+pub(super) fn admit(companies: &mut Vec<Company>, epsilon: Company, id: &str, admission: Admission) {
+    let Admission { proposal, voters, epoch } = admission;
+    companies[0].publish_api();
+    companies[0].wait_votes_in(epoch - 1);
+    let [init, deploy, cd, import, up] = runbook("join");
+    let ([propose], [authorize]) = (runbook(proposal), runbook("propose-admin"));
+    epsilon.run(&init);
+    let deploy = deploy.replace("http://dgt.alpha.example:8108", companies[0].client(0).url());
+    epsilon.start(&[deploy, cd, import, up], id);
+    epsilon.send("site/change.json", &companies[0], "site");
+    companies[0].run(&propose);
+    accept(&companies[voters.clone()], "add e1");
+    companies.push(epsilon);
+    companies.iter().for_each(|company| company.wait_votes_in(epoch));
+
+    let keys = Vec::from_iter(companies.iter().map(Company::admin_key)).join(",");
+    companies[0].run_with(&authorize, &[("KEYS", &keys)]);
+    accept(&companies[voters], "authorized_keys");
+    companies.iter().for_each(|company| company.wait_for("dgt settings list", &keys));
 }
 
 #[test]
@@ -24,7 +57,7 @@ fn the_companies_vote_upgrade_rotate_and_restore() {
     let (companies, id) = four_companies();
     let [propose] = runbook("propose");
     companies[0].run(&propose);
-    accept(&companies, "max_batches_per_block");
+    accept(&companies[1..3], "max_batches_per_block");
     companies[3].wait_for("dgt settings list", "max_batches_per_block: 500");
 
     let [deploy, choose, up] = runbook("upgrade-compose");
@@ -79,27 +112,11 @@ fn a_company_turns_on_the_login_with_ipv6() {
 fn a_fifth_company_joins() {
     let (mut companies, id) = four_companies();
     pay(&companies);
-    companies[0].publish_api();
-    companies[0].wait_votes_in(0);
-    let [init, deploy, cd, import, up] = runbook("join");
-    let ([propose], [authorize]) = (runbook("propose-node"), runbook("propose-admin"));
-    let epsilon = Company::new("epsilon", 1);
-    epsilon.run(&init);
-    let deploy = deploy.replace("http://dgt.alpha.example:8108", companies[0].client(0).url());
-    epsilon.start(&[deploy, cd, import, up], &id);
-    epsilon.send("site/change.json", &companies[0], "site");
-    companies[0].run(&propose);
-    accept(&companies, "add e1");
-    companies.push(epsilon);
-    companies.iter().for_each(|company| company.wait_votes_in(1));
-
-    let keys = Vec::from_iter(companies.iter().map(Company::admin_key)).join(",");
-    companies[0].run_with(&authorize, &[("KEYS", &keys)]);
-    accept(&companies, "authorized_keys");
+    let admission = Admission { proposal: "propose-node", voters: 1..3, epoch: 1 };
+    admit(&mut companies, Company::new("epsilon", 1), &id, admission);
     // Without delta, the quorum needs the fifth node.
     companies[3].run("docker compose stop");
     let epsilon = &companies[4];
-    epsilon.wait_for("dgt settings list", &keys);
     epsilon.run("dgt member set epsilon --node e1 --key ../epsilon/admin.priv");
     for [command] in ["request", "enrol"].map(commands::<1>) {
         epsilon.run(&command);
