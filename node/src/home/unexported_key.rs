@@ -12,7 +12,6 @@ use ledger::durable::unless_missing;
 use ledger_types::VoteKey;
 
 use crate::home::Home;
-use crate::home::key_bundle::KeyBundle;
 use crate::home::keys::write_line;
 use crate::text_file::read_text_file;
 
@@ -33,12 +32,12 @@ pub fn is_bundle_outdated(home: &Home) -> bool {
     file(&home.keys()).exists()
 }
 
-/// Notes that `bundle` exists outside the folder. The warning stays if the node has rotated again since the bundle was
+/// Notes that a bundle exists outside the folder. The warning stays if the node has rotated again since the bundle was
 /// read.
-pub fn note_saved(home: &Home, bundle: &KeyBundle) -> io::Result<()> {
+pub fn note_saved(home: &Home, is_in_bundle: impl Fn(VoteKey) -> bool) -> io::Result<()> {
     let file = file(&home.keys());
     let noted = read_text_file(&file).ok().and_then(|line| line.trim().parse().ok());
-    if !file.exists() || noted.is_some_and(|key| !bundle.has(key)) {
+    if !file.exists() || noted.is_some_and(|key| !is_in_bundle(key)) {
         return Ok(());
     }
     unless_missing(std::fs::remove_file(file))

@@ -84,7 +84,7 @@ fn export(out: &mut dyn Write, home: &Home, file: &Path, force: bool) -> Result<
 
 /// The folder may be read-only, which is no fault of the bundle.
 fn note_saved(home: &Home, bundle: &KeyBundle) {
-    if let Err(error) = unexported_key::note_saved(home, bundle) {
+    if let Err(error) = unexported_key::note_saved(home, |key| bundle.has(key)) {
         warn(
             NoDoubt::TooLate,
             format_args!(

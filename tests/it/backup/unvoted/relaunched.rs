@@ -15,7 +15,11 @@ const COMMITTEE: &str = "no committee voted for the validators of epoch 1 (a1, b
 #[test]
 #[ignore = "needs Node.js and the previous release"]
 fn a_later_proof_needs_the_new_file_and_warns_and_a_rivals_is_refused() {
-    let mut consortium = Consortium::start_with(&format!("--protocol {}", PREVIOUS.protocol()));
+    let mut consortium = Consortium::create("");
+    // The previous release reads only network files of a protocol that it supports.
+    let edit = format!("s/^protocol = .*/protocol = {}/", PREVIOUS.protocol());
+    consortium.alpha.home.user().ok(&format!("sed -i '{edit}' network.toml ?1/etc/network.toml"));
+    consortium.start_all();
     let earlier = commit_and_prove(consortium.alpha.client(), "earlier");
     let relaunch = consortium.relaunch();
     let Consortium { alpha, gamma, delta, .. } = &mut consortium;
