@@ -55,6 +55,10 @@ fn move_all(site: &FullSite) {
         }
         old.iter()
             .for_each(|old| assert_eq!(in_site(company, &format!("grep -rlF {old} . || true"), &[]), ""));
+        // The REST port follows the port for peers, but this test's clients keep their URLs.
+        let url = company.url();
+        let (_, api) = url.rsplit_once(':').unwrap();
+        in_site(company, &format!(r#"sed -i 's/:[0-9]*:8108"/:{api}:8108"/' docker-compose.yml"#), &[]);
         follow(company, "move-out", &[]);
         company.lose_machine();
     }
