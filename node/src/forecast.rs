@@ -3,16 +3,37 @@
 use anyhow::Result;
 use ledger::store::ConsensusFile;
 use ledger_types::topology::NetKey;
-use ledger_types::{NetworkId, Topology, ValidatorId};
+use ledger_types::{Lineage, NetworkId, Topology, ValidatorId};
 
-use crate::engine;
+use crate::engine::{self, OwnVotes};
 use crate::home::node_keys::{self, ed25519};
 use crate::home::vote_keys::VoteKeys;
 use crate::home::{Home, names};
+use crate::reason::SEE_DOCTOR;
 use crate::validator::reached;
 
-const IF_GROWN: &str =
-    "If other validators have joined since, run `dgt join` for this folder with the URL of one of them";
+/// What a stopped node's files show about its votes, without a prediction.
+#[derive(Clone, Copy, Debug)]
+pub struct VoteOutlook {
+    pub votes: OwnVotes,
+    pub is_halted: bool,
+    /// The newest epoch that `keys` records.
+    pub reached_epoch: u64,
+}
+
+impl VoteOutlook {
+    /// `has_store` says whether the folder has a readable vote store of this network, which no process is using.
+    ///
+    /// # Errors
+    /// If the vote store or a file in `keys` is unreadable.
+    pub fn read(home: &Home, lineage: &Lineage, has_store: bool) -> Result<Self> {
+        Ok(Self {
+            votes: engine::own_votes(home, lineage, has_store)?,
+            is_halted: engine::is_halted(home, lineage),
+            reached_epoch: reached::read(home, lineage.current())?,
+        })
+    }
+}
 
 /// Returns `None` if the node will vote right after its next start, or the reason why it will not. `committee` is the
 /// newest in its blocks, that of `epoch`.
@@ -35,28 +56,23 @@ pub fn foresee(
         // It fetches the later blocks from its peers, and then needs only its newest key.
         (true, _) if !is_alone => return Ok(of_votes),
         (false, true) => return Ok(of_votes),
-        (true, true) => format!(
-            "this node does not continue from its stored blocks, because the committee has changed since these \
-             blocks, for example by a key rotation. {IF_GROWN}. Otherwise restore a newer backup, or discard the \
-             later blocks: run `dgt rollback` with this node's newest block as --to-height and --to-block"
-        ),
+        (true, true) => {
+            "this node does not continue from its stored blocks, because the committee has changed since \
+                         these blocks, for example by a key rotation"
+                .to_owned()
+        }
         (true, false) => format!(
             "this node cannot continue from these blocks, because they list an old vote key for {name}. That key was \
-             deleted after a rotation, for example by `dgt rotate --forget`. {IF_GROWN}. Otherwise restore \
-             either a backup from after the rotation, or the old keys"
+             deleted after a rotation, for example by `dgt rotate --forget`"
         ),
         (false, false) => format!(
             "the vote key in {} is not the one that these blocks list for {name}. If the keys were saved before a \
-             rotation, this node cannot vote. The node then needs keys or a bundle from after the rotation{}",
+             rotation, this node cannot vote",
             home.keys().display(),
-            if is_alone { "" } else { ". If those are lost, the members must run `dgt topology replace`" }
         ),
     };
-    // Without peers, what helps against old votes would not make this node vote.
-    Ok(Some(match of_votes.filter(|_| !is_alone) {
-        Some(of_votes) => format!("{of_keys}. Also, {of_votes}"),
-        None => of_keys,
-    }))
+    // The keys come first: nothing that helps against old votes would make this node vote.
+    Ok(Some(format!("{of_keys}. {SEE_DOCTOR}")))
 }
 
 /// The place of the folder's net key, and whether the folder has a listed vote key. Missing and unreadable keys are

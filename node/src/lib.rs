@@ -95,6 +95,12 @@ pub mod token_file;
 
 #[doc(hidden)]
 pub use self::{
-    families::ledger_options, forecast::foresee, serving::listen, sql::worker as sql_worker,
-    validator::reached::raise as raise_reached_epoch, wiring::Started,
+    engine::OwnVotes,
+    families::ledger_options,
+    forecast::{VoteOutlook, foresee},
+    reason::SEE_DOCTOR,
+    serving::listen,
+    sql::worker as sql_worker,
+    validator::reached::raise as raise_reached_epoch,
+    wiring::Started,
 };

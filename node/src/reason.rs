@@ -3,6 +3,9 @@
 use std::io::{self, ErrorKind};
 use std::path::Path;
 
+/// Ends a message whose fix depends on what happened to the node, and on how the node is deployed.
+pub const SEE_DOCTOR: &str = "Run `dgt doctor` for the next step";
+
 /// A path can be read-only for the node alone, which nothing outside the service shows.
 pub(crate) const SANDBOX_HINT: &str =
     "under systemd, a path outside the node's folder must be listed in the unit's ReadWritePaths=";

@@ -59,6 +59,26 @@ pub(super) fn require_yes(question: &str) -> Result<()> {
     bail!("nothing was sent, because nobody has confirmed the prompt \"{question}\" To confirm, add --yes")
 }
 
+/// Asks a person at a terminal until `parse` accepts the answer. Returns `None` for an empty answer, and in a script.
+pub(super) fn question<T, E: Display>(
+    question: &str,
+    parse: impl Fn(&str) -> Result<T, E>,
+) -> Result<Option<T>> {
+    while has_person() {
+        eprint!("\n{question} ");
+        let mut answer = String::new();
+        stdin().lock().take(ANSWER_BYTES).read_line(&mut answer).context("reading the answer")?;
+        if answer.trim().is_empty() {
+            break;
+        }
+        match parse(answer.trim()) {
+            Ok(answer) => return Ok(Some(answer)),
+            Err(error) => tell(error),
+        }
+    }
+    Ok(None)
+}
+
 fn has_person() -> bool {
     stdin().is_terminal() && stderr().is_terminal()
 }

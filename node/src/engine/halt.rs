@@ -60,8 +60,8 @@ impl HaltFile {
         bail!(
             "this node halted at {}: {}. {path} contains the certificates that prove this. {cause} the network is \
              forked or this node's files are wrong. First stop and back up every node (`dgt backup create`): \
-             this node may hold the only copy of committed blocks. Then follow the steps for a halted node in \
-             docs/operate/recovery.md",
+             this node may hold the only copy of committed blocks. Then run `dgt doctor` for the next \
+             step",
             proof.time,
             proof.reason
         )

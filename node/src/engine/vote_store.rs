@@ -15,6 +15,7 @@ use ledger_types::{NetworkId, Topology, ValidatorId};
 use super::vote_generation::{NextGeneration, VoteGeneration, remember_unknown_network};
 use crate::clusters;
 use crate::home::Home;
+use crate::reason::SEE_DOCTOR;
 use crate::votes::{LedgerVotes, LiveVotes, load};
 
 /// Wraps a stopped node's vote store and discards all writes. Used for a dry run of the next start.
@@ -105,7 +106,7 @@ pub(crate) fn vote_history(ledger: &Arc<Ledger>, home: &Home, network_id: Networ
     })
 }
 
-fn is_guarded(record: &Record) -> bool {
+pub(super) fn is_guarded(record: &Record) -> bool {
     matches!(record, Record::Guard { bound: None, .. })
 }
 
@@ -126,12 +127,17 @@ pub(super) fn foresee(
     // A replica's folder looks like that of a validator that has lost its vote history. But a replica has never voted,
     // so do not report a loss.
     let is_replica = start.previous.is_none() && loaded.damaged.is_empty() && host.file.is_none();
-    Ok(explain(&start, &loaded, topology).filter(|_| !is_replica).map(|(what, _)| what))
+    Ok(doubt(&start, &loaded, topology).filter(|_| !is_replica))
 }
 
 /// What the files show, for a dry run of a start. The epoch and the random bytes affect only the records that a dry run
 /// discards.
-fn host(votes: &ConsensusFile, file: &Path, network_id: NetworkId, has_peers: bool) -> Result<Host> {
+pub(super) fn host(
+    votes: &ConsensusFile,
+    file: &Path,
+    network_id: NetworkId,
+    has_peers: bool,
+) -> Result<Host> {
     let store_id = votes.id().context("reading the vote store's id")?;
     let generation = VoteGeneration::last(file, network_id)?;
     // A file from an earlier release cannot tell. Assume that it was copied if the vote store was.
@@ -154,56 +160,40 @@ pub(super) fn passes_by_itself(start: &Start, topology: &Topology) -> bool {
     }
 }
 
-/// If the node cannot vote immediately after starting, returns an explanation for the operator.
+/// If the node cannot vote immediately after starting, returns the cause. The fix depends on facts that only the operator
+/// knows, so it is left to `dgt doctor`.
 pub(super) fn doubt(start: &Start, loaded: &LoadedRecords, topology: &Topology) -> Option<String> {
-    explain(start, loaded, topology).map(|(what, if_it_lasts)| what + if_it_lasts)
-}
-
-/// The explanation, and what to add once the node has waited in vain.
-fn explain(start: &Start, loaded: &LoadedRecords, topology: &Topology) -> Option<(String, &'static str)> {
     match start.standing {
         Standing::Trusted => None,
         Standing::Observer => {
             let damaged: Vec<String> = loaded.damaged.iter().map(|key| HEXLOWER.encode(key)).collect();
-            let what = format!(
-                "pbft_consensus-01.lmdb is damaged (record {}): this node does not vote. Start it with --restored, \
-                 so that it queries its peers for its last votes. --trust-vote-store skips that query, so use that \
-                 flag only if no vote can have been lost",
+            Some(format!(
+                "pbft_consensus-01.lmdb is damaged (record {}): this node does not vote. {SEE_DOCTOR}",
                 damaged.join(", ")
-            );
-            Some((what, ""))
+            ))
         }
         _ if start.standing == Standing::Old || loaded.records.iter().any(is_guarded) => {
-            let (effect, if_it_lasts) = match has_peers(topology) {
-                true if !clusters::has_spare(topology) => (
-                    ": this node does not vote. Its peers cannot establish its last votes, because the quorum needs \
-                     every node: run `dgt rollback` on all nodes, to a block that all of them have. If no vote can \
-                     have been lost, `dgt start --trust-vote-store` makes this node vote again",
-                    "",
-                ),
-                false => (
-                    ". If other validators have joined since the backup, run `dgt join` for this folder with the URL \
-                     of one of them, because continuing alone would fork the chain. Otherwise start this node once \
-                     with `dgt start --trust-vote-store`; anything committed after the backup is then lost",
-                    "",
-                ),
-                true => (
-                    ": this node does not vote until enough peers have reported its last votes, and then resumes by \
-                     itself. Start any nodes that are down. Do not restore another node before then",
-                    ". If no vote can have been lost, `dgt start --trust-vote-store` makes this node vote again",
-                ),
+            let effect = if !has_peers(topology) {
+                format!("this node does not vote, because as the only validator it has no peer to query. {SEE_DOCTOR}")
+            } else if !clusters::has_spare(topology) {
+                format!(
+                    "this node does not vote. Its peers cannot establish its last votes, because the quorum needs \
+                     every node, so the network may need `dgt rollback`. {SEE_DOCTOR}"
+                )
+            } else {
+                "this node does not vote until enough peers have reported its last votes, and then resumes by itself. \
+                 Start any nodes that are down. Do not restore another node before then"
+                    .to_owned()
             };
-            let cause =
-                "pbft_consensus-01.lmdb is older than this node's last votes, as happens after a restore";
-            Some((format!("{cause}{effect}"), if_it_lasts))
+            Some(format!(
+                "pbft_consensus-01.lmdb is older than this node's last votes, as happens after a restore: {effect}"
+            ))
         }
-        Standing::Copied => Some((
+        Standing::Copied => Some(
             "keys/vote-generation is a copy, so this node was either moved or restored: it votes again by itself once \
              every validator has responded and none has seen a later vote. Start any nodes that are down"
                 .to_owned(),
-            ". If the node was only moved and another one cannot be started, stop it, run `dgt next-start \
-             --trust-vote-store`, and start it again",
-        )),
+        ),
         Standing::Current | Standing::Unproven | Standing::Old => None,
     }
 }

@@ -81,16 +81,12 @@ impl Restraint {
         let detail = match self {
             Self::Past { reached } => format!(
                 "the network has reached epoch {reached}, but this node's blocks end in epoch {number}, so it is \
-                 catching up. If the node has no links to peers, run `dgt join` or set network.join to the URL of a \
-                 validator. If no node has the later blocks, run `dgt rollback`. If `dgt status` reports another \
-                 history, this node has forked the chain: back the node up, then empty its data folder, except for \
-                 private-01.lmdb"
+                 catching up. If that makes no progress, run `dgt doctor` for the next step"
             ),
             Self::Rejoins => format!(
                 "this node was the only validator in epoch {number}, and is now catching up. The node may have been \
                  moved or restored, and the setting network.join suggests that other validators have joined \
-                 since. If this node is still the only validator, remove network.join and start the node once \
-                 with `dgt start --trust-vote-store`"
+                 since. If that makes no progress, run `dgt doctor` for the next step"
             ),
             Self::Checkpoint { height } => {
                 format!(

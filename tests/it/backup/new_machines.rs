@@ -167,7 +167,7 @@ mod long {
 
     #[test]
     #[ignore = "slow"]
-    fn nodes_that_were_moved_without_their_keys_folder_advise_what_needs_no_rollback() {
+    fn nodes_that_were_moved_without_their_keys_folder_need_no_rollback() {
         const TRUST: &str = "next-start --trust-vote-store";
         let mut network = Testnet::start(1, 4);
         network.commit_until_all_vote("before");
@@ -178,7 +178,7 @@ mod long {
             replace(&network, index, &set);
         }
         network.start_all();
-        network.client(0).wait_refusal(&format!("stop each restored node and run `dgt {TRUST}`"));
+        network.client(0).wait_refusal("too many nodes were restored at once");
         network.stop_all();
         (0..network.len()).for_each(|index| drop(network.home(index).on_folder(TRUST).ok()));
         network.start_all();

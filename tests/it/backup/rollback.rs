@@ -282,7 +282,7 @@ fn check_killed_rollbacks(layout: Layout) {
     let node = home.start();
     assert_eq!(node.client().status()["duty"], "forgot");
     let answer = node.client().try_get("/readyz").unwrap();
-    assert!(answer.status == 503 && answer.text.contains("--trust-vote-store"), "{answer:?}");
+    assert!(answer.status == 503 && answer.text.contains("as the only validator"), "{answer:?}");
     node.stop();
 }
 

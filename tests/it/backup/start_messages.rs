@@ -89,7 +89,8 @@ fn a_restore_says_which_keys_and_sets_fit_across_a_rotation() {
     assert_says(&restore("new", "old").0, "cannot continue from these blocks");
     assert_says(&restore("old", "new").0, "the keys were saved before a rotation");
     let (advice, folder) = restore("both", "old");
-    assert_says(&advice, "run `dgt rollback` with this node's newest block");
+    assert_says(&advice, "the committee has changed since these blocks");
+    assert_says(&folder.on_folder("doctor --answer grown=no").stdout, &head.rollback());
     folder.on_folder(&head.rollback()).ok();
     folder.start().client().commit(&signed(&[set("again", 1)]));
 }

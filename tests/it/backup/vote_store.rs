@@ -41,7 +41,7 @@ fn an_older_vote_store_is_detected_and_signs_nothing() {
     check_votes(home.start(), "new");
 
     copy_files(&backup, &home.data());
-    let words = ["older than this node's last votes", "--trust-vote-store"];
+    let words = ["older than this node's last votes", "Run `dgt doctor` for the next step"];
     for _ in 0..2 {
         let node = home.start();
         check_not_voting(&node, &head, "forgot", &words);
@@ -66,7 +66,7 @@ fn a_declaration_applies_to_one_start_and_to_the_files_that_it_was_made_for() {
     check_votes(home.start(), "new");
     let check_doubts = || {
         let node = home.start();
-        check_not_voting(&node, &head, "forgot", &["--trust-vote-store"]);
+        check_not_voting(&node, &head, "forgot", &["as the only validator"]);
         node.stop()
     };
 
@@ -131,10 +131,10 @@ fn a_node_with_a_damaged_vote_store_only_observes_until_its_operator_acts() {
     lmdb::load(&lmdb::with_value(&lmdb::dump(&file), FLOOR, flip), &file);
 
     let node = home.start();
-    check_not_voting(&node, &head, "observes", &["record 06", "--restored", "--trust-vote-store"]);
+    check_not_voting(&node, &head, "observes", &["record 06", "`dgt doctor`"]);
     node.stop();
     let node = Start::new(&home).arg("--restored").serve();
-    check_not_voting(&node, &head, "forgot", &["--trust-vote-store"]);
+    check_not_voting(&node, &head, "forgot", &["as the only validator"]);
     node.stop();
     check_votes(Start::new(&home).arg("--trust-vote-store").serve(), "operator decided");
     check_votes(home.start(), "by itself again");

@@ -177,7 +177,7 @@ fn an_emptied_founder_does_not_continue_the_epoch_in_which_it_was_alone() {
     std::fs::remove_file(network.home(0).path().join("keys/vote-generation")).unwrap();
     network.start_node(0);
     assert_eq!(network.client(0).try_submit(&[batch("fork")]).unwrap().status, 503);
-    assert_says(&network.status(0)["joining"]["detail"].to_string(), "set network.join");
+    assert_says(&network.status(0)["joining"]["detail"].to_string(), "run `dgt doctor`");
 
     network.stop(0);
     let join = format!("network.join={}", network.client(1).url());

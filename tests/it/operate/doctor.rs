@@ -651,11 +651,11 @@ fn a_restored_backup_is_reported_before_the_next_start() {
     change("set");
     home.on_folder("backup create set").ok();
     change("inc");
-    let command = "`dgt start --trust-vote-store`";
-    assert_says(&home.on_folder("backup restore --replace set").ok(), command);
-    assert!(examine(&home).only("files", "warning", &["next start"]).fix.contains(command));
+    let cause = "as the only validator";
+    assert_says(&home.on_folder("backup restore --replace set").ok(), cause);
+    assert!(examine(&home).only("files", "warning", &["next start"]).fix.contains(cause));
     let not_voting = home.start();
-    assert!(not_voting.greeting().iter().any(|line| line.contains(command)), "{:?}", not_voting.greeting());
+    assert!(not_voting.greeting().iter().any(|line| line.contains(cause)), "{:?}", not_voting.greeting());
     not_voting.stop();
     let node = Start::new(&home).arg("--trust-vote-store").serve();
     node.user().ok("dgt bgt inc alice 1");

@@ -9,6 +9,7 @@ mod debian;
 mod deploy;
 mod docker;
 mod doctor;
+mod following_doctor;
 mod full_site;
 mod hsm;
 mod idle;

@@ -61,6 +61,17 @@ impl NodeFlags {
         Ok(resolve(file.as_deref(), environment(), self.flags()?)?)
     }
 
+    /// The arguments that give another command the same settings, without `--home`. Passwords are masked.
+    pub(crate) fn arguments(&self) -> Vec<String> {
+        let is_variable =
+            |file: &&PathBuf| std::env::var_os("DGT_CONFIG").is_some_and(|value| value == file.as_os_str());
+        let config = self.config.as_ref().filter(|file| !is_variable(file));
+        let config = config.map(|file| ["--config".to_owned(), file.to_string_lossy().into_owned()]);
+        let set = |Flag { key, value, .. }: Flag| ["--set".to_owned(), format!("{key}={}", masked(&value))];
+        // Invalid flags are reported by `resolve`.
+        config.into_iter().chain(self.flags().unwrap_or_default().into_iter().map(set)).flatten().collect()
+    }
+
     fn flags(&self) -> Result<Vec<Flag>> {
         let flag = |flag, key: &str, value: Option<String>| {
             value.map(|value| Flag { flag, key: key.to_owned(), value })

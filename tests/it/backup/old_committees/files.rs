@@ -34,7 +34,7 @@ fn exports_dumps_backups_and_rebuilds_keep_all_epochs() {
     Start::new(&home).arg("--rebuild").serve().stop();
     assert_eq!(home.digests()[..3], digests[..3]);
     let restored = home.on_folder("backup restore set --replace").ok();
-    assert_says_all(&restored, &["epoch          3", "--trust-vote-store"]);
+    assert_says_all(&restored, &["epoch          3", "as the only validator"]);
     for name in FILES {
         let file = home.file(name);
         home.user().ok(&format!("dgt dump {file:?} -o {name}; dgt load --replace -f {name} {file:?}"));

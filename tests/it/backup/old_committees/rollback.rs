@@ -70,7 +70,7 @@ fn a_rollback_brings_removed_validators_back() {
     network.start_node(0);
     network.stop(0);
     let advice = network.home(0).on_folder("backup restore set --replace").ok();
-    assert_says(&advice, "committed after the backup is then lost");
+    assert_says(&advice, "as the only validator");
 
     let [to_removal, to_agreed] =
         [removal, agreed].map(|to| format!("rollback --to-height {} --to-block {}", to.height, to.id()));

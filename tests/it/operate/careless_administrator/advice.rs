@@ -26,14 +26,21 @@ enum Remedy {
     Trust,
 }
 
-/// The words by which a message names a remedy.
-const WORDS: [(&str, Remedy); 6] = [
+const LATER_EPOCH: &str = "the network has reached epoch";
+
+/// The words by which a message names a remedy, or a cause for which the manual has that remedy.
+const WORDS: [(&str, Remedy); 11] = [
+    ("as the only validator", Remedy::Join),
+    ("as the only validator", Remedy::Trust),
+    ("may have changed", Remedy::Join),
+    (LATER_EPOCH, Remedy::SetJoin),
+    (LATER_EPOCH, Remedy::Join),
     ("the key back", Remedy::PutKeyBack),
     ("dgt snapshot install", Remedy::Install),
     ("network.join", Remedy::SetJoin),
+    ("network.join suggests", Remedy::Trust),
     ("dgt join", Remedy::Join),
     ("--restored", Remedy::DeclareRestored),
-    ("--trust-vote-store", Remedy::Trust),
 ];
 
 fn named_in(words: &str) -> Vec<Remedy> {
@@ -160,7 +167,11 @@ pub(super) fn finish_rollback(machine: &mut Machine, command: &str, source: Opti
 }
 
 fn all_name_a_rollback(fleet: &Fleet, complaints: &Complaints) -> bool {
-    let names_it = |number| complaints.get(number).is_some_and(|words| words.contains("dgt rollback"));
+    let names_it = |number| {
+        complaints
+            .get(number)
+            .is_some_and(|words| words.contains("dgt rollback") || words.contains(LATER_EPOCH))
+    };
     !fleet.must_commit() && fleet.members.iter().all(names_it)
 }
 

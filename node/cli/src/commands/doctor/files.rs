@@ -4,16 +4,17 @@ use std::io::{Error, ErrorKind};
 use std::path::Path;
 
 use genesis::Genesis;
-use ledger::LedgerError;
 use ledger::backup::check_start;
 use ledger::private::PRIVATE_FILE;
 use ledger::store::{LockError, StoreError, pages};
+use ledger::{LedgerError, MergedLoad};
 use ledger_types::{Lineage, Rollback, setting};
 use txfamilies::topology::Membership;
 
 use super::acceptance;
 use super::forecast::Chain;
 use super::machine::chain_ahead;
+use super::next::{LedgerState, ledger_state};
 use super::report::Finding;
 use crate::local::place::next_start;
 use dgt::clock::wall_ms;
@@ -34,16 +35,30 @@ pub(super) struct Files {
     pub(super) membership: Option<Membership>,
     /// `None` unless the files have a state.
     pub(super) chain: Option<anyhow::Result<Chain>>,
+    pub(super) state: LedgerState,
 }
 
 impl Files {
     fn with(findings: impl IntoIterator<Item = Finding>) -> Self {
-        Self { findings: findings.into_iter().collect(), ..Self::default() }
+        Self { findings: findings.into_iter().collect(), state: LedgerState::Present, ..Self::default() }
     }
 }
 
 /// Checks that a stopped node's files are complete and readable, and that they belong to its network.
 pub(super) fn files(home: &Home, settings: &Settings, genesis: &Genesis) -> Files {
+    let mut files = as_at_start(home, settings, genesis);
+    if matches!(files.state, LedgerState::Present | LedgerState::Rebuildable(_)) {
+        // An unreadable file is among the findings already.
+        if let Ok(Some(merged)) = MergedLoad::find(&home.data()) {
+            let fix = "load the dumps into an empty data folder (docs/operate/lmdb-tools.md)";
+            files.findings.push(Finding::warning(merged.to_string(), fix));
+            files.state = LedgerState::Unusable(merged.to_string());
+        }
+    }
+    files
+}
+
+fn as_at_start(home: &Home, settings: &Settings, genesis: &Genesis) -> Files {
     let data = home.data();
     match check_start(&data, &genesis.lineage) {
         Ok(Some(reader)) => {
@@ -74,13 +89,14 @@ pub(super) fn files(home: &Home, settings: &Settings, genesis: &Genesis) -> File
                     .collect(),
                 membership: value.and_then(|value| Membership::decode(&value)),
                 chain,
+                state: LedgerState::Present,
             }
         }
         // The next start completes the rebuild that was interrupted.
         Ok(None) => Files::with(votes(&data, genesis)),
         Err(LedgerError::NoLedger(_)) => Files::default(),
         // Missing permissions are already reported by `folder::folder`.
-        Err(LedgerError::Lock(LockError::Io { .. })) => Files::default(),
+        Err(LedgerError::Lock(LockError::Io { .. })) => Files::with(None),
         Err(LedgerError::Store(error)) if error.is_denied() => {
             let fix = home.fix_for_access(&Error::from(ErrorKind::PermissionDenied).into());
             Files::with(fix.map(|fix| Finding::error(error.to_string(), fix)))
@@ -89,7 +105,8 @@ pub(super) fn files(home: &Home, settings: &Settings, genesis: &Genesis) -> File
             let missed = missed_rollback(&error, &genesis.lineage)
                 .map(|rollback| LedgerError::NotRolledBack { rollback });
             let error = missed.unwrap_or(error);
-            Files::with([Finding::error(error.to_string(), fix_of(&error))])
+            let state = ledger_state(&error, &genesis.lineage);
+            Files { state, ..Files::with([Finding::error(error.to_string(), fix_of(&error))]) }
         }
     }
 }
@@ -126,6 +143,7 @@ fn fix_of(error: &LedgerError) -> &'static str {
     match error {
         LedgerError::Lock(_) => "stop that process, or wait until it ends",
         LedgerError::NotRolledBack { .. }
+        | LedgerError::NotRelaunched { .. }
         | LedgerError::Ahead { .. }
         | LedgerError::TooFarBehind { .. }
         | LedgerError::Installing(_)

@@ -1,7 +1,7 @@
 //! `dgt doctor`: finds problems with a node and its machine, and says how to fix them.
 //!
-//! It changes nothing without `--fix-owners`, and works whether the node is running or not. It reports only what it can
-//! observe.
+//! It changes nothing without `--fix-owners` or `--set-aside`, and works whether the node is running or not. The checks
+//! report only what they can observe. After them, `next` finds the one step that brings the node closer to voting.
 
 mod acceptance;
 mod agents;
@@ -16,10 +16,12 @@ mod forecast;
 mod limits;
 mod machine;
 mod network;
+mod next;
 mod provider;
 mod reading;
 mod report;
 mod running;
+mod set_aside;
 mod sql_shares;
 
 use std::collections::BTreeMap;
@@ -35,9 +37,11 @@ use genesis::Genesis;
 use ledger::store::FileName;
 use ledger_types::Topology;
 use ledger_types::topology::NetKey;
+use txfamilies::topology::Membership;
 
 use self::files::Files;
 use self::forecast::Chain;
+use self::next::{Answer, LedgerState, Observer, Platform};
 use self::report::{Finding, Report};
 use crate::connection::client::Connection;
 use crate::local::local_node::Port;
@@ -45,7 +49,7 @@ use crate::local::node_flags::{NodeFlags, environment};
 use crate::local::own_node::open_ports;
 use crate::local::ports::is_of_another_process;
 use crate::local::process::{Pid, holder};
-use crate::output::DocumentStyle;
+use crate::output::{DocumentFormat, DocumentStyle, print_document};
 use dgt::config::{Settings, unknown_variables};
 use dgt::home::Home;
 use dgt::home::declared_start::DeclaredStart;
@@ -56,6 +60,7 @@ use dgt::home::network_file::read_network;
 use dgt::home::node_keys::{ed25519, unreadable};
 use dgt::home::peers;
 use dgt::home::refusal::Subject;
+use dgt::home::unexported_key;
 use dgt::home::vote_keys::VoteKeys;
 use dgt::reason::reason;
 use dgt::tls::{DateConcern, PortTls, PortsTls};
@@ -77,6 +82,15 @@ pub(super) struct Doctor {
     /// Instead of checking the node, make the owner of the node's folder the owner of all files in it. Needs root.
     #[arg(long, conflicts_with = "format")]
     fix_owners: bool,
+    /// Answer a question that the next step depends on. The report shows the names and values. Can be repeated.
+    #[arg(long, value_name = "NAME=VALUE")]
+    answer: Vec<Answer>,
+    /// How the node is deployed, which determines the form of the next step's command [default: detected].
+    #[arg(long)]
+    platform: Option<Platform>,
+    /// Instead of checking the node, move a part of the stopped node into a subfolder, so that the part can be replaced.
+    #[arg(long, value_name = "PART", conflicts_with_all = ["format", "fix_owners", "answer"])]
+    set_aside: Option<set_aside::Part>,
     #[command(flatten)]
     style: DocumentStyle,
 }
@@ -84,11 +98,42 @@ pub(super) struct Doctor {
 impl Doctor {
     /// Fails if there are errors, but not for warnings alone.
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        let home = Home::new(&self.node.home)?;
         if self.fix_owners {
-            return folder::fix_owners(out, &Home::new(&self.node.home)?);
+            return folder::fix_owners(out, &home);
         }
-        let report = self.examine()?;
-        report.print(out, self.style.format)?;
+        if let Some(part) = self.set_aside {
+            return set_aside::set_aside(out, &home, part);
+        }
+        let mut report = Report::default();
+        let ledger = self.examine(&home, &mut report);
+        let is_text = self.style.format == DocumentFormat::Default;
+        if is_text {
+            // A person reads the findings before answering a question.
+            report.print_checks(out)?;
+            out.flush()?;
+        }
+        let observer = Observer {
+            home: &home,
+            flags: &self.node,
+            platform: self.platform.unwrap_or_else(|| Platform::detect(&home)),
+            is_platform_given: self.platform.is_some(),
+            network: self.network.as_deref(),
+            other: self.other.first().map(String::as_str),
+            report: &report,
+            ledger,
+        };
+        let next = next::find(&observer, &self.answer, is_text)?;
+        if is_text {
+            next.iter().try_for_each(|next| next.print(out))?;
+            report.print_totals(out)?;
+        } else {
+            let mut document = serde_json::to_value(&report)?;
+            if let Some(next) = next {
+                document["next"] = serde_json::to_value(next)?;
+            }
+            print_document(out, self.style.format, &document)?;
+        }
         match report.errors() {
             0 => Ok(()),
             1 => bail!("1 problem found"),
@@ -96,14 +141,13 @@ impl Doctor {
         }
     }
 
-    fn examine(&self) -> Result<Report> {
-        let home = Home::new(&self.node.home)?;
-        let mut report = Report::default();
-        report.add("folder", home.path().display().to_string(), folder::folder(&home));
+    /// Runs all checks. Returns the state of the ledger, if the node is stopped and its files could be checked.
+    fn examine(&self, home: &Home, report: &mut Report) -> Option<LedgerState> {
+        report.add("folder", home.path().display().to_string(), folder::folder(home));
         if !home.path().is_dir() {
-            return Ok(report);
+            return None;
         }
-        let mut keys = folder::keys(&home);
+        let mut keys = folder::keys(home);
         let keys_place = home.keys().display().to_string();
         // All other checks need the settings.
         let settings = match self.node.resolve() {
@@ -112,13 +156,13 @@ impl Doctor {
                 let fix = "correct this setting; `dgt config validate` checks the result";
                 report.add("keys", keys_place, keys);
                 report.add("settings", "", vec![Finding::error(reason(&error), fix)]);
-                return Ok(report);
+                return None;
             }
         };
         // Run the same identity check that the next start will run.
         // A damaged declaration is reported with the files.
-        let operator = DeclaredStart::read(&home).map_or(Operator::Silent, DeclaredStart::operator);
-        let identity = Identity::read(&home, &settings, self.network.as_deref(), operator);
+        let operator = DeclaredStart::read(home).map_or(Operator::Silent, DeclaredStart::operator);
+        let identity = Identity::read(home, &settings, self.network.as_deref(), operator);
         let (seat, mut network) = match identity {
             Ok(identity) if identity.beginning() == Beginning::Nothing => (identity.seat, Vec::new()),
             Ok(_) => (None, Vec::new()),
@@ -131,14 +175,17 @@ impl Doctor {
             }
             Err(refusal) => (None, vec![refusal.into()]),
         };
+        if unexported_key::is_bundle_outdated(home) {
+            keys.push(Finding::warning(unexported_key::WARNING, "dgt keys export FILE"));
+        }
         report.add("keys", keys_place, keys);
-        agents::examine(&mut report, &home);
-        let mut findings = of_settings(&home, &settings);
+        agents::examine(report, home);
+        let mut findings = of_settings(home, &settings);
         findings.extend(folder::readable_password(&home.settings_file()));
         let process = holder(&home.vote_lock());
         // Not an error, and nothing for a running node: its service may have flags and variables that are unknown here.
         if process.is_none()
-            && let Err(refusal) = LastSettings::check_login(&home, &settings)
+            && let Err(refusal) = LastSettings::check_login(home, &settings)
         {
             let what = format!(
                 "the node will not start with these settings, unless flags or environment variables add to them: {}",
@@ -147,17 +194,17 @@ impl Doctor {
             findings.push(Finding::warning(what, refusal.fix));
         }
         report.add("settings", home.settings_file().display().to_string(), findings);
-        provider::examine(&mut report, &home, &settings);
+        provider::examine(report, home, &settings);
 
-        let disk = machine::disk(&home, &settings, self.free_gib);
+        let disk = machine::disk(home, &settings, self.free_gib);
         report.add("disk", home.data().display().to_string(), disk);
-        let mut limits = [limits::limits(&home, &settings, process), limits::memory(&home)].concat();
+        let mut limits = [limits::limits(home, &settings, process), limits::memory(home)].concat();
         if process.is_none() {
             limits.extend(limits::threads());
         }
         report.add("limits", "files, memory and threads", limits);
         if process.is_none() {
-            report.add("ports", format!("{} and others", settings.api), machine::ports(&home, &settings));
+            report.add("ports", format!("{} and others", settings.api), machine::ports(home, &settings));
         }
 
         // The following checks run even if this node is not in the network file.
@@ -170,31 +217,32 @@ impl Doctor {
                 "no usable network file"
             };
             report.add("network", subject, network);
-            return Ok(report);
+            return None;
         };
         let mut settings = peers::with_file_addresses(&settings, &genesis.file);
         network.extend(
             seat.as_ref().and_then(|seat| network::unreachable(&genesis.topology, &settings, seat.own)),
         );
-        network.extend(control::control(&home, &settings, &genesis.file));
+        network.extend(control::control(home, &settings, &genesis.file));
         report.add("network", genesis.lineage.current().to_string(), network);
         let clock = machine::is_past(genesis.time_ms, "the network").into_iter().collect();
         report.add("clock", "compared with the network's start time", clock);
-        match process {
+        let ledger = match process {
             Some(pid) => {
-                let open = open_ports(&home).map(|ports| ports.api.address);
+                let open = open_ports(home).map(|ports| ports.api.address);
                 settings.api = self.node.api.or(open).unwrap_or(settings.api);
-                examine_running(&mut report, &home, &settings, &genesis, pid);
-                examine_ledger(&mut report, &home, &settings, &genesis, pid);
+                examine_running(report, home, &settings, &genesis, pid);
+                examine_ledger(report, home, &settings, &genesis, pid);
+                None
             }
-            None => examine_stopped(&mut report, &home, &settings, &genesis, seat.as_ref()),
-        }
-        deadlines::backup(&mut report, &home);
-        deadlines::tokens(&mut report, &home);
+            None => Some(examine_stopped(report, home, &settings, &genesis, seat.as_ref())),
+        };
+        deadlines::backup(report, home);
+        deadlines::tokens(report, home);
         for url in &self.other {
             report.add("other", without_password(url), running::other(url, &genesis));
         }
-        Ok(report)
+        ledger
     }
 }
 
@@ -271,15 +319,29 @@ fn examine_stopped(
     settings: &Settings,
     genesis: &Genesis,
     seat: Option<&Seat>,
-) {
-    let has_begun = FileName::pairs_in(&home.data()) > 0;
-    let Files { findings, membership, chain } =
+) -> LedgerState {
+    let Files { findings, membership, chain, state } =
         reading::with_progress(&home.data(), || files::files(home, settings, genesis));
     report.add("files", home.data().display().to_string(), findings);
     if let Some(chain) = chain {
         forecast::examine(report, &home.data(), chain, None);
     }
-    let Some(seat) = seat else { return };
+    if let Some(seat) = seat {
+        examine_peers(report, home, settings, genesis, seat, membership);
+    }
+    state
+}
+
+/// Checks that a stopped validator can reach the committee of its newest block.
+fn examine_peers(
+    report: &mut Report,
+    home: &Home,
+    settings: &Settings,
+    genesis: &Genesis,
+    seat: &Seat,
+    membership: Option<Membership>,
+) {
+    let has_begun = FileName::pairs_in(&home.data()) > 0;
     let (committee, declared) = match (membership, seat.own) {
         (Some(membership), _) => (membership.committee, membership.addresses),
         (None, Some(_)) => (genesis.topology.clone(), BTreeMap::new()),

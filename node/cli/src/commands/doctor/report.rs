@@ -5,7 +5,7 @@ use std::io::Write;
 use anyhow::Result;
 use serde::Serialize;
 
-use crate::output::{DocumentFormat, print_document, printable};
+use crate::output::printable;
 use dgt::home::refusal::Refusal;
 use dgt::reason::reason;
 
@@ -62,7 +62,7 @@ struct Check {
     findings: Vec<Finding>,
 }
 
-#[derive(Clone, Debug, Default, Serialize)]
+#[derive(Debug, Default, Serialize)]
 pub(super) struct Report {
     checks: Vec<Check>,
     errors: usize,
@@ -71,7 +71,16 @@ pub(super) struct Report {
 
 impl Report {
     /// Records the result of a check. A check without findings has passed.
-    pub(super) fn add(&mut self, check: &'static str, subject: impl Into<String>, findings: Vec<Finding>) {
+    pub(super) fn add(
+        &mut self,
+        check: &'static str,
+        subject: impl Into<String>,
+        mut findings: Vec<Finding>,
+    ) {
+        // The node's messages refer to this very command.
+        for text in findings.iter_mut().flat_map(|finding| [&mut finding.what, &mut finding.fix]) {
+            *text = text.replace(dgt::SEE_DOCTOR, "See the next step below");
+        }
         let errors = findings.iter().filter(|finding| finding.severity == Severity::Error).count();
         self.errors += errors;
         self.warnings += findings.len() - errors;
@@ -82,11 +91,14 @@ impl Report {
         self.errors
     }
 
-    /// Prints the report. The default format has one line for each passed check and two for each finding.
-    pub(super) fn print(&self, out: &mut dyn Write, format: DocumentFormat) -> Result<()> {
-        if format != DocumentFormat::Default {
-            return print_document(out, format, &serde_json::to_value(self)?);
-        }
+    /// The first error of any wanted check.
+    pub(super) fn first_error(&self, is_wanted: impl Fn(&str) -> bool) -> Option<&Finding> {
+        let checks = self.checks.iter().filter(|check| is_wanted(check.check));
+        checks.flat_map(|check| &check.findings).find(|finding| finding.severity == Severity::Error)
+    }
+
+    /// Begins the default format: one line for each passed check and two for each finding.
+    pub(super) fn print_checks(&self, out: &mut dyn Write) -> Result<()> {
         for Check { check, subject, findings } in &self.checks {
             if findings.is_empty() {
                 writeln!(out, "ok       {check:<9}{}", printable(subject))?;
@@ -100,6 +112,11 @@ impl Report {
                 writeln!(out, "{:18}fix: {}", "", printable(fix))?;
             }
         }
+        Ok(())
+    }
+
+    /// Ends the default format. Scripts expect the totals in the last line.
+    pub(super) fn print_totals(&self, out: &mut dyn Write) -> Result<()> {
         writeln!(out, "errors: {}, warnings: {}", self.errors, self.warnings)?;
         Ok(())
     }
@@ -108,7 +125,7 @@ impl Report {
 #[cfg(test)]
 mod tests {
     use super::{Finding, Report};
-    use crate::output::DocumentFormat;
+    use crate::output::{DocumentFormat, print_document};
 
     fn printed(format: DocumentFormat) -> String {
         let mut report = Report::default();
@@ -117,7 +134,12 @@ mod tests {
         report.add("keys", "/n/keys", findings);
         assert_eq!(report.errors(), 1);
         let mut out = Vec::new();
-        report.print(&mut out, format).unwrap();
+        if format == DocumentFormat::Default {
+            report.print_checks(&mut out).unwrap();
+            report.print_totals(&mut out).unwrap();
+        } else {
+            print_document(&mut out, format, &serde_json::to_value(&report).unwrap()).unwrap();
+        }
         String::from_utf8(out).unwrap()
     }
 

@@ -1,4 +1,4 @@
-//! docs/operate/recovery.md
+//! docs/operate/recovery.md, and the procedures in docs/reference/recovery.md.
 
 use std::ffi::OsString;
 
@@ -8,7 +8,8 @@ use tests::user::suggested;
 
 use super::{accept, come_back, has_own_value, head, id_of, quoted, run, takes_part, write_own_value};
 
-const DIED: &str = "My disk or machine died";
+const REFERENCE: &str = "../reference/recovery";
+const BY_HAND: &str = "By hand";
 
 /// Starts the node with flags. It trusts the site's authority, as a node does that follows a URL.
 fn start_with(company: &Company, flags: &str) -> Node {
@@ -37,7 +38,7 @@ fn machines_die_and_something_is_missing() {
         lose_configuration(company);
         run(company, &format!("dgt keys import alpha/a1.keys; {first}"), &[]);
         add_teller(company);
-        let flags = quoted("recovery", DIED, "dgt start --restored").replace("FILE", "network.toml");
+        let flags = quoted(REFERENCE, BY_HAND, "dgt start --restored").replace("FILE", "network.toml");
         hand_back(company, start_with(company, &flags));
     }
 
@@ -69,7 +70,7 @@ fn add_teller(company: &Company) {
 }
 
 fn join(site: &FullSite, company: &Company) -> String {
-    let join = quoted("recovery", DIED, "dgt join").replace("HOST:PORT", &company.address());
+    let join = quoted(REFERENCE, BY_HAND, "dgt join").replace("HOST:PORT", &company.address());
     run(company, &join, &[("URL", &site.alpha.url()), ("ID", &id_of(company)), ("NAME", company.node())])
 }
 
@@ -77,13 +78,13 @@ fn replace_lost_keys(site: &FullSite) {
     let FullSite { alpha, beta, .. } = site;
     lose_configuration(beta);
     let printed = join(site, beta);
-    run(beta, &quoted("recovery", DIED, "dgt backup restore"), &[("SET", "set")]);
+    run(beta, &quoted(REFERENCE, BY_HAND, "dgt backup restore"), &[("SET", "set")]);
     add_teller(beta);
     let node = start_with(beta, "");
     alpha.user().ok(&format!("{} --key alpha/admin.priv", suggested(&printed, "dgt topology replace")));
     accept(site, "replace b1");
     beta.user().wait_for("dgt status", ", votes\n");
-    let record = quoted("recovery", DIED, "dgt member set");
+    let record = quoted(REFERENCE, BY_HAND, "dgt member set");
     beta.user().ok(&format!("{record} beta --node b1 --key beta/admin.priv"));
     site.wait_same_head();
     alpha.user().ok("dgt container put deals id=D-19 terms=for-new-keys --copies 3 --key alpha/admin.priv");
@@ -102,7 +103,9 @@ mod long {
     };
     use crate::backup::restoring::tours::{fill, lines};
 
-    const EMPTY_DATA: &str = "find node/data -mindepth 1 ! -name private-01.lmdb -delete";
+    fn set_aside(heading: &str) -> String {
+        quoted("recovery", heading, "dgt doctor --set-aside")
+    }
 
     #[test]
     #[ignore = "needs openssl and ssh-agent"]
@@ -114,7 +117,7 @@ mod long {
         for company in site.companies() {
             company.back_up("set");
             come_back(company, "set");
-            company.user().ok(&quoted("recovery", "Restored nodes", "dgt next-start --trust-vote-store"));
+            company.user().ok(&quoted(super::REFERENCE, super::BY_HAND, "dgt next-start --trust-vote-store"));
         }
         site.start_all();
         site.companies().into_iter().for_each(takes_part);
@@ -153,7 +156,7 @@ mod long {
         company.start();
         company.user().wait_for("dgt status", "observes");
         company.stop();
-        let [start] = lines("recovery", "damaged-votes");
+        let [start] = lines(super::REFERENCE, "damaged-votes");
         hand_back(company, start_with(company, &start));
     }
 
@@ -175,7 +178,7 @@ mod long {
             let blocks = company.user().ok(&quoted("recovery", "A halted node", "dgt export"));
             assert_says(blocks.lines().last().unwrap(), &block);
         }
-        site.beta.user().ok(&format!("{EMPTY_DATA}; rm node/keys/halted.json"));
+        site.beta.user().ok(&set_aside("A halted node"));
         site.start_all();
         takes_part(&site.beta);
         has_own_value(site);
@@ -210,7 +213,7 @@ mod long {
         let id = id_of(alpha);
         printed.iter().for_each(|printed| assert_says(printed, &id));
         // Gamma has lost its ledger.
-        gamma.user().ok(&format!("{EMPTY_DATA}; cp network.toml node/etc"));
+        gamma.user().ok(&format!("{}; cp network.toml node/etc", set_aside("Rolling back")));
         site.start_all();
         site.companies().into_iter().for_each(takes_part);
 
