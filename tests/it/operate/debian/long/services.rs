@@ -77,7 +77,7 @@ fn a_node_votes_through_the_hsms_unit_which_never_repeats_a_wrong_pin() {
     let root = &machine.root;
     let [_build, install, pin, settings, enable] = Page::read("docs/operate/hsm.md").commands("service");
     root.ok(&format!(
-        "{install}
+        "echo y | {install}
          echo test-pin > pin
          {pin}
          {}
