@@ -66,7 +66,11 @@ fn of_running(node: &Situation, running: &Running, answers: &Answers) -> Decisio
 
 /// Too few validators are left that could tell the restored ones how far they have voted.
 fn without_witnesses(node: &Situation, answers: &Answers) -> Result<Step, Topic> {
-    if node.votes != OwnVotes::Complete && may_trust(node, answers)? {
+    // Only the operators of the restored nodes know whether a rollback can be avoided.
+    if node.votes == OwnVotes::Complete {
+        return Ok(Step::Wait(Awaited::RestoredPeers));
+    }
+    if may_trust(node, answers)? {
         return Ok(Step::Stop);
     }
     Ok(answers.block()?.map_or(Step::Wait(Awaited::Agreement), |_| Step::Stop))

@@ -59,6 +59,7 @@ pub(super) enum Awaited {
     /// The running node itself, which describes what it is waiting for.
     Node,
     Validators(String),
+    RestoredPeers,
     Agreement,
     PeersQuorum,
 }

@@ -197,6 +197,11 @@ fn reason(step: &Step, node: &Situation) -> (&'static str, String) {
                  rollback, pass `--answer block=HEIGHT:ID` to `dgt doctor` instead"
             ),
         ),
+        Step::Wait(Awaited::RestoredPeers) => (
+            "wait",
+            "this node is intact, but too many others have lost their votes. Their operators run `dgt doctor`. If the \
+             members then agree on a rollback, pass `--answer block=HEIGHT:ID` to `dgt doctor` here too",
+        ),
         Step::Wait(Awaited::Agreement) => (
             "wait",
             "change nothing on this node until the members have agreed on how to continue. Each member runs `dgt doctor`, \
@@ -232,7 +237,7 @@ fn start_reason(node: &Situation) -> String {
              `dgt doctor`"
         }
         OwnVotes::Blank => "start the node",
-        _ if node.is_alone => "start the node",
+        _ if node.is_alone || node.declared == DeclaredStart::Trusts => "start the node",
         _ => "start the node, and do not restore another node until this one votes",
     };
     let login =
