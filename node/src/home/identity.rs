@@ -208,6 +208,15 @@ impl Identity {
         if self.is_ledger_stale {
             unused::discard(&home.data())?;
         }
+        let lineage = file.lineage();
+        let is_known = read_network(&home.network_file()).is_ok_and(|stored| stored.lineage() == lineage);
+        if lineage.origin().is_some() && !is_known {
+            tracing::info!(
+                network = %lineage.current(),
+                "adopting a network file with rollback records, which can replace the validators without a vote. \
+                 Confirm this network id with members that you already trust"
+            );
+        }
         write_whole(&home.network_file(), &file.to_toml())
     }
 }
@@ -274,8 +283,7 @@ fn told(home: &Home, given: Option<&Path>) -> Result<Option<Told>, Refusal> {
             // Without a ledger there is nothing to roll back, so it is enough to adopt the newer file.
             if unused::has_ledger(&home.data()) {
                 let what = "the given network file records a rollback that this node has not performed";
-                let fix = "run `dgt rollback` on this node too; `dgt genesis show` prints the height and \
-                            the block";
+                let fix = how_to_catch_up(&old.lineage, &genesis.lineage);
                 return Err(Refusal::new(Subject::Network, what, fix));
             }
             false
@@ -283,6 +291,22 @@ fn told(home: &Home, given: Option<&Path>) -> Result<Option<Told>, Refusal> {
         _ => is_stale(home, &genesis.lineage)?,
     };
     Ok(Some(Told { file, genesis, is_new: true, is_ledger_stale }))
+}
+
+/// The command that performs the first record of `given` that `stored` lacks.
+fn how_to_catch_up(stored: &Lineage, given: &Lineage) -> String {
+    let Some(&(next, id)) = given.rollbacks().get(stored.rollbacks().len()) else {
+        return OTHER_FILE.to_owned();
+    };
+    let roll_back =
+        format!("run `dgt rollback --to-height {} --to-block {}` on this node too", next.height, next.block);
+    if given.possible_relaunches().any(|(_, after)| after == id) {
+        return format!(
+            "if the network was relaunched, run `dgt relaunch` with the flags that the members agreed on. Otherwise \
+             {roll_back}"
+        );
+    }
+    roll_back
 }
 
 /// Whether the ledger may be discarded because it is unused and belongs to another network. Fails if the ledger belongs

@@ -12,7 +12,7 @@ use crate::ask::{NoDoubt, warn};
 use crate::local::moves::Moves;
 use crate::local::node_flags::NodeFlags;
 use crate::local::rolling_back::{
-    append_to_network_file, check_undone_relaunch, open_files, report_committee,
+    append_to_network_file, check_undone_relaunch, confirm_unfetched_relaunch, open_files, report_committee,
 };
 use crate::local::void_votes::VoidVotes;
 use crate::output::progress::Progress;
@@ -68,6 +68,9 @@ impl Rollback {
             before,
             self.dry_run || self.from_network.is_some() || step == Step::Rest,
         )?;
+        if step == Step::Whole {
+            confirm_unfetched_relaunch(files.stored(), files.head().height, self.dry_run)?;
+        }
         let committee = undone.epoch.as_ref().map_or(network_file.topology(), |epoch| &epoch.topology);
         // Also if no block is undone here: after a restore or a snapshot, the private store is ahead of the ledger.
         if PrivateFile::in_folder(&home.data()).exists() {

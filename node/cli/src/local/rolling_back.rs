@@ -8,7 +8,7 @@ use genesis::NetworkFile;
 use ledger::backup::{Rollbacks, Undone};
 use ledger_types::{Lineage, NetworkId, Rollback, Topology};
 
-use crate::ask::{NoDoubt, warn};
+use crate::ask::{NoDoubt, confirm, unasked, warn};
 use crate::output::progress::Progress;
 use dgt::home::Home;
 use dgt::home::names;
@@ -38,6 +38,28 @@ pub(crate) fn check_undone_relaunch(undone: &Undone, network: NetworkId, is_mean
     );
     warn(NoDoubt::Certain, effect);
     Ok(())
+}
+
+/// Asks before a rollback on a node that has yet to fetch a relaunch block, as after the restore of an older backup. No
+/// stored block is undone there, so the report alone would look harmless. Two plain rollbacks can leave the same records,
+/// which is why a script is only warned.
+pub(crate) fn confirm_unfetched_relaunch(lineage: &Lineage, head: u64, is_dry_run: bool) -> Result<()> {
+    let is_unfetched =
+        |record: &Rollback| record.height > head && lineage.agreed(record.height) == Some(record.block);
+    let Some(record) = lineage.possible_relaunches().map(|(record, _)| record).find(is_unfetched) else {
+        return Ok(());
+    };
+    warn(
+        NoDoubt::Asked,
+        format_args!(
+            "the network file records what looks like a relaunch at height {}, and this node has blocks only up to \
+             height {head}. This rollback abandons all later blocks, and brings back any validators and members that \
+             the relaunch removed. If another node stores those blocks, start this node instead, and it will fetch them",
+            record.height
+        ),
+    );
+    let question = "Abandon those blocks?";
+    if is_dry_run { unasked(question) } else { confirm(question) }
 }
 
 /// Appends the rollback to the network file.

@@ -1,7 +1,7 @@
 //! What a hurried operator types.
 
 use tests::load::batch;
-use tests::node::Home;
+use tests::node::{Home, Start};
 use tests::relaunched::{Consortium, TWO_STAY, dry_run, relaunch, shown, start_together};
 use tests::user::{assert_says, assert_says_all};
 
@@ -179,4 +179,48 @@ fn a_node_with_the_new_network_file_waits_for_both_commands() {
 
     start_together([&mut *alpha, &mut *beta]);
     alpha.client().commit(&batch("at the new address"));
+}
+
+#[test]
+#[ignore = "slow"]
+fn repeating_the_guide_from_the_newest_block_ends_with_the_way_back() {
+    let (mut consortium, _) = Consortium::relaunched();
+    consortium.alpha.client().commit(&batch("after the relaunch"));
+    let newest = consortium.stop_all();
+    let Consortium { alpha, beta, .. } = &mut consortium;
+    alpha.home.on_folder(&newest.rollback()).ok();
+    assert_says_all(&dry_run(&alpha.home, TWO_STAY).failed(1), &["no second relaunch", &newest.rollback()]);
+    beta.home.on_folder(&newest.rollback()).ok();
+    start_together([&mut *alpha, &mut *beta]);
+    beta.client().commit(&batch("together again"));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_node_that_is_behind_a_relaunch_is_told_what_the_new_network_file_means() {
+    let mut consortium = Consortium::start();
+    consortium.alpha.client().commit(&batch("before the backup"));
+    let backed_up = consortium.wait_same_head();
+    consortium.beta.stop();
+    consortium.beta.home.on_folder("backup create older").ok();
+    consortium.alpha.client().commit(&batch("after the backup"));
+    let agreed = consortium.stop_all();
+    let Consortium { alpha, beta, gamma, delta } = &consortium;
+    alpha.relaunch_from(&agreed, TWO_STAY);
+    let with_new_file = |home| Start::as_settled(home, &[]).arg("--network").arg(alpha.network_file());
+
+    assert_says(&with_new_file(&gamma.home).refusal(), &agreed.rollback());
+    gamma.home.on_folder(&agreed.rollback()).ok();
+    assert_says(&with_new_file(&gamma.home).refusal(), "run `dgt relaunch`");
+
+    delta.user().ok("rm -r d1/data");
+    let notice = "adopting a network file with rollback records";
+    assert_says(&with_new_file(&delta.home).serve().stop(), notice);
+    assert!(!with_new_file(&delta.home).serve().stop().contains(notice), "the second start adopts nothing");
+
+    beta.home.on_folder("backup restore older --replace --network a1/etc/network.toml").ok();
+    let before = contents(&beta.home);
+    let refused = beta.home.on_folder(&format!("{} --strict", backed_up.rollback())).failed(1);
+    assert_says_all(&refused, &["looks like a relaunch", "start this node instead"]);
+    assert_eq!(contents(&beta.home), before);
 }

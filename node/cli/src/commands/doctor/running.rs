@@ -251,8 +251,12 @@ fn links(links: &[PeerLink]) -> Vec<Finding> {
     match (off.is_empty(), is_own) {
         (true, _) => {}
         (false, true) => {
-            let what =
-                format!("this machine's clock is wrong. Compared with this clock, {}", named.join(", "));
+            // Two clocks cannot show which one is wrong.
+            let or_peer = if clocks.len() == 1 { ", or that of its only linked peer is" } else { "" };
+            let what = format!(
+                "this machine's clock is wrong{or_peer}. Compared with this clock, {}",
+                named.join(", ")
+            );
             findings.push(Finding::error(what, CLOCK_FIX));
         }
         (false, false) => {

@@ -34,6 +34,7 @@ use dgt::home::{Home, names};
 use dgt::ledger_options;
 use dgt::relaunch::{Prepared, RelaunchFailure, Relaunching};
 use genesis::Genesis;
+use txfamilies::relaunch::RelaunchError;
 
 const UNFINISHED: &str = "the relaunch did not finish, and the node will not start until it does. Fix the cause, and \
                           run the same command again";
@@ -106,7 +107,7 @@ impl Relaunch {
         })?;
         let members = Members::read(&reader, agreed.height, &folder.genesis.file)?;
         let change = self.survivors.resolve(&committee, &members)?;
-        let prepared = ledger.prepare(&change).map_err(explained)?;
+        let prepared = ledger.prepare(&change).map_err(|failure| folder.explained(failure))?;
         folder.check_own_seat(&prepared.consequences.before, &prepared.consequences.committee)?;
         self.check_id(&prepared.lineage, &Rollback { height: agreed.height, block: agreed.id() })?;
         cautions::warn_of_committee(&prepared.consequences, &change, &members);
@@ -134,7 +135,8 @@ impl Relaunch {
         change: &txfamilies::relaunch::Relaunch,
     ) -> Result<()> {
         let mut records = folder.genesis.lineage.rollbacks().iter();
-        let (_, id) = *records.rfind(|(named, _)| named == rollback).context("the network file has changed")?;
+        let (_, id) =
+            *records.rfind(|(named, _)| named == rollback).context("the network file has changed")?;
         if let Some(expected) = self.to_network.filter(|expected| *expected != id) {
             bail!(
                 "this node is in the middle of the relaunch to network {id}, not {expected}: {change}. Nothing was \
@@ -200,6 +202,23 @@ impl Folder {
         Progress::during("opening the ledger", || Relaunching::open(options, &self.genesis))
     }
 
+    /// Whoever repeats the guide from its top rolls a relaunched node back to its newest block. That gives the node an id
+    /// of its own, and only the refusal that follows can say so.
+    fn explained(&self, failure: RelaunchFailure) -> Error {
+        let lineage = &self.genesis.lineage;
+        let is_repeated = matches!(failure, RelaunchFailure::Change(RelaunchError::NobodyRemoved))
+            && lineage.possible_relaunches().any(|(_, id)| id != lineage.current());
+        let error = explained(failure);
+        match lineage.origin().filter(|_| is_repeated) {
+            Some(Rollback { height, block }) => anyhow!(
+                "{error}. If the network was already relaunched, it needs no second relaunch. But the last rollback has \
+                 given this node a new network id, so run `dgt rollback --to-height {height} --to-block {block}` on all \
+                 other nodes too. If they have committed later blocks, see {GUIDE}#the-steps-were-repeated instead"
+            ),
+            None => error,
+        }
+    }
+
     /// Refuses a list of validators that omits the node on which it was typed.
     fn check_own_seat(&self, before: &Topology, after: &Topology) -> Result<()> {
         // A relaunch needs no keys. The report shows that they are unreadable.
@@ -247,7 +266,9 @@ fn explained(failure: RelaunchFailure) -> Error {
             anyhow!("only a stopped node can be relaunched: {error}")
         }
         RelaunchFailure::NoRollback => {
-            anyhow!("a relaunch follows a rollback, and this node was not rolled back. {roll_back}; see {GUIDE}")
+            anyhow!(
+                "a relaunch follows a rollback, and this node was not rolled back. {roll_back}; see {GUIDE}"
+            )
         }
         RelaunchFailure::BlocksAfter { origin, .. } => anyhow!(
             "a relaunch directly follows a rollback, but blocks were committed after this node's last rollback, to \
