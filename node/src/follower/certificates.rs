@@ -38,6 +38,15 @@ pub(crate) fn guard_older_votes(ledger: &Arc<Ledger>, epoch: u64) -> Result<(), 
     Ok(())
 }
 
+/// For a node that has copied a boundary without a certificate.
+pub(crate) fn warn_of_unvoted(height: u64) {
+    tracing::warn!(
+        height,
+        "no committee voted for the validators that this block appoints; only a rollback record in the network file \
+         makes the block final. Unless the members have relaunched the network, that file is forged"
+    );
+}
+
 impl CertificateWriter {
     pub(crate) fn open(ledger: Arc<Ledger>, origin: Option<Rollback>) -> Result<Self, StoreError> {
         let mut writer = Self::open_unguarded(ledger, origin)?;
@@ -67,11 +76,7 @@ impl CertificateWriter {
         let ledger = &self.votes.0;
         let proof = run.certificate().and_then(|it| Some((it, it.certified().candidate()?)));
         if proof.is_none() && run.last().next_cfg_hash.is_some() {
-            tracing::warn!(
-                height = run.last().height,
-                "no committee voted for the validators that this block appoints; only a rollback record in the \
-                 network file makes the block final. Unless the members have relaunched the network, that file is forged"
-            );
+            warn_of_unvoted(run.last().height);
         }
         let mut changes = Vec::new();
         if let Some((certificate, finalized)) = proof {

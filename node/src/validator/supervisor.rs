@@ -24,7 +24,7 @@ use super::shared::ValidatorContext;
 use super::term::{Activity, CurrentTerm, Term};
 use super::{announcements, offenders, reached, roster};
 use crate::engine::{Engine, Occasion, Parts, begin_incarnation};
-use crate::follower::{Follower, guard_older_votes};
+use crate::follower::{Follower, guard_older_votes, warn_of_unvoted};
 use crate::home::vote_keys::{StoredVoteKey, VoteKeys};
 use crate::reason::reason;
 use crate::runs::LinkedSource;
@@ -278,6 +278,11 @@ impl EpochState {
         let membership = context.membership()?;
         if let Some(previous) = previous {
             announcements::record(context, &previous.membership, &membership);
+            // A follower warns when it copies the block. A node with a seat gets it through consensus.
+            let had_seat = previous.keys.seat_in(&previous.epoch.topology).is_some();
+            if had_seat && previous.epoch.number < epoch.number && context.began_with_relaunch(&epoch)? {
+                warn_of_unvoted(epoch.height);
+            }
         }
         Ok(Self {
             epoch,

@@ -72,8 +72,8 @@ impl Archive {
         let mut is_done = false;
         while !is_done {
             let run = tracker.note(reader.fetch(self.every.map_or(Duration::ZERO, |_| POLL)));
-            unvoted.check(run.as_ref(), tracker.has_reached_end())?;
-            run.iter().try_for_each(|run| archive.append(run))?;
+            let runs = unvoted.pass(run, tracker.has_reached_end())?;
+            runs.iter().try_for_each(|run| archive.append(run))?;
             is_done = self.every.is_none() && tracker.has_reached_end();
             let age = if is_done { Duration::ZERO } else { self.every.unwrap_or(Duration::MAX) };
             if let Some(path) = archive.finish_file(age)? {

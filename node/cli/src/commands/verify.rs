@@ -8,7 +8,7 @@ use api::BodyCounts;
 use clap::Args;
 
 use crate::ask::doubt;
-use crate::local::verification::verify_files_if;
+use crate::local::verification::verify_files;
 use crate::output::progress::Progress;
 use crate::proof::unvoted::AcceptUnvoted;
 use dgt::home::Home;
@@ -50,7 +50,7 @@ impl Verify {
         };
         // First, so that no folder with a damaged file is called clean.
         let private = Progress::during("checking the private store", || dgt::private::verify(&directory))?;
-        verify_files_if(out, &directory, network_file.as_deref(), self.quick, |unvoted, lineage| {
+        verify_files(out, &directory, network_file.as_deref(), self.quick, |unvoted, lineage| {
             self.unvoted.check(unvoted, lineage)
         })?;
         if let Some(BodyCounts { ok, missing, invalid }) = private {

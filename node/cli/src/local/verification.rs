@@ -20,17 +20,8 @@ use crate::output::progress::Progress;
 use crate::proof::unvoted::describe;
 
 /// Verifies the files in `directory`, and prints a summary. Unless `quick` is set, the blocks are executed again.
+/// Before the files are called clean, `accept` sees the committees that nobody voted for.
 pub(crate) fn verify_files(
-    out: &mut dyn Write,
-    directory: &Path,
-    network_file: Option<&Path>,
-    quick: bool,
-) -> Result<()> {
-    verify_files_if(out, directory, network_file, quick, |_, _| Ok(()))
-}
-
-/// Like [`verify_files`]. Before the files are called clean, `accept` sees the committees that nobody voted for.
-pub(crate) fn verify_files_if(
     out: &mut dyn Write,
     directory: &Path,
     network_file: Option<&Path>,

@@ -99,32 +99,46 @@ pub(crate) fn unvoted_at_node(node: &Connection, anchor: &mut Anchor) -> Vec<Unv
     anchor.unvoted_in_network(head.ok().as_ref())
 }
 
-/// Watches the runs that an archive or a mirror copies.
+/// Passes on the runs that an archive or a mirror may store. Neither executes blocks, so a forged block can contain anything.
 pub(crate) struct UnvotedRuns {
     accepted: AcceptUnvoted,
     lineage: Lineage,
-    /// The end of the last run, if that run had no certificate.
-    uncertified: Option<Unvoted>,
+    /// The last run, if it has no certificate. A plain rollback can cut an archived run off from its certificate, but then
+    /// the next run's certificate covers those blocks. A stored run would never be checked again.
+    held: Option<VerifiedRun>,
 }
 
 impl UnvotedRuns {
     pub(crate) fn new(accepted: AcceptUnvoted, lineage: &Lineage) -> Self {
-        Self { accepted, lineage: lineage.clone(), uncertified: None }
+        Self { accepted, lineage: lineage.clone(), held: None }
     }
 
-    /// Call this after each request, before its run is stored. A plain rollback can cut an archived run off from its
-    /// certificate, but the next run's certificate covers those blocks. So they count only if no run follows.
-    pub(crate) fn check(&mut self, run: Option<&VerifiedRun>, is_at_end: bool) -> Result<()> {
-        if let Some(run) = run {
-            self.uncertified = match (run.certificate(), run.next_epoch()) {
-                (Some(_), _) => None,
-                (None, None) => Some(Unvoted::block(run.last().height, run.last().id())),
-                (None, Some(epoch)) => {
+    /// Takes the result of each request, and returns the runs to store now, in order.
+    pub(crate) fn pass(&mut self, run: Option<VerifiedRun>, is_at_end: bool) -> Result<Vec<VerifiedRun>> {
+        let mut passed = Vec::new();
+        match run {
+            Some(run) if run.certificate().is_none() && run.next_epoch().is_none() => {
+                passed.extend(self.release()?);
+                self.held = Some(run);
+            }
+            Some(run) => {
+                if let (None, Some(epoch)) = (run.certificate(), run.next_epoch()) {
                     self.accepted.check(&[Unvoted::committee(epoch.clone())], &self.lineage)?;
-                    None
                 }
-            };
+                passed.extend(self.held.take().into_iter().chain([run]));
+            }
+            None => {}
         }
-        self.accepted.check(self.uncertified.take_if(|_| is_at_end).as_slice(), &self.lineage)
+        if is_at_end {
+            passed.extend(self.release()?);
+        }
+        Ok(passed)
+    }
+
+    /// Stops waiting for a certificate that covers the held run.
+    fn release(&mut self) -> Result<Option<VerifiedRun>> {
+        let unvoted = self.held.as_ref().map(|run| Unvoted::block(run.last().height, run.last().id()));
+        self.accepted.check(unvoted.as_slice(), &self.lineage)?;
+        Ok(self.held.take())
     }
 }

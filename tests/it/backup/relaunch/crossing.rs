@@ -130,6 +130,7 @@ fn an_emptied_validator_fetches_a_relaunch_from_its_peer_after_a_later_rollback(
     std::fs::copy(network_file(network.home(0)), network_file(network.home(1))).unwrap();
     [0, 1].into_iter().for_each(|index| network.start_node(index));
     network.wait_height(1, origin.height);
+    network.await_warning(1, "no committee voted for the validators");
     assert_eq!(network.wait_same_head(), origin);
     network.stop_all();
     network.check_chain(1);

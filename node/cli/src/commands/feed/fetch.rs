@@ -77,7 +77,7 @@ pub(super) fn start(
         confirmation.note(&fetched);
         let has_current_source = confirmation.is_given;
         let run = tracker.note(fetched);
-        unvoted.check(run.as_ref(), tracker.has_reached_end())?;
+        let runs = unvoted.pass(run, tracker.has_reached_end())?;
         ensure!(!(once && tracker.all_fail()), "all sources failed");
         let was_in_step = is_in_step;
         let has_reached_end = tracker.has_reached_end() && !(once && confirmation.is_worth_waiting_for());
@@ -96,16 +96,18 @@ pub(super) fn start(
             has_current_source,
             working: tracker.working(),
         };
-        let Some(run) = run else { return Ok(arrival(None, is_in_step)) };
-        let mut first = 0;
-        loop {
-            let rows = Some(converter.part(&run, &mut first)?);
-            if first == run.blocks().len() {
-                return Ok(arrival(rows, is_in_step));
+        for (index, run) in runs.iter().enumerate() {
+            let mut first = 0;
+            while first < run.blocks().len() {
+                let rows = Some(converter.part(run, &mut first)?);
+                if first == run.blocks().len() && index + 1 == runs.len() {
+                    return Ok(arrival(rows, is_in_step));
+                }
+                let part = arrival(rows, was_in_step && is_in_step);
+                ensure!(sender.blocking_send(Ok(part)).is_ok(), "nobody awaits the rows");
             }
-            let part = arrival(rows, was_in_step && is_in_step);
-            ensure!(sender.blocking_send(Ok(part)).is_ok(), "nobody awaits the rows");
         }
+        Ok(arrival(None, is_in_step))
     };
     let (sender, arrivals) = mpsc::channel(QUEUE);
     // A panic closes the channel, which ends the feed.

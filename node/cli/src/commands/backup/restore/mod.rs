@@ -11,12 +11,14 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use clap::Args;
+use dgt_client::proof::Unvoted;
 use genesis::Genesis;
 use ledger::backup::{Manifest, OnProgress, Restoring, SetError, Staged, StoredSet};
 use ledger::private::{PRIVATE_FILE, is_private_dump};
 use ledger::store::FileLock;
+use ledger_types::NetworkId;
 
-use self::network::{Network, Origin, adopt_rollbacks};
+use self::network::{Network, Origin, adopt_rollbacks, adopted_ids};
 use self::private::{Maker, PrivateChoice, PrivateStore};
 use super::create::{home_around, open_existing};
 use super::report::{print_manifest, with_progress};
@@ -27,6 +29,7 @@ use crate::local::place::{Place, committee_in, next_start};
 use crate::local::verification::verify_files;
 use crate::output::printable;
 use crate::output::progress::Progress;
+use crate::proof::unvoted::AcceptUnvoted;
 use dgt::backup;
 use dgt::backup::configuration::{Configuration, OtherNode, Placed, check_writer, put};
 use dgt::home::Home;
@@ -64,6 +67,8 @@ pub(crate) struct Restore {
     /// Check only the backup's digests, and skip verifying the chain.
     #[arg(long)]
     no_verify: bool,
+    #[command(flatten)]
+    unvoted: AcceptUnvoted,
 }
 
 /// The configuration in a set, or why this node cannot have it.
@@ -117,7 +122,9 @@ impl Restore {
         let offered = saved.as_ref().ok().filter(|_| !self.dumps || self.network.is_none());
         let network = Network::choose(&self.place, self.network.as_deref(), offered)?;
         let staged = with_progress(|progress| self.stage(set, data, network.as_ref(), progress))?;
-        let notes = self.check(out, &staged, network.as_ref()).with_context(failure)?;
+        // Nothing seals the file beside dumps, so it may be anybody's.
+        let adopted = adopted_ids(&self.place, saved.as_ref().ok().filter(|_| !self.dumps));
+        let notes = self.check(out, &staged, network.as_ref(), &adopted).with_context(failure)?;
         let check_votes = |network: &Network| votes::warning(staged.folder(), home, &network.genesis);
         let voteless = Progress::during("reading the votes", || {
             network.as_ref().filter(|_| !self.no_ledger).map_or(Ok(None), check_votes)
@@ -226,8 +233,15 @@ impl Restore {
         Ok(staged)
     }
 
-    /// Applies the rollbacks since the set was made, and verifies the result. Returns a note on each rollback.
-    fn check(&self, out: &mut dyn Write, staged: &Staged, network: Option<&Network>) -> Result<Vec<String>> {
+    /// Applies the rollbacks since the set was made, and verifies the result. Returns a note on each rollback. A
+    /// committee that nobody voted for causes a warning, unless the node has `adopted` it before.
+    fn check(
+        &self,
+        out: &mut dyn Write,
+        staged: &Staged,
+        network: Option<&Network>,
+        adopted: &[NetworkId],
+    ) -> Result<Vec<String>> {
         let (mut notes, mut file) = (Vec::new(), None);
         if self.no_ledger {
             return Ok(notes);
@@ -240,7 +254,10 @@ impl Restore {
             write_whole(file.insert(staged.folder().join("network.toml")), &network.genesis.file.to_toml())?;
         }
         if !self.no_verify {
-            verify_files(out, staged.folder(), file.as_deref(), false)?;
+            verify_files(out, staged.folder(), file.as_deref(), false, |unvoted, lineage| {
+                let is_new = |block: &&Unvoted| !adopted.iter().any(|id| block.is_confirmed_by(*id, lineage));
+                self.unvoted.confirm(&Vec::from_iter(unvoted.iter().filter(is_new).cloned()), lineage)
+            })?;
         }
         Ok(notes)
     }

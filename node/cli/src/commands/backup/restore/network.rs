@@ -39,7 +39,6 @@ impl Network {
     ) -> Result<Option<Self>> {
         let from = |origin| move |genesis| Self { genesis, origin };
         let stored = place.network_file()?;
-        let parse = |file| anyhow::Ok(NetworkFile::parse(&read_text(file, MAX_BYTES)?)?.genesis()?);
         let saved = saved.and_then(Configuration::network_file).map(parse).transpose();
         let Some(path) = given else {
             if let Some(stored) = stored {
@@ -84,6 +83,17 @@ impl Network {
         let lineage = self.genesis.lineage.as_of(id).unwrap_or_else(|| self.genesis.lineage.clone());
         Genesis { lineage, ..self.genesis.clone() }
     }
+}
+
+fn parse(file: &[u8]) -> Result<Genesis> {
+    Ok(NetworkFile::parse(&read_text(file, MAX_BYTES)?)?.genesis()?)
+}
+
+/// The ids of the network files that this node has used: the one in its folder, and the one in its own backup.
+pub(super) fn adopted_ids(place: &Place, sealed: Option<&Configuration>) -> Vec<NetworkId> {
+    let stored = place.network_file().ok().flatten().and_then(|file| read_network(&file).ok());
+    let saved = sealed.and_then(Configuration::network_file).and_then(|file| parse(file).ok());
+    stored.into_iter().chain(saved).map(|genesis| genesis.lineage.current()).collect()
 }
 
 /// As at a start, the `earlier` addresses stay unless the `given` file has its own.
