@@ -19,7 +19,7 @@ mod fresh;
 mod pending;
 mod status;
 
-pub(crate) use certificates::{CertificateWriter, guard_older_votes};
+pub(crate) use certificates::{CertificateWriter, guard_older_votes, warn_of_unvoted};
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
