@@ -323,7 +323,15 @@ impl Observer<'_> {
                 let unproposed = self.unproposed_keys(connection, node).map(Condition::Unproposed);
                 let obstacle = node.obstacle.as_ref().map(|obstacle| obstacle.detail.clone());
                 let joining = node.joining.as_ref().map(|joining| joining.detail.clone());
-                (unproposed.unwrap_or_else(|| condition(node)), obstacle.or(joining).unwrap_or_default())
+                let condition = unproposed.unwrap_or_else(|| condition(node));
+                let mut detail = obstacle.or(joining).unwrap_or_default();
+                if condition == Condition::Passing && node.uptime_seconds < Some(UNSERVED_SECONDS) {
+                    detail = format!(
+                        "the node has only just started. If it is not ready after {UNSERVED_SECONDS} s, `dgt doctor` \
+                         looks for the cause. For now: {detail}"
+                    );
+                }
+                (condition, detail)
             }
             Err(error) => {
                 let detail = format!(

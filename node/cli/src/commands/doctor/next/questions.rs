@@ -78,9 +78,10 @@ fn text(topic: Topic, node: &Situation) -> String {
                 }
                 _ => "The network file may be outdated".to_owned(),
             };
-            format!("{cause}. Where is the current network file? Accept one only from a member whom you trust.")
+            format!("{cause}. Where is the current network file? Confirm its id with several members, because \
+                 one member alone could hand out the file of its own fork.")
         }
-        Topic::NetworkId => "What is the network's current id? Get it from a member whom you trust.".to_owned(),
+        Topic::NetworkId => "What is the network's current id? Confirm it with several members.".to_owned(),
         Topic::NewNetworkId => "Which network id did the dry run of `dgt relaunch` print on all remaining nodes? \
                                 Answer none if you have not done the dry run yet."
             .to_owned(),

@@ -247,7 +247,7 @@ fn start_reason(node: &Situation) -> String {
 
 fn task_text(task: &Task) -> String {
     match task {
-        Task::GetNetworkFile => "get the current network file, etc/network.toml, from a member whom you trust".to_owned(),
+        Task::GetNetworkFile => "get the current network file, and confirm its id with several members".to_owned(),
         Task::GetPeer => "do not start this node yet. It must join through another validator, so get access to the REST \
                           interface of one"
             .to_owned(),
@@ -260,7 +260,7 @@ fn task_text(task: &Task) -> String {
         Task::RemoveJoin => "remove the setting network.join, which makes the only validator wait for others".to_owned(),
         Task::CompareNetworks(peer) => format!(
             "the peer belongs to network {peer}, and this node does not. Check the peer's URL, or get the current network \
-             file from a member whom you trust"
+             file, and confirm its id with several members"
         ),
     }
 }
