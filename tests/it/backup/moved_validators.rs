@@ -90,7 +90,7 @@ fn nodes_with_emptied_folders_find_each_other_at_their_newest_addresses() {
     network.wait_same_head();
     let user = network.home(0).user();
     (1..4).for_each(|index| {
-        drop(user.wait_for(&format!("cat {:?}", record_of(&network, index)), &addresses[3]))
+        drop(user.wait_for(&format!("cat {:?}", record_of(&network, index)), &addresses[3]));
     });
     network.stop_all();
 

@@ -146,7 +146,7 @@ fn a_made_up_rollback_cannot_hide_a_block_without_any_committee() {
     let verify =
         format!("dgt verify-proof proof.json --network later.toml --strict --accept-unvoted {accepted}");
     let append = |block| {
-        user.save("later.toml", user.read("forged.toml") + &NetworkFile::rollback_toml(&record(block)))
+        user.save("later.toml", user.read("forged.toml") + &NetworkFile::rollback_toml(&record(block)));
     };
     let higher = BlockHeader { height: HEIGHT + 5, ..stranger.block.clone() };
     append(&higher);
