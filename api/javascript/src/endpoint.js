@@ -8,7 +8,7 @@ import { Unsent, failureOf, whyLost } from './failures.js';
 import { checked, checkedOptions } from './forms.js';
 import { Lanes } from './lane.js';
 import { unlessAborted } from './limit.js';
-import { FOREIGN, POSITION_HEADER } from './session.js';
+import { FOREIGN, NETWORK_PARAMETER, POSITION_HEADER } from './session.js';
 import { Transport, warnOfSilence } from './transport.js';
 
 /** @typedef {import('./limit.js').Limit} Limit */
@@ -80,7 +80,10 @@ export class Endpoint {
   async #askInSession(limit, path, query, body) {
     // Nodes before 0.5.0 do not forbid caching, and most caches ignore a client's `Cache-Control`.
     const nonce = !body && (query.fresh || path === '/batch_statuses') ? toHex(randomBytes(8)) : null;
-    const answer = await this.#send(limit, path, { seen: this.#session.position, nonce, ...query }, body);
+    // The URL may lead to a fork since the last check, and a post cannot be taken back. The pin is no header, because
+    // the CORS rules of released nodes would forbid that.
+    const pin = { [NETWORK_PARAMETER]: hasBatches(path, body) ? this.#session.pinnedNetwork : null };
+    const answer = await this.#send(limit, path, { seen: this.#session.position, nonce, ...query, ...pin }, body);
     const { ok, headers } = answer.response;
     const position = headers.get(POSITION_HEADER);
     const ignoresFresh = query.fresh && !position;
@@ -120,7 +123,12 @@ export class Endpoint {
    */
   async open(limit, path, query) {
     const answer = await this.#send(limit, path, query);
-    if (!answer.response.ok) await this.#read(answer);
+    try {
+      if (!answer.response.ok) await this.#read(answer);
+    } finally {
+      // Also after a refusal, which says nothing about the pinned network if another one has sent it.
+      this.#session.checkPosition(this.url, answer.response.headers.get(POSITION_HEADER));
+    }
     return answer.response;
   }
 

@@ -7,6 +7,7 @@ import { OtherNetwork } from './errors.js';
 import { POSITION, checked } from './forms.js';
 
 export const POSITION_HEADER = 'dgt-position';
+export const NETWORK_PARAMETER = 'dgt-network';
 export const [UNDONE, FOREIGN] = [149, 150];
 
 /**
@@ -59,6 +60,15 @@ export class Session {
     throw new OtherNetwork(`${node} belongs to the network ${network}, but this client is pinned to ${pinned}`);
   }
 
+  /**
+   * Refuses a response whose position names another network than the pinned one.
+   * @type {(node: string, position: string | null) => void}
+   */
+  checkPosition(node, position) {
+    const network = position && heightOf(position) >= 0 && position.split(':')[2];
+    if (network) this.checkNetwork(node, network);
+  }
+
   /** @param {string} position */
   see(position) {
     if (heightOf(position) < heightOf(this.position)) return;
@@ -79,8 +89,7 @@ export class Session {
    */
   learn(node, position, code = null) {
     if (!position || heightOf(position) < 0) return;
-    const [, , network] = position.split(':');
-    if (network) this.checkNetwork(node, network);
+    this.checkPosition(node, position);
     // A rollback gives the network a new id.
     if (!position.endsWith(this.networks.get(node) ?? '')) this.networks.clear();
     this.#foreign[code === FOREIGN ? 'add' : 'delete'](node);

@@ -4,6 +4,7 @@
 //! everything else: other routes, paths without a route, and parameters that the row does not open by name.
 
 use axum::extract::Request;
+use dgt_api_types::Position;
 use ledger_types::Address;
 
 use crate::grants::{ContainerNames, ReadScope};
@@ -86,7 +87,9 @@ impl LimitedUse {
     pub(crate) fn opens(self, parameter: &str) -> bool {
         // `at` is another name for `head`.
         let name = if parameter == "at" { "head" } else { parameter };
-        self.parameters.contains(&name) || COMMON_PARAMETERS.contains(&name)
+        self.parameters.contains(&name)
+            || COMMON_PARAMETERS.contains(&name)
+            || name == Position::NETWORK_HEADER
     }
 }
 

@@ -58,8 +58,11 @@ pub(super) struct Positions {
 pub(super) async fn keep(State(positions): State<Arc<Positions>>, request: Request, next: Next) -> Response {
     let (query, reads_chain) = (Query::of(request.uri()), table::terms_of(&request).reads_chain);
     let network = positions.shared.api.description.lineage.current();
+    let in_headers = request.headers().get(Position::NETWORK_HEADER).map(HeaderValue::as_bytes);
+    // A browser cannot send the header, because the CORS rules of released nodes forbid it.
+    let in_query = query.get(Position::NETWORK_HEADER).map(str::as_bytes);
     let is_for_other_network =
-        request.headers().get(Position::NETWORK_HEADER).is_some_and(|pinned| *pinned != *network.to_string());
+        in_headers.into_iter().chain(in_query).any(|pinned| pinned != network.to_string().as_bytes());
     let admitted = if is_for_other_network {
         Err(ApiError::with_reason(ErrorKind::PositionForeign, network))
     } else {

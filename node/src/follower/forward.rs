@@ -16,7 +16,7 @@ use dgt_client::api::{ErrorCause, OverBudget};
 use ledger::reader::IdPrefix;
 use ledger_types::budget::Budget;
 use ledger_types::limits::REST_BODY_BYTES;
-use ledger_types::{Batch, BatchId, PublicKey};
+use ledger_types::{Batch, BatchId, NetworkId, PublicKey};
 use parking_lot::Mutex;
 use tokio::sync::{Semaphore, oneshot};
 
@@ -45,6 +45,8 @@ pub(super) struct ForwardTarget {
     pub(super) index: usize,
     pub(super) name: String,
     pub(super) node: RemoteNode,
+    /// This node's own network. The target's URL may lead to a fork since its last block was checked.
+    network: NetworkId,
     /// Whether the last submission to this target went in a circle. Such targets are tried last.
     led_back: Arc<AtomicBool>,
 }
@@ -70,6 +72,7 @@ impl Forwarder {
     pub(super) fn new(
         sources: &[ChainSource],
         credentials: &Credentials,
+        network: NetworkId,
         pending: Arc<ForwardedBatches>,
         status: Arc<FollowerStatus>,
     ) -> Self {
@@ -78,6 +81,7 @@ impl Forwarder {
                 index,
                 name: source.to_string(),
                 node: RemoteNode::new(url, credentials),
+                network,
                 led_back: Arc::default(),
             }),
             ChainSource::Folder(_) => None,
@@ -184,14 +188,14 @@ fn passed_on(refusal: &OverBudget) -> Option<OverBudget> {
 }
 
 /// Posts a list, or its halves if it is too large for a gateway. A client may have joined calls that each fit.
-fn submit_fitting(node: &RemoteNode, batches: &[Batch], mark: ForwardMark) -> Result<(), SourceFailure> {
-    match node.submit(batches, Some(mark)) {
+fn submit_fitting(target: &ForwardTarget, batches: &[Batch], mark: ForwardMark) -> Result<(), SourceFailure> {
+    match target.node.forward(batches, mark, target.network) {
         Err(too_large) if too_large.is_too_large_for_gateway() && batches.len() > 1 => {
             let (first, second) = batches.split_at(batches.len() / 2);
             // Each half is a submission of its own, or the source would take the second for a repetition.
             let half = |batches| {
                 let id = RandomState::new().hash_one(mark.id);
-                submit_fitting(node, batches, ForwardMark { id, ..mark })
+                submit_fitting(target, batches, ForwardMark { id, ..mark })
             };
             // A part may have been taken, and the gateway's error leaves the outcome open.
             half(first).and_then(|()| half(second)).map_err(|_| too_large)
@@ -207,8 +211,8 @@ fn submit_fitting(node: &RemoteNode, batches: &[Batch], mark: ForwardMark) -> Re
 fn post(targets: &[ForwardTarget], batches: &[Batch], mark: ForwardMark) -> Result<(), IntakeError> {
     let mut doubt = None;
     let mut refusal = None;
-    for ForwardTarget { name, node, led_back, .. } in targets {
-        let answer = submit_fitting(node, batches, mark);
+    for target @ ForwardTarget { name, led_back, .. } in targets {
+        let answer = submit_fitting(target, batches, mark);
         let is_circle = answer.as_ref().is_err_and(|failure| failure.message.ends_with(SEEN));
         led_back.store(is_circle, Ordering::Relaxed);
         let Err(failure) = answer else { return Ok(()) };

@@ -108,7 +108,13 @@ impl Follower {
         thread::spawn("fetch", (), fetch, on_panic.clone()).context("starting a thread")?;
         let thread =
             Joined::spawn("follow", on_panic, move || applier.run(&fetched)).context("starting a thread")?;
-        let intake = Arc::new(forward::Forwarder::new(sources, &credentials, pending, status.clone()));
+        let intake = Arc::new(forward::Forwarder::new(
+            sources,
+            &credentials,
+            lineage.current(),
+            pending,
+            status.clone(),
+        ));
         let fresh = Arc::new(fresh::SourceRounds {
             targets: intake.targets.clone(),
             status: status.clone(),

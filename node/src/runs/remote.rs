@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use anyhow::{Result, anyhow, bail, ensure};
 use api::ForwardMark;
+use dgt_client::api::Position;
 use dgt_client::{Builder, Client, Credentials, Error, Request, StatusCode};
 use ledger_types::{Batch, NetworkId};
 
@@ -110,9 +111,18 @@ impl RemoteNode {
 
     /// Posts batches. Those that this node only passes on have a `mark`.
     pub fn submit(&self, batches: &[Batch], mark: Option<ForwardMark>) -> Result<(), SourceFailure> {
-        let request = Request::batches(&Vec::from_iter(batches.iter().map(Batch::to_proto)));
-        let request =
-            mark.into_iter().fold(request, |request, mark| request.header(ForwardMark::HEADER, mark));
+        self.ask(|client| client.deliver(&post_of(batches, mark)))
+    }
+
+    /// Passes on batches that a node of `network` has received. A source of another network refuses them. Unlike
+    /// [`Self::of_network`], this also works with sources whose responses name no network.
+    pub(crate) fn forward(
+        &self,
+        batches: &[Batch],
+        mark: ForwardMark,
+        network: NetworkId,
+    ) -> Result<(), SourceFailure> {
+        let request = post_of(batches, Some(mark)).header(Position::NETWORK_HEADER, network);
         self.ask(|client| client.deliver(&request))
     }
 
@@ -130,6 +140,11 @@ impl RemoteNode {
         })?;
         request(client).map_err(SourceFailure::of)
     }
+}
+
+fn post_of(batches: &[Batch], mark: Option<ForwardMark>) -> Request {
+    let request = Request::batches(&Vec::from_iter(batches.iter().map(Batch::to_proto)));
+    mark.into_iter().fold(request, |request, mark| request.header(ForwardMark::HEADER, mark))
 }
 
 fn builder(url: &str, credentials: &Credentials) -> Builder {

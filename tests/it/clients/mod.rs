@@ -16,6 +16,7 @@ mod load_generator;
 mod many_calls;
 mod members;
 mod openapi;
+mod pinned;
 mod proxied;
 mod python;
 mod rust;

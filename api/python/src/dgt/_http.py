@@ -27,7 +27,7 @@ from ._failures import Passing, Reset, Silent, Stale, Unsent, failure_of, invite
 from ._forks import PerProcess
 from ._pool import Pool
 from ._proxy import basic, proxy_for
-from ._session import FOREIGN, POSITION_HEADER, Session
+from ._session import FOREIGN, NETWORK_HEADER, POSITION_HEADER, Session
 from ._turns import Lanes
 from ._wire import CONNECT_SECONDS, Wire, await_input, connect
 
@@ -115,6 +115,9 @@ class Node:
         self._authority = f"{f'[{host}]' if ':' in host else host}:{self._port}"
         self._path = quote(parts.path.rstrip("/"), safe="/%")
         self._headers = {"User-Agent": "dgt-client (Python)", "Cache-Control": "no-cache"}
+        if session.pinned_network:
+            # The URL may lead to a fork since the last check, and a post cannot be taken back.
+            self._headers[NETWORK_HEADER] = session.pinned_network
         if parts.username is not None:
             self._headers["Authorization"] = basic(parts.username, parts.password)
         self.name = f"{parts.scheme}://{parts.netloc.rpartition('@')[2]}{self._path}"
@@ -265,6 +268,7 @@ class Node:
 
     def _check(self, limit: Limit, request: Request, answer: http.client.HTTPResponse) -> None:
         """Learns from the head of an answer, and raises unless it is a success."""
+        self._session.check_position(self.name, answer.getheader(POSITION_HEADER))
         limit.is_unready = answer.getheader(_READY_HEADER) == "false"
         refusal = None if 200 <= answer.status < 300 else refusal_of(answer)
         if request.in_session:

@@ -14,6 +14,7 @@ from ._transactions import checked
 POSITION = ("[0-9]{1,20}:[0-9a-f]{128}(:[0-9a-f]{64})?", "a `position`, such as that of a block of events")
 NETWORK = ("[0-9a-f]{64}", "a network's id of 64 lower-case hex characters")
 POSITION_HEADER = "dgt-position"
+NETWORK_HEADER = "dgt-network"
 UNDONE, FOREIGN = 149, 150
 
 
@@ -65,12 +66,15 @@ class Session:
                 f"{node} belongs to the network {network[:64]}, but this client is pinned to {self.pinned_network}"
             )
 
+    def check_position(self, node: str, position: str | None) -> None:
+        """Refuses a response whose position names another network than the pinned one."""
+        if position and height_of(position) >= 0 and position.count(":") == 2:
+            self.check_network(node, position.rpartition(":")[2])
+
     def learn(self, node: str, position: str | None, code: int | None) -> None:
         """Notes an answer, with its node's position and the code of its error."""
         if position is None or height_of(position) < 0:
             return
-        if position.count(":") == 2:
-            self.check_network(node, position.rpartition(":")[2])
         with self._lock.get():
             # A rollback gives the network a new id.
             if not position.endswith(self.networks.get(node, "")):
