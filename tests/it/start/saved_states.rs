@@ -106,6 +106,21 @@ fn two_clusters_switch_between_saved_states() {
 }
 
 #[test]
+fn a_missing_node_folder_is_refused_and_not_created() {
+    let user = Home::new().user();
+    user.ok("dgt testnet create --clusters 1 --nodes 2 --out net; dgt testnet save net first
+         mv net/dgt_clust/c1/dgt2 moved; mkdir site; cp net/network.toml site");
+    user.refused("dgt testnet restore net first --discard", "dgt2 does not exist");
+    assert_eq!(user.ok("ls net/dgt_clust/c1"), "dgt1\n");
+
+    // A real network's folder has a network file too.
+    user.refused("dgt testnet save site first", "dgt1 does not exist");
+    user.refused("dgt testnet restore site first", "there is no state first");
+    user.refused("dgt testnet forget site first", "there is no state first");
+    assert_eq!(user.ok("ls -A site"), "network.toml\n");
+}
+
+#[test]
 #[ignore = "slow"]
 fn nothing_is_overwritten_without_a_flag_and_a_damaged_state_changes_nothing() {
     let network = Network::with_two_states();

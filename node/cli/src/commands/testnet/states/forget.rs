@@ -19,8 +19,8 @@ impl Forget {
         let NamedState { dir, name } = &self.state;
         site::read(dir)?;
         let shelf = Shelf::of(dir);
-        let _shelf = shelf.lock()?;
         shelf.require(name)?;
+        let _shelf = shelf.lock()?;
         shelf.remove(name)?;
         Ok(writeln!(out, "deleted {name}")?)
     }

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use anyhow::{Context as _, Result, bail};
+use anyhow::{Context as _, Result, bail, ensure};
 use genesis::NetworkFile;
 use ledger::backup::check_start;
 use ledger::store::{FileLock, LockError};
@@ -26,6 +26,12 @@ impl StoppedNode {
     pub(super) fn lock_all(root: &Path, network: &NetworkFile) -> Result<Vec<Self>> {
         let lock = |validator| -> Result<Self> {
             let home = Home::new(&site::node_folder(root, validator))?;
+            // A restore must not bring back the keys of a node that now runs elsewhere.
+            ensure!(
+                home.path().is_dir(),
+                "{} does not exist. Saved states need the folders of all nodes, as `dgt testnet create` made them",
+                home.path().display()
+            );
             home.create()?;
             match FileLock::take(&home.vote_lock()) {
                 Err(LockError::Held { .. }) => bail!(

@@ -28,8 +28,8 @@ impl Restore {
         let NamedState { dir, name } = &self.state;
         let network = site::read(dir)?;
         let shelf = Shelf::of(dir);
-        let _shelf = shelf.lock()?;
         shelf.require(name)?;
+        let _shelf = shelf.lock()?;
         let manifest = shelf.manifest(name)?;
         ensure!(manifest.network == network.lineage().first(), "the state {name} belongs to another network");
         let nodes = StoppedNode::lock_all(dir, &network)?;

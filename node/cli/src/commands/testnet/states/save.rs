@@ -29,13 +29,13 @@ impl Save {
     pub(crate) fn run(self, out: &mut dyn Write) -> Result<()> {
         let NamedState { dir, name } = &self.state;
         let network = site::read(dir)?;
+        let nodes = StoppedNode::lock_all(dir, &network)?;
         let shelf = Shelf::of(dir);
         let _shelf = shelf.lock()?;
         ensure!(
             self.replace || !shelf.folder(name).exists(),
             "the state {name} already exists; choose another name, or add --replace"
         );
-        let nodes = StoppedNode::lock_all(dir, &network)?;
         nodes.iter().try_for_each(|node| unfinished_switch::check(&node.home))?;
         let head = Progress::during("checking the ledgers", || check(&nodes, &network))?;
         let _data = nodes.iter().map(StoppedNode::lock_data).collect::<Result<Vec<_>>>()?;
