@@ -711,3 +711,14 @@ fn the_growth_and_the_kept_states_are_told_as_times() {
     node.stop();
     assert_says_all(&home.on_folder(&format!("doctor {ANY_PORTS}")).ok(), &coverage);
 }
+
+#[test]
+fn the_step_after_an_interrupted_switch_to_a_saved_state_is_to_repeat_it() {
+    let home = tests::node::Home::new();
+    home.on_folder("init").ok();
+    std::fs::write(home.path().join("keys/unfinished-switch"), "first\n").unwrap();
+    std::fs::remove_file(home.path().join("keys/vote.priv")).unwrap();
+    let report = home.on_folder("doctor").stdout;
+    let next = report.lines().find(|line| line.starts_with("next "));
+    assert!(next.is_some_and(|next| next.contains("dgt testnet restore DIR first")), "{report}");
+}

@@ -34,6 +34,7 @@ use dgt::home::keys::KeyFiles;
 use dgt::home::last_settings::LastSettings;
 use dgt::home::node_keys::{self, ed25519};
 use dgt::home::unfinished_restore::UnfinishedRestore;
+use dgt::home::unfinished_switch;
 use dgt::home::unused::has_ledger;
 use dgt::home::vote_keys::VoteKeys;
 use dgt::reason::reason;
@@ -138,8 +139,13 @@ impl Observer<'_> {
             status.map(|(_, node)| node.validators).or(topology.map(|known| known.validators().count()));
 
         Ok(Situation {
-            unreadable: self
-                .first_error(|check| ["folder", "settings"].contains(&check) && home.path().is_dir()),
+            // An interrupted switch of a test network explains whatever files are missing.
+            unreadable: unfinished_switch::check(home)
+                .err()
+                .map(|refusal| Problem { what: refusal.what, fix: refusal.fix })
+                .or_else(|| {
+                    self.first_error(|check| ["folder", "settings"].contains(&check) && home.path().is_dir())
+                }),
             obstacle: unreadable_votes
                 .or_else(|| self.first_error(|check| !["peers", "other", "jwt"].contains(&check)))
                 .or_else(|| self.lost_login(&settings)),
