@@ -14,9 +14,10 @@ groups:
         expr: up{job="dgt", retired="true"}
 
       # Under Kubernetes, a pod that is gone is no target any more. The alert then keeps itself firing, until the node
-      # returns or is retired. The range of a day lets it survive an outage of Prometheus.
+      # returns or is retired. The range of a day lets it survive an outage of Prometheus. A pod that returns with
+      # another address may have another `instance`, so its name counts too.
       - alert: DgtNodeDown
-        expr: up{job="dgt", retired!="true"} == 0 or ((max_over_time(up{job="dgt"}[1d]) or max without (alertname, alertstate, severity) (max_over_time(ALERTS{alertname="DgtNodeDown", alertstate="firing"}[1d]))) unless on (namespace, instance) (up{job="dgt"} or max_over_time(dgt:node_retired[1d])))
+        expr: up{job="dgt", retired!="true"} == 0 or ((max_over_time(up{job="dgt"}[1d]) or max without (alertname, alertstate, severity) (max_over_time(ALERTS{alertname="DgtNodeDown", alertstate="firing"}[1d]))) unless on (namespace, instance) (up{job="dgt"} or max_over_time(dgt:node_retired[1d])) unless on (namespace, pod) up{job="dgt", pod!=""})
         for: 1m
         labels: {severity: page}
         annotations:

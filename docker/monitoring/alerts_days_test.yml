@@ -62,6 +62,19 @@ tests:
               summary: "The disk of a will be full within 30 days"
               description: "Enlarge the disk; see docs/operate/sizing.md. Members with disks of the same size run out of space at the same time."
 
+  - name: A pod that returns with another address does not keep paging
+    interval: 5m
+    input_series:
+      - {series: 'up{job="dgt", namespace="n", pod="a1-0", instance="10.0.0.1:8108"}', values: "1x3 stale"}
+      - {series: 'up{job="dgt", namespace="n", pod="a1-0", instance="10.0.0.2:8108"}', values: "_x12 1x12"}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="DgtNodeDown", alertstate="firing"})
+        eval_time: 50m
+        exp_samples: [{labels: "{}", value: 1}]
+      - expr: count(ALERTS{alertname="DgtNodeDown"})
+        eval_time: 90m
+        exp_samples: []
+
   - name: A node that is gone pages until it returns or is retired
     interval: 5m
     input_series:

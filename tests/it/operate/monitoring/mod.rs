@@ -23,8 +23,8 @@ use tests::workspace;
 
 /// The labels and metrics that Prometheus itself adds. The labels identify the scraped node or an alert, and `up` shows
 /// whether the node responded. `ALERTS` lists the active alerts.
-const ADDED_LABELS: [&str; 7] =
-    ["namespace", "instance", "job", "retired", "alertname", "alertstate", "severity"];
+const ADDED_LABELS: [&str; 8] =
+    ["namespace", "instance", "pod", "job", "retired", "alertname", "alertstate", "severity"];
 const ADDED_METRICS: [&str; 2] = ["up", "ALERTS"];
 
 fn monitoring(name: &str) -> String {
