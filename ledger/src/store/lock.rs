@@ -32,7 +32,8 @@ impl LockError {
     /// Whether the lock is held by a node or by an unknown process, and not by a command that ends by itself.
     pub fn may_be_node(&self) -> bool {
         let Self::Held { command, .. } = self else { return false };
-        let subcommand = command.as_ref().and_then(|command| command.split(' ').nth(1));
+        // Any other program may embed a node.
+        let subcommand = command.as_ref().and_then(|command| command.strip_prefix("dgt ")?.split(' ').next());
         subcommand.is_none_or(|subcommand| subcommand == "start")
     }
 }
