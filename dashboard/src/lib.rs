@@ -107,7 +107,11 @@ fn without_padding(line: &str) -> String {
             '\\' => return kept + &line[at..],
             '`' | '/' | '"' if !is_in_string => return kept + &line[at..],
             '\'' => is_in_string = !is_in_string,
-            ' ' if !is_in_string && (kept.ends_with(PUNCTUATION) || line[at + 1..].starts_with(PUNCTUATION)) => continue,
+            ' ' if !is_in_string
+                && (kept.ends_with(PUNCTUATION) || line[at + 1..].starts_with(PUNCTUATION)) =>
+            {
+                continue;
+            }
             _ => {}
         }
         kept.push(character);

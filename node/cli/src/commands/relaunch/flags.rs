@@ -78,6 +78,7 @@ fn validator_name(committee: &Topology, typed: &str) -> Result<String> {
 }
 
 fn name_and_address(text: &str) -> Result<(String, String), &'static str> {
-    let (name, address) = text.split_once('=').ok_or("expected NAME=HOST:PORT, such as b1=dgt.beta.example:8101")?;
+    let (name, address) =
+        text.split_once('=').ok_or("expected NAME=HOST:PORT, such as b1=dgt.beta.example:8101")?;
     Ok((name.to_owned(), address.to_owned()))
 }

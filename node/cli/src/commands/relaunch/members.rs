@@ -29,7 +29,8 @@ impl Members {
         let voters = reader.state(&setting::address(setting::AUTHORIZED_KEYS), height)?;
         let voters = voters.and_then(|value| setting::value_of(setting::AUTHORIZED_KEYS, &value));
         let ids = user::Members::parse(&voters.unwrap_or_default()).0;
-        let admin_keys = AdminKeys::read(reader.state(&setting::address(setting::ADMIN_KEYS), height)?.as_deref());
+        let admin_keys =
+            AdminKeys::read(reader.state(&setting::address(setting::ADMIN_KEYS), height)?.as_deref());
         let mut records = Vec::new();
         for id in &ids {
             if let Some(value) = reader.state(&member::address(id), height)? {

@@ -33,7 +33,11 @@ pub(super) fn change(
     let committee = &consequences.committee;
     report_committee(out, committee, home)?;
     let may_fail = Quorum::of(committee).may_fail(committee.validators().map(|(id, _)| id));
-    line(out, "may be down", format_args!("{} of {} validators", may_fail.unwrap_or(0), change.validators.len()))?;
+    line(
+        out,
+        "may be down",
+        format_args!("{} of {} validators", may_fail.unwrap_or(0), change.validators.len()),
+    )?;
     line(out, "removed nodes", consequences.removed_validators.join(", "))?;
     if !consequences.new_delegates.is_empty() {
         line(out, "new delegates", consequences.new_delegates.join(", "))?;
@@ -50,7 +54,11 @@ pub(super) fn change(
     let (voters, before) = (consequences.members.len(), consequences.threshold_before);
     line(out, "threshold", format_args!("{} of {voters}, was {before}", change.threshold))?;
     let (proposals, changes) = (consequences.closed_proposals.len(), consequences.dropped_changes.len());
-    line(out, "dropped", format_args!("{proposals} open proposals, {changes} waiting changes of the committee"))
+    line(
+        out,
+        "dropped",
+        format_args!("{proposals} open proposals, {changes} waiting changes of the committee"),
+    )
 }
 
 /// The short report of a relaunch whose block was appended earlier.
