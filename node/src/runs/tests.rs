@@ -143,7 +143,7 @@ fn of_an_old_run_only_the_blocks_that_rollbacks_kept_are_taken() {
     assert!(refusal(verify(&chain, &chain.run_from(3), 2)).starts_with("another history: block 3 belongs"));
     let fork = Chain::new().grow(11..=15);
     assert!(
-        refusal(verify(&chain, &fork, 0)).starts_with("invalid run"),
+        refusal(verify(&chain, &fork, 0)).starts_with("another history: the network file names block"),
         "a fork that does not contain the rollback target should be refused"
     );
 }
