@@ -5,6 +5,7 @@
 
 mod damage;
 mod operator;
+pub(super) mod shell;
 mod witness;
 mod wording;
 

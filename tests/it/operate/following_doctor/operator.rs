@@ -167,6 +167,7 @@ fn answer(scene: &mut Scene, index: usize, question: &str) -> String {
         "ran" => yes_if(operator.ran_in.contains(&network.lineage(index).current())),
         "ran-since-backup" if operator.backup.is_none() => yes_if(true),
         "ran-since-backup" => yes_if(operator.ran_after_backup_in == Some(network.lineage(index).current())),
+        "incremental" => yes_if(false),
         "peer" => or_none(running_peer(scene, index)),
         "network" => scene.newest_network_file().0.display().to_string(),
         "network-id" => scene.newest_network_file().1.to_string(),

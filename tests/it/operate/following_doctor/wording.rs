@@ -66,7 +66,8 @@ fn each_platform_gets_the_commands_of_its_manual() {
     let restore = [
         format!("dgt backup restore 'a,b c' --home {folder}"),
         format!("runuser -u dgt -- dgt backup restore 'a,b c' --home {folder}"),
-        "tar -C 'a,b c' -c . | docker compose run --rm -T c1-1 backup restore -".to_owned(),
+        "docker compose stop c1-1 && tar -C 'a,b c' -c . | docker compose run --rm -T c1-1 backup restore -"
+            .to_owned(),
         r"job 'backup,restore,/backups/a\,b c'".to_owned(),
     ];
     assert_eq!(commands("--answer 'backup=a,b c'"), restore);
@@ -91,6 +92,32 @@ fn a_wrong_answer_does_not_lead_to_trust_where_the_files_show_later_votes() {
     for restored in [home, elsewhere] {
         assert_eq!(next(&restored, "--answer grown=no --answer ran-since-backup=no")["step"], "roll_back");
     }
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_older_vote_store_of_an_incremental_backup_is_not_trusted() {
+    let home = used_home();
+    home.user().ok("mkdir sets");
+    home.on_folder("backup create sets/full").ok();
+    let node = home.start();
+    node.client().commit(&batch("later"));
+    node.stop();
+    home.on_folder("backup create sets/last --incremental").ok();
+    home.on_folder("keys export node.keys").ok();
+    let moved = home.beside("moved");
+    moved.on_folder("keys import node.keys").ok();
+    moved.on_folder("backup restore sets/last").ok();
+    // The node has indeed not run since the last backup.
+    let answers = "--answer grown=no --answer ran-since-backup=no";
+    assert_eq!(next(&moved, answers)["question"]["name"], "incremental");
+    assert_eq!(next(&moved, &format!("{answers} --answer incremental=yes"))["step"], "roll_back");
+}
+
+#[test]
+fn a_question_on_kubernetes_shows_the_form_of_a_job() {
+    let ran = Home::new().on_folder("doctor --platform kubernetes");
+    assert_says(&ran.stdout, "job doctor,--answer,NAME=VALUE");
 }
 
 #[test]

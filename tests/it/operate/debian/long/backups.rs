@@ -5,6 +5,7 @@ use tests::user::assert_says;
 use tests::wait::until;
 
 use super::machine::{Machine, NODE, NODE_HOME};
+use crate::operate::following_doctor::shell;
 
 const BACKUP: &str = "dgt-backup@c1-1.service";
 
@@ -94,20 +95,21 @@ fn the_timers_backup_restores_the_node_on_a_new_machine_and_replaces_damaged_fil
     let root = &new.root;
     let follow = |name: &str| block(name).replace("SET", &format!("/mnt/{newest}"));
     let is_back = |wallet: &str| {
+        let advised =
+            shell::follow(|line| root.ok(line), block("debian-only-node").trim(), &["grown=no", "ran=no"]);
+        assert_says(&advised[0], "dgt rollback");
         new.wait_ready();
         assert_says(&root.ok(&format!("dgt bgt set {wallet} 1; dgt bgt show alice")), "alice 100");
     };
     root.ok("mount --bind -o ro storage /mnt");
     root.ok(&follow("debian-restore"));
-    root.ok(&block("debian-trust"));
-    root.ok("systemctl enable --now dgt@c1-1");
     is_back("restored");
 
     root.ok(&format!("systemctl stop dgt@c1-1; truncate --size 10000 {NODE_HOME}/data/merkle-01.lmdb"));
     root.ok("systemctl start dgt@c1-1");
     new.wait_state(NODE, "failed");
     let replace = follow("debian-replace");
-    let (restore, start) = replace.trim_end().rsplit_once('\n').unwrap();
-    root.ok(&format!("{restore}\n{}\n{start}", block("debian-trust")));
+    let (restore, _start) = replace.trim_end().rsplit_once('\n').unwrap();
+    root.ok(restore);
     is_back("replaced");
 }

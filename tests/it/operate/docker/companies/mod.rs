@@ -80,6 +80,7 @@ fn a_company_types_at_most_eight_commands() {
 }
 
 mod long {
+    mod doctor;
     mod gateway;
     mod relaunch;
     mod years;

@@ -3,6 +3,7 @@
 use tests::kubernetes::Kubernetes;
 use tests::user::{assert_says, assert_says_all};
 
+use crate::operate::following_doctor::shell;
 use crate::operate::kubernetes::consortium::Consortium;
 use crate::operate::kubernetes::pages;
 
@@ -79,8 +80,10 @@ fn a_job_restores_a_set_of_the_cronjob_and_backs_up_only_a_stopped_node() {
 
     assert_says(&alpha.run(&pages::backup("helm-replace").replace("SET", set)), "/dgt/data: restored");
     alpha.wait_for("dgt healthcheck", "as the only validator");
-    let [trust] = pages::jobs("trust");
-    alpha.run(&format!("stop\n{trust}\nstart"));
+    let [doctor] = pages::jobs("doctor");
+    alpha.run("stop");
+    let advised = shell::follow(|line| alpha.run(line), &doctor, &[]);
+    assert_says(&advised[0], "job rollback,");
     alpha.wait_ready();
     alpha.run("dgt bgt trans alice bob 70");
     assert_says(&alpha.run("dgt bgt show bob"), "bob 100");

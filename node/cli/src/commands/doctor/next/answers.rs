@@ -23,6 +23,7 @@ pub(super) enum Topic {
     Bundle,
     DiskImage,
     Grown,
+    Incremental,
     Name,
     Network,
     NetworkId,
@@ -39,13 +40,14 @@ pub(super) enum Topic {
 }
 
 /// Each topic's name, the placeholder of its free-form value if it takes one, and its fixed choices.
-const TOPICS: [(Topic, &str, Option<&str>, &[&str]); 19] = [
+const TOPICS: [(Topic, &str, Option<&str>, &[&str]); 20] = [
     (Topic::Address, "address", Some("HOST:PORT"), &[]),
     (Topic::Backup, "backup", Some("BACKUP"), &[NONE, NEW]),
     (Topic::Block, "block", Some("HEIGHT:ID"), &[NONE]),
     (Topic::Bundle, "bundle", Some("FILE"), &[NONE, NEW]),
     (Topic::DiskImage, "disk-image", None, YES_OR_NO),
     (Topic::Grown, "grown", None, YES_OR_NO),
+    (Topic::Incremental, "incremental", None, YES_OR_NO),
     (Topic::Name, "name", Some("NAME"), &[]),
     (Topic::Network, "network", Some("FILE"), &[NONE]),
     (Topic::NetworkId, "network-id", Some("ID"), &[]),
@@ -172,6 +174,10 @@ impl Answers {
 
     pub(super) fn forget(&mut self, topics: &[Topic]) {
         self.0.retain(|topic, _| !topics.contains(topic));
+        // Both answers describe the same restored files.
+        if topics.contains(&Topic::RanSinceBackup) {
+            self.0.remove(&Topic::Incremental);
+        }
     }
 
     /// The arguments that repeat these answers.

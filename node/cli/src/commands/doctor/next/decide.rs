@@ -83,7 +83,12 @@ fn may_trust(node: &Situation, answers: &Answers) -> Result<bool, Topic> {
         && node.ledger == LedgerState::Present
         && !node.are_keys_newer
         && !node.is_halted;
-    Ok(is_possible && !answers.is_yes(Topic::RanSinceBackup)?)
+    if !is_possible || answers.is_yes(Topic::RanSinceBackup)? {
+        return Ok(false);
+    }
+    // An incremental backup has the vote store of its base. If the base is a stopped node's, only `vote-generation` can
+    // show that the node ran in between.
+    Ok(node.votes == OwnVotes::Moved || !answers.is_yes(Topic::Incremental)?)
 }
 
 /// `None` if the operator has no access to any peer. A URL that does not work is requested again.
@@ -258,7 +263,8 @@ fn of_peers(node: &Situation, answers: &Answers) -> Decision {
         (is_restored || node.are_keys_newer) && answers.is_yes(Topic::Grown)?
     } else {
         // The peers of a node that is about to be trusted are restored too, and may be stopped.
-        is_restored && node.votes != OwnVotes::Moved && !answers.is(Topic::RanSinceBackup, "no")
+        let is_claimed = answers.is(Topic::RanSinceBackup, "no") && !answers.is(Topic::Incremental, "yes");
+        is_restored && node.votes != OwnVotes::Moved && !is_claimed
     };
     let was_asked = answers.offered(Topic::Peer).is_some() && matches!(node.peer, PeerState::Known(_));
     if !needs_peer && !was_asked {
@@ -407,6 +413,7 @@ mod tests {
                         let is_safe = matches!(votes, Moved | Restored)
                             && ledger == LedgerState::Present
                             && answers.is(Topic::RanSinceBackup, "no")
+                            && (votes == Moved || answers.is(Topic::Incremental, "no"))
                             && !(node.is_halted || node.are_keys_newer)
                             && !(node.is_alone && (node.joins || answers.is(Topic::Grown, "yes")));
                         assert!(step != Step::TrustVotes || is_safe, "{node:?} {answers:?}");

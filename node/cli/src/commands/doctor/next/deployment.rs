@@ -1,5 +1,7 @@
 //! How commands reach a node on each platform. The forms are those of the manual.
 
+use std::io::IsTerminal as _;
+
 use clap::ValueEnum as _;
 
 use super::answers::{Answers, Topic};
@@ -63,6 +65,14 @@ impl Deployment {
         }
     }
 
+    /// Docker keeps restarting a node that fails, so the node would start as soon as one step has removed the error.
+    pub(super) fn while_stopped(&self, command: String) -> String {
+        match self.platform {
+            Platform::Compose => format!("docker compose stop {} && {command}", shell_word(&self.name)),
+            _ => command,
+        }
+    }
+
     /// The next call of `dgt doctor`.
     pub(super) fn doctor(&self, answers: Vec<String>, is_running: bool) -> String {
         let arguments = [
@@ -75,8 +85,11 @@ impl Deployment {
         .concat();
         let words = shell_line(&arguments);
         match self.platform {
-            Platform::Compose if is_running => {
-                format!("docker compose exec {} dgt {words}", shell_word(&self.name))
+            Platform::Compose => {
+                // A person needs a terminal to be asked. Without one, docker-compose 1.29 refuses `exec` unless given -T.
+                let terminal = if std::io::stdin().is_terminal() { "" } else { " -T" };
+                let (verb, program) = if is_running { ("exec", " dgt") } else { ("run --rm", "") };
+                format!("docker compose {verb}{terminal} {}{program} {words}", shell_word(&self.name))
             }
             Platform::Kubernetes if is_running => {
                 format!("kubectl exec {} -- dgt {words}", shell_word(&format!("{}-0", self.name)))

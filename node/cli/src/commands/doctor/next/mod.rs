@@ -49,7 +49,7 @@ pub(super) fn find(observer: &Observer<'_>, given: &[Answer], may_ask: bool) -> 
             if may_ask { ask::question(&question.prompt(), |text| topic.answer(text))? } else { None };
         match typed {
             Some(answer) => answers.set(answer),
-            None => return Ok(Some(Next::of_question(question, &answers))),
+            None => return Ok(Some(Next::of_question(question, &answers, observer.platform))),
         }
     }
 }

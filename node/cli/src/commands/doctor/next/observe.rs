@@ -1,5 +1,7 @@
 //! Collects the situation from the node's folder, the running node and a peer.
 
+use std::fs::File;
+use std::io::ErrorKind;
 use std::path::Path;
 
 use anyhow::{Context as _, Result, ensure};
@@ -26,6 +28,7 @@ use crate::local::own_node::open_ports;
 use crate::local::place::read_network;
 use crate::local::ports::is_of_another_process;
 use crate::local::process::{Pid, holder};
+use crate::output::shell_word;
 use crate::proposals::open_changes;
 use dgt::config::Settings;
 use dgt::home::Home;
@@ -180,6 +183,17 @@ impl Observer<'_> {
         let Some(file) = answers.offered(Topic::Network).filter(|_| !self.platform.is_container()) else {
             return Ok(());
         };
+        let is_hidden = File::open(file).is_err_and(|error| error.kind() == ErrorKind::PermissionDenied);
+        if is_hidden && self.platform == Platform::Systemd {
+            // Root's shell reads the file for the advised command, so this process needs it only for the comparison.
+            ensure!(
+                stored.is_none(),
+                "--answer network: the node's user cannot read {file}. Run `install -m 644 {} \
+                 /var/lib/dgt/network.toml`, and answer with that copy",
+                shell_word(file)
+            );
+            return Ok(());
+        }
         let offered = read_network(Path::new(file)).context("--answer network")?.lineage;
         let Some(Genesis { lineage: own, .. }) = stored else { return Ok(()) };
         ensure!(

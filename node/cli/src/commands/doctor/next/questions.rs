@@ -64,6 +64,10 @@ fn text(topic: Topic, node: &Situation) -> String {
             .to_owned(),
         Topic::DiskImage => "Was this machine or its disk restored from an image?".to_owned(),
         Topic::Grown => "These files list only one validator. Does the network have other validators by now?".to_owned(),
+        Topic::Incremental => "Was the restored backup an incremental one, whose folder contains files that end in \
+                               `.run`? Such a backup does not contain the node's latest votes. If you are not sure, \
+                               answer yes."
+            .to_owned(),
         Topic::Name if matches!(node.keys, Keys::Missing { .. }) => "What is the lost validator's name?".to_owned(),
         Topic::Name => "What is this node's name?".to_owned(),
         Topic::Network => {
@@ -118,7 +122,7 @@ fn text(topic: Topic, node: &Situation) -> String {
         ),
         Topic::RanSinceBackup => format!(
             "No peer can confirm this node's last votes. Did the original node run in {network} while or after the \
-             restored files were saved? Answer no only for a full backup or a copy that was made after that node had \
+             restored files were saved? Answer no only for a backup or a copy that was made after that node had \
              stopped for good, as in a move. A wrong no can fork the chain, so if you are not sure, answer yes."
         ),
         Topic::Rebuild => "Can the state be rebuilt from the blocks?".to_owned(),

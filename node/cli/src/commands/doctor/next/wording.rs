@@ -17,6 +17,8 @@ use dgt::{OwnVotes, SEE_DOCTOR};
 
 const HELM_FUNCTIONS: &str =
     "`job`, `start` and `stop` are the shell functions in docs/operate/kubernetes.md";
+/// The function `job` ignores all words but the first.
+const HELM_ANSWERS: &str = "in a job, join the words with commas: job doctor,--answer,NAME=VALUE";
 
 /// The next step, as the report shows it.
 #[derive(Debug, Serialize)]
@@ -38,11 +40,18 @@ pub(crate) struct Next {
 }
 
 impl Next {
-    pub(super) fn of_question(question: Question, answers: &Answers) -> Self {
+    pub(super) fn of_question(question: Question, answers: &Answers, platform: Platform) -> Self {
         let earlier = answers.arguments();
         let why =
             (!earlier.is_empty()).then(|| format!("keep the earlier answers: {}", shell_line(&earlier)));
-        Self { step: "question", why, platform: None, command: None, then: None, question: Some(question) }
+        Self {
+            step: "question",
+            why,
+            platform: Some(platform),
+            command: None,
+            then: None,
+            question: Some(question),
+        }
     }
 
     pub(super) fn of_step(step: &Step, node: &Situation, answers: &Answers, deployment: &Deployment) -> Self {
@@ -53,6 +62,13 @@ impl Next {
                 why = format!("{why}. On Kubernetes, {instruction}");
                 None
             }
+        };
+        why += match (deployment.platform, step) {
+            (Platform::Kubernetes, Step::Start) => {
+                ". The next call of `dgt doctor` works once the pod is running"
+            }
+            (Platform::Systemd, Step::Restore(_)) => ". The user dgt must be able to read the backup",
+            _ => "",
         };
         let is_running = match step {
             Step::Start | Step::ExamineRunning => true,
@@ -86,12 +102,12 @@ impl Next {
             writeln!(out, "answer   run this command again with {}", question.flag)?;
         }
         let label = if self.question.is_some() { "" } else { "next" };
-        let functions = (self.platform == Some(Platform::Kubernetes)).then_some(HELM_FUNCTIONS);
+        let note = if self.question.is_some() { HELM_ANSWERS } else { HELM_FUNCTIONS };
         let lines = [
             (label, self.why.as_deref()),
             ("run", self.command.as_deref()),
             ("then", self.then.as_deref()),
-            ("note", functions),
+            ("note", (self.platform == Some(Platform::Kubernetes)).then_some(note)),
         ];
         for (label, text) in lines {
             text.map_or(Ok(()), |text| writeln!(out, "{label:<9}{}", printable(text)))?;
@@ -276,11 +292,12 @@ fn command(step: &Step, node: &Situation, on: &Deployment) -> Result<Option<Stri
     let optional = |is_wanted: bool, words: &[&str]| {
         Vec::from_iter(words.iter().filter(|_| is_wanted).map(|word| (*word).to_owned()))
     };
-    Ok(Some(match step {
+    let command = match step {
         Step::Init => run(&["init"], &[]),
         Step::ImportKeys { .. } if is_helm => {
             return Err(format!(
-                "put the bundle into the Secret {} (docs/operate/runbook.md, Key bundles), and delete the claim {0}-keys",
+                "put the bundle into the Secret {} (docs/operate/runbook.md, Key bundles). Then run `stop`, because the \
+                 last Job still holds the claims, and `kubectl delete pvc {0}-keys`",
                 on.name()
             ));
         }
@@ -332,11 +349,14 @@ fn command(step: &Step, node: &Situation, on: &Deployment) -> Result<Option<Stri
         }
         Step::DeclareRestored => run(&["next-start", "--restored"], &[]),
         Step::TrustVotes => run(&["next-start", "--trust-vote-store"], &[]),
-        Step::Start => on.start(),
+        Step::Start => return Ok(Some(on.start())),
         Step::Stop => return Ok(node.running.as_ref().map(|running| on.stop(running.process))),
-        Step::ProposeKeys(arguments) => format!("dgt topology replace {}", shell_line(arguments)),
+        Step::ProposeKeys(arguments) => {
+            return Ok(Some(format!("dgt topology replace {}", shell_line(arguments))));
+        }
         Step::ExamineRunning | Step::Wait(_) | Step::Fix(_) | Step::Manual(_) | Step::Lost(_) => {
             return Ok(None);
         }
-    }))
+    };
+    Ok(Some(on.while_stopped(command)))
 }
