@@ -33,6 +33,7 @@ pub mod contract_vectors;
 pub mod control_group;
 pub mod crowd;
 pub mod docker;
+pub mod doctor;
 pub mod epochs;
 pub mod faults;
 pub mod feed;

@@ -5,7 +5,6 @@
 
 mod damage;
 mod operator;
-pub(super) mod shell;
 mod witness;
 mod wording;
 

@@ -1,11 +1,11 @@
 //! The nightly backup's units, and the section "Debian" of docs/operate/backup.md.
 
+use tests::doctor;
 use tests::page::Page;
 use tests::user::assert_says;
 use tests::wait::until;
 
 use super::machine::{Machine, NODE, NODE_HOME};
-use crate::operate::following_doctor::shell;
 
 const BACKUP: &str = "dgt-backup@c1-1.service";
 
@@ -96,7 +96,7 @@ fn the_timers_backup_restores_the_node_on_a_new_machine_and_replaces_damaged_fil
     let follow = |name: &str| block(name).replace("SET", &format!("/mnt/{newest}"));
     let is_back = |wallet: &str| {
         let advised =
-            shell::follow(|line| root.ok(line), block("debian-only-node").trim(), &["grown=no", "ran=no"]);
+            doctor::follow(|line| root.ok(line), block("debian-only-node").trim(), &["grown=no", "ran=no"]);
         assert_says(&advised[0], "dgt rollback");
         new.wait_ready();
         assert_says(&root.ok(&format!("dgt bgt set {wallet} 1; dgt bgt show alice")), "alice 100");

@@ -1,10 +1,10 @@
 //! The only node of a network is recovered by running only what `dgt doctor` prints.
 
+use tests::doctor::follow;
 use tests::page::Page;
 use tests::user::{assert_says, assert_says_all};
 
 use super::machine::{Machine, NODE, NODE_HOME};
-use crate::operate::following_doctor::shell::follow;
 
 #[test]
 #[ignore = "needs Docker, root and Debian 12"]

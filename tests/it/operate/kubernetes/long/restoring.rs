@@ -1,9 +1,9 @@
 //! A node that loses its release or its claims.
 
+use tests::doctor;
 use tests::kubernetes::Kubernetes;
 use tests::user::{assert_says, assert_says_all};
 
-use crate::operate::following_doctor::shell;
 use crate::operate::kubernetes::consortium::Consortium;
 use crate::operate::kubernetes::pages;
 
@@ -82,7 +82,7 @@ fn a_job_restores_a_set_of_the_cronjob_and_backs_up_only_a_stopped_node() {
     alpha.wait_for("dgt healthcheck", "as the only validator");
     let [doctor] = pages::jobs("doctor");
     alpha.run("stop");
-    let advised = shell::follow(|line| alpha.run(line), &doctor, &[]);
+    let advised = doctor::follow(|line| alpha.run(line), &doctor, &[]);
     assert_says(&advised[0], "job rollback,");
     alpha.wait_ready();
     alpha.run("dgt bgt trans alice bob 70");

@@ -1,10 +1,10 @@
 //! A company loses its volumes, and later its blocks. Each time it runs only what `dgt doctor` prints.
 
+use tests::doctor::follow;
 use tests::page::Page;
 use tests::user::{assert_says, assert_says_all};
 
 use crate::operate::docker::companies::{commands, four_companies, pay};
-use crate::operate::following_doctor::shell::follow;
 
 #[test]
 #[ignore = "needs Docker"]

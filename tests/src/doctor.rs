@@ -1,13 +1,14 @@
-//! An administrator who copies the lines `run` and `then` of one node's report into a shell.
+//! An administrator who copies the lines `run` and `then` from the report of `dgt doctor` into a shell.
 
-use tests::wait::wait;
+use crate::wait::wait;
 
 /// More steps mean that the advice goes in a circle.
 const MOST_STEPS: usize = 12;
 
 /// Begins with the command `call`, and returns the commands that were advised until no step was left. `shell` runs a
 /// line that must succeed, and returns its output. `answers` are the values of `--answer` that the administrator knows.
-pub(crate) fn follow(shell: impl Fn(&str) -> String, call: &str, answers: &[&str]) -> Vec<String> {
+#[allow(clippy::print_stdout, reason = "the transcript explains a failed test")]
+pub fn follow(shell: impl Fn(&str) -> String, call: &str, answers: &[&str]) -> Vec<String> {
     let mut call = call.to_owned();
     let mut commands = Vec::new();
     loop {
