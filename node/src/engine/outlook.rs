@@ -41,7 +41,7 @@ pub(crate) fn own_votes(home: &Home, lineage: &Lineage, has_store: bool) -> Resu
     let has_votes = loaded.records.iter().any(|record| !matches!(record, Record::Incarnation(_)));
     let has_guard = loaded.records.iter().any(is_guarded);
     // A backup of a running node has a blank nonce. A copy that is guarded before its first start was built from an
-    // older vote store, by the restore of an incremental backup or of a backup from before a rollback.
+    // older vote store, as by the restore of a backup from before a rollback. An incremental backup may leave no such mark.
     let was_running = stored.is_some_and(|incarnation| {
         incarnation.nonce == [0; 16] || (has_guard && incarnation.nonce[8..] != host.store_id)
     });
