@@ -1,6 +1,6 @@
 //! The change with which the remaining members continue a network whose other members have vanished (SPEC 3.21).
 //!
-//! `dgt relaunch` signs it as the only transaction of a block on which nobody votes. [`RelaunchFamily`] cannot be found
+//! `dgt relaunch` signs it as the only transaction of a block on which nobody votes. The family cannot be found
 //! by its name, so a posted or proposed `dgt_relaunch` is rejected as an unknown family. The ledger uses it only to
 //! replay a block that the operator's lineage names.
 //!
