@@ -75,12 +75,13 @@ fn shared_flags_follow_a_commands_own_under_their_headings() {
     assert_eq!(
         outline(&home, "dec send"),
         "Arguments: Options: --by --tid --once --now Key and signing: --key --as --valid Waiting: --wait \
-         Output: --format Connection and login: --url --home --fresh General: --strict --help Examples:"
+         Output: --format Connection and login: --url --home --network-id --fresh General: --strict --help Examples:"
     );
     // This command inherits its connection from `dgt block`, and its `--key` is no key file.
     assert_eq!(
         outline(&home, "block show"),
-        "Arguments: Options: --key Output: --format Connection and login: --url --home --fresh General: --strict --help"
+        "Arguments: Options: --key Output: --format Connection and login: --url --home --network-id --fresh \
+         General: --strict --help"
     );
     let page = home.user().ok("dgt man pages > /dev/null; cat pages/dgt-dec-send.1");
     assert_says_all(&page, &["KEY AND SIGNING", "Examples:"]);
