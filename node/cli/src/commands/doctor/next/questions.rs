@@ -93,8 +93,8 @@ fn text(topic: Topic, node: &Situation) -> String {
                                the last `dgt rotate`? Answer none if there is no such bundle."
             .to_owned(),
         Topic::OnlyThisNode => "This node has halted, because the network has forked or this node's files are wrong. \
-                                Stop and back up all nodes, and compare their newest blocks (docs/operate/recovery.md, A \
-                                halted node). Do only this node's blocks differ, and was no other node restored or copied?"
+                                Stop and back up all nodes, and compare their newest blocks (docs/operate/recovery.md, A halted node). \
+                                Do only this node's blocks differ, and was no other node restored or copied?"
             .to_owned(),
         Topic::Others => {
             let absent = match node.running.as_ref().map(|running| &running.condition) {
