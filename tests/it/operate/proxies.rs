@@ -255,13 +255,14 @@ fn nginx_goes_around_a_dead_node_and_repeats_no_post_that_has_left() {
     site.network.kill(0);
     assert_eq!(BufReader::new(printed).lines().next().unwrap().unwrap(), "502", "the outcome is open");
 
-    // Every other request is for the dead node first.
-    ["a", "b", "c"].into_iter().for_each(|name| site.commit(name));
-
     let port = site.node_urls[1].rsplit(':').next().unwrap();
     let kept = || site.user().ok(&format!("ss -Htn state established '( sport = :{port} )'"));
-    until("the node has closed the connection that nginx kept", kept, String::is_empty);
-    site.commit("after the close");
+    // Every other request is for the dead node first.
+    for name in ["a", "b", "c", "d"] {
+        // A post that crosses the close of an idle connection would get 502, because nginx does not repeat it.
+        until("the node has closed the connection that nginx kept", kept, String::is_empty);
+        site.commit(name);
+    }
 }
 
 #[test]
