@@ -22,7 +22,7 @@ pub struct Now {
 pub struct PoolLoad {
     /// The batches that may go into a block. They count until a block with them is committed.
     pub batches: usize,
-    /// The size of all batches.
+    /// The size of those batches. If there are many hundreds, the size of some of them is enough.
     pub bytes: usize,
     /// The blocks up to this height have left the pool.
     pub height: u64,

@@ -8,7 +8,7 @@ use crate::committee::Committee;
 use crate::guard::Start;
 
 /// The parameters of the network and of this node. All nodes must agree on `committee`, and on `timing` except for
-/// the number in `linger_ms`.
+/// `block_interval_ms` and the number in `linger_ms`.
 #[derive(Clone, Debug)]
 pub struct Params {
     pub committee: Arc<Committee>,
@@ -33,9 +33,11 @@ pub struct Timing {
     pub processor_ms: u64,
     /// How far a proposal's time may be ahead of this node's clock.
     pub drift_ms: u64,
-    /// The longest that this node, as leader, waits for callers that are about to return (SPEC 3.20). `None` unless
-    /// all peers know protocol 6, since released ones do not allow for it.
+    /// The longest that this node, as leader, lingers in a view for more batches (SPEC 3.20). `None` unless all peers
+    /// know protocol 6, since earlier versions do not allow for it.
     pub linger_ms: Option<u64>,
+    /// The minimum interval between blocks that this node keeps by lingering. 0 for none.
+    pub block_interval_ms: u64,
     /// Whether arbitrators carry proposals and votes between clusters (SPEC 3.17). All peers must know protocol 3.
     pub relays: bool,
     /// Whether final blocks are fetched in compact runs, from several peers at once (SPEC 3.11). All peers must know
@@ -52,6 +54,7 @@ impl Timing {
         processor_ms: 0,
         drift_ms: 500,
         linger_ms: None,
+        block_interval_ms: 90,
         relays: false,
         compacts: false,
     };

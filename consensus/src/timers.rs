@@ -12,8 +12,6 @@ const SLOW_EXECUTION_MS: u64 = 120_000;
 const QUEUED_MS: u64 = 200;
 /// The pause before a repeat or a request doubles at most this many times.
 const BACKOFF_DOUBLINGS: usize = 3;
-/// What a caller needs between its verdict and its next batch, besides the messages, in milliseconds.
-const TURNAROUND_MS: u64 = 60;
 /// No leader lingers longer, so that its peers do not take the view for an idle one (SPEC 3.10 G5).
 const LONGEST_LINGER_MS: u64 = 500;
 
@@ -161,12 +159,13 @@ impl Timers {
         self.entered_ms.saturating_add(2 * self.delta_ms())
     }
 
-    /// Until when this node may linger as leader. The callers need the rest of the parent's finalization, and one more
-    /// message for their next batches. Each takes half of the observed delay, and may take as long again under load.
-    pub(crate) fn linger_deadline(&self) -> u64 {
-        let needed_ms = (2 * self.observed_ms).saturating_add(TURNAROUND_MS);
-        let own_ms = self.entered_ms.saturating_add(needed_ms.min(self.timing.linger_ms.unwrap_or(0)));
-        own_ms.min(self.latest_linger_deadline())
+    /// Until when this node may linger as leader, if the interval between blocks began at `began_ms`. The observed delay
+    /// is added because the parent's callers cannot return before its votes have made a round trip.
+    pub(crate) fn linger_deadline(&self, began_ms: u64) -> u64 {
+        let Timing { block_interval_ms, linger_ms, .. } = self.timing;
+        let longest_ms = linger_ms.filter(|_| block_interval_ms > 0).unwrap_or(0);
+        let due_ms = began_ms.saturating_add(block_interval_ms).saturating_add(self.observed_ms);
+        due_ms.min(self.entered_ms.saturating_add(longest_ms)).min(self.latest_linger_deadline())
     }
 
     /// Until when any honest leader may linger. It depends only on the network's settings.

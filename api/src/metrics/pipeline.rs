@@ -170,7 +170,8 @@ impl Pipeline {
         registry.register("relay_sections", about, pipeline.sections.clone());
         let about = "Times that this node fell back to direct routing, because a certificate was overdue";
         registry.register("relay_fallbacks", about, pipeline.fallbacks.clone());
-        let about = "Views in which this node, as leader, waited for callers that were about to return";
+        let about =
+            "Views in which this node, as leader, delayed its block so that more batches could share it";
         registry.register("views_lingered", about, pipeline.lingers.clone());
         Arc::new(pipeline)
     }

@@ -128,7 +128,7 @@ impl Core {
             }
             _ => return false,
         }
-        self.linger.on_decided(self.now.monotonic_ms, &header, block.proposed_ms);
+        self.linger.on_decided(block.proposed_ms);
         if let Some(certificate) = certificate.clone() {
             self.journal.put(Record::FinalizedAt { height: header.height, certificate });
         }

@@ -8,7 +8,7 @@
 //! | notarize | the current view's proposal satisfies SPEC 3.5 V2 | NOTARIZE | `vote` |
 //! | notarize again | the tip is a boundary and did not become final in time | NOTARIZE | `boundary` |
 //! | finalize | a notarized block is executed | FINALIZE | `vote` |
-//! | propose | this node leads, and expects no more callers | `BuildProposal` | `propose`, `linger` |
+//! | propose | this node leads, and does not linger for more batches | `BuildProposal` | `propose`, `linger` |
 //! | give up | a deadline has passed, or the proposal is invalid | NULLIFY | `vote` |
 //! | repeat | a view or the tip is stalled | `Send` of earlier votes and certificates | `enter` |
 //! | relay | a section is due, or a certificate did not come through the arbitrators | `Send` of a SECTION, or of withheld messages | `relay` |

@@ -147,6 +147,7 @@ impl Core {
 
     pub(super) fn on_pending(&mut self, since_ms: Option<u64>) -> Result<(), Ignored> {
         self.pending_since_ms = since_ms;
+        self.linger.on_pending(since_ms);
         self.gathers.note_batches();
         match &mut self.building {
             Building::Nothing if since_ms.is_some() => self.building = Building::Idle,

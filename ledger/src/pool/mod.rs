@@ -496,12 +496,13 @@ impl Pool {
         (queues.batches.len(), queues.bytes)
     }
 
-    /// The number of candidates in queues that do not rest, the size of all batches in bytes, and a height up to which no
-    /// block has decided any of them, all as of one moment.
+    /// The number of candidates in queues that do not rest, their size in bytes, and a height up to which no block has
+    /// decided any of them, all as of one moment. The size covers at most 1,000 candidates, to keep this call cheap.
     pub fn load(&self) -> (usize, usize, u64) {
         let Inner { queues, turns, height, .. } = &*self.inner.lock();
-        let lines = turns.awake(queues).filter_map(|queue| queues.lines.get(&queue));
-        (lines.map(BTreeMap::len).sum(), queues.bytes, *height)
+        let lines = || turns.awake(queues).filter_map(|queue| queues.lines.get(&queue));
+        let bytes = lines().flat_map(BTreeMap::values).take(1_000).map(|candidate| candidate.bytes).sum();
+        (lines().map(BTreeMap::len).sum(), bytes, *height)
     }
 
     /// What the batches will probably cost their payers, including the batches from peers.

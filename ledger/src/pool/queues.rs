@@ -202,6 +202,8 @@ pub(super) struct InLine {
     ticket: Ticket,
     /// Since when it may.
     since_ms: u64,
+    /// The batch's encoded size.
+    pub(super) bytes: usize,
 }
 
 pub(super) struct PoolQueues {
@@ -679,7 +681,8 @@ impl PoolQueues {
         let is_candidate = pooled.is_candidate();
         match pooled.place {
             None if is_candidate => {
-                self.lines.entry(queue).or_default().insert(next, InLine { ticket, since_ms: self.now_ms });
+                let candidate = InLine { ticket, since_ms: self.now_ms, bytes: pooled.batch.encoded_len() };
+                self.lines.entry(queue).or_default().insert(next, candidate);
                 pooled.place = Some(next);
             }
             Some(place) if !is_candidate => {

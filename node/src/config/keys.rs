@@ -285,8 +285,14 @@ pub const KEYS: &[SettingKey] = &[
         |it| Field::Millis(&mut it.backlog),
     ),
     SettingKey::number(
+        "network.block_interval_ms",
+        "The minimum interval between blocks that this node keeps as leader while several batches are in flight, so that more batches share a block; 0 for none. Requires protocol 6.",
+        0..=500,
+        |it| Field::Millis(&mut it.block_interval),
+    ),
+    SettingKey::number(
         "network.linger_ms",
-        "The longest that this node, as leader, delays a block for clients that are likely to submit again, so that their batches share the block; 0 for no delay. Requires protocol 6.",
+        "The longest that this node, as leader, delays a block to keep network.block_interval_ms; 0 for no delay. Requires protocol 6.",
         0..=500,
         |it| Field::Millis(&mut it.linger),
     ),

@@ -44,8 +44,10 @@ pub struct Settings {
     pub transport: Transport,
     /// A client's list is refused if it would wait longer than this for the links.
     pub(crate) backlog: Duration,
-    /// The longest that this node, as leader, waits for callers that are about to return.
+    /// The longest that this node, as leader, delays a block for more batches.
     pub(crate) linger: Duration,
+    /// The minimum interval between blocks under load.
+    pub(crate) block_interval: Duration,
     /// The name and `HOST:PORT` of each of the other validators.
     pub peers: Vec<(String, String)>,
     /// The `HOST:PORT` to advertise to peers, overriding the listening address (the `network` field).
@@ -167,6 +169,7 @@ impl Default for Settings {
             transport: Transport::Tcp,
             backlog: Duration::from_millis(ledger::outbox::BACKLOG_MS),
             linger: Duration::from_millis(200),
+            block_interval: Duration::from_millis(consensus::Timing::LAN.block_interval_ms),
             peers: Vec::new(),
             advertise: None,
             follow: Vec::new(),

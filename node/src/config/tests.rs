@@ -64,7 +64,7 @@ fn others(key: &SettingKey) -> [String; 3] {
         // Limits that must not exceed another limit get low values; the rest get high ones.
         "api.limits.body_bytes" | "api.limits.page_default" => ["1", "2", "3"],
         "api.limits.bodies_bytes" => ["200000001", "200000002", "200000003"],
-        "store.map_gib" | "network.linger_ms" => ["1", "2", "3"],
+        "store.map_gib" | "network.block_interval_ms" | "network.linger_ms" => ["1", "2", "3"],
         _ => ["2001", "2002", "2003"],
     };
     texts.map(str::to_owned)

@@ -129,7 +129,9 @@ impl ValidatorContext {
     pub(super) fn timing(&self, families: &QueuedFamilies) -> Result<Timing, StoreError> {
         let (relays, compacts) = (self.relays()?, self.has_protocol_6()?);
         let linger_ms = compacts.then_some(self.settings.linger.as_millis() as u64);
-        Ok(Timing { processor_ms: families.processor_ms, linger_ms, relays, compacts, ..self.delays()? })
+        let block_interval_ms = self.settings.block_interval.as_millis() as u64;
+        let processor_ms = families.processor_ms;
+        Ok(Timing { processor_ms, linger_ms, block_interval_ms, relays, compacts, ..self.delays()? })
     }
 
     /// Released nodes ban a peer that asks for a compact run, and do not allow for a leader that lingers. Only protocol 6

@@ -88,24 +88,37 @@ fn callers_stay_in_step_while_a_validator_is_down() {
 }
 
 #[test]
-fn nobody_lingers_for_a_few_callers_or_with_the_setting_at_0() {
-    for count in [1, 3] {
+fn nobody_lingers_for_a_few_callers_or_with_a_setting_at_0() {
+    for count in [1, 2, 3] {
         assert_eq!(measure(&network(&[4], 20, vec![callers(count)])).lingers, 0);
     }
-    let mut scenario = network(&[4], 20, vec![callers(8)]);
-    scenario.timing.linger_ms = Some(0);
-    assert_eq!(measure(&scenario).lingers, 0);
+    for timing in [Timing { linger_ms: Some(0), ..LINGERING }, Timing { block_interval_ms: 0, ..LINGERING }] {
+        assert_eq!(measure(&Scenario { timing, ..network(&[4], 20, vec![callers(8)]) }).lingers, 0);
+    }
+}
+
+/// A client that would wait, but posts nothing, gives the blocks their room.
+fn with_room(client: Client) -> Vec<Client> {
+    vec![client, Client { rounds: Some(0), ..callers(64) }]
 }
 
 #[test]
 #[ignore = "slow"]
-fn independent_arrivals_meet_only_a_few_trials() {
-    for (delay_ms, every_ms) in [(20, 50), (20, 17), (20, 5), (2, 5)] {
-        // A client that would wait, but posts nothing, gives the blocks their room.
-        let room = Client { rounds: Some(0), ..callers(64) };
-        let (with, without) = compare(&network(&[4], delay_ms, vec![steady(every_ms), room]));
-        assert!(with.lingers <= 12 * SEEDS, "{with:?}");
-        assert!(100 * with.mean_wait_ms <= 115 * without.mean_wait_ms, "{with:?} {without:?}");
+fn independent_arrivals_share_their_blocks_and_wait_for_half_of_the_interval() {
+    for (delay_ms, every_ms) in [(2, 7), (2, 5), (20, 17), (20, 7)] {
+        let (with, without) = compare(&network(&[4], delay_ms, with_room(steady(every_ms))));
+        assert!(3 * with.blocks < 2 * without.blocks, "{with:?} {without:?}");
+        let interval_ms = LINGERING.block_interval_ms + 3 * delay_ms;
+        assert!(with.mean_wait_ms <= without.mean_wait_ms + interval_ms / 2, "{with:?} {without:?}");
+        assert!(with.longest_wait_ms <= without.longest_wait_ms + interval_ms, "{with:?} {without:?}");
+        assert_eq!(with.nullifies, 0);
+    }
+}
+
+#[test]
+fn sparse_arrivals_are_not_delayed() {
+    for delay_ms in [2, 20] {
+        assert_eq!(measure(&network(&[4], delay_ms, with_room(steady(50)))).lingers, 0);
     }
 }
 
@@ -124,7 +137,7 @@ fn lingering_costs_no_view() {
     for (shape, delay_ms, relays) in [(&[4][..], 40, false), (&[7], 30, false), (&[3, 3, 3], 15, true)] {
         for crowd in dawdlers(delay_ms) {
             let mut scenario = network(shape, delay_ms, vec![crowd]);
-            (scenario.timing.linger_ms, scenario.timing.relays) = (Some(500), relays);
+            scenario.timing = Timing { linger_ms: Some(500), block_interval_ms: 500, relays, ..LINGERING };
             scenario.slowness.execution_ms = Timing::LAN.execution_ms - 10;
             let (with, without) = compare(&scenario);
             assert!(with.lingers > 0, "{with:?}");
@@ -138,7 +151,7 @@ fn lingering_costs_no_view() {
 fn a_crowd_delays_another_client_by_the_setting_at_most() {
     for crowd in dawdlers(20) {
         let mut scenario = network(&[4], 20, vec![steady(310), crowd]);
-        scenario.timing.linger_ms = Some(150);
+        scenario.timing = Timing { linger_ms: Some(150), block_interval_ms: 500, ..LINGERING };
         let (with, without) = compare(&scenario);
         assert!(with.lingers > 0, "{with:?}");
         assert!(with.longest_wait_ms <= without.longest_wait_ms + 150, "{with:?} {without:?}");

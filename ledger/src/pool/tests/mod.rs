@@ -146,6 +146,14 @@ fn inflated(batch: Verified<Batch>) -> Verified<Batch> {
 }
 
 #[test]
+fn a_batch_that_cannot_run_is_no_part_of_the_load() {
+    let site = Site::new();
+    let ready = put(1, b"x");
+    site.post(&[&ready, &orphan(2)], 0);
+    assert_eq!((site.pool.size().0, site.pool.load()), (2, (1, ready.encoded_len(), 0)));
+}
+
+#[test]
 fn candidates_are_unique_and_in_order_of_arrival() {
     let site = Site::new();
     let [a, b, c] = [1, 2, 3].map(|number| by(number as u8 / 3, put(number, b"x")));

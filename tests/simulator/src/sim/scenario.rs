@@ -193,10 +193,16 @@ struct TimingFields {
     drift_ms: u64,
     #[serde(default)]
     linger_ms: Option<u64>,
+    #[serde(default = "default_block_interval_ms")]
+    block_interval_ms: u64,
     #[serde(default)]
     relays: bool,
     #[serde(default)]
     compacts: bool,
+}
+
+fn default_block_interval_ms() -> u64 {
+    Timing::LAN.block_interval_ms
 }
 
 /// The plan for one simulation run.
