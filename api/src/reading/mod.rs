@@ -13,6 +13,7 @@ pub(crate) mod heights;
 pub(crate) mod item_scan;
 pub(crate) mod key_order;
 pub(crate) mod listing;
+pub(crate) mod low_priority;
 pub(crate) mod members;
 pub(crate) mod modules;
 pub mod moment;

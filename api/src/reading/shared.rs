@@ -19,6 +19,7 @@ use super::committed::{StateAtHeight, ensure_header_kept};
 use super::container_sizes::UsageIndex;
 use super::deltas::{BlockDelta, Deltas};
 use super::key_order::KeyOrder;
+use super::low_priority::LowPriorityPool;
 use super::members::NameCache;
 use super::modules::Modules;
 use super::preimages::Preimages;
@@ -93,6 +94,8 @@ pub(crate) struct ApiContext {
     heavy: Turns,
     /// Simulations have slots of their own, because anybody can make each take a whole allowance of fuel.
     simulations: Turns,
+    /// The threads that run the simulations.
+    pub(crate) simulating: LowPriorityPool,
     /// Slots for subscribers.
     streams: Turns,
     /// The memory budget for messages to subscribers, in bytes.
@@ -129,6 +132,7 @@ impl ApiContext {
             heavy: Turns::new(heavy),
             // Each takes one of the state file's 100 readers, which blocks need, too.
             simulations: Turns::new(((heavy / 2).max(1) * (cores / 4).max(1)).min(32).max(heavy / 2)),
+            simulating: LowPriorityPool::default(),
             streams: Turns::new(limits.streams),
             messages: Turns::new(limits.stream_bytes.max(1)),
             building: Turns::new(heavy),

@@ -1,8 +1,6 @@
 //! `/simulate`: what a transaction would do.
 
-use std::panic::resume_unwind;
 use std::sync::Arc;
-use std::thread;
 
 use axum::extract::{Request, State};
 use dgt_api_types::{SimulatedRejection, SimulationRequest, U64};
@@ -22,8 +20,8 @@ use crate::reading::shared::ApiContext;
 
 /// Room for the largest payload in base64, even from a JSON writer that escapes slashes.
 const BODY_BYTES: usize = 2 * limits::PAYLOAD_BYTES;
-/// On a core that votes and blocks keep busy, a simulation gets about a tenth of the time.
-const NICENESS: i32 = 10;
+/// A body up to this size takes microseconds to parse, which is less than handing it to a blocking thread.
+const INLINE_BODY_BYTES: usize = 8 * 1024;
 
 /// `POST /simulate`. It only reads, so a node that refuses batches serves it, too.
 pub(crate) async fn simulate(State(shared): State<Arc<ApiContext>>, request: Request) -> ApiResult {
@@ -33,18 +31,21 @@ pub(crate) async fn simulate(State(shared): State<Arc<ApiContext>>, request: Req
     let mut body = body::read_up_to(&shared, &parts.headers, body, BODY_BYTES).await?;
     // The memory that is reserved for the body now covers the draft.
     let bytes = std::mem::take(&mut body.bytes);
+    let is_small = bytes.len() <= INLINE_BODY_BYTES;
     let parse = move |_: &ApiContext| {
         parse(&bytes, actor).map_err(|it| ApiError::echo(ErrorKind::SimulationInvalid, &it))
     };
-    let draft = Arc::clone(&shared).heavy(parse).await?;
+    let draft = if is_small { parse(&shared)? } else { Arc::clone(&shared).heavy(parse).await? };
     AuditNote::of(&parts.extensions).detail(&format!("{} {}", draft.family, draft.version));
     let claimant = Claimant::of(&parts.extensions).part(draft.family.clone()).part(draft.signer.to_string());
     let turn = shared.simulation_slot(claimant).await?;
+    let context = Arc::clone(&shared);
     shared
         .blocking((turn, body), move |shared| {
             // The status takes locks that consensus needs, so a thread of low priority must not ask for it.
             let now_ms = shared.api.status.time_ms();
-            at_low_priority(|| run(shared, &draft, now_ms))
+            let result = shared.simulating.run(move || run(&context, &draft, now_ms));
+            result.map_err(|_| ErrorKind::SimulationsBusy)?
         })
         .await
 }
@@ -67,20 +68,6 @@ fn ignored_fields(shared: &ApiContext, draft: &Draft) -> ApiResult<Vec<String>> 
     let stored = shared.api.reader.state_at_head(&setting::address(setting::PROTOCOL))?;
     let protocol = Protocol::read(stored.as_deref()).unwrap_or(Protocol::NEWEST);
     Ok(dec::ignored_fields(&draft.family, &draft.version, &draft.payload, protocol))
-}
-
-/// Uses a new thread, because one that has lowered its priority cannot raise it again.
-fn at_low_priority(work: impl FnOnce() -> ApiResult + Send) -> ApiResult {
-    thread::scope(|scope| {
-        let started = thread::Builder::new().name("simulate".to_owned()).spawn_scoped(scope, || {
-            // Elsewhere, the call would slow the whole process. If it fails, the thread keeps the normal priority.
-            if cfg!(target_os = "linux") {
-                let _ = rustix::process::nice(NICENESS);
-            }
-            work()
-        });
-        started.map_err(|_| ErrorKind::SimulationsBusy)?.join().unwrap_or_else(|panic| resume_unwind(panic))
-    })
 }
 
 /// The content type is not needed, so that a plain `curl -d` works.
