@@ -13,7 +13,7 @@ mod usage;
 use std::time::{Duration, Instant};
 
 pub use calibration::{Calibration, at_most, calibrate, ceiling};
-pub use cost::{Cost, on_threads};
+pub use cost::{Cost, DiskUse, on_threads};
 pub use cpu::CpuTimes;
 pub use figures::{Figures, Spread, Summary};
 pub use output::{Output, number_from_env, words};

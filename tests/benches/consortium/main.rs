@@ -70,7 +70,7 @@ struct Full {
     batch_sizes: Vec<u32>,
     /// Parts of the benchmark to run
     #[arg(long = "only", value_enum,
-          default_values = ["peak", "window", "open", "lone", "pruned"])]
+          default_values = ["overview", "peak", "window", "open", "lone", "pruned"])]
     parts: Vec<Part>,
     /// The families of the part `contracts`
     #[arg(long = "family", default_values = &contracts::FAMILIES[..3], value_parser = contracts::FAMILIES)]
@@ -99,6 +99,8 @@ struct Full {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum Part {
+    /// Independent arrivals and callers that pause: with a library's defaults, through the gateway, and tuned
+    Overview,
     /// Peak throughput, with a fixed number of batches in flight (the window)
     Peak,
     /// One run of the peak measurement with twice the window
@@ -113,7 +115,7 @@ enum Part {
     Processors,
     /// Peak throughput of a contract that transfers tokens, beside that of intkey
     Contracts,
-    /// Rate and CPU time of callers that each wait for their own verdict, through a library
+    /// Rate, cost and latency of one application's calls, through a library or the gateway
     Application,
     /// Peak throughput of a closed network with 10,000 users, beside that of an open one
     Users,
@@ -151,6 +153,9 @@ impl Full {
         }
         for shape in &self.shapes {
             println!("{shape}");
+            if self.has(Part::Overview) {
+                application::overview::measure(&self.application, *shape, links, &mut output);
+            }
             if self.has(Part::Processors) {
                 processors::measure(*shape, links, &self.batch_sizes, runs(), &mut output);
             }
@@ -173,6 +178,7 @@ impl Full {
                 self.importing.measure(*shape, self.shaping.or(Links::SLOW), runs(), &mut output);
             }
             let own_network = [
+                Part::Overview,
                 Part::Processors,
                 Part::Contracts,
                 Part::Application,

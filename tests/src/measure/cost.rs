@@ -74,16 +74,16 @@ impl Cost {
 }
 
 /// The size of a node's stores, as the mean of all nodes.
-#[derive(Default)]
-struct DiskUse {
+#[derive(Debug, Default)]
+pub struct DiskUse {
     /// The pages that have records.
-    used_bytes: f64,
+    pub used_bytes: f64,
     /// This includes free pages, so it grows in leaps.
     file_bytes: f64,
 }
 
 impl DiskUse {
-    fn of(network: &Testnet) -> Self {
+    pub fn of(network: &Testnet) -> Self {
         let (mut mean, nodes) = (Self::default(), network.len() as f64);
         for folder in (0..network.len()).map(|node| network.home(node).data()) {
             for name in FileName::all_in(&folder).unwrap() {

@@ -1,5 +1,7 @@
-//! Measures an application whose callers each wait for their own verdict, through one of the three libraries.
+//! Measures an application that calls a network through one of the three libraries, or through the gateway.
 
+pub(super) mod overview;
+mod pace;
 mod script;
 mod threads;
 
@@ -7,7 +9,7 @@ use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use clap::{Args, ValueEnum};
-use tests::measure::{Figures, Gauge, Output, Shape, number_from_env};
+use tests::measure::{DiskUse, Figures, Gauge, Output, Shape, Stand, Summary, number_from_env};
 use tests::money::{Payer, batches, commit_everywhere, emission, payout};
 use tests::testnet::Testnet;
 use tests::{lab, workspace};
@@ -24,23 +26,36 @@ const COINS: u64 = 1_000_000;
 #[derive(Clone, Debug, Args)]
 #[command(next_help_heading = "The part `application`")]
 pub(crate) struct Application {
-    /// The threads, or in JavaScript the loops
+    /// The threads, or in JavaScript the loops. With --arrivals, this limits the calls in flight
     #[arg(long, default_value_t = 64)]
     callers: usize,
-    /// What each of them does, again and again
+    /// Calls arrive independently, at this mean rate. Otherwise each caller waits for its result, and calls again
+    #[arg(long, value_name = "PER_S", value_parser = clap::value_parser!(u32).range(1..))]
+    arrivals: Option<u32>,
+    /// Each caller pauses between its calls for a random time with this mean
+    #[arg(long, default_value_t = 0, conflicts_with = "arrivals")]
+    pause_ms: u32,
+    /// What each call does
     #[arg(long, value_enum, default_value = "call")]
     work: Work,
     #[arg(long, value_enum, default_value = "rust")]
     library: Library,
+    #[arg(long, value_enum, default_value = "defaults")]
+    options: Options,
     /// Take the library for Python or JavaScript from this checkout
     #[arg(long, value_name = "FOLDER")]
     checkout: Option<PathBuf>,
     /// The callers share a client for each of this many nodes [default: all]
     #[arg(long)]
     clients: Option<usize>,
-    /// Simulate each call of a contract, and post each batch alone
-    #[arg(long)]
-    simulate_each: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum Options {
+    /// The library simulates each call of a contract, and posts each batch alone
+    Defaults,
+    /// The library simulates nothing, and shares requests
+    Tuned,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -58,25 +73,30 @@ enum Library {
     Rust,
     Python,
     Javascript,
+    /// No library: threads send JSON to one gateway
+    Gateway,
 }
 
 /// Callers that work until they are dropped.
 trait Running {
-    /// How many calls have succeeded so far. It panics if one has failed.
-    fn calls(&mut self) -> u64;
+    /// The latencies of the calls that have succeeded since the last time, in milliseconds. Panics if a call has failed.
+    fn take_latencies(&mut self) -> Vec<f64>;
 }
 
 impl Application {
     pub(super) fn measure(&self, shape: Shape, links: Option<lab::Links>, output: &mut Output) {
+        self.show(shape, &mut self.prepare(shape, links), output);
+    }
+
+    fn prepare(&self, shape: Shape, links: Option<lab::Links>) -> Stand {
         let families: &[&str] = if self.work == Work::Call { &["assets"] } else { &[] };
-        let mut stand = contracts::prepare(shape, links, families, false);
-        let run = |_| {
-            stand.begin();
-            self.run_once(stand.network())
-        };
-        let runs: Vec<Figures> = (0..runs()).map(run).collect();
+        contracts::prepare(shape, links, families, false)
+    }
+
+    fn show(&self, shape: Shape, stand: &mut Stand, output: &mut Output) -> Summary {
+        let runs: Vec<Figures> = (0..runs()).map(|_| self.run_once(stand)).collect();
         let setting = [("what", "application".to_owned()), ("shape", shape.to_string())];
-        output.show(&format!("{shape}, an application with{}", self.words()), &setting, &runs);
+        output.show(&format!("{shape}, an application with{}", self.words()), &setting, &runs)
     }
 
     /// The same application with other libraries.
@@ -86,29 +106,40 @@ impl Application {
 
     /// The options that give another process the same application, each after a space.
     pub(super) fn words(&self) -> String {
-        let (work, library) = (name_of(&self.work), name_of(&self.library));
-        let mut words = format!(" --callers {} --work {work} --library {library}", self.callers);
+        let (work, library, options) = (name_of(&self.work), name_of(&self.library), name_of(&self.options));
+        let mut words =
+            format!(" --callers {} --work {work} --library {library} --options {options}", self.callers);
+        words.extend(self.arrivals.map(|rate| format!(" --arrivals {rate}")));
+        words.extend((self.pause_ms > 0).then(|| format!(" --pause-ms {}", self.pause_ms)));
         words.extend(self.checkout.iter().map(|folder| format!(" --checkout {}", folder.display())));
         words.extend(self.clients.iter().map(|count| format!(" --clients {count}")));
-        words.extend(self.simulate_each.then_some(" --simulate-each"));
         words
     }
 
-    fn run_once(&self, network: &Testnet) -> Figures {
+    fn run_once(&self, stand: &mut Stand) -> Figures {
+        stand.begin();
+        let network = &*stand.network();
         let mut running = self.start(network);
         std::thread::sleep(Duration::from_secs(number_from_env("DGT_BENCH_WARM_UP", WARM_UP)));
         let gauge = Gauge::on(network);
-        let mut look = || (gauge.look(), network.client(0).head().height, running.calls(), Instant::now());
-        let (used_before, height_before, calls_before, began) = look();
+        let mut look = || {
+            let (latencies, now) = (running.take_latencies(), Instant::now());
+            (latencies, now, gauge.look(), network.client(0).head().height, DiskUse::of(network))
+        };
+        let (_, began, used_before, height_before, disk_before) = look();
         std::thread::sleep(Duration::from_secs(number_from_env("DGT_BENCH_SECONDS", SECONDS)));
-        let (used, height, calls, ended) = look();
+        let (mut latencies, ended, used, height, disk) = look();
 
-        let (used, calls) = (used.since(&used_before), (calls - calls_before) as f64);
-        let seconds = (ended - began).as_secs_f64();
+        assert!(!latencies.is_empty(), "no call ended within the measured time");
+        latencies.sort_by(f64::total_cmp);
+        let percentile = |percent: usize| latencies[(latencies.len() * percent).div_ceil(100) - 1];
+        let (used, calls) = (used.since(&used_before), latencies.len() as f64);
         let mut figures = Figures::from([
-            ("committed_per_second", calls / seconds),
+            ("committed_per_second", calls / (ended - began).as_secs_f64()),
             ("cpu_us_per_tx", used.cpu.total() * 1e6 / calls),
-            ("call_ms", self.callers as f64 * seconds * 1e3 / calls),
+            ("used_bytes_per_tx", (disk.used_bytes - disk_before.used_bytes) / calls),
+            ("latency_p50_ms", percentile(50)),
+            ("latency_p99_ms", percentile(99)),
             ("calls_per_block", calls / (height - height_before) as f64),
         ]);
         for (thread, seconds) in used.cpu.threads() {
@@ -124,7 +155,8 @@ impl Application {
         let urls: Vec<&str> = nodes.map(|node| network.client(node).url()).collect();
         let checkout = self.checkout.as_deref().unwrap_or(workspace::root());
         match self.library {
-            Library::Rust => Box::new(Threads::start(self, &urls, &payer.key)),
+            Library::Rust => Box::new(Threads::with_library(self, &urls, &payer.key)),
+            Library::Gateway => Box::new(Threads::with_gateway(self, &urls, &network.user())),
             Library::Python => Box::new(Script::start(script::python(checkout), self, &urls, &payer.key)),
             Library::Javascript => Box::new(Script::start(script::node(checkout), self, &urls, &payer.key)),
         }

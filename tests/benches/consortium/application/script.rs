@@ -1,5 +1,5 @@
 //! The callers in Python and JavaScript. A script gets its task as JSON, and answers each line of its input with the
-//! number of its calls.
+//! latencies of the calls that have ended since the previous line.
 
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::path::Path;
@@ -9,7 +9,7 @@ use ledger_types::PrivateKey;
 use serde_json::json;
 use tests::{tools, workspace};
 
-use super::{Application, Running, name_of};
+use super::{Application, Options, Running, name_of};
 
 const SCRIPTS: &str = "tests/benches/consortium/application";
 
@@ -38,24 +38,29 @@ impl Script {
         let task = json!({
             "urls": urls,
             "callers": of.callers,
+            "arrivals": of.arrivals,
+            "pause_ms": of.pause_ms,
             "work": name_of(&of.work),
-            "simulates": of.simulate_each,
+            "simulates": of.options == Options::Defaults,
             "secret": secret,
             "public": payer.public_key().to_string(),
         });
         command.arg(task.to_string()).stdin(Stdio::piped()).stdout(Stdio::piped());
         let mut process = command.spawn().unwrap_or_else(|error| panic!("{command:?}: {error}"));
         let answers = BufReader::new(process.stdout.take().expect("invariant: the output is piped"));
-        Self { process, answers }
+        let mut script = Self { process, answers };
+        // The script reads its input only after the callers have created their rows.
+        script.take_latencies();
+        script
     }
 }
 
 impl Running for Script {
-    fn calls(&mut self) -> u64 {
+    fn take_latencies(&mut self) -> Vec<f64> {
         let (mut input, mut line) = (self.process.stdin.as_ref(), String::new());
         let asked = input.as_mut().expect("invariant: the input is piped").write_all(b"\n");
         asked.and_then(|()| self.answers.read_line(&mut line)).expect("asking the script");
-        line.trim().parse().expect("a call has failed")
+        serde_json::from_str(&line).expect("a call has failed")
     }
 }
 

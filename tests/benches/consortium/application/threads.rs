@@ -1,32 +1,38 @@
 //! The callers in Rust. `callers.py` and `callers.mjs` do the same.
 
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex};
 use std::thread::JoinHandle;
+use std::time::Instant;
 
 use dgt_client::api::SimulationRequest;
 use dgt_client::{Client, Declare, Signer, Wallet, sign_final};
 use ledger_types::PrivateKey;
 use ledger_types::signature::Curve;
 use serde_json::json;
+use tests::gateway::Gateway;
 use tests::load::key;
+use tests::user::User;
 use tests::wait::PATIENCE;
 use txfamilies::container::Value;
 use txfamilies::dec::AccountId;
 
-use super::{Application, Running, Work};
+use super::pace::Pace;
+use super::{Application, Options, Running, Work};
 
-/// The rows that each caller creates, and then updates in turn.
+/// The rows that each caller creates before the load begins, and then updates in turn.
 const ROWS: usize = 4;
 
 pub(super) struct Threads {
     progress: Arc<Progress>,
     threads: Vec<JoinHandle<()>>,
+    /// Stops after the threads.
+    gateway: Option<Gateway>,
 }
 
-#[derive(Default)]
 struct Progress {
-    calls: AtomicU64,
+    pace: Pace,
+    latencies_ms: Mutex<Vec<f64>>,
     is_over: AtomicBool,
 }
 
@@ -41,56 +47,122 @@ struct Caller {
 }
 
 impl Threads {
-    pub(super) fn start(application: &Application, urls: &[&str], payer: &PrivateKey) -> Self {
-        let Application { callers, work, simulate_each, .. } = *application;
+    pub(super) fn with_library(application: &Application, urls: &[&str], payer: &PrivateKey) -> Self {
+        let (work, simulates) = (application.work, application.options == Options::Defaults);
         let client = |url: &&str| {
             let builder = Client::builder(url);
-            if simulate_each { builder } else { builder.gathering() }.build().expect("a node's URL")
+            if simulates { builder } else { builder.gathering() }.build().expect("a node's URL")
         };
         let clients: Vec<Client> = urls.iter().map(client).collect();
-        let progress = Arc::new(Progress::default());
-        let spawn = |(number, client): (usize, &Client)| {
-            let caller = Caller {
-                client: client.clone(),
-                signer: client.signer(payer).expect("asking for whom a key signs"),
-                key: key(Curve::Ed25519, &format!("application {number}")),
-                number,
-                simulates: simulate_each,
-            };
+        Self::start(application, |number| {
+            let client = clients[number % clients.len()].clone();
+            let signer = client.signer(payer).expect("asking for whom a key signs");
+            let key = key(Curve::Ed25519, &format!("application {number}"));
+            let caller = Caller { client, signer, key, number, simulates };
+            move |turn| caller.perform(work, turn)
+        })
+    }
+
+    /// All calls have one signer and an idempotency key, and go to the first node.
+    pub(super) fn with_gateway(application: &Application, urls: &[&str], user: &User) -> Self {
+        assert!(
+            application.work == Work::Call && application.options == Options::Defaults,
+            "--library gateway works only with --work call and --options defaults"
+        );
+        user.ok("[ -f app.priv ] || dgt keygen app --key-dir .");
+        let gateway = Gateway::start(user, urls, "--key app.priv --contract assets");
+        let caller = gateway.app();
+        let mut threads = Self::start(application, |number| {
+            let caller = caller.clone();
+            move |turn| {
+                let body =
+                    json!({"steps": [{"call": {"contract": "assets", "payload": command(number, turn)}}]});
+                let outcome = caller.put(&format!("/writes?key={number}-{turn}"), &body).json();
+                assert_eq!(outcome["outcome"], "committed", "{outcome}");
+            }
+        });
+        threads.gateway = Some(gateway);
+        threads
+    }
+
+    /// `caller` gets a thread's number, and returns the function that makes that thread's calls.
+    fn start<Call: Fn(usize) + Send + Sync + 'static>(
+        application: &Application,
+        caller: impl Fn(usize) -> Call,
+    ) -> Self {
+        let callers: Vec<Call> = (0..application.callers).map(caller).collect();
+        std::thread::scope(|scope| {
+            for call in &callers {
+                scope.spawn(move || (0..ROWS).for_each(call));
+            }
+        });
+        let progress = Arc::new(Progress {
+            pace: Pace::of(application),
+            latencies_ms: Mutex::default(),
+            is_over: AtomicBool::new(false),
+        });
+        let spawn = |call: Call| {
             let progress = Arc::clone(&progress);
-            #[allow(clippy::disallowed_methods, reason = "`calls` notices a thread that has panicked")]
-            std::thread::spawn(move || {
-                for turn in (0..).take_while(|_| !progress.is_over.load(Ordering::Relaxed)) {
-                    caller.perform(work, turn);
-                    progress.calls.fetch_add(1, Ordering::Relaxed);
-                }
-            })
+            #[allow(
+                clippy::disallowed_methods,
+                reason = "`take_latencies` notices a thread that has panicked"
+            )]
+            std::thread::spawn(move || progress.run(call))
         };
-        let threads = (0..callers).zip(clients.iter().cycle()).map(spawn).collect();
-        Self { progress, threads }
+        let threads = callers.into_iter().map(spawn).collect();
+        Self { progress, threads, gateway: None }
+    }
+}
+
+impl Progress {
+    fn run(&self, call: impl Fn(usize)) {
+        for turn in ROWS.. {
+            let due = self.pace.next_call();
+            loop {
+                if self.is_over.load(Ordering::Relaxed) {
+                    return;
+                }
+                let Some(remaining) = due.checked_duration_since(Instant::now()) else { break };
+                std::thread::park_timeout(remaining);
+            }
+            call(turn);
+            let latency_ms = due.elapsed().as_secs_f64() * 1e3;
+            self.latencies_ms.lock().expect("invariant: no holder panics").push(latency_ms);
+        }
     }
 }
 
 impl Running for Threads {
-    fn calls(&mut self) -> u64 {
+    fn take_latencies(&mut self) -> Vec<f64> {
         assert!(!self.threads.iter().any(JoinHandle::is_finished), "a call has failed");
-        self.progress.calls.load(Ordering::Relaxed)
+        std::mem::take(&mut self.progress.latencies_ms.lock().expect("invariant: no holder panics"))
     }
 }
 
 impl Drop for Threads {
     fn drop(&mut self) {
         self.progress.is_over.store(true, Ordering::Relaxed);
+        self.threads.iter().for_each(|thread| thread.thread().unpark());
         self.threads.drain(..).for_each(|thread| drop(thread.join()));
     }
 }
 
+/// The id of the row that a caller changes in a turn, and the row's new value.
+fn row(number: usize, turn: usize) -> (String, String) {
+    (format!("own-{number}-{}", turn % ROWS), format!("{turn}.25"))
+}
+
+/// A caller's command for the contract `assets` in a turn.
+fn command(number: usize, turn: usize) -> serde_json::Value {
+    let (id, value) = row(number, turn);
+    if turn < ROWS { json!({"create": {"id": id}}) } else { json!({"update": {"ids": [id], "value": value}}) }
+}
+
 impl Caller {
     fn perform(&self, work: Work, turn: usize) {
-        let (id, value) = (format!("own-{}-{}", self.number, turn % ROWS), format!("{turn}.25"));
+        let (id, value) = row(self.number, turn);
         match work {
-            Work::Call if turn < ROWS => self.call(&json!({"create": {"id": id}})),
-            Work::Call => self.call(&json!({"update": {"ids": [id], "value": value}})),
+            Work::Call => self.call(&command(self.number, turn)),
             Work::Pay => {
                 let (payee, invoice) = (AccountId::of_text(&id), format!("{}-{turn}", self.number));
                 Wallet::new(self.signer.clone()).pay(payee, 1.into(), &invoice).expect("paying");
