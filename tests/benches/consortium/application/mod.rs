@@ -20,6 +20,8 @@ use super::{contracts, runs};
 
 const SECONDS: u64 = 30;
 const WARM_UP: u64 = 5;
+/// A run is prolonged until it has about this many arrivals. With fewer, chance would change their rate too much.
+const LEAST_ARRIVALS: u64 = 400;
 /// More than any run can spend.
 const COINS: u64 = 1_000_000;
 
@@ -127,7 +129,10 @@ impl Application {
             (latencies, now, gauge.look(), network.client(0).head().height, DiskUse::of(network))
         };
         let (_, began, used_before, height_before, disk_before) = look();
-        std::thread::sleep(Duration::from_secs(number_from_env("DGT_BENCH_SECONDS", SECONDS)));
+        let least_seconds = self.arrivals.map_or(0, |rate| LEAST_ARRIVALS / u64::from(rate));
+        std::thread::sleep(Duration::from_secs(
+            number_from_env("DGT_BENCH_SECONDS", SECONDS).max(least_seconds),
+        ));
         let (mut latencies, ended, used, height, disk) = look();
 
         assert!(!latencies.is_empty(), "no call ended within the measured time");
