@@ -286,7 +286,7 @@ pub const KEYS: &[SettingKey] = &[
     ),
     SettingKey::number(
         "network.block_interval_ms",
-        "The minimum interval between blocks that this node keeps as leader while several batches are in flight, so that more batches share a block; 0 for none. Requires protocol 6.",
+        "How long after the previous block this node, as leader, waits for the batches that it expects, so that they share a block; 0 for no delay. network.linger_ms limits the wait. Requires protocol 6.",
         0..=500,
         |it| Field::Millis(&mut it.block_interval),
     ),

@@ -348,6 +348,7 @@ fn show_has_the_notes_of_a_vote() {
             format!("removes the admin key {two}"),
         ),
         ("dgt.colour=red".to_owned(), "ignores the setting".to_owned()),
+        ("network.linger_ms=0".to_owned(), "is a setting of each node".to_owned()),
         (
             format!("dgt.topology={}", json!({"changes": [step], "force": true})),
             format!("vote key {vote_key}"),

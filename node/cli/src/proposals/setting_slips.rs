@@ -81,6 +81,11 @@ fn ignored(key: &str) -> Option<String> {
         return None;
     }
     let lower = key.to_ascii_lowercase();
+    if dgt::config::KEYS.iter().any(|setting| setting.name == lower) {
+        return Some(format!(
+            "{key} is a setting of each node, so a vote has no effect; set it in etc/dgt.toml"
+        ));
+    }
     let similarity = |known: &str| strsim::normalized_levenshtein(&lower, known);
     let nearest = setting::VOTED_KEYS
         .into_iter()
