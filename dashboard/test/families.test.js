@@ -95,6 +95,23 @@ test('the changes and the record of a user are decoded, and it is found by its k
   }
 });
 
+test('the use of an idempotency key, its cancellation and its record are decoded', () => {
+  const vectors = JSON.parse(readFileSync(new URL('../../tests/vectors/idempotency-keys.json', import.meta.url)));
+  for (const { key, digest, payload_hex } of vectors.payloads) {
+    const payload = Buffer.from(payload_hex, 'hex').toString('base64');
+    assert.equal(describePayload('dgt_request', payload), `${digest ? 'use' : 'cancel'} the idempotency key ${key}`);
+  }
+  const text = it => `\x78${String.fromCharCode(it.length)}${it}`;
+  for (const [digest, verb] of [
+    [`${text('Digest')}\x41\x11`, 'used'],
+    ['', 'cancelled'],
+  ]) {
+    const data = btoa(`\xbf${['Signer', '02ab', 'Key', 'a, b'].map(text).join('')}${digest}\xff`);
+    const described = describeState({ address: `00d005${'0'.repeat(64)}`, data });
+    assert.deepEqual(described, { name: '"a, b"', value: `${verb} by 02ab` });
+  }
+});
+
 test('each key is asked for once, 50 at a time, and a failed request costs only its own names', async () => {
   const keys = Array.from({ length: 120 }, (_, at) => `${at}`);
   const sizes = [];

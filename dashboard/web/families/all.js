@@ -11,6 +11,7 @@ import { identity } from './identity.js';
 import { intkey } from './intkey.js';
 import { member } from './member.js';
 import { paymentsOf } from './outcome.js';
+import { request } from './request.js';
 import { run } from './run.js';
 import { settings } from './settings.js';
 import { topology } from './topology.js';
@@ -21,7 +22,7 @@ import { xo } from './xo.js';
 
 const FAMILIES = [
   ...[settings, dec, trade, run, claim, container, bgt, intkey, xo],
-  ...[identity, xcert, topology, member, user, code, sabre],
+  ...[identity, xcert, topology, member, user, request, code, sabre],
 ];
 const STATES = [...FAMILIES.flatMap(it => it.state ?? []), transfers, sideRecords];
 

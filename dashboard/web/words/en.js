@@ -9,6 +9,7 @@ export * from './en/network.js';
 export * from './en/orders.js';
 export * from './en/processors.js';
 export * from './en/proofs.js';
+export * from './en/requests.js';
 export * from './en/settings.js';
 export * from './en/trades.js';
 export * from './en/usage.js';
