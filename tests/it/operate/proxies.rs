@@ -212,13 +212,23 @@ fn check_streams(site: &Site) {
     }
 }
 
-/// The three kinds of request that wait, at the same time.
+/// All kinds of request that wait, at the same time.
 fn check_long_poll(site: &Site, seconds: u64) {
+    site.user().ok(&format!(
+        "umask 077; echo '{} {}' > credentials; export DGT_CREDENTIALS=credentials
+         dgt keygen owner --key-dir . && dgt container create idle 'id LONG PRIMARY KEY' --key owner.priv",
+        site.nginx.url, site.token
+    ));
+    for url in &site.node_urls {
+        assert_eq!(site.ask_at(url, "/containers/idle?fresh=true", "").status, 200);
+    }
     let (stuck, began) = (stuck_batch(), Instant::now());
     let polls = [
         (format!("/batch_statuses?id={}&wait={seconds}", stuck.header_signature), String::new(), 200),
         (format!("/batches?verdict={seconds}"), site.posting(&[stuck]), 202),
         (format!("/runs/1000?wait={seconds}"), String::new(), 204),
+        (format!("/events/json?select=dec/approval&wait={seconds}"), String::new(), 200),
+        (format!("/containers/idle/changes?wait={seconds}"), String::new(), 200),
     ];
     std::thread::scope(|scope| {
         for (path, options, status) in &polls {
