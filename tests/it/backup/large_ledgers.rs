@@ -99,7 +99,7 @@ fn nodes_with_different_files_agree_on_duplicates_digests_and_exports() {
     for home in [numbered, single, &replica] {
         assert_eq!(home.digests()[..3], digests[..3]);
         assert_eq!(
-            in_data_folder(home, &Page::read("docs/operate/lmdb-tools.md").block("compare-pairs")),
+            in_data_folder(home, &Page::read("docs/reference/lmdb.md").block("compare-pairs")),
             format!("{}  -\n{}  -\n", digests[0], digests[2])
         );
     }

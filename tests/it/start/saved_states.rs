@@ -1,4 +1,5 @@
-//! docs/operate/saved-states.md: switching a test network between states, with `dgt testnet` and with LMDB's tools.
+//! docs/operate/saved-states.md: switching a test network between states, with `dgt testnet` and, as
+//! docs/reference/lmdb.md shows, with LMDB's tools.
 
 use tests::node::{Home, Start};
 use tests::page::Page;
@@ -63,7 +64,8 @@ impl Drop for Network {
 }
 
 fn recipe(block: &str, name: &str) -> String {
-    Page::read("docs/operate/saved-states.md").block(block).replace("NAME", name)
+    let pages = ["docs/operate/saved-states.md", "docs/reference/lmdb.md"];
+    Page { text: pages.map(|path| Page::read(path).text).concat() }.block(block).replace("NAME", name)
 }
 
 fn write(user: &User, urls: &[String], words: &str) {

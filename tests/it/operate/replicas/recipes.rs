@@ -78,7 +78,7 @@ fn a_first_replica_equals_its_source_and_replaces_a_dead_validator() {
     let user = both.stats.user();
     let [start] = both.recipe("start");
     let [create, put, rows, status] = both.recipe("use");
-    let [_down, sums @ ..] = Page::read("docs/operate/lmdb-tools.md").commands::<3>("compare-replica");
+    let [_down, sums @ ..] = Page::read("docs/reference/lmdb.md").commands::<3>("compare-replica");
     let [copy_keys, copy_settings, promote] = both.recipe("promote");
     let replica = both.start_node(&start);
     replica.client().wait_ready();

@@ -86,8 +86,9 @@ fn the_usual_providers_log_in_side_by_side_with_the_manuals_settings() {
     let home = Home::new();
     let key = TestKey::rsa(&home, "rsa", 2048);
     let keys = key_file(&home, "keys", &key);
-    let recipes = ["keycloak", "entra", "google", "cognito", "literal"];
-    let node = start(&home, &recipes.map(|name| with_keys_at(&recipe(name), &keys)).concat());
+    let tables = ["keycloak", "entra", "google", "cognito"].map(|name| with_keys_at(&recipe(name), &keys));
+    let without_table = with_keys_at(&Page::read("docs/reference/node.md").block("literal"), &keys);
+    let node = start(&home, &(tables.concat() + &without_table));
 
     let keycloak = json!({
         "iss": "https://id.bank.example/realms/staff", "aud": ["dgt", "account"], "sub": "f3a1", "typ": "Bearer",

@@ -77,7 +77,7 @@ fn check_and_export(site: &FullSite) {
 }
 
 fn dump_and_load_single_files(company: &Company) {
-    let [dump, load] = lines("lmdb-tools", "single-file");
+    let [dump, load] = lines("../reference/lmdb", "single-file");
     let by_dgt = format!("{dump}; rm merkle-01.lmdb; {load}").replace("merkle-01.lmdb", "$file");
     let as_stock = "dgt mdb dump -n -f $file.dump $file; rm $file; dgt mdb load -n -f $file.dump $file";
     let before = company.user().ok("dgt digest");
