@@ -75,6 +75,15 @@ $ dgt dec account open --owners 2 alice.pub bob.pub --key bank3.priv && dgt dec 
 ...needed: 2...
 ";
 
+/// Two mistakes, made while the consortium's payment S1 is pending.
+const MISTAKES: &str = "\
+$ dgt dec emission coin.toml --key net/keys/admin.priv
+error: INVALID: The emission has already been made ...
+$ dgt dec send alice.pub 300 --tid S1 --key bank3.priv
+error: nothing was sent: this key is a signer of a pending command with this transfer id: ...
+--by 0x... is missing, so this command would use the key's own account...
+";
+
 /// The commands of a consortium's offices for which the page on its coin has no example.
 const OFFICES: &str = "\
 $ dgt dec burn 5 --tid B --key bank1.priv && dgt dec burn 5 --tid B --key bank3.priv && dgt dec supply -F json
@@ -92,7 +101,9 @@ fn the_page_on_a_consortiums_coin_works() {
     let (user, page) = (network.user(), Page::read("docs/build/coin.md"));
     assert_eq!(page.block("terms"), COIN);
     user.save("coin.toml", COIN);
-    user.follow(&(page.all("console") + OFFICES));
+    let (transcript, approve) = (page.all("console"), "$ dgt dec approve S1");
+    let (before, after) = transcript.split_once(approve).unwrap();
+    user.follow(&[before, MISTAKES, approve, after, OFFICES].concat());
 }
 
 fn cents(amount: &str) -> i64 {
