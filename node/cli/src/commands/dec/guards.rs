@@ -11,6 +11,7 @@ use txfamilies::dec::{
 
 use super::lookup::Lookup;
 use super::payers::{EXAMINED, KnownId, PendingAccounts, Stage, approvals_in, begun, pending_accounts};
+use super::run_lines::runs_with_line;
 use super::standing::{command_line, payer_flag};
 use crate::ask::{NoDoubt, confirm, doubt, warn};
 use crate::connection::pages::Window;
@@ -21,7 +22,7 @@ use crate::parties::{record_lists, users};
 const SEARCHED_ACCOUNTS: u64 = 5_000;
 /// How many of a key's accounts, or of their pending orders, are looked at. Each takes requests, and anyone can open
 /// accounts that name a key as an owner.
-const LOOKED_AT: usize = 100;
+pub(super) const LOOKED_AT: usize = 100;
 
 /// Refuses a command for the key's own account if its transfer id shows that another payer was meant.
 pub(super) fn check_own(
@@ -101,11 +102,20 @@ pub(super) fn check_own(
             "dgt checked only {EXAMINED} of the accounts that have used the transfer id {tid}"
         ))?;
     }
+    if let Some((account, run)) = runs_with_line(node, key, tid)?.first() {
+        let slip = format!(
+            "--by or --as may be missing: {tid} is a line of the pending run {run} of {account}, but this command \
+             uses the key's own account"
+        );
+        ensure!(is_cancel, "nothing was sent: {slip}\n{otherwise}");
+        warn(NoDoubt::Asked, slip);
+        return confirm("Cancel the id for this key's own account instead?");
+    }
     if is_cancel { check_had_coins(node, own) } else { Ok(()) }
 }
 
 /// A search for another payer was cut short.
-fn doubt_payer(gap: impl std::fmt::Display) -> Result<()> {
+pub(super) fn doubt_payer(gap: impl std::fmt::Display) -> Result<()> {
     doubt(format_args!(
         "{gap}, so dgt may have missed the order that you mean. This command uses the key's own account. To skip the \
          search, name the paying account with --by"
@@ -116,7 +126,7 @@ fn doubt_payer(gap: impl std::fmt::Display) -> Result<()> {
 /// account is left out. The key's own payers come first, and among them those with a pending order.
 pub(super) fn other_payers(node: Lookup<'_>, key: &Signer, coin: &Coin, tid: &Label) -> Result<Vec<KnownId>> {
     let own = AccountId::of_key(&key.seen);
-    let acting = [vec![own], accounts_of_roles(node, key)?].concat();
+    let acting = own_and_role_accounts(node, key)?;
     let mut found = payers_with_id(node, coin, &acting, tid)?;
     let mut seen = vec![Payer::from(own)];
     found.retain(|known| {
@@ -170,6 +180,11 @@ fn accounts_with_pending(
     let PendingAccounts { accounts, gap } = pending_accounts(node, Some(owner), tid, LOOKED_AT);
     gap.map_or(Ok(()), doubt_payer)?;
     Ok(accounts)
+}
+
+/// The owners that a key may be: itself, and each of its roles.
+pub(super) fn own_and_role_accounts(node: Lookup<'_>, key: &Signer) -> Result<Vec<AccountId>> {
+    Ok([vec![AccountId::of_key(&key.seen)], accounts_of_roles(node, key)?].concat())
 }
 
 /// The accounts as which the key could sign with `--as`.

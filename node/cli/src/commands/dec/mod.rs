@@ -26,6 +26,7 @@ mod reject_checks;
 mod reject_report;
 mod reports;
 mod run;
+mod run_lines;
 mod sales;
 mod standing;
 mod statement;

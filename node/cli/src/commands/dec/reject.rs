@@ -20,6 +20,7 @@ use super::namesakes::has_order;
 use super::payers::EXAMINED;
 use super::reject_checks::{before_rejecting, before_sealing, require_protocol_7};
 use super::reject_report::Report;
+use super::run_lines::runs_with_line;
 use super::standing::{self, command_line};
 use super::wallet::{AsKey, Wallet, check_spelling, transfer_id};
 use crate::outcome::{self, Outcome};
@@ -186,6 +187,11 @@ fn only_payer(wallet: &Wallet<'_>, tid: &Label) -> Result<Payer> {
     let (node, own) = (wallet.node, wallet.account());
     let others = other_payers(node, &wallet.key, &node.coin()?, tid)?;
     let mut payers = Vec::from_iter(others.iter().map(|known| known.payer));
+    for (account, _) in runs_with_line(node, &wallet.key, tid)? {
+        if !payers.contains(&account.into()) {
+            payers.push(account.into());
+        }
+    }
     payers.extend(has_had_coins(node, own)?.then_some(Payer::Account(own)));
     match payers[..] {
         [payer] => Ok(payer),

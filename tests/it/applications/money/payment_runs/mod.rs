@@ -5,6 +5,7 @@ mod files;
 mod interruptions;
 mod kills;
 mod library;
+mod wrong_account;
 
 use rust_xlsxwriter::{Format, Formula, Workbook};
 use serde_json::Value;

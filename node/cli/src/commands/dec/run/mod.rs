@@ -26,6 +26,7 @@ pub(super) use self::checking::{Checking, payer_of_run};
 use self::file::FileFlags;
 use self::review::Review;
 use super::guards::check_own;
+use super::run_lines::check_own_lines;
 use super::wallet::{AsKey, Wallet};
 use crate::families::require_protocol;
 use crate::outcome;
@@ -65,6 +66,9 @@ impl PayRun {
             && let Some(first) = review.steps.steps().first()
         {
             check_own(wallet.node, &wallet.key, &self.tid, &first.run.clone().into(), Reuse::Never)?;
+            let unsigned = review.steps.steps().iter().filter(|step| step.is_to_sign);
+            let lines = Vec::from_iter(unsigned.filter_map(|step| step.run.lines()).flatten().cloned());
+            check_own_lines(&wallet, &lines)?;
         }
         if self.dry_run {
             review.conclude_dry_run(out)

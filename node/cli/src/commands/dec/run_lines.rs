@@ -1,0 +1,118 @@
+//! Extends [the guards against a forgotten `--by` or `--as`](super::guards) to the lines of payment runs.
+//!
+//! A run's id does not identify its payments: files overlap, and a corrected file gets a new id. And the ledger shows a
+//! line's id as free until its run has paid.
+
+use std::collections::BTreeSet;
+
+use anyhow::{Result, bail};
+use dgt_client::api::{LineNoteKind, PendingOrder};
+use ledger_types::Protocol;
+use txfamilies::dec::{AccountId, Label, Payer, RecordGroup, RecordName, RunLine};
+
+use super::guards::{LOOKED_AT, doubt_payer, own_and_role_accounts};
+use super::lookup::Lookup;
+use super::namesakes::PendingNames;
+use super::payers::{EXAMINED, approvals_in};
+use super::wallet::Wallet;
+use crate::connection::pages::{Window, read_list};
+use crate::parties::acting::Signer;
+use crate::parties::record_lists;
+
+/// How many of an owner's pending orders are searched for runs.
+const SEARCHED_ORDERS: u64 = 5_000;
+
+/// Refuses a run from the key's own account if another of the key's accounts has paid one of its lines, or is about to.
+pub(super) fn check_own_lines(wallet: &Wallet<'_>, lines: &[RunLine]) -> Result<()> {
+    if lines.is_empty() {
+        return Ok(());
+    }
+    // Under the run's own id, a plan would take the other account's lines for those of this run, and note nothing.
+    let unused_id = format!("auto-{}", &dgt_client::new_nonce()?[..16]);
+    for account in other_accounts(wallet.node, &wallet.key)? {
+        let plan = wallet.of_library()?.of_account(account).plan_run(&unused_id, lines)?;
+        for note in &plan.notes {
+            let state = match note.kind {
+                LineNoteKind::Paid => "has already paid",
+                LineNoteKind::Pending => "is about to pay",
+                _ => continue,
+            };
+            let Some(line) = lines.get(note.index) else { continue };
+            bail!(
+                "nothing was signed: --by or --as may be missing. This key also signs for {account}, which {state} the \
+                 transfer id {}. To pay the list from that account, add --by {account}, and --as if needed\nTo pay it \
+                 from the key's own account as well, add --by {}",
+                line.tid,
+                wallet.account()
+            );
+        }
+    }
+    Ok(())
+}
+
+/// The pending runs that have a line with this id, in the other accounts for which the key or one of its roles signs.
+pub(super) fn runs_with_line(node: Lookup<'_>, key: &Signer, tid: &Label) -> Result<Vec<(AccountId, Label)>> {
+    if node.0.protocol()? < Protocol::V7 {
+        return Ok(Vec::new());
+    }
+    let mut accounts = BTreeSet::new();
+    for owner in own_and_role_accounts(node, key)? {
+        let (owner, window) = (owner.to_string(), Window::first(SEARCHED_ORDERS));
+        let end =
+            read_list(node.0, "/dec/pending", &[("owner", &owner)], &window, |orders: Vec<PendingOrder>| {
+                for order in orders.iter().filter(|order| order.run.is_some()) {
+                    accounts.insert(order.account.parse()?);
+                }
+                Ok(())
+            })?;
+        end.gap("pending orders").map_or(Ok(()), doubt_payer)?;
+    }
+    let mut runs = Vec::new();
+    for account in examined(accounts, key)? {
+        let names = PendingNames::of(node, account);
+        match names.run_with_line(tid) {
+            Some(run) => runs.push((account, run.clone())),
+            None => names.gap.map_or(Ok(()), doubt_payer)?,
+        }
+    }
+    Ok(runs)
+}
+
+/// The accounts for which the key or one of its roles signs, except the key's own.
+fn other_accounts(node: Lookup<'_>, key: &Signer) -> Result<Vec<AccountId>> {
+    let (coin, owners) = (node.coin()?, own_and_role_accounts(node, key)?);
+    let mut records = Vec::from_iter(node.any_record(&RecordName::Account(coin.charter.consortium))?);
+    if record_lists::has_index(node.0)? {
+        for owner in &owners {
+            let (accounts, window) =
+                ((*owner, RecordGroup::Accounts.prefix()), Window::first(LOOKED_AT as u64));
+            let end = record_lists::naming(node.0, accounts, &window, |page| {
+                records.extend(page);
+                Ok(())
+            })?;
+            end.gap("accounts that name this key as an owner").map_or(Ok(()), doubt_payer)?;
+        }
+    } else {
+        doubt_payer("the node does not list the accounts of an owner")?;
+    }
+    let mut accounts = BTreeSet::new();
+    for (payer, signers, _) in records.iter().filter_map(|record| approvals_in(record, &coin)) {
+        if let Payer::Account(account) = payer
+            && owners.iter().any(|owner| signers.terms.contains_key(owner))
+        {
+            accounts.insert(account);
+        }
+    }
+    examined(accounts, key)
+}
+
+/// Leaves out the key's own account, and limits the rest, because anyone can open accounts that name a key as an owner.
+fn examined(mut accounts: BTreeSet<AccountId>, key: &Signer) -> Result<Vec<AccountId>> {
+    accounts.remove(&AccountId::of_key(&key.seen));
+    if accounts.len() > EXAMINED {
+        doubt_payer(format!(
+            "dgt compared the lines of runs in only {EXAMINED} of this key's other accounts"
+        ))?;
+    }
+    Ok(accounts.into_iter().take(EXAMINED).collect())
+}
