@@ -10,6 +10,7 @@ use dgt_client::{CallResult, KeyState, api, check_idempotency_key};
 use serde_json::{Value, json};
 use txfamilies::dec::Label;
 
+use crate::ask::doubt;
 use crate::connection::client::Connection;
 use crate::connection::pages::{Window, path_of, read_list};
 use crate::output::readable::{annotate, part};
@@ -19,6 +20,7 @@ use crate::parties::names;
 use crate::reading::short_ids::{Kind, whole_id};
 use crate::reading::statuses::raw_statuses;
 use crate::writing::idempotency::KeyedWriter;
+use crate::writing::role_keys::RoleKeys;
 use crate::writing::signing::{Signing, client_key};
 use crate::writing::submit;
 
@@ -130,7 +132,12 @@ impl Batch {
             Command::Submit { file, wait } => submit::run(out, connection, &file, Duration::from_secs(wait)),
             Command::KeyStatus { idempotency_key, key, acting, style } => {
                 let signer = library_signer(connection, client_key(key.as_deref())?, acting.as_deref())?;
-                print_document(out, style.format, &key_status(&signer, &idempotency_key)?)
+                let status = key_status(&signer, &idempotency_key)?;
+                if acting.is_none() && status["status"] != json!(api::KeyStatus::Done) {
+                    let roles = RoleKeys::read(connection, signer.id(), &idempotency_key)?;
+                    roles.describe_use(&idempotency_key).map_or(Ok(()), doubt)?;
+                }
+                print_document(out, style.format, &status)
             }
             Command::CancelKey { idempotency_key, signing } => {
                 KeyedWriter::new(&idempotency_key, &signing)?.cancel(out)

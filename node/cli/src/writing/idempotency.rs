@@ -7,15 +7,17 @@
 use std::io::Write;
 use std::time::Duration;
 
-use anyhow::{Error, Result, anyhow};
+use anyhow::{Error, Result, anyhow, bail};
 use clap::Args;
+use dgt_client::api::KeyStatus;
 use dgt_client::{SignedWrite, Step, StepProblem, WriteError, Written, check_idempotency_key};
 use txfamilies::dec::Label;
 
-use crate::ask::tell;
+use crate::ask::{NoDoubt, tell, warn};
 use crate::connection::client::Connection;
 use crate::outcome::{self, Outcome, RefusalCode};
 use crate::output::printable;
+use crate::writing::role_keys::RoleKeys;
 use crate::writing::signing::Signing;
 use crate::writing::{in_flight, submit};
 
@@ -67,6 +69,13 @@ impl<'a> KeyedWriter<'a> {
     ) -> Result<Written> {
         let (key, mut statuses) = (self.key.as_str(), Vec::new());
         let earlier = self.signer.find_write(key, || steps(Purpose::Compare).map_err(failure_to_compare));
+        if matches!(earlier, Ok(None))
+            && let Some(slip) = self.role_keys()?.describe_use(self.key)
+        {
+            bail!(
+                "nothing was sent: {slip}. For a new write by this key itself, choose another idempotency key"
+            );
+        }
         let written = earlier.transpose().unwrap_or_else(|| {
             let mut is_first_call = true;
             let build = |_: &_| {
@@ -99,7 +108,9 @@ impl<'a> KeyedWriter<'a> {
             self.signing.signer().map_err(WriteError::Caller)?;
             self.post(&mut statuses, signed).map(|()| None)
         });
-        if cancelled.map_err(|error| self.explain(out, &statuses, error))?.is_repeat {
+        let cancelled = cancelled.map_err(|error| self.explain(out, &statuses, error))?;
+        self.check_cancelled_for_roles()?;
+        if cancelled.is_repeat {
             in_flight::forget_all();
             outcome::settle(Outcome::AlreadyDone, None);
         } else {
@@ -113,6 +124,38 @@ impl<'a> KeyedWriter<'a> {
             out,
             format!("cancelled: no write with the idempotency key {} takes effect\n", self.key).as_bytes(),
         );
+        Ok(())
+    }
+
+    /// A command with `--as` has named its signer, so no other is meant.
+    fn role_keys(&self) -> Result<RoleKeys> {
+        if self.signing.is_acting() {
+            return Ok(RoleKeys::default());
+        }
+        RoleKeys::read(&self.node, self.signer.id(), self.key).map_err(|error| before_lookup(self.key, error))
+    }
+
+    /// A cancellation succeeds for any signer, and is then taken as proof that the write was not made.
+    fn check_cancelled_for_roles(&self) -> Result<()> {
+        let (roles, key) = (self.role_keys()?, self.key);
+        if let Some(role) = roles.role_with(KeyStatus::Done) {
+            in_flight::forget_all();
+            outcome::note_refusal(RefusalCode::TooLate);
+            outcome::settle(Outcome::Refused, None);
+            bail!(
+                "too late: a write with the idempotency key {key} and --as {role} has taken effect. This command \
+                 cancels only for writes without --as"
+            );
+        }
+        if let Some(role) = roles.role_with(KeyStatus::Unused) {
+            warn(
+                NoDoubt::TooLate,
+                format_args!(
+                    "this cancels only writes without --as. If the write was sent for a role, cancel it for that \
+                     role, as with --as {role}"
+                ),
+            );
+        }
         Ok(())
     }
 

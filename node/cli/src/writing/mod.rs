@@ -7,6 +7,7 @@ pub(super) mod idempotency;
 pub(super) mod in_flight;
 pub(super) mod list_size;
 pub(super) mod open_orders;
+pub(super) mod role_keys;
 pub(super) mod signing;
 pub(super) mod slowdown;
 pub(super) mod submit;

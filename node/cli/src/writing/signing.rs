@@ -41,6 +41,11 @@ impl Signing {
         }
     }
 
+    /// Whether `--as` is given.
+    pub(crate) fn is_acting(&self) -> bool {
+        self.acting.is_some()
+    }
+
     pub(crate) fn library_signer_at(&self, node: &Connection) -> Result<dgt_client::Signer> {
         library_signer(node, client_key(self.key.as_deref())?, self.acting.as_deref())
     }

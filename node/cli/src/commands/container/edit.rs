@@ -13,8 +13,9 @@ use dgt_client::{Delete, Put, Step};
 use ledger_types::{Address, Hash};
 use txfamilies::container::limits::BODY_BYTES;
 use txfamilies::container::{
-    Column, ColumnType, Condition, Definition, Groups, Identifier, Row, TableSchema, Value, Verb,
+    Column, ColumnType, Condition, Definition, Groups, Identifier, Row, Slip, TableSchema, Value, Verb,
 };
+use txfamilies::dec::Label;
 
 use super::copies::CopiesFlag;
 use super::erasure::Erasure;
@@ -79,7 +80,7 @@ impl PutRow {
                 "--merge cannot be combined with --idempotency-key, because a retry could merge other values. Give all \
                  columns, or use --merge with --if-version"
             );
-            return self.run_with_key(out, &KeyedWriter::new(key, &self.signing)?);
+            return self.run_with_key(out, key);
         }
         let writer = self.writer()?;
         let (definition, addresses) =
@@ -87,13 +88,17 @@ impl PutRow {
         self.copies.confirm(out, &writer, &definition, &addresses)
     }
 
-    fn run_with_key(&self, out: &mut dyn Write, keyed: &KeyedWriter<'_>) -> Result<()> {
+    fn run_with_key(&self, out: &mut dyn Write, key: &Label) -> Result<()> {
+        let keyed = KeyedWriter::new(key, &self.signing)?;
         let mut target = None;
         let mut steps = |purpose, is_first_try| {
             let definition = remote::existing(&self.signing.connection, &self.name)?;
             let checked = match purpose {
                 Purpose::Compare => CheckedRow::New(self.given_row(&definition, None, false)?, None),
-                Purpose::Execute => self.check(&self.writer()?, &definition, is_first_try)?,
+                Purpose::Execute => {
+                    check_key_for_slip(&definition, key)?;
+                    self.check(&self.writer()?, &definition, is_first_try)?
+                }
             };
             let CheckedRow::New(mut row, condition) = checked else {
                 bail!(
@@ -365,6 +370,17 @@ impl DeleteRow {
         }
         Ok(())
     }
+}
+
+/// An idempotency key is as public as a row's key, so `--idempotency-key D-1,price=9` would publish the price.
+fn check_key_for_slip(definition: &Definition, key: &Label) -> Result<()> {
+    let slip = definition.slip_in(&[Value::Text(key.as_str().to_owned())], false);
+    ensure!(
+        !matches!(slip, Some(Slip::Certain(_))),
+        "nothing was written: the idempotency key would be public for ever, but contains a private column's name and \
+         `=`. Separate the key from the values with a space, or choose another key"
+    );
+    Ok(())
 }
 
 pub(super) fn no_row(name: &Identifier, key: &[String]) -> String {

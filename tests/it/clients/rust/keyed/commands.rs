@@ -152,6 +152,35 @@ fn the_signer_is_read_fresh_or_the_outcome_is_unknown() {
 }
 
 #[test]
+fn a_retry_without_its_role_is_neither_executed_nor_reported_as_unused() {
+    let shop = Shop::open();
+    shop.user.save("count", payload(b'a', ""));
+    let call = "contract call notes --binary count --idempotency-key";
+    shop.user.ok("dgt member enrol ann.priv --role clerk --key net/keys/admin.priv");
+    shop.expect(&format!("{call} k --as clerk"), "0 committed");
+    let retry = shop.expect(&format!("{call} k"), "1 refused invalid");
+    assert_says(retry["message"].as_str().unwrap(), "--as clerk may be missing");
+    let status = shop.user.run("dgt batch key-status k --key ann.priv --strict").failed(1);
+    assert_says(&status, "--as clerk may be missing");
+    shop.expect("batch cancel-key k", "1 refused too_late");
+    assert_eq!(shop.counted(), 1);
+
+    shop.expect(&format!("{call} own"), "0 committed");
+    let cancelled = shop.user.run("dgt batch cancel-key other --key ann.priv");
+    assert_eq!(cancelled.code, Some(0), "{cancelled:?}");
+    assert_says(&cancelled.stderr, "cancels only writes without --as");
+}
+
+#[test]
+fn a_private_value_does_not_slip_into_the_key() {
+    let shop = Shop::open();
+    let refusal =
+        shop.expect("container put deals id=1 --idempotency-key d-1,terms=net30", "1 refused invalid");
+    assert_says(refusal["message"].as_str().unwrap(), "would be public for ever");
+    shop.expect("container put deals id=1 --idempotency-key d-1 terms=net30", "0 committed");
+}
+
+#[test]
 fn a_json_payload_is_the_same_request_in_any_order() {
     let shop = Shop::open();
     notes::deploy(&shop.network, "board", &notes::module(r#"(module (memory 1) (func (export "apply")))"#));
