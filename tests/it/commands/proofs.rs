@@ -73,6 +73,25 @@ fn certificates_and_proofs_are_verified_with_only_the_network_file() {
         assert_eq!((&found["kind"], &found["transaction_id"]), (&json!(kind), &json!(transaction)));
         assert_eq!(found["time"], times[1][5]);
     }
+    for (command, answer, label) in [
+        ("verify-proof", &value, "/head"),
+        ("verify-proof", &value, "/data/block/block_num"),
+        ("verify-proof", &entry, "/data/block/id"),
+        ("verify-certificate", &certificate, "/data/statement/block_num"),
+        ("verify-certificate", &certificate, "/data/sections/0/signers/0/name"),
+    ] {
+        let check = |file: &Path, strict| {
+            elsewhere.dgt([command, file.to_str().unwrap(), "--network", network.to_str().unwrap(), strict])
+        };
+        let genuine = check(answer, "--strict").ok();
+        let mut altered: Value = serde_json::from_slice(&std::fs::read(answer).unwrap()).unwrap();
+        *altered.pointer_mut(label).unwrap() = json!("1");
+        let file = home.scratch("altered.json");
+        std::fs::write(&file, altered.to_string()).unwrap();
+        assert_says(&check(&file, "--strict").failed(1), "the file was altered");
+        let lenient = check(&file, "--strict=false");
+        assert_eq!((lenient.code, lenient.stdout), (Some(0), genuine), "{label}");
+    }
     let refusal = verify(&elsewhere, "verify-certificate", &entry, &network).failed(1);
     assert_says(&refusal, "is a proof: use `dgt verify-proof`");
     let refusal = verify(&elsewhere, "verify-proof", &certificate, &network).failed(1);

@@ -6,6 +6,7 @@ use anyhow::Result;
 use clap::Args;
 
 use crate::output::{DocumentStyle, print_document};
+use crate::proof::labels::{doubt_label, false_label_of_proof};
 use crate::proof::unvoted::AcceptUnvoted;
 use crate::proof::{Kind, Source, proven_with_block, warn_unless_executed};
 
@@ -24,6 +25,7 @@ impl VerifyProof {
         let (document, mut anchor) = self.source.read(Kind::Proof)?;
         let (claim, block) = proven_with_block(&mut anchor, &document)?;
         self.unvoted.check(&block.unvoted, &anchor.genesis().lineage)?;
+        doubt_label(false_label_of_proof(&document, &block))?;
         warn_unless_executed(&claim)?;
         print_document(out, self.style.format, &claim)
     }

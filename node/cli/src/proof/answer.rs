@@ -1,7 +1,8 @@
 //! Reads a saved response for the verifier.
 //!
 //! Some fields of a response are only for people to read. No proof covers them, so they are replaced before parsing:
-//! whether they are missing or damaged must not change the verdict, here as on the dashboard.
+//! whether they are missing or damaged must not change the verdict, here as on the dashboard. `labels` compares
+//! them with the verdict afterwards.
 
 use anyhow::{Context as _, Result};
 use dgt_client::proof::{Anchor, Final, ProofError};

@@ -3,13 +3,14 @@
 use anyhow::{Context as _, Error, Result, anyhow, bail, ensure};
 use dgt_client::api::{Base64, Inclusion, RootKind, RowProof, StateProof};
 use dgt_client::proof::{Anchor, Final, ProofError, Proven, ProvenRow};
-use ledger_types::receipt::{Receipt, StateChange};
+use ledger_types::receipt::{Event, Receipt, StateChange};
 use ledger_types::{Address, Protocol, Transaction, user};
 use serde_json::{Value, json};
-use txfamilies::dec::{Payer, Ticket, TransferRecord};
+use txfamilies::dec::{Instruction, Payer, REJECTION_EVENT, Ticket, TransferRecord};
 use txfamilies::describe;
 
 use super::answer::{proof, with_block_0};
+use super::labels::false_label_of_proof;
 use super::source::RECEIPT;
 use super::unvoted::add_unvoted;
 use crate::ask::{NoDoubt, doubt, warn};
@@ -23,6 +24,8 @@ const UNPROVEN: &str = "outcome not proven";
 const NO_EXECUTION: &str = "no execution";
 /// The field that is true for an id that was closed as already used, without a record of its payment.
 const SEALED: &str = "sealed";
+/// The outcome of a transaction that rejects a transfer id, and the field with its effect.
+const REJECTION: &str = "rejection";
 
 /// What the statement of a proof is derived from.
 enum Fact {
@@ -32,11 +35,13 @@ enum Fact {
 }
 
 /// Verifies a saved response, or the output of `dgt transaction proof`, and returns the statement that it proves.
+/// A program has no warnings to read, so this fails if the document's labels contradict the statement.
 pub(crate) fn proven_document(anchor: &mut Anchor, document: &Value) -> Result<Value> {
-    proven_with_block(anchor, document).map(|(claim, _)| claim)
+    let (claim, block) = proven_with_block(anchor, document)?;
+    false_label_of_proof(document, &block).map_or(Ok(claim), |label| Err(anyhow!(label)))
 }
 
-/// Like [`proven_document`], and also returns the statement's block.
+/// Like [`proven_document`], but ignores labels, and also returns the statement's block.
 pub(crate) fn proven_with_block(anchor: &mut Anchor, document: &Value) -> Result<(Value, Final)> {
     let (mut claim, fact, mut block) = proven(anchor, &document["data"])?;
     let mut events = None;
@@ -59,7 +64,12 @@ pub(crate) fn proven_with_block(anchor: &mut Anchor, document: &Value) -> Result
     let Fact::Transaction(transaction) = fact else { return Ok((claim, block)) };
     let header = &transaction.header;
     if let Some(command) = Ticket::decode(&header.family_name, &header.family_version, &transaction.payload) {
-        if command.may_be_approval() && events.is_none() {
+        if matches!(command.instruction, Instruction::Reject(_)) {
+            // Its summary names the id, so `executed: true` would pass for the payment of that id.
+            claim[SUMMARY] = command.summary(None).into();
+            (claim[OUTCOME], claim[EXECUTED]) = (REJECTION.into(), false.into());
+            claim[REJECTION] = rejection_in(&events.unwrap_or_default());
+        } else if command.may_be_approval() && events.is_none() {
             // Whoever hands out the proof of an approval could simply remove its receipt.
             claim[SUMMARY] = format!("dec: {UNPROVEN}: {command}").into();
             claim[OUTCOME] = UNPROVEN.into();
@@ -73,6 +83,12 @@ pub(crate) fn proven_with_block(anchor: &mut Anchor, document: &Value) -> Result
         return Err(undecodable(anchor, &format!("the transaction {}", transaction.id)));
     }
     Ok((claim, block))
+}
+
+/// The payer, id, owner, reason and resulting status of a rejection. Null if it changed nothing, or has no receipt.
+fn rejection_in(events: &[Event]) -> Value {
+    let event = events.iter().find(|event| event.event_type == REJECTION_EVENT);
+    event.map_or(Value::Null, |event| event.attributes.iter().cloned().collect())
 }
 
 /// Fails if a proven state value is a record that only a newer version can describe.
@@ -115,6 +131,10 @@ pub(crate) fn warn_unless_executed(claim: &Value) -> Result<()> {
             NoDoubt::Certain,
             "this proves only that an owner sealed the transfer id as already used. The ledger has no record of the \
              earlier order",
+        ),
+        (Some(REJECTION), _) => warn(
+            NoDoubt::Certain,
+            "this proves a rejection, not a payment. The rejection has stopped the order only if its `status` is `void`",
         ),
         (Some(NO_EXECUTION), _) => {
             warn(

@@ -2,6 +2,7 @@
 
 mod answer;
 mod claim;
+pub(super) mod labels;
 mod source;
 #[cfg(test)]
 mod tests;

@@ -88,6 +88,7 @@ fn reads_are_relayed_as_described_and_nothing_else_is() {
         ("get", "/events", "/events?select=dgt/block-commit&postion=1", "", 400),
         ("post", "/verify", "/verify", &proof, 200),
         ("post", "/verify", "/verify", &proof.replace("long ", "short "), 422),
+        ("post", "/verify", "/verify", &proof.replace("\"block_num\": \"", "\"block_num\": \"1"), 422),
         ("post", "/verify", "/verify", "[]", 400),
         ("post", "/verify", "/verify", &"[".repeat(100_000), 400),
     ] {

@@ -122,9 +122,16 @@ fn run_of(node: Lookup<'_>, transfer: &Transfer) -> Result<Option<PaymentRun>> {
 fn proof(node: Lookup<'_>, transfer: &Transfer) -> Result<Value> {
     let Transfer { payer, tid, .. } = transfer;
     let Some(execution) = &transfer.execution else {
+        let advice = transfer.rejections.last().map(|rejection| {
+            format!(
+                "\nTo prove the rejection and its reason, run:\n  dgt transaction proof {}",
+                rejection.transaction
+            )
+        });
         bail!(
-            "this node has found no payment to prove: the transfer id {tid} of {payer} is {}",
-            status(transfer)
+            "this node has found no payment to prove: the transfer id {tid} of {payer} is {}{}",
+            status(transfer),
+            advice.unwrap_or_default()
         );
     };
     let address = TransferRecord::address(payer.account(), tid);

@@ -12,7 +12,7 @@ use ledger_types::receipt::Receipt;
 use ledger_types::{Address, BlockHeader, BlockId, TransactionId};
 use serde_json::{Value, json};
 
-use super::super::claim::proven_document;
+use super::super::claim::{proven_document, proven_with_block};
 use super::network::{ANCHOR, QUORUM, certificate, header};
 
 fn base64(bytes: &[u8]) -> Value {
@@ -87,7 +87,9 @@ fn a_receipt_is_proven_under_its_own_root() {
     assert_eq!((&claim["kind"], &claim["transaction_id"]), (&"receipt".into(), &answer["id"]));
     let mut garbled = answer.clone();
     (garbled["leaf_count"], garbled["block"]["id"]) = (json!("many"), json!(7));
-    assert_eq!(proven(&garbled).unwrap(), claim, "no proof covers these fields");
+    let (ignoring_labels, _) = proven_with_block(&mut ANCHOR.clone(), &json!({"data": garbled})).unwrap();
+    assert_eq!(ignoring_labels, claim, "no proof covers these fields");
+    assert!(refusal(&garbled).contains("data.block.id differs"));
     for (key, value, words) in [
         ("id", Value::from(TransactionId([2; 64]).to_string()), "another transaction"),
         ("content", base64(&contents[2]), "another root"),

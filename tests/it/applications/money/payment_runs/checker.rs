@@ -136,3 +136,20 @@ fn a_run_with_one_id_in_two_parts_does_not_agree_with_the_file() {
         "the run has L-0 twice",
     );
 }
+
+#[test]
+fn the_proof_of_a_rejection_shows_its_reason_and_is_no_proof_of_a_payment() {
+    let bank = firm(100);
+    bank.0.user().save("may.csv", payroll(0..2));
+    bank.says(&format!(
+        "dgt dec run may.csv --tid may {MAKER}
+        dgt dec reject may --reason 'wrong month' {MAKER}"
+    ));
+    let refusal = bank.run("dgt dec transfer may --by firm.pub --proof").failed(1);
+    assert_says(&refusal, "To prove the rejection");
+    bank.says(&format!("{} > may.json", refusal.lines().last().unwrap()));
+    let proven = bank.0.user().json("dgt verify-proof may.json --network net/network.toml");
+    assert_eq!((&proven["outcome"], &proven["executed"]), (&"rejection".into(), &false.into()));
+    let rejection = ["tid", "status", "reason"].map(|field| proven["rejection"][field].as_str());
+    assert_eq!(rejection, ["may", "void", "wrong month"].map(Some));
+}
