@@ -13,6 +13,10 @@ use crate::time::looks_like_time;
 /// As English and German spreadsheets abbreviate them.
 const MONTHS: &str = "jan feb mar mär mrz apr may mai jun jul aug sep oct okt nov dec dez";
 
+/// What spreadsheets, databases and programs write in place of a value that they could not find or compute.
+const PLACEHOLDERS: &str = "#n/a #nv #ref! #bezug! #value! #wert! #name? #div/0! #num! #zahl! #null! #spill! #überlauf! \
+    #error! n/a null (null) <null> \\n none nan <na> undefined - --";
+
 /// An amount, and what its cell shows about the other amounts of the file.
 pub(super) struct CellAmount {
     pub(super) value: Decimal,
@@ -68,6 +72,8 @@ pub(super) fn transfer_id(
         Some(format!("is a number, so the spreadsheet may have dropped zeros; {fix}"))
     } else if is_date(text) {
         Some(format!("looks like a date that a spreadsheet has made of an id; {fix}"))
+    } else if PLACEHOLDERS.split(' ').any(|placeholder| placeholder == text.to_lowercase()) {
+        Some("stands for a missing value; enter the payment's own id".to_owned())
     } else if text.starts_with('\'') || text.starts_with("=\"") {
         Some("begins with a spreadsheet's mark for text; remove the mark".to_owned())
     } else {

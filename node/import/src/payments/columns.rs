@@ -50,6 +50,9 @@ const ROLES: [Role; 3] = [
     },
 ];
 const CURRENCY_HEADINGS: &str = "currency ccy waehrung whg";
+/// Columns that give a line another asset, direction or payer than a run has.
+const CONTRARY_HEADINGS: &str = "token asset debitcredit creditdebit drcr sollhaben sh payer payeraccount fromaccount \
+    auftraggeberkonto";
 
 /// Where the parts of a payment are in each record.
 pub(super) struct PaymentColumns {
@@ -74,6 +77,19 @@ impl PaymentColumns {
             return Err(doubt.into());
         }
         let positions = positions(&header.headings, options)?;
+        let is_contrary = |(at, heading): &(usize, &String)| {
+            !positions.contains(at)
+                && is_among(&gist(heading), CONTRARY_HEADINGS)
+                && !is_ignored(heading, options)
+        };
+        if let Some((_, heading)) = header.headings.iter().enumerate().find(is_contrary) {
+            let heading = quoted(heading.trim());
+            return Err(format!(
+                "a run does not read the column {heading}: every line pays coins from the run's account to the payee. \
+                 If that is right for all lines, add --ignore {heading}"
+            )
+            .into());
+        }
         let currency = header
             .headings
             .iter()

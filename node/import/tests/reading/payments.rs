@@ -65,6 +65,16 @@ fn the_same_payments_are_read_from_files_as_people_save_them() {
 }
 
 #[test]
+fn a_column_that_changes_what_a_line_pays_is_skipped_only_on_request() {
+    for (heading, value) in [("Token", "BOND"), ("Soll/Haben", "H"), ("Payer", "c")] {
+        let file = format!("to,amount,id,{heading}\na,10,#1042,{value}\n");
+        assert_says(&read(&file), &format!("add --ignore \"{heading}\""));
+        let ignoring = options(CsvOptions { ignored: vec![heading.to_owned()], ..CsvOptions::default() });
+        assert_eq!(read_with(&file, &ignoring), "a 10 #1042");
+    }
+}
+
+#[test]
 fn a_doubtful_line_is_refused_with_its_value_and_the_fix() {
     for (line, words) in [
         (
@@ -87,6 +97,8 @@ fn a_doubtful_line_is_refused_with_its_value_and_the_fix() {
         ("b;5;02. Jan", "--ids-as-read"),
         ("b;5;01.02.2027", "--ids-as-read"),
         ("b;5;'007", "--ids-as-read"),
+        ("b;5;#N/A", "stands for a missing value"),
+        ("b;5;NULL", "stands for a missing value"),
         ("b;5;R-2;6", "has no heading"),
         ("Summe;11;", "the total is \"11\", but the payments above it add up to 10.5"),
         ("Summe;10,5;1 Zahlung", "--totals keep"),
