@@ -88,6 +88,13 @@ fn a_site_can_listen_on_ipv6() {
         assert_says(&text(&home, "site/docker-compose.yml"), words);
     }
     assert_says(&text(&home, "site/a1.yaml"), "ipv6: true");
+
+    for tool in ["compose", "helm"] {
+        let without_flag = format!("dgt deploy {tool} {alpha} --out site --force");
+        home.user().refused(&format!("{without_flag} --strict"), "was written with --ipv6");
+        home.user().ok(&format!("{without_flag} --ipv6 --strict"));
+        assert_says(&home.user().ok(&format!("{without_flag} 2>&1")), "stops listening on IPv6");
+    }
 }
 
 #[test]
@@ -226,6 +233,10 @@ fn a_gateway_adds_only_its_service_and_leaves_its_keys_outside_the_site() {
     ] {
         assert_says(&difference, words);
     }
+
+    user.refused(&format!("{deploy} --out site --force"), "runs a gateway, but --gateway is missing");
+    user.ok(&format!("{deploy} --out site --gateway 'sh$op' --force --strict"));
+    user.ok(&format!("rm site/docker-compose.yml; {deploy} --out site --force --strict; diff -r plain site"));
 }
 
 #[test]

@@ -5,6 +5,7 @@ mod admin_secrets;
 mod compose;
 mod deployment;
 mod flags;
+mod forgotten_flags;
 mod gateway_service;
 mod helm;
 mod site;
@@ -55,6 +56,9 @@ impl Deploy {
         };
         let change = deployment.change.as_ref();
         files.extend(change.map(|change| SiteFile::public(CHANGE_FILE, change.to_json() + "\n")));
+        if flags.force {
+            forgotten_flags::check(&flags.out, &files)?;
+        }
         site::write(&flags.out, &files, flags.force)?;
 
         let network = &deployment.network;

@@ -1,7 +1,7 @@
 //! Writes the files of a deployment. Repeating the command completes an interrupted run, and loses no edit.
 
-use std::fs::Permissions;
-use std::io::Write as _;
+use std::fs::{File, Permissions};
+use std::io::{Read as _, Write as _};
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 
@@ -10,6 +10,8 @@ use ledger::durable::{TempFile, TempFolder};
 
 const PUBLIC: u32 = 0o644;
 const SECRET: u32 = 0o600;
+/// Far more than any file that this command writes.
+const MAX_FILE_BYTES: u64 = 16 << 20;
 
 pub(super) struct SiteFile {
     /// Relative to the site.
@@ -42,6 +44,18 @@ impl SiteFile {
 
     pub(super) fn secrets(path: impl Into<PathBuf>, files: Vec<(&'static str, String)>) -> Self {
         Self { path: path.into(), contents: SiteContents::Secrets(files) }
+    }
+
+    /// The present and the new text of a file that `--force` would replace.
+    pub(super) fn replacement_in(&self, site: &Path) -> Option<(String, &str)> {
+        let SiteContents::Derived { bytes, .. } = &self.contents else { return None };
+        // The chart's own files do not depend on the flags.
+        if self.path.components().count() > 1 {
+            return None;
+        }
+        let mut present = String::new();
+        File::open(site.join(&self.path)).ok()?.take(MAX_FILE_BYTES).read_to_string(&mut present).ok()?;
+        Some((present, str::from_utf8(bytes).ok()?))
     }
 
     fn differs_in(&self, site: &Path) -> bool {
