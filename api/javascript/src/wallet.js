@@ -349,13 +349,14 @@ export class Wallet {
   /**
    * Approves a listed order. It signs the fields of `pending.order`, so check those, and not its `text`. If the owners
    * have replaced the order since, it throws `StillPending`. The last approval of a hold for a call also signs and
-   * makes that call, so check its payload. For a payment run, it approves the listed part alone.
+   * makes that call, so check its payload. For a payment run, it approves the listed part alone. From protocol 7 on,
+   * it throws `Rejected` with the code `approval_void` if the order was withdrawn or has lapsed.
    * @param {Dgt.PendingOrder} pending
    * @param {{ once?: boolean }} options
    */
   async approvePending(pending, options = {}) {
     const { once = false } = checkedOptions(options, 'once');
-    return (await this.#begin(pending.id)).approvePending(pending, once);
+    return (await this.#begin(pending.id)).approvePending(pending, once, pending.transactionId);
   }
 
   /**

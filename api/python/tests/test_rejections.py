@@ -75,6 +75,16 @@ def test_o2_one_checker_stops_an_order_of_two_owners(node: Node, client: dgt.Cli
     assert maker.balance() == 100
 
 
+def test_stale_approvals_do_not_enter_a_withdrawn_order_again(node: Node, client: dgt.Client) -> None:
+    maker, first, second = owners_of_new_account(node, client, 3)
+    maker.approve(PAYEE, 9, transfer_id="a")
+    [listed] = first.inbox()
+    maker.cancel("a")
+    for checker in (first, second):
+        assert raised(dgt.Rejected, checker.approve_pending, listed).code == "approval_void"
+    assert (maker.balance(), list(maker.pending())) == (100, [])
+
+
 def test_d7_an_order_stays_pending_while_enough_owners_remain(node: Node, client: dgt.Client) -> None:
     maker, first, second = owners_of_new_account(node, client, 3)
     maker.approve(PAYEE, 9, transfer_id="a")

@@ -33,7 +33,8 @@ words! {
         AlreadyApproved = "already_approved",
         /// The command was to be executed now, but needs more approvals.
         ApprovalsMissing = "approvals_missing",
-        /// The signer has cancelled since it signed the approval, or has rejected the order.
+        /// The signer has cancelled since it signed the approval, or has rejected the order, or the order that the
+        /// approval names is not pending.
         ApprovalVoid = "approval_void",
         /// The offer has been accepted before.
         OfferAccepted = "offer_accepted",
@@ -70,7 +71,7 @@ words! {
 }
 
 /// The texts that have a code. `*` stands for a value, such as a name or an amount.
-const REJECTIONS: [(&str, RejectionCode); 34] = {
+const REJECTIONS: [(&str, RejectionCode); 35] = {
     use RejectionCode::*;
     [
         // These come first, because a key is any text, and could complete another pattern.
@@ -99,6 +100,7 @@ const REJECTIONS: [(&str, RejectionCode); 34] = {
         ("The command must be executed now, but has only * approvals", ApprovalsMissing),
         ("The approval must be signed after the signer's latest cancellation", ApprovalVoid),
         ("The signer has rejected the order with the transfer id *", ApprovalVoid),
+        ("The order that the approval names is not pending", ApprovalVoid),
         ("The offer * has already been accepted", OfferAccepted),
         ("The offer * was cancelled", OfferClosed),
         ("The offer * has expired", OfferClosed),

@@ -6,7 +6,7 @@ use std::io::{self, Read, Write};
 use borsh::{BorshDeserialize, BorshSerialize};
 
 use super::approvals::digest;
-use super::command::{Command, Order, Quantity};
+use super::command::{Command, Order, Quantity, Settlement};
 use super::decimal::Decimal;
 use super::names::{AccountId, Label, TokenId};
 use super::rejection::Reject;
@@ -117,6 +117,25 @@ impl Instruction {
 
     pub fn from_bytes(bytes: &[u8]) -> Result<Self, Violation> {
         borsh::from_slice(bytes).map_err(|_| Violation::Unreadable)
+    }
+
+    /// The account that is to receive coins or tokens. `None` for a refund, and for a run, whose lines have the payees.
+    pub(super) fn payee(&self) -> Option<AccountId> {
+        match self {
+            Self::Command(
+                Command::Payout { to, .. }
+                | Command::Faucet { to, .. }
+                | Command::Order(
+                    Order::Pay { to, .. }
+                    | Order::Hold { payee: to, .. }
+                    | Order::Settle { how: Settlement::Release, payee: to, .. }
+                    | Order::TokenMint { to, .. }
+                    | Order::TokenTransfer { to, .. },
+                ),
+            )
+            | Self::Trade(Trade::Offer { buyer: to, .. } | Trade::Accept { seller: to, .. }) => Some(*to),
+            Self::Command(_) | Self::Run(_) | Self::Reject(_) => None,
+        }
     }
 
     /// The hash that signers approve. That of an order has never covered the command around it.

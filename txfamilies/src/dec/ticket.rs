@@ -5,17 +5,17 @@
 //! protocol can add one without being misunderstood.
 
 use ledger_types::transfer::{RUN_FAMILY, TRADE_FAMILY};
-use ledger_types::{NetworkId, Protocol};
+use ledger_types::{NetworkId, Protocol, TransactionId};
 
 use super::address::RecordName;
 use super::contract_call::ContractCall;
 use super::instruction::{Instruction, Trade, TradeTerms};
 use super::names::{AccountId, Label};
-use super::payload::Payload;
 use super::payload::addresses::{declaring, of_holder};
 use super::payload::decode::{quantity, valid};
 use super::payload::encode::{Numbers, quantity_fields};
 use super::payload::fields::{PayloadField, PayloadMap};
+use super::payload::{Additions, Payload};
 use super::run::payload::{self as run_payload, RUN_VERSION};
 use super::transfer_record::Reuse;
 use super::violation::Violation;
@@ -42,6 +42,16 @@ pub struct Ticket {
     pub call: Option<ContractCall>,
 }
 
+/// A ticket, and the fields of its payload that only the rules read.
+#[derive(PartialEq, Eq)]
+pub(super) struct DecodedTicket {
+    pub(super) ticket: Ticket,
+    /// Whether the transfer id stays out of the account's list.
+    pub(super) is_record_only: bool,
+    /// See [`Ticket::approval_of`].
+    pub(super) approves: Option<TransactionId>,
+}
+
 impl Ticket {
     /// An instruction for the signer's own account. It is valid for an hour, in any network.
     pub fn new(instruction: impl Into<Instruction>, timestamp_ms: u64) -> Self {
@@ -62,15 +72,13 @@ impl Ticket {
 
     /// `None` for an invalid payload, and for a transaction of another family.
     pub fn decode(family: &str, version: &str, payload: &[u8]) -> Option<Self> {
-        match (family, version) {
-            ("dec", _) => {
-                let decoded = Self::of_dec(payload, Reuse::of_version(version)?, Protocol::NEWEST);
-                decoded.ok().map(|(ticket, _)| ticket)
-            }
-            (RUN_FAMILY, RUN_VERSION) => run_payload::decode(payload).ok(),
-            (TRADE_FAMILY, TRADE_VERSION) => Self::of_trade(payload).ok(),
-            _ => None,
-        }
+        let decoded = match (family, version) {
+            ("dec", _) => Self::of_dec(payload, Reuse::of_version(version)?, Protocol::NEWEST),
+            (RUN_FAMILY, RUN_VERSION) => run_payload::decode(payload),
+            (TRADE_FAMILY, TRADE_VERSION) => Self::of_trade(payload, Protocol::NEWEST),
+            _ => return None,
+        };
+        decoded.ok().map(|decoded| decoded.ticket)
     }
 
     /// The latest block time at which it is valid.
@@ -80,31 +88,44 @@ impl Ticket {
 
     /// Builds the transaction. `signer` is the account of the key that will sign it. A transfer id gets `record_only`.
     pub fn transaction(&self, signer: AccountId) -> UnsignedTransaction {
+        self.build(signer, None)
+    }
+
+    /// Like [`Self::transaction`], for an approval of the pending order that began with the transaction `first`. From
+    /// protocol 7 on, the ledger rejects the approval unless that very order is still pending, so a late approval cannot
+    /// enter a withdrawn order again. Earlier protocols ignore that condition, but reject a trade that has it.
+    pub fn approval_of(&self, first: TransactionId, signer: AccountId) -> UnsignedTransaction {
+        self.build(signer, Some(first))
+    }
+
+    fn build(&self, signer: AccountId, approves: Option<TransactionId>) -> UnsignedTransaction {
         let Self { by, tid, reuse, now, timestamp_ms, valid, network, emitter, call, instruction } =
             self.clone();
         match instruction {
             Instruction::Command(command) => {
                 let payload = Payload { command, by, tid, now, timestamp_ms, valid, network, emitter };
-                payload.transaction_with(signer, reuse, call)
+                payload.transaction_with(signer, reuse, Additions { call, approves, ..Additions::default() })
             }
-            Instruction::Trade(trade) => self.trade_transaction(&trade, by.unwrap_or(signer)),
-            Instruction::Run(run) => run_payload::transaction(self, &run, by.unwrap_or(signer)),
+            Instruction::Trade(trade) => self.trade_transaction(&trade, by.unwrap_or(signer), approves),
+            Instruction::Run(run) => run_payload::transaction(self, &run, by.unwrap_or(signer), approves),
             Instruction::Reject(reject) => reject.transaction(self, signer),
         }
     }
 
-    /// Also returns whether the payload says `record_only`.
-    pub(super) fn of_dec(bytes: &[u8], reuse: Reuse, protocol: Protocol) -> Result<(Self, bool), Violation> {
-        let may_reject = reuse == Reuse::Never && protocol >= Protocol::V7;
-        let (payload, additions) = Payload::decode_with_additions(bytes, may_reject)?;
+    pub(super) fn of_dec(bytes: &[u8], reuse: Reuse, protocol: Protocol) -> Result<DecodedTicket, Violation> {
+        let (payload, additions) = Payload::decode_with_additions(bytes, reuse, protocol)?;
         let ticket = Self::from(payload);
         // Whoever signed the payload could show the other owners any call.
         let call = additions.call.filter(|call| ticket.instruction.order().is_some_and(|it| call.is_for(it)));
         let instruction = additions.reject.map_or(ticket.instruction, Instruction::Reject);
-        Ok((Self { instruction, reuse, call, ..ticket }, additions.is_record_only))
+        Ok(DecodedTicket {
+            ticket: Self { instruction, reuse, call, ..ticket },
+            is_record_only: additions.is_record_only,
+            approves: additions.approves,
+        })
     }
 
-    pub(super) fn of_trade(bytes: &[u8]) -> Result<Self, Violation> {
+    pub(super) fn of_trade(bytes: &[u8], protocol: Protocol) -> Result<DecodedTicket, Violation> {
         let mut fields = PayloadMap::read(bytes)?;
         let verb = fields.required("verb")?;
         let terms = TradeTerms {
@@ -125,14 +146,15 @@ impl Ticket {
             },
             _ => return Err(verb.invalid("offer or accept")),
         };
-        Self::of_flat_map(trade.into(), fields)
+        Self::of_flat_map(trade.into(), fields, protocol)
     }
 
     /// Reads the fields that trades and runs share. The map must have no others left.
     pub(super) fn of_flat_map(
         instruction: Instruction,
         mut fields: PayloadMap<'_>,
-    ) -> Result<Self, Violation> {
+        protocol: Protocol,
+    ) -> Result<DecodedTicket, Violation> {
         let ticket = Self {
             by: Some(fields.required("by")?.parse()?),
             tid: Some(fields.optional("tid", PayloadField::parse)?.ok_or(Violation::NoTid)?),
@@ -141,13 +163,16 @@ impl Ticket {
             network: fields.optional("network", PayloadField::hex_id)?,
             ..Self::new(instruction, fields.required("timestamp")?.time_ms()?)
         };
+        let approves =
+            if protocol >= Protocol::V7 { fields.optional("approves", PayloadField::hex_id)? } else { None };
         fields.end()?;
-        Ok(ticket)
+        Ok(DecodedTicket { ticket, is_record_only: true, approves })
     }
 
     /// The fields that trades and runs share.
-    pub(super) fn flat_map(&self, by: AccountId) -> Item<'static> {
+    pub(super) fn flat_map(&self, by: AccountId, approves: Option<TransactionId>) -> Item<'static> {
         map! {
+            "approves" => approves.map(|id| id.to_string()),
             "by" => by,
             "network" => self.network.map(|id| id.to_string()),
             "now" => self.now.then_some(true),
@@ -158,7 +183,12 @@ impl Ticket {
         }
     }
 
-    fn trade_transaction(&self, trade: &Trade, by: AccountId) -> UnsignedTransaction {
+    fn trade_transaction(
+        &self,
+        trade: &Trade,
+        by: AccountId,
+        approves: Option<TransactionId>,
+    ) -> UnsignedTransaction {
         let (terms, own, outputs) = match trade {
             Trade::Offer { buyer, terms, until_ms } => {
                 let own = map! { "buyer" => *buyer, "until" => Numbers::Exact.seconds(*until_ms) };
@@ -171,7 +201,7 @@ impl Ticket {
         };
         let lot = map! { "price" => terms.price, "token" => terms.token.to_string() };
         let lot = merged(lot, quantity_fields(&terms.quantity));
-        let payload = encode(&merged(merged(self.flat_map(by), own), lot));
+        let payload = encode(&merged(merged(self.flat_map(by, approves), own), lot));
         declaring(
             UnsignedTransaction::new(TRADE_FAMILY, TRADE_VERSION, &[], payload),
             outputs,

@@ -258,6 +258,12 @@ rules! {
         NoClaim "Other members vote only for the claim that the account's own member has made, within 30 days."
             "The account's member has made no such claim"
     }
+    "From protocol 7 on" {
+        NotPending "An approval with `approves` joins only the pending order that began with that transaction."
+            "The order that the approval names is not pending"
+        PayeeIsPools "No coins or tokens go to the reserved account of the pools, except by a contract's command."
+            "The payee is the reserved account of the pools, which nobody owns"
+    }
     "Rejections" {
         RejectedBySigner { tid: Label } "An owner that has rejected a pending order cannot approve that order."
             "The signer has rejected the order with the transfer id {tid}"

@@ -60,7 +60,7 @@ impl Wallet {
         let ticket = self.order(call.hold(amount, end_ms(client.now_ms()?, lasts)), transfer_id)?;
         let intent = Intent::lasting(ticket, lasts);
         if let Some(pending) = self.pending_like(&intent)? {
-            return self.approve_pending(&PendingTransfer { call: Some(call.clone()), ..pending });
+            return self.give_as_pending(&PendingTransfer { call: Some(call.clone()), ..pending }, None);
         }
         self.give_for_call(intent, call, self.is_last_approval(None)?)
     }

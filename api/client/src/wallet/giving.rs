@@ -49,7 +49,7 @@ impl Wallet {
         let tid = ticket.tid.as_ref().ok_or_else(|| self.signer.client.unsigned(&Violation::NoTid))?;
         let id = QualifiedId { network: ticket.network, payer: self.payer_of(ticket), tid: tid.clone() };
         let attempt = Attempt::begin(id, ticket.expires_ms(), ticket.timestamp_ms);
-        let batch = self.sign_order(ticket, calls).inspect_err(|_| attempt.end())?;
+        let batch = self.sign_order(&intent, calls).inspect_err(|_| attempt.end())?;
         let earlier = attempt.signed(&batch.header_signature);
         let decided = self.decide(&batch);
         if !matches!(decided, Err(PaymentError::Unknown { .. })) {
@@ -65,8 +65,8 @@ impl Wallet {
         }
     }
 
-    fn sign_order(&self, ticket: &Ticket, calls: Vec<(&Signer, UnsignedTransaction)>) -> Result<Batch> {
-        let order = (&self.signer, ticket.transaction(self.account()));
+    fn sign_order(&self, intent: &Intent, calls: Vec<(&Signer, UnsignedTransaction)>) -> Result<Batch> {
+        let order = (&self.signer, self.unsigned_order(&intent.ticket, intent.approves)?);
         let companions = self.companions.iter().map(|companion| (&self.signer, companion.clone()));
         let unsigned = std::iter::once(order).chain(calls).chain(companions);
         let signed = unsigned.map(|(signer, transaction)| signer.sign_transaction(transaction));
@@ -128,6 +128,12 @@ impl Wallet {
             Standing::Contested => Err(doubt(
                 &"an earlier call may still pay; to be certain, reject the transfer id, or before protocol 7 cancel it",
             )),
+            Standing::Unused
+                if intent.approves.is_some()
+                    && status.rejected_for() == Some(RejectionCode::ApprovalVoid) =>
+            {
+                Err(PaymentError::NotPending(transfer.into()))
+            }
             Standing::Unused => {
                 let hint = UNKNOWN_FAMILIES.iter().find(|(text, _)| reason.contains(text));
                 let hint = hint.map(|(_, what)| format!("; {what} needs dgt.protocol 6")).unwrap_or_default();

@@ -34,11 +34,13 @@ pub struct Intent {
     pub call: Option<ContractCall>,
     /// Whether the caller has left that call's version open, so that a retry may fill in a newer one.
     pub takes_any_version: bool,
+    /// The first transaction of the only pending order that the ticket may [join](Ticket::approval_of).
+    pub approves: Option<TransactionId>,
 }
 
 impl From<Ticket> for Intent {
     fn from(ticket: Ticket) -> Self {
-        Self { ticket, lasts: None, call: None, takes_any_version: false }
+        Self { ticket, lasts: None, call: None, takes_any_version: false, approves: None }
     }
 }
 

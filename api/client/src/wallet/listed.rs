@@ -42,6 +42,12 @@ impl ListedOrder {
         })
     }
 
+    /// Whether `approves` names an order that is not pending.
+    fn is_gone_from(&self, transfer: &Transfer) -> bool {
+        let pending = transfer.pending.as_ref();
+        self.approves.is_some_and(|first| pending.is_none_or(|pending| pending.transaction != first))
+    }
+
     /// Whether the signature depends on the state of the transfer id.
     fn needs_state(&self) -> bool {
         self.call.is_some()
@@ -83,7 +89,11 @@ impl Wallet {
 
     fn give_listed(&self, order: &ListedOrder, transfer_id: &str) -> Result<Approval, PaymentError> {
         if !order.needs_state() {
-            return self.give_with_call(self.order(order.instruction.clone(), transfer_id)?, None, None);
+            return self.give_with_call(
+                self.order(order.instruction.clone(), transfer_id)?.into(),
+                None,
+                None,
+            );
         }
         let (intent, transfer) = self.read_listed(order, transfer_id)?;
         if let Some(repeat) = self.as_repeat(order, &intent, &transfer)? {
@@ -98,9 +108,13 @@ impl Wallet {
         if let Some(listed) = order.instruction.run() {
             ticket.instruction = self.run_with_lines(&transfer.tid, listed)?.into();
         }
-        // The maker may withdraw meanwhile. The ledger must then reject this approval, and not begin an order with it.
+        // The maker may withdraw meanwhile. Before protocol 7, only `now` makes the ledger reject this approval then.
         ticket.now = order.approves.is_some() && self.is_last_approval(pending)?;
-        match self.give_with_call(ticket, order.call.as_ref(), pending) {
+        let intent = Intent { approves: order.approves, ..ticket.into() };
+        match self.give_with_call(intent, order.call.as_ref(), pending) {
+            Err(PaymentError::StillPending { transfer, .. }) if order.is_gone_from(&transfer) => {
+                Err(PaymentError::NotPending(transfer))
+            }
             Err(PaymentError::Rejected { code: RejectionCode::ApprovalsMissing, .. })
                 if order.approves.is_some() =>
             {
@@ -189,11 +203,10 @@ impl Wallet {
 
 /// Fails unless an order that is not pending may be entered.
 fn refuse_new_order(order: &ListedOrder, transfer: &Transfer) -> Result<(), PaymentError> {
-    let pending = transfer.pending.as_ref();
-    if order.approves.is_some_and(|first| pending.is_none_or(|pending| pending.transaction != first)) {
+    if order.is_gone_from(transfer) {
         return Err(PaymentError::NotPending(transfer.clone().into()));
     }
-    if pending.is_some() {
+    if transfer.pending.is_some() {
         let reason = "the pending order differs from this one".to_owned();
         return Err(PaymentError::StillPending { reason, transfer: transfer.clone().into() });
     }

@@ -26,6 +26,7 @@ use std::time::{Duration, Instant};
 
 use dgt_api_types::{BalanceChange, ErrorKind, RejectionCode};
 use ledger_types::proto::client::Transaction;
+use ledger_types::{Protocol, TransactionId, setting};
 use txfamilies::UnsignedTransaction;
 use txfamilies::dec::{
     AccountId, Command, Decimal, Instruction, Label, Order, Reuse, Ticket, Trade, TradeTerms, Transfer,
@@ -256,11 +257,42 @@ impl Wallet {
     }
 
     pub fn sign(&self, ticket: &Ticket, nonce: String) -> Result<Transaction> {
-        self.signer.sign_transaction(ticket.transaction(self.account()).with_nonce(nonce))
+        self.sign_approval(ticket, None, nonce)
+    }
+
+    /// `approves` is as in [`Intent`].
+    pub fn sign_approval(
+        &self,
+        ticket: &Ticket,
+        approves: Option<TransactionId>,
+        nonce: String,
+    ) -> Result<Transaction> {
+        self.signer.sign_transaction(self.unsigned_order(ticket, approves)?.with_nonce(nonce))
     }
 }
 
 impl Wallet {
+    fn unsigned_order(
+        &self,
+        ticket: &Ticket,
+        approves: Option<TransactionId>,
+    ) -> Result<UnsignedTransaction> {
+        // Protocol 6 ignores an unknown field of a command, but rejects one of a trade.
+        let is_trade = matches!(ticket.instruction, Instruction::Trade(_));
+        Ok(match approves {
+            Some(first) if !is_trade || self.protocol()? >= Protocol::V7 => {
+                ticket.approval_of(first, self.account())
+            }
+            _ => ticket.transaction(self.account()),
+        })
+    }
+
+    /// A protocol that this library does not know counts as the newest that it knows.
+    fn protocol(&self) -> Result<Protocol> {
+        let value = self.client().state(&setting::address(setting::PROTOCOL))?;
+        Ok(Protocol::read(value.as_deref()).unwrap_or(Protocol::NEWEST))
+    }
+
     fn client(&self) -> Client {
         self.signer.client.retrying_for(self.time_left())
     }

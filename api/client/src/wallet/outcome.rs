@@ -73,8 +73,8 @@ pub enum PaymentError {
     /// No node has taken the order, for example because the key has not signed. That says nothing about earlier calls.
     #[error(transparent)]
     NotSent(#[from] Error),
-    /// The order that a [listed](crate::Wallet::approve_listed) approval names no longer awaits approval, for example
-    /// because its maker has withdrawn it. No new order was entered.
+    /// The [pending](crate::Wallet::approve_pending) or [listed](crate::Wallet::approve_listed) order no longer awaits
+    /// approval, for example because its maker has withdrawn it. No new order was entered.
     #[error("the order that was to be approved is not, or no longer, pending under the transfer id {}", .0.tid)]
     NotPending(Box<Transfer>),
 }

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use dgt_api_types::ErrorKind;
+use ledger_types::TransactionId;
 use txfamilies::dec::{AccountId, ContractCall, Order, PendingTransfer, Ticket, is_hold_name};
 
 use super::{Approval, Intent, PaymentError, Wallet};
@@ -33,7 +34,19 @@ impl Wallet {
     /// Approves the very order that was listed. If its owners have replaced it since, that is
     /// [`PaymentError::StillPending`]. The last approval of a hold for a call also signs and makes that call, so
     /// check its payload.
+    ///
+    /// If the order was withdrawn or has lapsed, that is [`PaymentError::NotPending`]. Before protocol 7, the approval
+    /// then enters the order again.
     pub fn approve_pending(&self, pending: &PendingTransfer) -> Result<Approval, PaymentError> {
+        self.give_as_pending(pending, Some(pending.transaction))
+    }
+
+    /// Gives the same order as the pending one. Without `approves`, the caller wants that order even if the others withdraw.
+    pub(super) fn give_as_pending(
+        &self,
+        pending: &PendingTransfer,
+        approves: Option<TransactionId>,
+    ) -> Result<Approval, PaymentError> {
         let refused = |reason: &str| Err(self.signer.client.unsigned(&reason).into());
         let Some(instruction) = pending.instruction.clone() else {
             return refused(
@@ -48,22 +61,22 @@ impl Wallet {
         }
         let ticket = self.ticket(instruction, Some(pending.tid.clone()), self.client().signing_time_ms()?)?;
         let ticket = Ticket { reuse: ticket.reuse.max(pending.reuse), ..ticket };
-        self.give_with_call(ticket, pending.call.as_ref(), Some(pending))
+        self.give_with_call(Intent { approves, ..ticket.into() }, pending.call.as_ref(), Some(pending))
     }
 
     /// Gives an order with the call that it is for, unless the two do not belong together. `pending` is the same order, if
     /// it already awaits approval.
     pub(super) fn give_with_call(
         &self,
-        ticket: Ticket,
+        intent: Intent,
         call: Option<&ContractCall>,
         pending: Option<&PendingTransfer>,
     ) -> Result<Approval, PaymentError> {
         let refused = |reason: &str| Err(self.signer.client.unsigned(&reason).into());
-        match (call, ticket.instruction.order()) {
+        match (call, intent.ticket.instruction.order()) {
             (Some(call), Some(hold)) if call.is_for(hold) => {
-                let is_last = ticket.now || self.is_last_approval(pending)?;
-                self.give_for_call(ticket.into(), call, is_last)
+                let is_last = intent.ticket.now || self.is_last_approval(pending)?;
+                self.give_for_call(intent, call, is_last)
             }
             (Some(_), _) => refused("the pending order is not the hold that its contract call requires"),
             (None, Some(Order::Hold { name, .. })) if is_hold_name(name) => {
@@ -72,7 +85,7 @@ impl Wallet {
             (None, Some(Order::TokenTransfer { price: Some(_), .. })) => refused(
                 "the order delivers tokens without payment, although it names a price; reject it, and offer them instead",
             ),
-            (None, _) => self.give(ticket, Vec::new()),
+            (None, _) => self.give(intent, Vec::new()),
         }
     }
 
@@ -80,7 +93,7 @@ impl Wallet {
     pub(super) fn give_or_join(&self, ticket: Ticket, lasts: Duration) -> Result<Approval, PaymentError> {
         let intent = Intent::lasting(ticket, lasts);
         match self.pending_like(&intent)? {
-            Some(pending) => self.approve_pending(&pending),
+            Some(pending) => self.give_as_pending(&pending, None),
             None => self.give(intent, Vec::new()),
         }
     }

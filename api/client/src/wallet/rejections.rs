@@ -110,9 +110,9 @@ impl Wallet {
     }
 
     fn require_protocol_7_or(&self, feature: &str, alternative: &str) -> Result<()> {
-        let (client, key) = (self.client(), setting::PROTOCOL);
-        match Protocol::read(client.state(&setting::address(key))?.as_deref()) {
-            Ok(protocol) if protocol < Protocol::V7 => Err(client.unsigned(&format_args!(
+        let key = setting::PROTOCOL;
+        match self.protocol()? {
+            protocol if protocol < Protocol::V7 => Err(self.signer.client.unsigned(&format_args!(
                 "{feature} needs {key} 7, but the network runs {protocol}. Upgrade all nodes, then vote with `dgt \
                  proposal create {key}={}`{alternative}",
                 protocol.number() + 1

@@ -5,6 +5,7 @@
 //! payment.
 
 use dgt_api_types::{LineEffect, PartState, PlannedPart, RunPlan};
+use ledger_types::TransactionId;
 use ledger_types::hash::sha256;
 use txfamilies::dec::{Decimal, Label, Run, RunLine, Tally};
 
@@ -20,6 +21,8 @@ pub struct RunStep {
     /// `None` if the part is paid. A part that nobody has begun has no approvals.
     pub tally: Option<Tally>,
     pub is_to_sign: bool,
+    /// The first transaction of the part, if it is pending. An approval must not enter the part again once it is withdrawn.
+    pub approves: Option<TransactionId>,
 }
 
 /// What a new plan shows after a part has failed.
@@ -167,7 +170,8 @@ impl RunStep {
         };
         let digest = String::from_iter(run.summary().digest.iter().map(|byte| format!("{byte:02x}")));
         let is_to_sign = tally.is_some() && (part.to_sign || must_pay || part.state == PartState::New);
-        let step = Self { id: Run::part_id(id, part.part).ok()?, run, tally, is_to_sign };
+        let approves = part.transaction_id.filter(|_| part.state == PartState::Pending);
+        let step = Self { id: Run::part_id(id, part.part).ok()?, run, tally, is_to_sign, approves };
         (digest == part.digest).then_some(step)
     }
 }

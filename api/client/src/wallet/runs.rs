@@ -1,6 +1,7 @@
 //! Pays a list, such as a payroll, as a run. The node plans the run, so the rules for its lines are not repeated here.
 
 use dgt_api_types::{self as shape, LineEffect, PartState, PaymentRun, RunPlan, RunPlanRequest, RunStatus};
+use ledger_types::TransactionId;
 use serde::de::DeserializeOwned;
 use serde_json::json;
 use txfamilies::dec::{Decimal, Instruction, Label, PendingTransfer, Run, RunLine, Tally};
@@ -8,7 +9,7 @@ use ureq::http::StatusCode;
 
 use super::giving::unknown;
 use super::run_steps::{Recovery, RunStep, RunSteps};
-use super::{Approval, PaymentError, Wallet};
+use super::{Approval, Intent, PaymentError, Wallet};
 use crate::client::Client;
 use crate::error::{Error, Result, escaped};
 use crate::request::Request;
@@ -141,7 +142,12 @@ impl Wallet {
         let refused = |reason: &str| self.signer.client.unsigned(&reason);
         let listed = pending.instruction.as_ref().and_then(Instruction::run);
         let listed = listed.ok_or_else(|| refused("the pending order is not a run"))?;
-        self.give_part(&pending.tid, self.run_with_lines(&pending.tid, listed)?, false)
+        self.give_part(
+            &pending.tid,
+            self.run_with_lines(&pending.tid, listed)?,
+            Some(pending.transaction),
+            false,
+        )
     }
 
     /// Like [`Self::with_lines`], for a part that is to be signed.
@@ -191,8 +197,8 @@ impl Wallet {
         let plan = self.plan_at(&self.reader().retrying_for(self.time_left()), id, lines)?;
         let (mut steps, mut changes) = (RunSteps::new(self, (id, lines), &plan, must_pay)?, 0);
         while let Some(at) = steps.next_to_sign() {
-            let RunStep { id, run, .. } = steps.steps()[at].clone();
-            let error = match self.give_part(&id, run, must_pay) {
+            let RunStep { id, run, approves, .. } = steps.steps()[at].clone();
+            let error = match self.give_part(&id, run, approves, must_pay) {
                 Ok(Approval::Pending(tally)) => {
                     steps.note(at, Some(tally), false);
                     continue;
@@ -218,7 +224,13 @@ impl Wallet {
         Ok(steps.outcome())
     }
 
-    fn give_part(&self, id: &Label, run: Run, must_pay: bool) -> Result<Approval, PaymentError> {
+    fn give_part(
+        &self,
+        id: &Label,
+        run: Run,
+        approves: Option<TransactionId>,
+        must_pay: bool,
+    ) -> Result<Approval, PaymentError> {
         if !self.companions.is_empty() {
             return Err(self
                 .signer
@@ -228,7 +240,7 @@ impl Wallet {
         }
         let mut ticket = self.ticket(run.into(), Some(id.clone()), self.client().signing_time_ms()?)?;
         ticket.now = must_pay;
-        self.give(ticket, Vec::new())
+        self.give(Intent { approves, ..ticket.into() }, Vec::new())
     }
 }
 

@@ -25,15 +25,16 @@ export const TRADES = ['offer', 'accept'];
 export const expiryOf = ({ timeMs }) => timeMs + 1000 * VALID_SECONDS;
 
 /** @type {(signing: Signing, terms: Terms) => Promise<Dgt.Transaction>} */
-export function signOrder(signing, { order, now = false, once, call, run }) {
-  if (run) return signRun(signing, run, now);
-  if (TRADES.includes(order.verb)) return signTrade(signing, order, now);
+export function signOrder(signing, { order, now = false, once, call, run, approves = null }) {
+  if (run) return signRun(signing, run, { now, approves });
+  if (TRADES.includes(order.verb)) return signTrade(signing, order, { now, approves });
   const { subject, fields, written = [], to } = formOf(order, signing.account);
   const command = {
     Name: [...subject, SCOPE],
     To: to && [[to, 'accounts', SCOPE]],
     Value: {
       ...valueOf(signing, order.verb, { ...fields, now }),
+      approves: approves ?? undefined,
       call: call ? { contract: call.family, version: call.version, payload: call.payload } : undefined,
     },
     Verb: order.verb,
@@ -111,21 +112,28 @@ function tokenFormOf(order, token, by) {
   return undefined;
 }
 
-/** @type {(signing: Signing, order: Dgt.Order, now: boolean) => Promise<Dgt.Transaction>} */
-function signTrade(signing, order, now) {
+/** @typedef {{ now: boolean, approves: string | null }} Conditions */
+
+/** @type {(signing: Signing, order: Dgt.Order, conditions: Conditions) => Promise<Dgt.Transaction>} */
+function signTrade(signing, order, { now, approves }) {
   const { verb, to, token, price, offer } = order;
   if (!to) throw new RangeError('a trade needs the other party');
   const own = verb === 'offer' ? { buyer: to, until: endOf(order) } : { seller: to, offer };
-  const common = { verb, by: signing.account, tid: signing.transferId, now, token, price };
+  const common = { verb, by: signing.account, tid: signing.transferId, now, approves, token, price };
   const payload = encodeCbor(given({ ...common, ...own, ...quantityOf(order), ...validityOf(signing) }));
   const written = verb === 'offer' ? [] : heldBy(order, signing.account, to);
   return sign(signing, { family: 'dgt_trade', version: '1.0', payload }, written, token);
 }
 
-/** @type {(signing: Signing, run: import('./run-lines.js').PartTerms, now: boolean) => Promise<Dgt.Transaction>} */
-function signRun(signing, { lines, part, parts }, now) {
+/**
+ * @param {Signing} signing
+ * @param {import('./run-lines.js').PartTerms} run
+ * @param {Conditions} conditions
+ */
+function signRun(signing, { lines, part, parts }, { now, approves }) {
   const fields = {
     ...validityOf(signing),
+    approves,
     by: signing.account,
     lines: lines.map(({ to, amount, id }) => [to, `${amount}`, id]),
     now: now || null,

@@ -4,6 +4,7 @@ import { signBatch, signTransaction } from '../batch.js';
 import { DgtError, HeldWithoutCall, Rejected, Undecided, Unsupported, messageOf, reading } from '../errors.js';
 import { seenAs } from '../members.js';
 import { BUILT_IN } from '../forms.js';
+import { readProtocol } from '../protocol.js';
 import { accountOf } from './accounts.js';
 import { beginAttempt, endAttempt, noteSigned } from './attempts.js';
 import { TRADES, signCall, signOrder } from './commands.js';
@@ -80,23 +81,34 @@ export class Giving {
     return signBatch(signer, [...first, ...companions], { final: true });
   }
 
-  /** @type {(run: import('./run-lines.js').PartTerms, options: { now: boolean }) => Promise<Dgt.Outcome>} */
-  async givePart(run, { now }) {
+  /**
+   * @param {import('./run-lines.js').PartTerms} run
+   * @param {Pick<Terms, 'now' | 'approves'>} options
+   */
+  async givePart(run, { now, approves }) {
     if (this.companions.length) {
       throw new RangeError('a payment run cannot share its batch; use a wallet without togetherWith');
     }
-    return this.give({ order: newOrder('run', {}), now, once: true, run });
+    return this.give({ order: newOrder('run', {}), now, once: true, run, approves });
   }
 
-  /** @type {(pending: Dgt.PendingOrder, once: boolean) => Promise<Dgt.Outcome>} */
-  async approvePending(pending, once) {
+  /**
+   * Without `approves`, the caller wants this order even if the other owners withdraw.
+   * @type {(pending: Dgt.PendingOrder, once: boolean, approves?: string) => Promise<Dgt.Outcome>}
+   */
+  async approvePending(pending, once, approves) {
     const { account, order, call, run } = pending;
     if (account !== this.signing.account) throw new RangeError('the pending order belongs to another account');
-    if (run) return this.givePart({ ...run, lines: await readPartLines(this.client, account, run) }, { now: false });
+    if (run) {
+      const lines = await readPartLines(this.client, account, run);
+      return this.givePart({ ...run, lines }, { now: false, approves });
+    }
     if (!order) {
       throw new RangeError('this node cannot show the pending order; to approve it, submit the same order yourself');
     }
-    const terms = { order, once: once || pending.once };
+    // Protocol 6 ignores an unknown field of a command, but rejects one of a trade.
+    const isRefused = approves && TRADES.includes(order.verb) && (await readProtocol(this.client)) < 7n;
+    const terms = { order, once: once || pending.once, approves: isRefused ? null : approves };
     if (!call) {
       if (needsCall(order)) throw new RangeError('the hold is for a call that this node cannot show');
       if (order.verb === 'token_transfer' && order.price !== null) throw new RangeError(UNPAID_PRICE);

@@ -13,6 +13,7 @@ import { accountOf } from './accounts.js';
  * @property {boolean} [once]
  * @property {Dgt.Call | null} [call] The one that a hold is named after. The other owners read it in the payload.
  * @property {Dgt.Call} [paidCall] It follows a hold that is not named after it.
+ * @property {string | null} [approves] The first transaction of the only pending order that this one may join.
  * @property {number} [lastsMs] Set if the order's end was given as a duration.
  * @property {import('./run-lines.js').PartTerms} [run] The lines of an order with the verb `run`.
  */

@@ -44,7 +44,8 @@ class Terms:
 
     `call` is the one that a hold is named after. It goes into the payload, so that the other owners can read it.
     `paid_call` follows a hold that is not named after it. `lasts` is set if the order's end was given as a duration.
-    An order with the verb "run" has its lines in `run`.
+    An order with the verb "run" has its lines in `run`. `approves` is the first transaction of the only pending order
+    that this one may join, from protocol 7 on.
     """
 
     order: Order
@@ -54,6 +55,7 @@ class Terms:
     paid_call: Call | None = None
     lasts: timedelta | None = None
     run: PartTerms | None = None
+    approves: str | None = None
 
 
 @dataclass(frozen=True)
@@ -68,11 +70,13 @@ class _Form:
 
 def sign_order(signing: Signing, terms: Terms) -> Transaction:
     if terms.run:
-        return _sign_run(signing, terms.run, now=terms.now)
+        return _sign_run(signing, terms.run, now=terms.now, approves=terms.approves)
     if terms.order.verb in TRADES:
         return _sign_trade(signing, terms)
     form = _form_of(terms.order, signing.account)
     value = _value(signing, terms.order.verb, {**form.fields, "now": terms.now})
+    if terms.approves:
+        value["approves"] = terms.approves
     if terms.call:
         value["call"] = dict(zip(("contract", "version", "payload"), terms.call, strict=True))
     command = {"Name": [*form.subject, DID], "To": form.to and [[form.to, "accounts", DID]], "Value": value}
@@ -143,6 +147,7 @@ def _sign_trade(signing: Signing, terms: Terms) -> Transaction:
         **({"buyer": order.to, "until": _end(order)} if is_offer else {"seller": order.to, "offer": order.offer}),
         **_quantity(order),
         **_validity(signing),
+        "approves": terms.approves,
         "by": signing.account,
         "now": terms.now,
         "price": order.price,
@@ -154,9 +159,10 @@ def _sign_trade(signing: Signing, terms: Terms) -> Transaction:
     return _transaction(signing, ("dgt_trade", "1.0", cbor2.dumps(_given(fields))), written, order.token)
 
 
-def _sign_run(signing: Signing, run: PartTerms, *, now: bool) -> Transaction:
+def _sign_run(signing: Signing, run: PartTerms, *, now: bool, approves: str | None) -> Transaction:
     fields = {
         **_validity(signing),
+        "approves": approves,
         "by": signing.account,
         "lines": [[line.to, decimal_text(line.amount), line.id] for line in run.lines],
         "now": now or None,

@@ -15,6 +15,7 @@ from ._errors import Error, HeldWithoutCall, OutcomeUnknown, Rejected, SigningEr
 from ._members import seen_as
 from ._orders import Order, is_for_call, needs_call
 from ._outcomes import Done, Outcome, outcome_of
+from ._protocol import read_protocol
 from ._receipts import receipt_of
 from ._repeats import may_join
 from ._run_lines import PartTerms
@@ -74,21 +75,25 @@ class Giving:
             return _standing.after_rejection(verdict, terms, earlier)
         return _history_search.after_rejection(verdict, terms, earlier)
 
-    def give_part(self, run: PartTerms, *, now: bool) -> Outcome:
+    def give_part(self, run: PartTerms, *, now: bool, approves: str | None = None) -> Outcome:
         if self.companions:
             raise ValueError("a payment run cannot share its batch; use a wallet without `together_with`")
-        return self.give(Terms(Order("run"), now=now, once=True, run=run))
+        return self.give(Terms(Order("run"), now=now, once=True, run=run, approves=approves))
 
-    def approve_pending(self, pending: PendingOrder, *, once: bool) -> Outcome:
+    def approve_pending(self, pending: PendingOrder, *, once: bool, approves: str | None = None) -> Outcome:
+        """Without `approves`, the caller wants this order even if the other owners withdraw."""
         order, call = pending.order, pending.call
         if pending.account != self.signing.account:
             raise ValueError("the pending order belongs to another account")
         if run := pending.run:
             lines = read_part_lines(self.client, pending.account, run)
-            return self.give_part(PartTerms(lines, run.part, run.parts, run.digest), now=False)
+            return self.give_part(PartTerms(lines, run.part, run.parts, run.digest), now=False, approves=approves)
         if order is None:
             raise ValueError("this node cannot show the pending order; to approve it, submit the same order yourself")
-        terms = Terms(order, once=once or pending.once, call=call)
+        # Protocol 6 ignores an unknown field of a command, but rejects one of a trade.
+        if approves and order.verb in TRADES and read_protocol(self.client) < 7:
+            approves = None
+        terms = Terms(order, once=once or pending.once, call=call, approves=approves)
         if call is None:
             if needs_call(order):
                 raise ValueError("the hold is for a call that this node cannot show")

@@ -302,8 +302,9 @@ class Wallet:
 
         If the owners have replaced the order since, it raises `StillPending`. The last approval of a hold for a call
         also signs and makes that call, so check its payload. For a payment run, it approves the listed part alone.
+        From protocol 7 on, it raises `Rejected` with the code "approval_void" if the order was withdrawn or has lapsed.
         """
-        return self._begin(pending.id).approve_pending(pending, once=once)
+        return self._begin(pending.id).approve_pending(pending, once=once, approves=pending.transaction_id)
 
     def hold_for(
         self,

@@ -83,12 +83,10 @@ fn transfer_id(text: &str) -> Result<Label, LineFault> {
 /// The accounts that the records of dec cannot tell from those of keys.
 fn refused_payees(shared: &ApiContext) -> ApiResult<BTreeMap<AccountId, LineFault>> {
     let network = AccountId::of_text(&shared.api.description.lineage.current().to_string());
-    let keyless = [(network, "the network"), (AccountId::POOLS, "the pools")];
-    let keyless = keyless.map(|(id, what)| (id, LineFault::ToKeyless(what)));
     let contracts = shared.api.reader.contracts()?.into_keys();
     let contracts =
         contracts.map(|name| (AccountId::of_key(&contract::signer(&name)), LineFault::ToContract(name)));
-    Ok(contracts.chain(keyless).collect())
+    Ok(contracts.chain([(network, LineFault::ToKeyless("the network"))]).collect())
 }
 
 fn plan_shape(state: StateAtHeight<'_>, request: &PlanRequest, plan: &RunPlan) -> ApiResult<shape::RunPlan> {
@@ -157,6 +155,7 @@ fn fault_kind(fault: &LineFault) -> LineNoteKind {
         LineFault::Rule(Violation::LineRepeated { .. }) => LineNoteKind::Repeated,
         LineFault::Rule(Violation::LineHasRunId { .. }) => LineNoteKind::RunId,
         LineFault::Rule(Violation::LineToPayer) => LineNoteKind::ToPayer,
+        LineFault::Rule(Violation::PayeeIsPools) => LineNoteKind::ToKeyless,
         LineFault::Rule(Violation::LinePending { .. }) | LineFault::InPendingRun(_) => LineNoteKind::Pending,
         // The remaining rules of a line are those of an amount.
         LineFault::Rule(_) => LineNoteKind::InvalidAmount,

@@ -125,8 +125,8 @@ fn check_rights(caller: &Caller, order: &ListedOrder) -> Result<(), Problem> {
     check_owners(caller)
 }
 
-/// The ledger cannot bind an approval that is not the last one to a pending order. If the maker has withdrawn meanwhile,
-/// the approval has therefore begun a new order.
+/// Before protocol 7, the ledger cannot bind an approval that is not the last one to a pending order. If the maker has
+/// withdrawn meanwhile, the approval has therefore begun a new order.
 fn reply_to_only_approval(wallet: &Wallet, order: &ListedOrder, id: &str, tally: Tally) -> Reply {
     let reply = awaiting_approval().with_tally(tally);
     match wallet.fresh().transfer(id) {

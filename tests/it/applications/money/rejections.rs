@@ -193,6 +193,66 @@ fn o2_two_of_three_owners_decide_and_a_recalled_order_cannot_be_revived() {
 }
 
 #[test]
+fn stale_approvals_do_not_enter_a_withdrawn_order_again() {
+    let bank = Bank::new();
+    bank.open_joint("joint");
+    let (user, joint) = (bank.0.user(), bank.account("joint"));
+    let [maker, second, third] =
+        ["bank1", "bank2", "bank3"].map(|name| wallet(&bank, name).of_account(joint));
+    let line = RunLine { to: bank.account("bob"), amount: 10.into(), tid: "line".parse().unwrap() };
+    let mut results = Vec::new();
+
+    assert!(matches!(maker.approve(line.to, line.amount, "listed"), Ok(Approval::Pending(_))));
+    let listed = second.inbox().next().unwrap().unwrap();
+    maker.cancel("listed").unwrap();
+    for checker in [&second, &third] {
+        results.push(match checker.approve_pending(&listed) {
+            Err(PaymentError::NotPending(_)) => "not pending".to_owned(),
+            other => format!("{other:?}"),
+        });
+    }
+
+    // The maker withdraws after the command has shown the order, as if a person were still reading the prompt.
+    assert!(matches!(maker.approve(line.to, line.amount, "order"), Ok(Approval::Pending(_))));
+    assert!(!maker.approve_run("run", Some(&[line])).unwrap().is_paid);
+    for tid in ["order", "run"] {
+        let (maker, node) = (maker.clone(), bank.0.client(0).url().to_owned());
+        let slow = serve(move |request| {
+            if request.posts_batches() {
+                maker.cancel(tid).unwrap();
+            }
+            request.pass_to(&node)
+        });
+        results.push(outcome(&user, &format!("approve {tid} --key bank2.priv --url {slow}")).0);
+    }
+    assert_eq!(results, ["not pending", "not pending", "1 rejected", "1 rejected"]);
+    assert_eq!((maker.pending().count(), bank.balance("bob").as_str()), (0, "0"));
+}
+
+#[test]
+#[ignore = "needs faketime"]
+fn a_retry_without_once_is_questioned_after_an_outage_of_8_days() {
+    let mut bank = Bank::new();
+    let send = "dgt dec send bob.pub 1 --tid inv-1 --key alice.priv";
+    bank.says(send);
+    assert_eq!(
+        outcome(&bank.0.user(), "send bob.pub 1 --tid inv-1 --key alice.priv --strict").0,
+        "1 already_done done"
+    );
+    // The newest block is still that of the payment.
+    let user = later(&mut bank, "+8d");
+    let strict = user.run(&format!("{send} --strict"));
+    assert_eq!((strict.code, bank.balance("bob").as_str()), (Some(1), "1"), "{strict:?}");
+    let warning = ["the transfer id inv-1 was already used at", "--once"];
+    assert_says_all(&strict.stderr, &warning);
+
+    // A script may reuse an id after 7 days.
+    let script = user.run(send);
+    assert_eq!((script.code, bank.balance("bob").as_str()), (Some(0), "2"), "{script:?}");
+    assert_says_all(&script.stderr, &warning);
+}
+
+#[test]
 #[ignore = "needs script"]
 fn a_rejection_never_guesses_its_payer_and_refuses_bad_input() {
     let bank = Bank::new();

@@ -111,6 +111,7 @@ fn the_rules_that_programs_branch_on_have_their_codes() {
         (Violation::ApprovedTwice, AlreadyApproved),
         (Violation::NotNow { approvals: 1, needed: 2 }, ApprovalsMissing),
         (Violation::Cancelled, ApprovalVoid),
+        (Violation::NotPending, ApprovalVoid),
         (Violation::OfferAccepted { id: id() }, OfferAccepted),
         (Violation::OfferCancelled { id: id() }, OfferClosed),
         (Violation::OfferExpired { id: id() }, OfferClosed),

@@ -195,18 +195,29 @@ fn an_approval_after_the_maker_has_withdrawn_enters_no_order() {
 }
 
 #[test]
-fn an_earlier_approval_that_has_entered_a_withdrawn_order_anew_is_reported() {
-    let bank = Bank::new().with_coin();
+fn an_earlier_approval_enters_a_withdrawn_order_anew_only_before_protocol_7() {
+    let network = Testnet::create(1, 1);
+    begin_with(&network_file(network.home(0)), 6);
+    let bank = Bank::of(network).with_coin();
     let joint = bank.open_joint("joint", 3, "alice.pub bob.pub carol.pub");
-    let tap = Tap::new(bank.url(), Fate::Stalled);
-    let checker = bank.gateway_at(&tap.url, &format!("--key bob.priv --account {joint} --order send"));
-    bank.user.ok(&format!("dgt dec send carol.pub 1 --tid a --once --by {joint} --key alice.priv"));
-    let request = put_meanwhile(&checker.app(), "/orders?id=a", &approval_of(&bank.pending(&joint)[0]));
-    tap.await_post();
-    bank.user.ok(&format!("dgt dec cancel a --by {joint} --key alice.priv"));
-    tap.set(Fate::Passed);
-    expect(request.join().unwrap().unwrap(), "202 awaiting_approval entered_anew");
-    expect(checker.app().delete("/orders?id=a"), "200 cancelled");
+    let approve_while_withdrawing = |id: &str| {
+        let tap = Tap::new(bank.url(), Fate::Stalled);
+        let checker = bank.gateway_at(&tap.url, &format!("--key bob.priv --account {joint} --order send"));
+        bank.user.ok(&format!("dgt dec send carol.pub 1 --tid {id} --once --by {joint} --key alice.priv"));
+        let approval = approval_of(&bank.pending(&joint)[0]);
+        let request = put_meanwhile(&checker.app(), &format!("/orders?id={id}"), &approval);
+        tap.await_post();
+        bank.user.ok(&format!("dgt dec cancel {id} --by {joint} --key alice.priv"));
+        tap.set(Fate::Passed);
+        request.join().unwrap().unwrap()
+    };
+    expect(approve_while_withdrawing("a"), "202 awaiting_approval entered_anew");
+    bank.user.ok(&format!(
+        "dgt dec cancel a --by {joint} --key bob.priv
+        dgt proposal create dgt.protocol=7 {ADMIN}"
+    ));
+    expect(approve_while_withdrawing("b"), "409 refused not_pending");
+    assert!(bank.pending(&joint).is_empty());
 }
 
 #[test]

@@ -9,7 +9,6 @@ use crate::dec::address::RecordName::{
     self, Account, Alias, Coin, CoinVotes, Hold, Holding, PayoutApprovals, Target, Token, TokenItem,
 };
 use crate::dec::command::{Command, Order, Quantity};
-use crate::dec::contract_call::ContractCall;
 use crate::dec::names::{AccountId, TokenId};
 use crate::dec::transfer_record::Reuse;
 
@@ -22,16 +21,16 @@ impl Payload {
     /// Like [`Self::transaction`], but says `record_only` with a transfer id. From protocol 6 on, such an id does not
     /// count towards the 1,000 that an account can list.
     pub fn recorded_transaction(&self, signer: AccountId, reuse: Reuse) -> UnsignedTransaction {
-        self.transaction_with(signer, reuse, None)
+        self.transaction_with(signer, reuse, Additions::default())
     }
 
     pub(in crate::dec) fn transaction_with(
         &self,
         signer: AccountId,
         reuse: Reuse,
-        call: Option<ContractCall>,
+        additions: Additions,
     ) -> UnsignedTransaction {
-        let additions = Additions { is_record_only: self.tid.is_some(), call, reject: None };
+        let additions = Additions { is_record_only: self.tid.is_some(), ..additions };
         self.declare(signer, reuse, self.encode_with(signer, &additions))
     }
 

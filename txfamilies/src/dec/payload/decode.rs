@@ -1,7 +1,7 @@
 //! Decodes payloads. Signatures that the legacy client embeds in a payload are ignored, because they cover neither the
 //! payer nor the receiver. The transaction's signature covers the whole payload.
 
-use ledger_types::TransactionId;
+use ledger_types::{Protocol, TransactionId};
 
 use super::fields::{Decoded, PayloadField, PayloadMap, RecordReference};
 use super::{Additions, Payload, VERBS, arguments_key, charter};
@@ -16,6 +16,7 @@ use crate::dec::contract_call::ContractCall;
 use crate::dec::decimal::Decimal;
 use crate::dec::names::{AccountId, COIN_CODE};
 use crate::dec::rejection::Reject;
+use crate::dec::transfer_record::Reuse;
 use crate::dec::violation::{Violation, require};
 
 const LISTING_BYTES: usize = 4_096;
@@ -23,12 +24,14 @@ const ROLES: &str = "roles are policies of the identity family";
 
 impl Payload {
     pub fn decode(bytes: &[u8]) -> Result<Self, Violation> {
-        Self::decode_with_additions(bytes, false).map(|(payload, _)| payload)
+        // A `Payload` has no place for what protocol 7 adds.
+        Self::decode_with_additions(bytes, Reuse::AfterAWeek, Protocol::V6).map(|(payload, _)| payload)
     }
 
     pub(in crate::dec) fn decode_with_additions(
         bytes: &[u8],
-        cancel_rejects: bool,
+        reuse: Reuse,
+        protocol: Protocol,
     ) -> Result<(Self, Additions), Violation> {
         let mut outer = PayloadMap::read(bytes)?.required("val")?.map()?;
         let verb = verb(outer.required("Verb")?.as_str()?)?;
@@ -42,14 +45,17 @@ impl Payload {
         let mut additions = Additions {
             is_record_only: value.optional("record_only", PayloadField::flag) == Ok(Some(true)),
             call: value.optional("call", ContractCall::read).unwrap_or_default(),
-            reject: None,
+            ..Additions::default()
         };
+        if protocol >= Protocol::V7 {
+            additions.approves = value.optional("approves", PayloadField::hex_id)?;
+        }
         let mut fields = arguments(verb, value)?;
         let tid = fields.optional("tid", PayloadField::parse)?;
         require!(tid.is_some() || !["burn", "cancel"].contains(&verb), NoTid);
         let now = fields.optional("now", PayloadField::flag)?.unwrap_or(false);
         let by = fields.optional("by", PayloadField::parse)?;
-        if cancel_rejects && verb == "cancel" {
+        if verb == "cancel" && reuse == Reuse::Never && protocol >= Protocol::V7 {
             additions.reject = Some(Reject::read(&mut fields, name.is(Emissions, COIN_NAME))?);
         }
         let reader = CommandReader { name, to, fields };

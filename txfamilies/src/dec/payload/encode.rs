@@ -33,6 +33,7 @@ impl Payload {
             map! { arguments_key(verb) => arguments }
         };
         let validity = map! {
+            "approves" => additions.approves.map(|id| id.to_string()),
             "call" => additions.call.as_ref().map(ContractCall::fields),
             "emitter" => self.emitter.clone(),
             "network" => self.network.map(|id| id.to_string()),

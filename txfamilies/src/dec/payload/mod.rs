@@ -8,7 +8,7 @@ pub(super) mod encode;
 pub(super) mod fields;
 pub(super) mod ignored;
 
-use ledger_types::NetworkId;
+use ledger_types::{NetworkId, TransactionId};
 
 use super::command::Command;
 use super::contract_call::ContractCall;
@@ -46,6 +46,8 @@ pub(super) struct Additions {
     pub(super) call: Option<ContractCall>,
     /// What a `cancel` means in the family's version 1.1, from protocol 7 on. Only then are its fields read.
     pub(super) reject: Option<Reject>,
+    /// The first transaction of the only pending order that this approval may join. It is read from protocol 7 on.
+    pub(super) approves: Option<TransactionId>,
 }
 
 impl Payload {

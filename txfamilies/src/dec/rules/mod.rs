@@ -16,7 +16,7 @@ mod transfer_ids;
 
 use ledger_types::family::{Context, FamilyDescription, TransactionFamily};
 use ledger_types::transfer::{CLAIM_FAMILY, RUN_FAMILY, TRADE_FAMILY};
-use ledger_types::{Protocol, PublicKey, Transaction};
+use ledger_types::{Protocol, PublicKey, Transaction, TransactionId};
 
 use super::address::NAMESPACE;
 use super::approvals::Approver;
@@ -27,7 +27,7 @@ use super::instruction::Instruction;
 use super::names::AccountId;
 use super::payload::VERBS;
 use super::run::payload as run_payload;
-use super::ticket::Ticket;
+use super::ticket::{DecodedTicket, Ticket};
 use super::transfer_record::{IdTerms, Reuse, TransferRecord};
 use super::violation::{Violation, require};
 pub(super) use payments::payment_obstacles;
@@ -115,25 +115,23 @@ impl TransactionFamily for DecExtension {
             Self::Once => {
                 apply(Ticket::of_dec(payload, Reuse::Never, context.protocol()), transaction, context)
             }
-            Self::Trades => apply(Ticket::of_trade(payload).map(|it| (it, true)), transaction, context),
+            Self::Trades => apply(Ticket::of_trade(payload, context.protocol()), transaction, context),
             Self::Claims => claims::apply(&ClaimPayload::decode(payload)?, transaction, context),
-            Self::Runs => {
-                apply(run_payload::decode(payload).map(|ticket| (ticket, true)), transaction, context)
-            }
+            Self::Runs => apply(run_payload::decode(payload), transaction, context),
         }
     }
 }
 
-/// `decoded` also has whether the transfer id stays out of the account's list.
 fn apply(
-    decoded: Result<(Ticket, bool), Violation>,
+    decoded: Result<DecodedTicket, Violation>,
     transaction: &Transaction,
     context: &mut dyn Context,
 ) -> Applied {
-    let (ticket, is_record_only) = decoded.map_err(|violation| match violation {
-        Violation::TargetName { .. } if context.protocol() < Protocol::V3 => Violation::InvalidAccount,
-        other => other,
-    })?;
+    let DecodedTicket { ticket, is_record_only, approves } =
+        decoded.map_err(|violation| match violation {
+            Violation::TargetName { .. } if context.protocol() < Protocol::V3 => Violation::InvalidAccount,
+            other => other,
+        })?;
     let key = &transaction.signer;
     let by = Approver {
         signer: AccountId::of_key(key),
@@ -142,10 +140,13 @@ fn apply(
         now_ms: context.block_time_ms(),
     };
     let terms = IdTerms { reuse: ticket.reuse, is_record_only };
-    let act = Act { ticket: &ticket, key, by, account: ticket.by.unwrap_or(by.signer), terms };
+    let act = Act { ticket: &ticket, key, by, account: ticket.by.unwrap_or(by.signer), terms, approves };
     let mut book = Book::new(context);
     let record = act.free_record(&mut book)?;
     act.check_validity(&mut book)?;
+    // Only an order or a payout with a transfer id can be pending.
+    require!(approves.is_none() || (record.is_some() && !ticket.instruction.is_cancel()), NotPending);
+    act.check_payee(&mut book)?;
     match &ticket.instruction {
         Instruction::Command(command) => act.run(&mut book, command, record),
         Instruction::Trade(trade) => act.as_owner(&mut book, record, |book| act.trade(book, trade)),
@@ -163,6 +164,8 @@ struct Act<'a> {
     /// The account on whose behalf the signer claims to act. The `authority` module checks this claim.
     account: AccountId,
     terms: IdTerms,
+    /// See [`Ticket::approval_of`].
+    approves: Option<TransactionId>,
 }
 
 impl Act<'_> {
@@ -178,6 +181,17 @@ impl Act<'_> {
         }
         require!(by.now_ms <= ticket.expires_ms(), Expired { valid: ticket.valid });
         require!(ticket.timestamp_ms <= by.now_ms.saturating_add(CLOCK_SKEW_MS), Postdated);
+        Ok(())
+    }
+
+    /// The status of a payout is listed under the reserved account, so people may take it for a way back into the pools.
+    ///
+    /// A contract is exempt. Deployed code relies on the fact that no payee makes a payment fail, so a caller who names
+    /// this account could otherwise block the other payments of a call.
+    fn check_payee(&self, book: &mut Book<'_>) -> Applied {
+        if book.protocol() >= Protocol::V7 && self.ticket.instruction.payee() == Some(AccountId::POOLS) {
+            require!(book.call_hash()?.is_some(), PayeeIsPools);
+        }
         Ok(())
     }
 

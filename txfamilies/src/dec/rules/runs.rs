@@ -23,7 +23,7 @@ impl Act<'_> {
         let id = summary.run_id(self.tid()?).ok_or(Violation::PartId { part: summary.part })?;
         let part_ids = PartIds::new(&id, summary.parts)?;
         if summary.part > 1 {
-            self.check_run_is_open(book, id)?;
+            self.check_run_is_open(book, id, summary.parts)?;
         }
         let payer = book.account(self.account)?;
         let mut checks = LineChecks::new(&payer, &self.by);
@@ -49,10 +49,10 @@ impl Act<'_> {
     }
 
     /// Whoever closes a list's id may not know its parts, which can still be on their way. So that id stops them all (D6).
-    fn check_run_is_open(&self, book: &mut Book<'_>, id: Label) -> Applied {
+    fn check_run_is_open(&self, book: &mut Book<'_>, id: Label, parts: u8) -> Applied {
         let first = book.transfer(self.account, &id)?;
-        let has_paid =
-            first.execution.as_ref().is_some_and(|execution| execution.instruction.run().is_some());
+        let paid = first.execution.as_ref().and_then(|execution| execution.instruction.run());
+        let has_paid = paid.map(Run::summary).is_some_and(|paid| (paid.part, paid.parts) == (1, parts));
         require!(has_paid || first.is_free(&self.by, Reuse::Never), RunClosed { id });
         Ok(())
     }

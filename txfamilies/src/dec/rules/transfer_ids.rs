@@ -79,7 +79,11 @@ impl Act<'_> {
         mut record: TransferRecord,
     ) -> Applied<Tally> {
         approvals.prune(owners, self.by.now_ms);
-        self.check_not_rejected(book, &record, approvals.pending.get(&record.tid), owners)?;
+        let pending = approvals.pending.get(&record.tid);
+        if let Some(first) = self.approves {
+            require!(pending.is_some_and(|order| order.transaction == first.0), NotPending);
+        }
+        self.check_not_rejected(book, &record, pending, owners)?;
         let terms = match (approvals.pending.contains_key(&record.tid), &record.proposal) {
             (false, _) => self.terms,
             (true, Some(proposal)) => self.terms.and(proposal.terms),

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::{Run, RunLine};
 use crate::dec::approvals::Approver;
-use crate::dec::names::Label;
+use crate::dec::names::{AccountId, Label};
 use crate::dec::records::Account;
 use crate::dec::transfer_record::{Reuse, TransferRecord};
 use crate::dec::violation::{Violation, require};
@@ -26,6 +26,7 @@ impl<'a> LineChecks<'a> {
     pub(in crate::dec) fn check_payment(&mut self, line: &RunLine) -> Result<u64, Violation> {
         require!(self.seen.insert(line.tid.clone()), LineRepeated { tid: line.tid.clone() });
         require!(line.to != self.payer.id, LineToPayer);
+        require!(line.to != AccountId::POOLS, PayeeIsPools);
         line.amount.positive_units(self.payer.decimals)
     }
 

@@ -2,6 +2,7 @@
 //! later protocol can add one without being misunderstood.
 
 use ledger_types::transfer::RUN_FAMILY;
+use ledger_types::{Protocol, TransactionId};
 
 use super::{Run, RunLine};
 use crate::cbor::Item;
@@ -10,14 +11,14 @@ use crate::client::UnsignedTransaction;
 use crate::dec::address::{RecordGroup, RecordName};
 use crate::dec::names::AccountId;
 use crate::dec::payload::fields::{Decoded, PayloadField, PayloadMap};
-use crate::dec::ticket::Ticket;
+use crate::dec::ticket::{DecodedTicket, Ticket};
 use crate::dec::violation::{Violation, require};
 
 pub(in crate::dec) const RUN_VERSION: &str = "1.0";
 /// The longest lines take 69 KB.
 const PAYLOAD_BYTES: usize = 128 * 1024;
 
-pub(in crate::dec) fn decode(bytes: &[u8]) -> Decoded<Ticket> {
+pub(in crate::dec) fn decode(bytes: &[u8]) -> Decoded<DecodedTicket> {
     let mut fields = PayloadMap::read_up_to(bytes, PAYLOAD_BYTES).ok_or(Violation::RunMalformed)?;
     let verb = fields.required("verb")?;
     if verb.as_str()? != "run" {
@@ -31,9 +32,9 @@ pub(in crate::dec) fn decode(bytes: &[u8]) -> Decoded<Ticket> {
     let lines = lines.map(|(index, field)| line(field).map_err(|cause| cause.in_line(index)));
     let run = Run::new(lines.collect::<Decoded<_>>()?, part, parts)?;
     let summary = *run.summary();
-    let ticket = Ticket::of_flat_map(run.into(), fields)?;
-    require!(ticket.tid.as_ref().and_then(|tid| summary.run_id(tid)).is_some(), PartId { part });
-    Ok(ticket)
+    let decoded = Ticket::of_flat_map(run.into(), fields, Protocol::V7)?;
+    require!(decoded.ticket.tid.as_ref().and_then(|tid| summary.run_id(tid)).is_some(), PartId { part });
+    Ok(decoded)
 }
 
 fn line(field: PayloadField<'_>) -> Decoded<RunLine> {
@@ -44,14 +45,19 @@ fn line(field: PayloadField<'_>) -> Decoded<RunLine> {
 
 /// Declares the prefix of all accounts. The payees' addresses would make the transaction three times as large, and
 /// execution goes by the addresses that are really used.
-pub(in crate::dec) fn transaction(ticket: &Ticket, run: &Run, by: AccountId) -> UnsignedTransaction {
+pub(in crate::dec) fn transaction(
+    ticket: &Ticket,
+    run: &Run,
+    by: AccountId,
+    approves: Option<TransactionId>,
+) -> UnsignedTransaction {
     let line = |line: &RunLine| Item::Array(vec![line.to.into(), line.amount.into(), (&line.tid).into()]);
     let own = map! {
         "lines" => Item::Array(run.lines().unwrap_or_default().iter().map(line).collect()),
         "part" => u64::from(run.summary.part),
         "parts" => u64::from(run.summary.parts),
     };
-    let payload = encode(&merged(ticket.flat_map(by), own));
+    let payload = encode(&merged(ticket.flat_map(by, approves), own));
     let accounts = RecordGroup::Accounts.prefix().to_string();
     UnsignedTransaction {
         inputs: vec![RecordName::Coin.address().to_string(), accounts.clone()],

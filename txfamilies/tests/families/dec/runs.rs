@@ -379,3 +379,19 @@ fn d6_closing_the_id_of_a_list_stops_its_later_parts() {
     firm.order("pay.3", part(3)).unwrap();
     assert_eq!(firm.balances(), PAID);
 }
+
+#[test]
+fn a_later_part_does_not_pay_after_another_run_has_used_the_lists_id() {
+    let part = |number: u8, parts| {
+        Run::new(vec![invoices().remove(usize::from(number) - 1)], number, parts).unwrap()
+    };
+    let mut firm = RunWorld::new();
+    firm.sign(MAKER, "pay.2", part(2, 2)).unwrap();
+    firm.order("pay", part(1, 1)).unwrap();
+    let closed = |id| Err(Rule::RunClosed { id: label(id) }.to_string());
+    assert_eq!(firm.sign(CHECKER, "pay.2", part(2, 2)), closed("pay"));
+
+    // The id of one list's later part is not the first part of another list.
+    firm.order("other.2", part(2, 3)).unwrap();
+    assert_eq!(firm.sign(MAKER, "other.2.3", part(3, 3)), closed("other.2"));
+}

@@ -153,6 +153,7 @@ impl Approve {
             by,
             tid: Some(self.tid.clone()),
             reuse: request.reuse,
+            approves: Some(first),
             // The call must not run after a mere approval of its hold.
             now: is_last && request.call.is_some(),
             repeat_with,

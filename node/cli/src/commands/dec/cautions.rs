@@ -5,7 +5,8 @@ use anyhow::Result;
 use ledger_types::Protocol;
 use txfamilies::dec::{
     Account, AccountId, Command, ContractCall, Hold, Holding, Instruction, Label, Order, Owners, Payer,
-    Quantity, RecordName, Settlement, TokenItem, Trade, TradeTerms, TransferStatus, is_hold_name,
+    Quantity, RecordName, Settlement, TokenItem, Trade, TradeTerms, TransferRecord, TransferStatus,
+    is_hold_name,
 };
 
 use super::claim;
@@ -16,10 +17,13 @@ use crate::ask::{NoDoubt, confirm, doubt, tell, warn};
 use crate::output::printable;
 use crate::parties::contract_keys;
 use crate::parties::names::Names;
+use dgt::clock::utc;
 
 const GO_ON: &str = "Go on anyway?";
 /// How many of an account's pending orders and offers a warning names.
 const NAMED: usize = 10;
+/// For how long an order without `once` uses its transfer id, less a margin for the time until this order is signed.
+const ID_IN_USE_MS: u64 = 7 * 86_400_000 - 600_000;
 /// The ends of the warning about what a contract gets without a call.
 const COINS: &str = "coins. To pay as part of a call, use `dgt contract call --pay`";
 const TOKENS: &str = "tokens. The contract keeps them unless its code transfers them";
@@ -85,6 +89,35 @@ pub(super) fn tell_of_order(
 fn caution(warning: impl std::fmt::Display) -> &'static str {
     warn(NoDoubt::Asked, warning);
     GO_ON
+}
+
+/// Without `once`, an id pays again after 7 days, and an outage can delay a retry for that long. Returns the question for
+/// a person, if there is one.
+pub(super) fn of_reused_id(node: Lookup<'_>, payer: Payer, tid: &Label) -> Result<Option<&'static str>> {
+    let look_up = || {
+        let Some(value) = node.0.state(&TransferRecord::address(payer.account(), tid))? else {
+            return Ok(None);
+        };
+        let record = TransferRecord::decode(&value)?;
+        let Some(execution) = record.execution.as_ref().filter(|_| !record.is_used_for_ever()) else {
+            return Ok(None);
+        };
+        let used_ms = record.cancellation.map_or(execution.time_ms, |cancellation| cancellation.time_ms);
+        // After an outage the newest block is old, so the id's status does not show yet that the id is free.
+        let is_free = used_ms.saturating_add(ID_IN_USE_MS) <= node.0.signing_ms()?;
+        anyhow::Ok(is_free.then(|| execution.clone()))
+    };
+    match look_up() {
+        Ok(earlier) => Ok(earlier.map(|earlier| {
+            caution(format_args!(
+                "the transfer id {tid} was already used at {} to {}. An id prevents a repeat for only 7 days, so this \
+                 order would be executed as well. If this is a retry, add --once; otherwise choose a new id",
+                utc(earlier.time_ms),
+                printable(&earlier.instruction.to_string())
+            ))
+        })),
+        Err(error) => doubt(format_args!("cannot check whether {tid} has paid before: {error:#}")).map(|()| None),
+    }
 }
 
 /// A cancellation withdraws only the signer's own approval, but commits even if there is none.

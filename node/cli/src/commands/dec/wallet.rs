@@ -7,8 +7,8 @@ use std::time::Duration;
 use anyhow::{Result, ensure};
 use clap::Args;
 use dgt_client::{Intent, Standing};
-use ledger_types::Protocol;
 use ledger_types::proto::client as proto;
+use ledger_types::{Protocol, TransactionId};
 use txfamilies::BatchSigner as _;
 use txfamilies::dec::{
     Account, AccountId, BalanceChange, Command, ContractCall, Instruction, Label, Payer, Payload,
@@ -131,6 +131,8 @@ pub(super) struct Wallet<'a> {
     pub(super) delivery: Option<Delivery>,
     /// Set by [`Wallet::end_ms`] if the order's end is given as a duration.
     pub(super) lasts: Option<Duration>,
+    /// The first transaction of the only pending order that the signed order may join.
+    pub(super) approves: Option<TransactionId>,
 }
 
 impl<'a> Wallet<'a> {
@@ -149,6 +151,7 @@ impl<'a> Wallet<'a> {
             answered: None,
             delivery: None,
             lasts: None,
+            approves: None,
         })
     }
 
@@ -201,7 +204,19 @@ impl<'a> Wallet<'a> {
             &command,
             self.approved_call(),
         )?;
-        self.question.or(caution).filter(|it| Some(*it) != self.answered).map_or(Ok(()), confirm)?;
+        let reuse = match Payer::of(&command, self.account()).zip(self.tid.as_ref()) {
+            Some((payer, tid))
+                if self.reuse == Reuse::AfterAWeek && command.command().is_some() && !command.is_cancel() =>
+            {
+                cautions::of_reused_id(self.node, payer, tid)?
+            }
+            _ => None,
+        };
+        self.question
+            .or(reuse)
+            .or(caution)
+            .filter(|it| Some(*it) != self.answered)
+            .map_or(Ok(()), confirm)?;
         // Only now, because a person may have taken longer than a signed command is valid.
         let mut ticket = self.ticket(command)?;
         // Other commands ignore their id, and a later cancellation withdraws later approvals.
@@ -284,7 +299,7 @@ impl<'a> Wallet<'a> {
 
     pub(super) fn intent(&self, ticket: Ticket) -> Intent {
         let call = self.delivery.as_ref().and_then(Delivery::typed_call);
-        Intent { ticket, lasts: self.lasts, call, takes_any_version: true }
+        Intent { ticket, lasts: self.lasts, call, takes_any_version: true, approves: self.approves }
     }
 
     /// The same order, if it awaits approval. After a duration, its end may be earlier.
@@ -297,7 +312,7 @@ impl<'a> Wallet<'a> {
     }
 
     pub(super) fn sign(&self, ticket: &Ticket, nonce: String) -> Result<proto::Transaction> {
-        Ok(self.of_library()?.sign(ticket, nonce)?)
+        Ok(self.of_library()?.sign_approval(ticket, self.approves, nonce)?)
     }
 
     /// Submits transactions in one batch, and finds out what they did.

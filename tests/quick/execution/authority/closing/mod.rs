@@ -1,5 +1,6 @@
 //! Transfer ids that are closed for ever: rejections (D6, D7), seals, and payouts with `once`.
 
+mod bound_approvals;
 mod cost;
 mod orders;
 mod payouts;

@@ -3,11 +3,11 @@
 use tests::money::{pay, payout};
 use tests::user::assert_says;
 use txfamilies::dec::{
-    AccountId, Appointment, Command, Instruction, Payer, PayoutApprovals, RecordName, Reject, Reuse, Ticket,
-    TransferStatus,
+    AccountId, Appointment, Command, Instruction, Order, Payer, PayoutApprovals, Quantity, RecordName,
+    Reject, Reuse, Run, RunLine, Settlement, Ticket, TransferStatus,
 };
 
-use super::super::world::{DESK, Party, World, account, label, signers};
+use super::super::world::{DAY_MS, DESK, POOLS, Party, TELLER, World, account, bond, label, signers, terms};
 use super::{PAYEE, TID, USED, assert_never_executes, rejecting_owners, status, vote_for, wait_days};
 use crate::execution::members::OK;
 
@@ -133,8 +133,9 @@ fn d7_one_issuer_of_three_does_not_stop_a_payout() {
 #[test]
 fn nobody_reaches_a_payouts_record_as_the_reserved_account() {
     assert_eq!(AccountId::POOLS.to_string().parse(), Ok(AccountId::POOLS));
-    let mut world = World::under(7);
+    let mut world = World::under(6);
     world.command("admin", payout(AccountId::POOLS, 5));
+    vote_for(&mut world, 7);
     for instruction in [Reject::order().into(), Command::Cancel.into(), pay(account(PAYEE), 1).into()] {
         let ticket = Ticket {
             by: Some(AccountId::POOLS),
@@ -144,4 +145,39 @@ fn nobody_reaches_a_payouts_record_as_the_reserved_account() {
     }
     assert_eq!(world.approve("admin", ("admin", TID), Reject::order()), OK);
     assert_eq!(give(&mut world, "admin", reward(), Reuse::Never), OK);
+}
+
+#[test]
+fn from_protocol_7_on_only_a_contract_can_lose_coins_to_the_reserved_account() {
+    const REFUSED: &str = "The payee is the reserved account of the pools, which nobody owns";
+    let mut world = World::under(6);
+    let (to, amount, quantity) = (AccountId::POOLS, 1.into(), Quantity::Amount(1.into()));
+    let until_ms = world.site.now_ms + DAY_MS;
+    let hold = |name| Order::Hold { name: label(name), payee: to, amount, until_ms, arbiter: None };
+    let settle =
+        |how| Order::Settle { how, name: label("old"), payer: account("ann"), payee: to, made_by: None };
+    world.command("ann", pay(to, 100));
+    world.command("ann", hold("old"));
+    vote_for(&mut world, 7);
+
+    let orders: [(Party, Instruction); 7] = [
+        ("ann", pay(to, 100).into()),
+        ("ann", hold("new").into()),
+        ("ann", settle(Settlement::Release).into()),
+        ("ann", Order::TokenTransfer { token: bond(), to, quantity: quantity.clone(), price: None }.into()),
+        ("ann", world.offer(POOLS, terms(1, 1)).into()),
+        ("admin", Order::TokenMint { token: bond(), to, quantity }.into()),
+        ("admin", payout(to, 1).into()),
+    ];
+    for (signer, order) in orders {
+        let ticket = Ticket { tid: Some(label(TID)), ..Ticket::new(order.clone(), world.site.now_ms) };
+        assert_eq!(world.send(signer, ticket.transaction(account(signer))), REFUSED, "{order}");
+    }
+    let run = Run::new(vec![RunLine { to, amount, tid: label("line") }], 1, 1).unwrap();
+    assert_eq!(world.approve("ann", ("ann", TID), run), format!("Line 1 of the run: {REFUSED}"));
+
+    wait_days(&mut world, 2);
+    world.command("ann", settle(Settlement::Refund));
+    assert_eq!(world.approve(TELLER, (TELLER, TID), pay(to, 100)), OK);
+    assert_eq!(world.coins(POOLS), 2);
 }

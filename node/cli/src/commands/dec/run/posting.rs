@@ -55,7 +55,7 @@ pub(super) fn sign_open_parts(
 /// Returns the part's approvals, or `None` if it is paid. Without waiting, the approvals are those from before.
 fn post(out: &mut dyn Write, wallet: &Wallet<'_>, step: &RunStep) -> Result<Option<Tally>> {
     let ticket = Ticket { tid: Some(step.id.clone()), ..wallet.ticket(step.run.clone())? };
-    let transaction = wallet.sign(&ticket, dgt_client::new_nonce()?)?;
+    let transaction = wallet.of_library()?.sign_approval(&ticket, step.approves, dgt_client::new_nonce()?)?;
     let transaction_id = transaction.header_signature.clone();
     let batch = wallet.key.round_of(vec![transaction], 1)?;
     let (batch_id, summary) = (batch.header_signature.clone(), step.run.summary());
