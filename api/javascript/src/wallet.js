@@ -1,7 +1,7 @@
 // An account's coins and tokens, in the family `dec`.
 
 import { listOf } from './answers.js';
-import { signingTime } from './client.js';
+import { isStrict, signingTime } from './client.js';
 import { BadAnswer, Rejected, Unsupported, WouldBeRejected, hasCode, reading } from './errors.js';
 import { DECIMAL, TEXT, checkSigner, checked, checkedBytes, checkedInteger, checkedOptions, isActor } from './forms.js';
 import { holdOf, holds } from './holds.js';
@@ -38,6 +38,7 @@ export class Wallet {
   #client;
   #signer;
   #isIdentified;
+  #lastDoubt = '';
   /** @type {Dgt.Draft[]} */
   #companions = [];
 
@@ -513,10 +514,26 @@ export class Wallet {
   }
 
   /** @type {(transfer: Dgt.Transfer, now: boolean) => Promise<Dgt.Payment | Dgt.PendingApproval>} */
-  async #send({ to, amount, transferId, once = false }, now) {
+  async #send({ to, amount, transferId, once = false, ...others }, now) {
+    this.#doubtFields(Object.keys(others));
     const order = newOrder('send', { to: checkedAccount(to), amount: decimalOf(amount) });
     const outcome = await (await this.#begin(transferId)).give({ order, now, once });
     return /** @type {Dgt.Payment | Dgt.PendingApproval} */ (outcome);
+  }
+
+  /**
+   * A field such as `by` or `token` means another payment than the one that is made. Released programs may pass a whole
+   * invoice, so only a strict client refuses.
+   * @param {string[]} names
+   */
+  #doubtFields(names) {
+    if (names.length === 0) return;
+    const doubt =
+      `a payment ignores ${names.join(', ')}: it takes only to, amount, transferId and once, ` +
+      "and moves coins from the wallet's own account";
+    if (isStrict(this.#client)) throw new TypeError(doubt);
+    if (doubt !== this.#lastDoubt) console.warn(`dgt: ${doubt} (a client with the option strict refuses this)`);
+    this.#lastDoubt = doubt;
   }
 
   /** @type {(runId: string, lines: Dgt.RunLine[], now: boolean) => Promise<Dgt.RunOutcome>} */

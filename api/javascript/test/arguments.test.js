@@ -64,3 +64,14 @@ test('once is not ignored in a second argument', async () => {
   const wallet = new dgt.Wallet(client, key);
   await refused(/pass once/, ...['pay', 'approve'].map(name => () => wallet[name]({}, { once: true })));
 });
+
+test('a payment does not silently ignore another payer or a token', async t => {
+  const transfer = { to: 'nobody', amount: '1', transferId: 'a', by: 'treasury', token: 'BOND' };
+  const strict = new dgt.Wallet(new dgt.Client(url, { strict: true }), key);
+  await refused(/ignores by, token/, ...['pay', 'approve'].map(name => () => strict[name](transfer)));
+
+  const warn = t.mock.method(console, 'warn', () => {});
+  const wallet = new dgt.Wallet(client, key);
+  for (const name of ['pay', 'approve']) await assert.rejects(wallet[name](transfer), /account/);
+  assert.equal(warn.mock.callCount(), 1);
+});
