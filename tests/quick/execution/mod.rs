@@ -17,6 +17,7 @@ mod protocol_3;
 mod protocol_4;
 mod protocol_5;
 mod protocol_6;
+mod protocol_7;
 mod rejections;
 mod relaunch;
 mod sawtooth;

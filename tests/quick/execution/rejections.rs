@@ -127,7 +127,10 @@ const UNTIL_PROTOCOL_2: [&str; 2] = ["open proposals may be at most ", "writes m
 
 /// Rejection messages that no released protocol can produce. An entry is a part of a string literal, or the path of a
 /// source file or folder, such as `txfamilies/src/weather`, whose code runs only under the later versions.
-const AFTER_PROTOCOL_6: &[&str] = &[
+const AFTER_PROTOCOL_7: &[&str] = &[];
+
+/// Like [`AFTER_PROTOCOL_7`], for the messages that protocol version 7 has added.
+const SINCE_PROTOCOL_7: &[&str] = &[
     "txfamilies/src/dec/rejection.rs",
     "txfamilies/src/dec/rules/rejections.rs",
     "txfamilies/src/dec/rules/runs.rs",
@@ -139,16 +142,40 @@ const AFTER_PROTOCOL_6: &[&str] = &[
     "The part must be from ",
     "The transfer id of part ",
     " so no part can pay",
+    "The signer has approved a pending run",
     "The id is one part of a run",
     " of the run: ",
     " is that of the run ",
     " is also in an earlier line",
     "The payee is the payer",
     " is used or void",
+    "The order that the approval names is not pending",
+    "The payee is the reserved account of the pools",
     "An order with the id ",
 ];
 
-/// Like [`AFTER_PROTOCOL_6`], for the messages that protocol version 6 has added.
+/// Source files and string literals in the code of protocol version 7 that no rejection contains.
+const NO_REJECTION_7: &[&str] = &[
+    // What a node tells a client about its list, before the client signs.
+    "txfamilies/src/dec/run/findings.rs",
+    "txfamilies/src/dec/run/payees.rs",
+    "txfamilies/src/dec/run/plan.rs",
+    // The descriptions of payloads and records.
+    "a payout",
+    "an order",
+    "seal {subject} as used",
+    "reject {subject}",
+    ", reason {reason:?}",
+    " with reason {reason:?}",
+    "rejections of transfer id ",
+    ", closed by ",
+    "{verb} the idempotency key ",
+    // A client computes the digests, and reads the records. The rule reports an unreadable record as a used key.
+    "txfamilies/src/request/digest.rs",
+    "txfamilies/src/request/record.rs",
+];
+
+/// Like [`AFTER_PROTOCOL_7`], for the messages that protocol version 6 has added.
 const SINCE_PROTOCOL_6: &[&str] = &[
     " can be sent with once",
     "only by the call that its owners",
@@ -168,7 +195,7 @@ const SINCE_PROTOCOL_6: &[&str] = &[
 /// Rejection messages that protocol version 5 has replaced.
 const UNTIL_PROTOCOL_4: [&str; 1] = ["is removed"];
 
-/// Like [`AFTER_PROTOCOL_6`], for the messages that protocol version 5 has added.
+/// Like [`AFTER_PROTOCOL_7`], for the messages that protocol version 5 has added.
 const SINCE_PROTOCOL_5: &[&str] = &[
     "no longer lists it",
     "txfamilies/src/container/condition.rs",
@@ -192,7 +219,7 @@ const NO_REJECTION_4: &[&str] = &[
     "an open table is live",
 ];
 
-/// Like [`AFTER_PROTOCOL_6`], for the messages that protocol version 4 has added.
+/// Like [`AFTER_PROTOCOL_7`], for the messages that protocol version 4 has added.
 const SINCE_PROTOCOL_4: &[&str] = &[
     "txfamilies/src/container/declaration.rs",
     "txfamilies/src/container/open_table.rs",
@@ -273,7 +300,7 @@ fn rule_files(sources: &[&str], exempt: &[&str]) -> Vec<PathBuf> {
     let mut files: Vec<_> =
         sources.flat_map(|path| if path.is_dir() { workspace::sources(&path) } else { vec![path] }).collect();
     files.retain(|path| !NO_RULES.iter().chain(&NO_RULES_2).any(|name| path.ends_with(name)));
-    let later = [exempt, AFTER_PROTOCOL_6].concat();
+    let later = [exempt, AFTER_PROTOCOL_7].concat();
     files.retain(|path| !later.iter().any(|later| path.starts_with(workspace::root().join(later))));
     files
 }
@@ -287,7 +314,7 @@ fn missing_texts(path: &Path, exempt: &[&str], rejections: &[String]) -> Vec<Str
         source = source.lines().map(str::trim).filter(is_message).collect();
     }
     let mut texts = texts(&source);
-    let exempt = [exempt, NO_REJECTION_3, NO_REJECTION_4, AFTER_PROTOCOL_6].concat();
+    let exempt = [exempt, NO_REJECTION_3, NO_REJECTION_4, AFTER_PROTOCOL_7].concat();
     texts.retain(|text| !exempt.iter().any(|other| text.contains(other)));
     texts.retain(|text| !rejections.iter().any(|line| is_made_from(line, text)));
     texts
@@ -314,7 +341,8 @@ fn missing_in(results: &[String], sources: &[&str], exempt: &[&str]) -> Vec<Stri
 fn the_golden_file_covers_every_message() {
     let golden = std::fs::read_to_string(workspace::root().join(GOLDEN)).unwrap();
     let rejections: Vec<_> = golden.lines().map(str::to_owned).chain(own_results(3)).collect();
-    let exempt = [&NO_REJECTION, SINCE_PROTOCOL_4, SINCE_PROTOCOL_5, SINCE_PROTOCOL_6].concat();
+    let exempt =
+        [&NO_REJECTION, SINCE_PROTOCOL_4, SINCE_PROTOCOL_5, SINCE_PROTOCOL_6, SINCE_PROTOCOL_7].concat();
     let mut files = rule_files(&SOURCES, &exempt);
     files.retain(|path| {
         !LATER_FAMILIES.iter().any(|name| path.ancestors().take(3).any(|folder| folder.ends_with(name)))
@@ -328,7 +356,7 @@ fn assert_covered(results: &[String], sources: &[&[&str]], exempt: &[&[&str]]) {
     let missing = missing_in(results, &sources.concat(), &exempt.concat());
     assert!(
         missing.is_empty(),
-        "these texts are neither in the vectors nor in AFTER_PROTOCOL_6: {missing:#?}"
+        "these texts are neither in the vectors nor in AFTER_PROTOCOL_7: {missing:#?}"
     );
 }
 
@@ -341,7 +369,7 @@ fn the_golden_files_of_protocol_2_cover_every_message() {
     assert_covered(
         &[2, 3].map(own_results).concat(),
         &[&SOURCES, &SOURCES_2],
-        &[SINCE_PROTOCOL_4, SINCE_PROTOCOL_5, SINCE_PROTOCOL_6],
+        &[SINCE_PROTOCOL_4, SINCE_PROTOCOL_5, SINCE_PROTOCOL_6, SINCE_PROTOCOL_7],
     );
 }
 
@@ -350,7 +378,7 @@ fn the_golden_files_of_protocol_3_cover_every_message() {
     assert_covered(
         &all_results(3),
         &[&SOURCES, &SOURCES_2, &SOURCES_3],
-        &[&UNTIL_PROTOCOL_2, SINCE_PROTOCOL_4, SINCE_PROTOCOL_5, SINCE_PROTOCOL_6],
+        &[&UNTIL_PROTOCOL_2, SINCE_PROTOCOL_4, SINCE_PROTOCOL_5, SINCE_PROTOCOL_6, SINCE_PROTOCOL_7],
     );
 }
 
@@ -359,7 +387,7 @@ fn the_golden_files_of_protocol_4_cover_every_message() {
     assert_covered(
         &all_results(4),
         &[&SOURCES, &SOURCES_2, &SOURCES_3, &SOURCES_4],
-        &[&UNTIL_PROTOCOL_2, SINCE_PROTOCOL_5, SINCE_PROTOCOL_6],
+        &[&UNTIL_PROTOCOL_2, SINCE_PROTOCOL_5, SINCE_PROTOCOL_6, SINCE_PROTOCOL_7],
     );
 }
 
@@ -368,7 +396,7 @@ fn the_golden_files_of_protocol_5_cover_every_message() {
     assert_covered(
         &all_results(5),
         &[&SOURCES, &SOURCES_2, &SOURCES_3, &SOURCES_4, &SOURCES_5],
-        &[&UNTIL_PROTOCOL_2, &UNTIL_PROTOCOL_4, SINCE_PROTOCOL_6],
+        &[&UNTIL_PROTOCOL_2, &UNTIL_PROTOCOL_4, SINCE_PROTOCOL_6, SINCE_PROTOCOL_7],
     );
 }
 
@@ -377,7 +405,16 @@ fn the_golden_files_of_protocol_6_cover_every_message() {
     assert_covered(
         &all_results(6),
         &[&SOURCES, &SOURCES_2, &SOURCES_3, &SOURCES_4, &SOURCES_5],
-        &[&UNTIL_PROTOCOL_2, &UNTIL_PROTOCOL_4],
+        &[&UNTIL_PROTOCOL_2, &UNTIL_PROTOCOL_4, SINCE_PROTOCOL_7],
+    );
+}
+
+#[test]
+fn the_golden_files_of_protocol_7_cover_every_message() {
+    assert_covered(
+        &all_results(7),
+        &[&SOURCES, &SOURCES_2, &SOURCES_3, &SOURCES_4, &SOURCES_5],
+        &[&UNTIL_PROTOCOL_2, &UNTIL_PROTOCOL_4, NO_REJECTION_7],
     );
 }
 

@@ -207,7 +207,7 @@ fn names(committee: &Topology) -> Vec<String> {
 #[test]
 fn the_block_is_frozen_under_every_released_protocol() {
     let mut lines = vec![format!("payload {}", String::from_utf8(two_stay().encode()).unwrap())];
-    for protocol in 3..=6 {
+    for protocol in 3..=7 {
         let Prepared { block, lineage, .. } = Site::with_history(protocol).prepare(&two_stay()).unwrap();
         lines.push(format!("protocol {protocol} block {} network {}", block.id(), lineage.current()));
     }

@@ -16,12 +16,13 @@ use crate::wait::now_ms;
 use crate::workspace;
 
 /// The files whose first part a running network can take, in the order in which it must.
-const FOR_RUNNING: [&str; 15] = [
+const FOR_RUNNING: [&str; 16] = [
     "topology",
     "identity",
     "xcert",
     "dec",
     "payloads",
+    "run_payloads",
     "container",
     "conditions",
     "values",

@@ -2,7 +2,7 @@
 //! which begins to read or write another address changes a result.
 
 use ledger_types::proto::families::policy::EntryType;
-use ledger_types::transfer::{CLAIM_FAMILY, TRADE_FAMILY};
+use ledger_types::transfer::{CLAIM_FAMILY, RUN_FAMILY, TRADE_FAMILY};
 use ledger_types::{PublicKey, VoteKey, setting, user};
 use serde_json::{Value, json};
 use txfamilies::container::Identifier;
@@ -58,7 +58,10 @@ pub(super) fn transaction(script: &Script, signer: &PublicKey, text: &str) -> Un
             UnsignedTransaction::new(first, "1.0", &[xo::address(words[0])], payload.into())
         }
         ("dec", _) => dec_command(script, signer, verb, arguments),
-        ("trade", _) => trade_command(script, signer, verb, arguments),
+        ("trade", _) => flat_order(script, signer, TRADE_FAMILY, json!({"verb": verb}), arguments),
+        ("run", _) => {
+            flat_order(script, signer, RUN_FAMILY, json!({"verb": "run", "part": 1, "parts": 1}), rest)
+        }
         ("claim", _) => claim_command(verb, arguments),
         ("container", _) => container_command(verb, arguments),
         ("user", _) => user_command(script, signer, verb, arguments),
@@ -149,15 +152,22 @@ fn dec_command(script: &Script, signer: &PublicKey, verb: &str, arguments: &str)
     }
 }
 
-fn trade_command(script: &Script, signer: &PublicKey, verb: &str, arguments: &str) -> UnsignedTransaction {
+/// A trade or a run, whose payload is one flat map.
+fn flat_order(
+    script: &Script,
+    signer: &PublicKey,
+    family: &str,
+    defaults: Value,
+    arguments: &str,
+) -> UnsignedTransaction {
     let (by, json) = first_word(arguments);
-    let payload = json!({"verb": verb, "by": by, "timestamp": seconds(script.now_ms)});
+    let payload = merged(defaults, Some(&json!({"by": by, "timestamp": seconds(script.now_ms)})));
     let payload = encode(&merged(payload, objects(json).first()));
-    match dec::Ticket::decode(TRADE_FAMILY, "1.0", &payload) {
+    match dec::Ticket::decode(family, "1.0", &payload) {
         Some(ticket) => {
             UnsignedTransaction { payload: payload.into(), ..ticket.transaction(AccountId::of_key(signer)) }
         }
-        None => anywhere(TRADE_FAMILY, payload),
+        None => anywhere(family, payload),
     }
 }
 

@@ -86,6 +86,11 @@ fn trades() {
     }
 }
 
+#[test]
+fn protocol_7() {
+    check_under(7, "protocol_7", |chain| [issue_coins(chain), prepare_protocol_7(chain)].concat());
+}
+
 fn check(file: &str, prepare: fn(&mut Chain) -> Keys) {
     (3..=7).for_each(|protocol| check_under(protocol, file, prepare));
 }
@@ -282,6 +287,44 @@ fn prepare_trades(chain: &mut Chain) -> Keys {
         ("release", hex(format!(r#"dec release {name} {taker} {{"payer":"{alice}"}}"#))),
         ("token_bytes", size_at(chain, RecordName::Token("GOLD".parse().unwrap()).address())),
         ("hold_bytes", size_at(chain, RecordName::Hold(alice, name.parse().unwrap()).address())),
+    ]
+}
+
+fn prepare_protocol_7(chain: &mut Chain) -> Keys {
+    let alice = AccountId::of_key(&key(Curve::Ed25519, "alice").public_key());
+    let dave = AccountId::of_key(&key(Curve::Ed25519, "dave").public_key());
+    let network_id = chain.header().network_id;
+    let mut script = Script::new(&admin(), network_id, chain.header().time_ms + 1);
+    for line in [
+        r#"alice dec token_define ART {"kind":"unique"} & alice dec token_mint ART <@alice> {"item":"x"}"#,
+        r#"dave dec account <@dave> {"owner_pub_key":{"sign_num":2,"signers":["<@alice>","<@bob>"]}}"#,
+    ] {
+        let block = script.read(line).unwrap();
+        chain.commit_at(block.time_ms, &block.batches);
+    }
+
+    let hex = |line: &str| {
+        let block = Script::new(&admin(), network_id, TIME_MS).read(line).unwrap();
+        HEXLOWER.encode(&block.batches[0].transactions[0].payload)
+    };
+    let [token, holding, item] = [
+        RecordName::Token("ART".parse().unwrap()),
+        RecordName::Holding(alice, "ART".parse().unwrap()),
+        RecordName::TokenItem("ART".parse().unwrap(), "x".parse().unwrap()),
+    ]
+    .map(|name| name.address());
+    vec![
+        ("payment_run", hex(r#"admin run <@dave> {"tid":"r","lines":[["<@bob>",1,"a"]]}"#)),
+        ("joint_payment", hex(r#"admin dec pay <@dave> <@bob> {"val":1,"tid":"t"}"#)),
+        ("payout", hex(r#"admin dec send coin <@bob> {"val":1,"pool":"sale","tid":"t"}"#)),
+        ("joint_bytes", size_at(chain, RecordName::Account(dave).address())),
+        ("coin_bytes", size_at(chain, RecordName::Coin.address())),
+        ("token", token.to_string()),
+        ("token_bytes", size_at(chain, token)),
+        ("holding", holding.to_string()),
+        ("holding_bytes", size_at(chain, holding)),
+        ("token_item", item.to_string()),
+        ("item_bytes", size_at(chain, item)),
     ]
 }
 
