@@ -69,7 +69,9 @@ pub enum Protocol {
     /// - rejections, which close a transfer id for ever: `cancel` with version 1.1 of the family `dec`, and the event
     ///   `dec/rejection`.
     /// - a record for each transfer id of the pools, and payouts that use their id for ever.
-    /// - payment runs: the family `dgt_run`.
+    /// - approvals that name the pending order that they join.
+    /// - the refusal of the pools' reserved account as a payee, except in a contract's command.
+    /// - payment runs: the family `dgt_run`, and the refusal of a `cancel` that would not stop a pending run.
     /// - idempotency keys: the family `dgt_request`.
     V7,
 }
