@@ -20,13 +20,16 @@ mod votes;
 use std::path::Path;
 
 use bytes::Bytes;
-use ledger_types::{Address, Block, BlockHeader, Epoch, Lineage, NetworkId, PublicKey, Rollback};
+use ledger_types::receipt::Receipt;
+use ledger_types::{
+    Address, Block, BlockHeader, Epoch, Lineage, NetworkId, PublicKey, Rollback, Transaction,
+};
 
 use super::page_walk;
 use super::progress::OnAdvance;
 use crate::chain::{LedgerError, open_id_log};
 use crate::ids::IdLog;
-use crate::place::Head;
+use crate::place::{Head, TransactionPlace};
 use crate::snapshot::Marker;
 use crate::state_file;
 use crate::store::{
@@ -207,6 +210,28 @@ impl Rollbacks {
                 transactions.filter(|it| it.header.family_name == ledger_types::user::FAMILY).count() as u64;
         }
         Ok(undone)
+    }
+
+    /// Calls `visit` with each transaction above `height`, and its receipt. After a power loss or an interrupted
+    /// rollback, the receipt may be missing.
+    pub fn for_each_undone(
+        &self,
+        height: u64,
+        mut visit: impl FnMut(&Transaction, Option<&Receipt>),
+    ) -> Result<(), StoreError> {
+        for height in height + 1..=self.head.height {
+            let block = self.block.read_block(height)?;
+            let file = self.receipts.at(height);
+            let receipts = file.read()?;
+            for (place, transaction) in TransactionPlace::all(&block) {
+                let receipt = receipts.get_copy(&schema::receipt(place))?.map(Receipt::decode).transpose();
+                let receipt = receipt.map_err(|error| {
+                    StoreError::damaged(file.name(), format!("a receipt of block {height}"), error)
+                })?;
+                visit(transaction, receipt.as_ref());
+            }
+        }
+        Ok(())
     }
 
     /// What a rollback to `height` does to the value at an address. `None` if no later state is stored.

@@ -14,6 +14,7 @@ use crate::local::node_flags::NodeFlags;
 use crate::local::rolling_back::{
     append_to_network_file, check_undone_relaunch, confirm_unfetched_relaunch, open_files, report_committee,
 };
+use crate::local::undone_safeguards::warn_of_undone_safeguards;
 use crate::local::void_votes::VoidVotes;
 use crate::output::progress::Progress;
 use dgt::home::Home;
@@ -101,6 +102,7 @@ impl Rollback {
                 ),
             );
         }
+        warn_of_undone_safeguards(&files, rollback.height)?;
         let moves = Moves::find(&files, &home, rollback.height)?;
         if self.dry_run {
             report(out, "would roll", &undone, before, after)?;

@@ -14,5 +14,6 @@ pub(super) mod process;
 pub(super) mod rolling_back;
 pub(super) mod service;
 pub(super) mod snapshots;
+pub(super) mod undone_safeguards;
 pub(super) mod verification;
 pub(super) mod void_votes;

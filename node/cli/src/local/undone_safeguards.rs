@@ -1,0 +1,106 @@
+//! Warns of the safeguards that a rollback undoes. An undone payment is missed soon, but a lifted suspension or a
+//! reopened transfer id shows only when the harm is done.
+
+use std::collections::BTreeSet;
+
+use anyhow::Result;
+use ledger::backup::Rollbacks;
+use ledger_types::receipt::Receipt;
+use ledger_types::{Transaction, setting};
+use txfamilies::dec::{Order, Ticket};
+use txfamilies::request;
+
+use crate::ask::{NoDoubt, doubt, warn};
+use crate::output::printable;
+use crate::output::progress::Progress;
+
+/// A rollback reports changes of these settings in other words.
+const REPORTED_ELSEWHERE: [&str; 3] = [setting::PROPOSALS, setting::TOPOLOGY, setting::ADMIN_KEYS];
+/// How many names a warning lists.
+const LISTED_NAMES: usize = 20;
+
+#[derive(Default)]
+struct Safeguards {
+    settings: BTreeSet<String>,
+    policies_and_roles: BTreeSet<String>,
+    /// Transactions that reject, seal or cancel a transfer id or an idempotency key.
+    closings: u64,
+    /// Orders that freeze, limit or otherwise configure an account.
+    account_changes: u64,
+}
+
+pub(crate) fn warn_of_undone_safeguards(files: &Rollbacks, height: u64) -> Result<()> {
+    let mut found = Safeguards::default();
+    let read = Progress::during("reading the transactions to undo", || {
+        files.for_each_undone(height, |transaction, receipt| found.note(transaction, receipt))
+    });
+    for warning in found.warnings() {
+        warn(NoDoubt::Certain, printable(&warning));
+    }
+    // Damage in the blocks to undo may be the reason for the rollback, so it must not prevent the rollback.
+    read.or_else(|error| doubt(format_args!("cannot list all settings that this rollback undoes: {error}")))
+}
+
+impl Safeguards {
+    fn note(&mut self, Transaction { header, payload, .. }: &Transaction, receipt: Option<&Receipt>) {
+        if let Some(ticket) = Ticket::decode(&header.family_name, &header.family_version, payload) {
+            let order = ticket.instruction.order();
+            self.closings += u64::from(ticket.instruction.is_cancel());
+            self.account_changes +=
+                u64::from(matches!(order, Some(Order::Options(_) | Order::Govern { .. })));
+        } else if header.family_name == request::FAMILY {
+            let is_cancellation = request::Payload::decode(payload).is_ok_and(|key| key.request.is_none());
+            self.closings += u64::from(is_cancellation);
+        }
+        for event in receipt.iter().flat_map(|receipt| &receipt.events) {
+            let names = event.attributes.iter().map(|(_, name)| name.clone());
+            match event.event_type.as_str() {
+                "settings/update" => {
+                    self.settings.extend(names.filter(|name| !REPORTED_ELSEWHERE.contains(&name.as_str())));
+                }
+                "identity/update" => self.policies_and_roles.extend(names),
+                _ => {}
+            }
+        }
+    }
+
+    fn warnings(&self) -> Vec<String> {
+        let mut warnings = Vec::new();
+        if !self.settings.is_empty() {
+            warnings.push(format!(
+                "this undoes changes of the settings {}. Such a change may have suspended a member, lowered a budget or \
+                 paused a contract, so vote for it again as soon as the network is back",
+                listed(&self.settings)
+            ));
+        }
+        if !self.policies_and_roles.is_empty() {
+            warnings.push(format!(
+                "this undoes changes of the policies and roles {}, so denied keys may write again. Afterwards, check \
+                 `dgt identity policy list`",
+                listed(&self.policies_and_roles)
+            ));
+        }
+        if self.account_changes > 0 {
+            warnings.push(format!(
+                "this undoes changes of accounts ({}), so frozen or limited accounts may pay again",
+                self.account_changes
+            ));
+        }
+        if self.closings > 0 {
+            warnings.push(format!(
+                "this undoes rejections, seals and cancellations of transfer ids and idempotency keys ({}), so those \
+                 orders and writes can take effect after all. Tell the members to repeat them before their programs retry",
+                self.closings
+            ));
+        }
+        warnings
+    }
+}
+
+fn listed(names: &BTreeSet<String>) -> String {
+    let first = Vec::from_iter(names.iter().take(LISTED_NAMES).map(String::as_str)).join(", ");
+    match names.len().saturating_sub(LISTED_NAMES) {
+        0 => first,
+        more => format!("{first} and {more} more"),
+    }
+}
