@@ -83,6 +83,12 @@ impl Credentials {
         self
     }
 
+    /// Whether a request to this URL would carry a token from these files.
+    #[doc(hidden)]
+    pub fn has_token_for(&self, url: &str) -> bool {
+        self.search(url).is_ok_and(|search| search.found.is_some())
+    }
+
     pub(crate) fn search(&self, url: &str) -> Result<Search> {
         let mut search = Search::default();
         let Some(node) = Scope::of(url) else { return Ok(search) };

@@ -25,6 +25,7 @@ use dgt::home::last_settings::LastSettings;
 use dgt::home::names;
 use dgt::home::unfinished_restore::UnfinishedRestore;
 use dgt::home::unused::has_ledger;
+use dgt::login::credentials::source_with_login;
 use dgt::{Node, Operator, Started, thread};
 
 /// Timeout for a graceful shutdown after a fault.
@@ -73,6 +74,11 @@ impl Start {
                 "the node's keys were imported, api.login is not set, and no backup has shown whether the node had a \
                  login, so anybody who reaches it can read the ledger. Set api.login to true or false",
             )?;
+        } else if let Some(source) = source_with_login(&home, &own) {
+            doubt(format_args!(
+                "this node logs in at {source}, but api.login is not set here. So anybody who reaches this node can read \
+                 the ledger, and use this node's login to post batches. Set api.login to true or false"
+            ))?;
         }
         // The ledger itself logs this warning, so a start that would go on anyway need not open the files twice.
         if is_strict() {
