@@ -8,7 +8,7 @@ use anyhow::{Result, anyhow, ensure};
 use clap::Args;
 use ledger_types::Epoch;
 
-use crate::connection::sources::{NetworkChoice, SourceTracker, check_copied};
+use crate::connection::sources::{Confirmation, NetworkChoice, SourceTracker, check_copied};
 use crate::local::block_0::execute_block_0;
 use crate::proof::unvoted::{AcceptUnvoted, UnvotedRuns};
 use dgt::runs::{self, ArchiveBase, ChainSource, RunReader, RunVerifier};
@@ -69,12 +69,17 @@ impl Archive {
             RunReader::new(&self.from, &credentials, verifier, archive.cursor())?.through(checkpoint);
         let mut tracker = SourceTracker::new(&self.from);
         let mut unvoted = UnvotedRuns::new(self.unvoted, &genesis.lineage);
+        let mut confirmation = Confirmation::default();
         let mut is_done = false;
         while !is_done {
-            let run = tracker.note(reader.fetch(self.every.map_or(Duration::ZERO, |_| POLL)));
+            let fetched = reader.fetch(self.every.map_or(Duration::ZERO, |_| POLL));
+            confirmation.note(&fetched);
+            let run = tracker.note(fetched);
             let runs = unvoted.pass(run, tracker.has_reached_end())?;
             runs.iter().try_for_each(|run| archive.append(run))?;
-            is_done = self.every.is_none() && tracker.has_reached_end();
+            is_done = self.every.is_none()
+                && tracker.has_reached_end()
+                && (tracker.all_fail() || !confirmation.is_worth_waiting_for());
             let age = if is_done { Duration::ZERO } else { self.every.unwrap_or(Duration::MAX) };
             if let Some(path) = archive.finish_file(age)? {
                 writeln!(out, "{}: up to block {}", path.display(), archive.cursor().height)?;
@@ -88,6 +93,13 @@ impl Archive {
         })?;
         ensure!(!tracker.all_fail(), "all sources failed; the archive ends at block {height}");
         reader.ensure_checkpoint()?;
-        Ok(writeln!(out, "the archive ends at block {height}")?)
+        writeln!(out, "the archive ends at block {height}")?;
+        if !confirmation.is_given {
+            crate::ask::doubt(format_args!(
+                "there may be blocks after {height} that the archive lacks, because no source can confirm that it has \
+                 the newest block"
+            ))?;
+        }
+        Ok(())
     }
 }

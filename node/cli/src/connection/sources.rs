@@ -1,6 +1,7 @@
 //! Code shared by the commands that copy the chain.
 
 use std::path::PathBuf;
+use std::time::{Duration, Instant};
 
 use anyhow::{Result, ensure};
 use clap::Args;
@@ -13,6 +14,11 @@ use crate::connection::network_pin::read_pinned_network;
 use dgt::clock::wall_ms;
 use dgt::home::Home;
 use dgt::runs::{ChainSource, Checkpoint, Cursor, Fetched, VerifiedRun};
+
+/// A source counts as up to date if it is at most this far behind the network, like a replica that is ready.
+const CURRENT_WITHIN: Duration = Duration::from_secs(30);
+/// How long a single pass waits for a source to be up to date. A busy validator is so only between two blocks.
+const CONFIRMATION_TIMEOUT: Duration = Duration::from_secs(3);
 
 #[derive(Debug, Args)]
 pub(crate) struct NetworkChoice {
@@ -104,6 +110,32 @@ impl SourceTracker {
     /// The indexes of the sources whose last request succeeded.
     pub(crate) fn working(&self) -> Vec<usize> {
         (0..self.results.len()).filter(|index| self.results[*index] == Some(Ok(()))).collect()
+    }
+}
+
+/// Tells the end of the chain from the end of a source that lags or is cut off from the network.
+#[derive(Default)]
+pub(crate) struct Confirmation {
+    /// The lowest height that a source reported while it was up to date.
+    height: Option<u64>,
+    pub(crate) is_given: bool,
+    waiting_since: Option<Instant>,
+}
+
+impl Confirmation {
+    pub(crate) fn note(&mut self, fetched: &Fetched) {
+        let Ok(delivery) = &fetched.result else { return };
+        let is_current = delivery.behind.is_some_and(|behind| behind <= CURRENT_WITHIN);
+        self.height = self.height.into_iter().chain(delivery.height.filter(|_| is_current)).min();
+        self.is_given |= match &delivery.run {
+            Some(run) => self.height.is_some_and(|height| run.last().height >= height),
+            None => is_current,
+        };
+    }
+
+    /// The first call starts the timeout.
+    pub(crate) fn is_worth_waiting_for(&mut self) -> bool {
+        !self.is_given && self.waiting_since.get_or_insert_with(Instant::now).elapsed() < CONFIRMATION_TIMEOUT
     }
 }
 

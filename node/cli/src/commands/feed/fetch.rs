@@ -4,7 +4,7 @@
 //! database stores them.
 
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
 use bytes::Bytes;
@@ -14,9 +14,9 @@ use tokio::runtime::Handle;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 
 use super::plan::FeedPlan;
-use crate::connection::sources::SourceTracker;
+use crate::connection::sources::{Confirmation, SourceTracker};
 use crate::proof::unvoted::UnvotedRuns;
-use dgt::runs::{Cursor, Fetched, RunReader, RunVerifier, VerifiedRun};
+use dgt::runs::{Cursor, RunReader, RunVerifier, VerifiedRun};
 use dgt::thread;
 
 /// How many parts of runs may be queued for the database. All queued parts are written in one transaction. A run of
@@ -28,10 +28,6 @@ const PART_BYTES: usize = 1 << 20;
 const BUDGET_BYTES: usize = 4 * PART_BYTES;
 /// The long-poll timeout: how long a request waits for a new block.
 const POLL: Duration = Duration::from_secs(2);
-/// A source counts as up to date if it is at most this far behind the network, like a replica that is ready.
-const CURRENT_WITHIN: Duration = Duration::from_secs(30);
-/// How long `--once` waits for a source to be up to date. A busy validator is so only between two blocks.
-const CONFIRMATION_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// The result of one request, or a part of it.
 pub(super) struct Arrival {
@@ -114,32 +110,6 @@ pub(super) fn start(
     thread::detach("fetch", move || while sender.blocking_send(next(&sender)).is_ok() {})
         .context("starting a thread")?;
     Ok(arrivals)
-}
-
-/// Tells the end of the chain from the end of a source that lags or is cut off from the network.
-#[derive(Default)]
-struct Confirmation {
-    /// The lowest height that a source reported while it was up to date.
-    height: Option<u64>,
-    is_given: bool,
-    waiting_since: Option<Instant>,
-}
-
-impl Confirmation {
-    fn note(&mut self, fetched: &Fetched) {
-        let Ok(delivery) = &fetched.result else { return };
-        let is_current = delivery.behind.is_some_and(|behind| behind <= CURRENT_WITHIN);
-        self.height = self.height.into_iter().chain(delivery.height.filter(|_| is_current)).min();
-        self.is_given |= match &delivery.run {
-            Some(run) => self.height.is_some_and(|height| run.last().height >= height),
-            None => is_current,
-        };
-    }
-
-    /// The first call starts the timeout.
-    fn is_worth_waiting_for(&mut self) -> bool {
-        !self.is_given && self.waiting_since.get_or_insert_with(Instant::now).elapsed() < CONFIRMATION_TIMEOUT
-    }
 }
 
 struct PartConverter {
