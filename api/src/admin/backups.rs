@@ -34,7 +34,12 @@ struct DeleteRequest {
 
 /// `GET /backups`.
 pub(super) async fn list(State(admin): State<AdminContext>) -> ApiResult {
-    Ok(envelope::data(admin.call(|node| node.backups.list()).await?, None))
+    let (sets, unreadable) =
+        admin.call(|node| Ok((node.backups.list()?, node.backups.unreadable()?))).await?;
+    if unreadable.is_empty() {
+        return Ok(envelope::data(sets, None));
+    }
+    Ok(envelope::ok(&serde_json::json!({ "data": sets, "unreadable": unreadable })))
 }
 
 /// `GET /backup_progress`.

@@ -100,6 +100,11 @@ pub trait BackupStore: Send + Sync + 'static {
     /// Lists the sets, oldest first.
     fn list(&self) -> Result<Vec<BackupSummary>, AdminError>;
 
+    /// The reason for each set that [`Self::list`] omits because it is unreadable.
+    fn unreadable(&self) -> Result<Vec<String>, AdminError> {
+        Ok(Vec::new())
+    }
+
     /// Creates a backup set. If `is_cancelled` returns true, the backup stops and leaves no partial set behind.
     fn create(
         &self,

@@ -219,6 +219,11 @@ impl BackupStore for LiveBackups {
             .collect())
     }
 
+    fn unreadable(&self) -> Result<Vec<String>, AdminError> {
+        let errors = StoredSet::unreadable_in(&self.home.backup()).map_err(admin_error)?;
+        Ok(errors.iter().map(ToString::to_string).collect())
+    }
+
     fn create(
         &self,
         request: &BackupRequest,
@@ -271,10 +276,11 @@ impl BackupStore for LiveBackups {
 
     fn delete(&self, name: &SafeName, has_arrived: bool) -> Result<(), AdminError> {
         let _changing = self.lock()?;
-        let set = StoredSet::open(&self.folder(name)).map_err(admin_error)?;
+        let folder = self.folder(name);
         if has_arrived {
+            StoredSet::open(&folder).map_err(admin_error)?;
             self.note_success();
         }
-        set.delete().map_err(admin_error)
+        StoredSet::delete_at(&folder).map_err(admin_error)
     }
 }

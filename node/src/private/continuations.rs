@@ -35,6 +35,12 @@ pub(super) fn may_be_downloading(sets: &Path) -> bool {
 
 /// Deletes the continuations that have private values. Their clients may be deleting them, too.
 pub(super) fn delete(_no_backup_runs: &Rewriting<'_>, sets: &Path) -> Result<()> {
+    for error in StoredSet::unreadable_in(sets)? {
+        tracing::warn!(
+            %error,
+            "the purge skips an unreadable backup, which may contain erased values; run `dgt backup delete`"
+        );
+    }
     for set in with_private_values(sets)? {
         let folder = set.folder.clone();
         // A power loss must not bring the dump back without the manifest by which it is found.

@@ -29,20 +29,32 @@ impl StoredSet {
     /// The finished sets in a folder, oldest first. Skips unreadable sets. Also skips symbolic links such as `latest`,
     /// so that no set is counted twice.
     pub fn all_in(parent: &Path) -> Result<Vec<Self>, SetError> {
-        let entries = match fs::read_dir(parent) {
-            Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Vec::new()),
-            entries => entries.map_err(SetError::io(parent, "reading"))?,
-        };
-        let entries = entries.collect::<Result<Vec<_>, _>>().map_err(SetError::io(parent, "reading"))?;
-        let paths = entries.iter().map(fs::DirEntry::path);
-        let folders = paths.filter(|path| !path.is_symlink() && !Self::is_temporary(path));
-        let mut sets: Vec<Self> = folders.flat_map(|folder| Self::open(&folder)).collect();
+        let mut sets: Vec<Self> = Self::open_all_in(parent)?.into_iter().flatten().collect();
         // The timestamp in the manifest has a resolution of one second, so the manifest's modification time breaks
         // ties.
         let modified =
             |set: &Self| Manifest::path(&set.folder).metadata().and_then(|file| file.modified()).ok();
         sets.sort_by_cached_key(|set| (set.manifest.time.clone(), modified(set)));
         Ok(sets)
+    }
+
+    /// An error for each set that [`Self::all_in`] skips because its manifest is unreadable.
+    pub fn unreadable_in(parent: &Path) -> Result<Vec<SetError>, SetError> {
+        let errors = Self::open_all_in(parent)?.into_iter().filter_map(Result::err);
+        Ok(errors.filter(|error| !matches!(error, SetError::NoSet { .. })).collect())
+    }
+
+    fn open_all_in(parent: &Path) -> Result<Vec<Result<Self, SetError>>, SetError> {
+        let entries = match fs::read_dir(parent) {
+            Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Vec::new()),
+            entries => entries.map_err(SetError::io(parent, "reading"))?,
+        };
+        let entries = entries.collect::<Result<Vec<_>, _>>().map_err(SetError::io(parent, "reading"))?;
+        let paths = entries.iter().map(fs::DirEntry::path);
+        let folders = paths.filter(|path| path.is_dir() && !path.is_symlink() && !Self::is_temporary(path));
+        // Only root can enter the folder that a mounted disk brings along.
+        let folders = folders.filter(|path| !path.ends_with("lost+found"));
+        Ok(folders.map(|folder| Self::open(&folder)).collect())
     }
 
     /// Whether a folder's name marks it as an unfinished backup set.
@@ -83,17 +95,18 @@ impl StoredSet {
     /// Deletes the set's files, and then its folder unless it contains other files. The manifest is the last file to be
     /// deleted, so an interrupted deletion can be retried.
     pub fn delete(self) -> Result<(), SetError> {
-        // Strip any trailing slash. Otherwise the check would follow a symbolic link.
-        if self.folder.components().as_path().is_symlink() {
-            return Err(SetError::Symlink { path: self.folder });
-        }
-        let folder = self.folder.canonicalize().map_err(SetError::io(&self.folder, "reading"))?;
-        for path in self.names().map(|name| folder.join(name)).chain([Manifest::path(&folder)]) {
-            unless_missing(fs::remove_file(&path)).map_err(SetError::io(&path, "deleting"))?;
-        }
-        match fs::remove_dir(&folder) {
-            Err(error) if error.kind() == ErrorKind::DirectoryNotEmpty => Ok(()),
-            removed => removed.map_err(SetError::io(&folder, "deleting")),
+        delete_files(&self.folder, self.names())
+    }
+
+    /// Like [`Self::delete`], but also for a set whose manifest is unreadable. Its folder must then contain only files
+    /// that are named like a set's, because another program or a later release may have written the manifest.
+    pub fn delete_at(folder: &Path) -> Result<(), SetError> {
+        match Self::open(folder) {
+            Ok(set) => set.delete(),
+            Err(error @ SetError::NoSet { .. }) => Err(error),
+            Err(error) => {
+                delete_files(folder, only_set_files(folder).ok_or(error)?.iter().map(String::as_str))
+            }
         }
     }
 
@@ -124,6 +137,38 @@ impl StoredSet {
         let excess = others.into_iter().skip(keep.get() - 1).rev();
         excess.filter(|set| !spared.contains(&set.folder)).map(delete).collect()
     }
+}
+
+/// Deletes these files, then the manifest, and then the folder unless it contains other files.
+fn delete_files<'a>(folder: &Path, names: impl Iterator<Item = &'a str>) -> Result<(), SetError> {
+    // Strip any trailing slash. Otherwise the check would follow a symbolic link.
+    if folder.components().as_path().is_symlink() {
+        return Err(SetError::Symlink { path: folder.to_owned() });
+    }
+    let folder = folder.canonicalize().map_err(SetError::io(folder, "reading"))?;
+    for path in names.map(|name| folder.join(name)).chain([Manifest::path(&folder)]) {
+        unless_missing(fs::remove_file(&path)).map_err(SetError::io(&path, "deleting"))?;
+    }
+    match fs::remove_dir(&folder) {
+        Err(error) if error.kind() == ErrorKind::DirectoryNotEmpty => Ok(()),
+        removed => removed.map_err(SetError::io(&folder, "deleting")),
+    }
+}
+
+/// The names of the files beside the manifest. `None` if there are none, or if one is not named like a set's file.
+fn only_set_files(folder: &Path) -> Option<Vec<String>> {
+    let mut names = Vec::new();
+    for entry in fs::read_dir(folder).ok()? {
+        let entry = entry.ok().filter(|entry| !entry.path().is_dir())?;
+        if entry.path() != Manifest::path(folder) {
+            names.push(entry.file_name().into_string().ok()?);
+        }
+    }
+    let is_of_set = |name: &String| {
+        name == StoredSet::CONFIGURATION
+            || [".lmdb.dump", ".lmdb.dump.gz", ".run"].iter().any(|ending| name.ends_with(ending))
+    };
+    (!names.is_empty() && names.iter().all(is_of_set)).then_some(names)
 }
 
 /// The folders of the sets that may have private values which were lost in this period. `sets` are newest first.

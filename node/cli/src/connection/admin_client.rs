@@ -114,6 +114,14 @@ impl AdminClient {
         self.send(&Request::get(path))
     }
 
+    /// Like [`Self::get`], but returns the whole response instead of its field `data`.
+    pub(crate) fn get_whole<T: DeserializeOwned>(&self, path: &str) -> Result<T> {
+        let response = self.client.send(&Request::get(path))?;
+        let whole = serde_json::from_slice(&response.body);
+        self.data_of(response)?;
+        whole.context("unexpected response; is --url a node's admin port?")
+    }
+
     /// Fetches a response that is not JSON.
     pub(crate) fn bytes(&self, path: &str) -> Result<Vec<u8>> {
         let response = self.client.send(&Request::get(path))?;

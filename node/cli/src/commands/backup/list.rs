@@ -6,13 +6,30 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Result};
 use api::BackupSummary;
 use ledger::backup::{SetError, StoredSet};
+use serde::Deserialize;
 
 use crate::ask::doubt;
+use crate::connection::admin_client::AdminClient;
 use crate::output::printable;
 use dgt::backup::summary;
 
 /// How many characters of the network id are shown.
 const SHORT: usize = 12;
+
+/// The response to `GET /backups`.
+#[derive(Deserialize)]
+struct Listing {
+    data: Vec<BackupSummary>,
+    #[serde(default)]
+    unreadable: Vec<String>,
+}
+
+/// The backups that a running node stores.
+pub(super) fn request(client: &AdminClient) -> Result<Vec<BackupSummary>> {
+    let Listing { data, unreadable } = client.get_whole("/backups")?;
+    unreadable.iter().try_for_each(|reason| doubt(printable(reason)))?;
+    Ok(data)
+}
 
 /// Finds backup sets. Each of `folders` is either a set or a folder of sets; subfolders that are not sets are skipped.
 pub(super) fn find(folders: &[PathBuf]) -> Result<Vec<BackupSummary>> {

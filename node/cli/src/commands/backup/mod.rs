@@ -68,13 +68,13 @@ impl Backup {
             }
             Self::Restore(restore) => restore.run(out),
             Self::List { folders, admin } => match admin.client()? {
-                Some(client) => list::print(out, client.get("/backups")?),
+                Some(client) => list::print(out, list::request(&client)?),
                 None => list::print(out, list::find(&folders)?),
             },
             Self::Delete { set, admin } => {
                 match admin.client()? {
                     Some(client) => client.delete(&format!("/backups/{}", remote::name_of(&set)?))?,
-                    None => StoredSet::open(&set)?.delete()?,
+                    None => StoredSet::delete_at(&set)?,
                 }
                 Ok(writeln!(out, "{}: deleted", set.display())?)
             }
