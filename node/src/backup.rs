@@ -37,16 +37,22 @@ pub(crate) fn create_live(
     progress: &mut OnProgress<'_>,
 ) -> Result<CreatedSet> {
     let key = RecordKey::Incarnation.encode();
+    let value = outdated_incarnation(ledger)?;
+    Ok(new.of_running(ledger, value.as_deref().map(|value| (&key[..], value)), progress)?)
+}
+
+/// The record that marks a copy of this ledger's vote store as outdated.
+fn outdated_incarnation(ledger: &Ledger) -> Result<Option<Vec<u8>>> {
+    let key = RecordKey::Incarnation.encode();
     // A node trusts a vote store whose incarnation matches `keys/vote-generation`. This node keeps voting after the
     // backup, so the backup's copy of the vote store becomes stale. Give the copy a different incarnation; otherwise a
     // node restored from it could vote twice.
-    let value = match ledger.consensus().get(&key)?.map(|value| Record::decode(&key, value)).transpose()? {
+    Ok(match ledger.consensus().get(&key)?.map(|value| Record::decode(&key, value)).transpose()? {
         Some(Record::Incarnation(current)) => {
             Change::Put(Record::Incarnation(Incarnation { nonce: [0; 16], ..current })).value()
         }
         _ => None,
-    };
-    Ok(new.of_running(ledger, value.as_deref().map(|value| (&key[..], value)), progress)?)
+    })
 }
 
 /// Verifies the runs of an incremental set and executes them on `ledger`, which was loaded from the set's dumps.
@@ -75,6 +81,10 @@ pub fn apply_runs(
         };
         certificates.write(&run)?;
         ledger.append(run.blocks(), |_| ())?;
+    }
+    // The votes are those of the dumps, and the node has run since.
+    if let Some(value) = outdated_incarnation(&ledger)? {
+        ledger.consensus().write(&[(RecordKey::Incarnation.encode(), Some(value))])?;
     }
     let height = ledger.sync()?;
     ensure!(

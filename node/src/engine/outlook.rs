@@ -40,8 +40,8 @@ pub(crate) fn own_votes(home: &Home, lineage: &Lineage, has_store: bool) -> Resu
     let stored = loaded.incarnation();
     let has_votes = loaded.records.iter().any(|record| !matches!(record, Record::Incarnation(_)));
     let has_guard = loaded.records.iter().any(is_guarded);
-    // A backup of a running node has a blank nonce. A copy that is guarded before its first start was built from an
-    // older vote store, as by the restore of a backup from before a rollback. An incremental backup may leave no such mark.
+    // A backup of a running node has a blank nonce, and so has a restored incremental backup. A copy that is guarded
+    // before its first start was built from an older vote store, as by the restore of a backup from before a rollback.
     let was_running = stored.is_some_and(|incarnation| {
         incarnation.nonce == [0; 16] || (has_guard && incarnation.nonce[8..] != host.store_id)
     });
