@@ -11,7 +11,7 @@ use ledger::private::PRIVATE_FILE;
 use ledger::store::{FileKind, FileLock, FileName};
 
 use crate::ask::{NoDoubt, warn};
-use crate::local::files::lock_to_read;
+use crate::local::files::{lock_to_read, read_unchanged};
 use crate::output::progress::Progress;
 use dgt::home::Home;
 
@@ -57,7 +57,7 @@ impl Digest {
             if path.is_file() {
                 ensure!(!is_partial, "{}: --from and --state need a data folder, not a file", path.display());
                 let _lock = lock_to_read(&path)?;
-                print(&path, digester.file(&path)?)?;
+                print(&path, read_unchanged(&path, || Ok(digester.file(&path)?))?)?;
                 continue;
             }
             if !path.is_dir() {

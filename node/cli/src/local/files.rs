@@ -12,6 +12,11 @@ use ledger::durable::TempFile;
 use ledger::store::{FileLock, FileName, LockError, is_open_somewhere};
 use rustix::fs::{AtFlags, CWD, linkat};
 
+use crate::ask::doubt;
+
+/// Begins the names of the folders that `dgt doctor --set-aside` makes.
+pub(crate) const SET_ASIDE_PREFIX: &str = "set-aside-";
+
 /// Opens a file that can be read several times, or standard input for `-`. Also returns its name for messages.
 pub(crate) fn open_input(path: &Path) -> Result<(String, File)> {
     let (label, file) = if path.as_os_str() == "-" {
@@ -96,14 +101,31 @@ pub(crate) fn is_stream(path: &Path) -> bool {
         || path.metadata().is_ok_and(|found| !found.is_file())
 }
 
-/// Locks the data folder that contains the file, so that no node runs while the file is read. Returns `None` if no lock
-/// is needed: no node has ever used this folder, or the running node has closed the file.
+/// Fails while a node runs in the folder that contains the file, unless that node has closed the file.
+///
+/// A node that stops cleanly removes its lock file, and none is created here: commands may read several files at once,
+/// or pipe a dump into a load in the same folder. So a node can start meanwhile, which [`read_unchanged`] notices.
 pub(crate) fn lock_to_read(file: &Path) -> Result<Option<FileLock>, LockError> {
     let lock = file.with_file_name("node.lock");
     match lock.exists().then(|| FileLock::take_to_read(&lock)).transpose() {
         Err(LockError::Held { .. }) if is_closed(file) => Ok(None),
         taken => taken,
     }
+}
+
+/// Calls `read`, and raises a doubt if the file was written to meanwhile.
+pub(crate) fn read_unchanged<T>(file: &Path, read: impl FnOnce() -> Result<T>) -> Result<T> {
+    let modified = || file.metadata().and_then(|found| found.modified()).ok();
+    let before = modified();
+    let result = read()?;
+    if modified() != before {
+        doubt(format_args!(
+            "{} changed while it was read, so the result may not match the node's other files. Stop the node, and \
+             repeat this for all files",
+            file.display()
+        ))?;
+    }
+    Ok(result)
 }
 
 /// Whether this file is closed: the file with the next number exists, and no process has this one open for writing.

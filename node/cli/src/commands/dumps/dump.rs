@@ -8,7 +8,7 @@ use clap::Args;
 use ledger::backup::{Encoding, dump_with_progress};
 use ledger::private::mode_of_copy;
 
-use crate::local::files::{lock_to_read, write_output_as};
+use crate::local::files::{lock_to_read, read_unchanged, write_output_as};
 use crate::output::progress::Progress;
 
 #[derive(Debug, Args)]
@@ -28,7 +28,9 @@ impl Dump {
         let _lock = lock_to_read(&self.file)?;
         let encoding = if self.compress { Encoding::Gzip } else { Encoding::Hex };
         let write = |out: &mut dyn Write| {
-            Ok(Progress::of(|progress| dump_with_progress(&self.file, encoding, out, progress))?)
+            read_unchanged(&self.file, || {
+                Ok(Progress::of(|progress| dump_with_progress(&self.file, encoding, out, progress))?)
+            })
         };
         let records = match &self.output {
             None => write(out)?,

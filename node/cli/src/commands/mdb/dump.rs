@@ -8,7 +8,7 @@ use ledger::backup::{Encoding, dump_with_progress};
 use ledger::private::mode_of_copy;
 
 use super::{NO_NAMED, NO_PREVIOUS, Options, Tool};
-use crate::local::files::{is_stream, lock_to_read, write_output_as};
+use crate::local::files::{is_stream, lock_to_read, read_unchanged, write_output_as};
 use crate::output::progress::Progress;
 
 pub(super) const TOOL: Tool = Tool {
@@ -24,7 +24,9 @@ pub(super) fn run(options: &Options, out: &mut dyn Write) -> Result<()> {
     let _lock = lock_to_read(options.file())?;
     let encoding = if options.has('p') { Encoding::Print } else { Encoding::Hex };
     let write = |out: &mut dyn Write| {
-        Ok(Progress::of(|progress| dump_with_progress(options.file(), encoding, out, progress))?)
+        read_unchanged(options.file(), || {
+            Ok(Progress::of(|progress| dump_with_progress(options.file(), encoding, out, progress))?)
+        })
     };
     match options.value('f').map(Path::new) {
         None => write(out)?,
