@@ -12,12 +12,12 @@ use ledger::durable::sync_folder;
 use ledger::private::PRIVATE_FILE;
 use ledger::store::{FileKind, FileLock};
 
+use crate::local::files::SET_ASIDE_PREFIX;
 use dgt::backup::configuration::check_writer;
 use dgt::clock::{utc, wall_ms};
 use dgt::home::Home;
 use dgt::home::declared_start::DeclaredStart;
 
-const PREFIX: &str = "set-aside-";
 const HALT_FILE: &str = "halted.json";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -50,7 +50,7 @@ pub(super) fn set_aside(out: &mut dyn Write, home: &Home, part: Part) -> Result<
         DeclaredStart::write(home, Operator::Restored)?;
     }
     let _vote_lock = lock(home.keys(), home.vote_lock())?;
-    let name = format!("{PREFIX}{}", utc(wall_ms()).replace(':', ""));
+    let name = format!("{SET_ASIDE_PREFIX}{}", utc(wall_ms()).replace(':', ""));
     move_into(&folder, &name, &files)?;
     if is_halted {
         // `keys` may be on another disk than `data`.
@@ -64,7 +64,7 @@ pub(super) fn set_aside(out: &mut dyn Write, home: &Home, part: Part) -> Result<
 impl Part {
     fn contains(self, name: &str) -> bool {
         match self {
-            Self::Ledger => ![PRIVATE_FILE, PREFIX, "node.lock", "usage", "lost+found"]
+            Self::Ledger => ![PRIVATE_FILE, SET_ASIDE_PREFIX, "node.lock", "usage", "lost+found"]
                 .iter()
                 .any(|kept| name.starts_with(kept)),
             Self::Keys => {

@@ -10,6 +10,7 @@ use ledger::durable::{sync_folder, unless_missing};
 use ledger_types::Hash;
 use ledger_types::hash::sha256;
 
+use crate::local::files::SET_ASIDE_PREFIX;
 use dgt::home::unfinished_switch;
 
 const FOLDERS: [&str; 2] = ["data", "keys"];
@@ -28,7 +29,8 @@ pub(super) fn belongs(path: &Path) -> bool {
         && path.parent().is_some_and(|parent| FOLDERS.iter().any(|folder| parent.starts_with(folder)));
     let stays = ["node.lock", "vote.lock", unfinished_switch::FILE].contains(&&*name)
         || OF_SETTINGS.contains(&&*name)
-        || name.starts_with("unaudited-");
+        || name.starts_with("unaudited-")
+        || name.starts_with(SET_ASIDE_PREFIX);
     path == Path::new(NETWORK_FILE) || (is_inside && !stays)
 }
 
