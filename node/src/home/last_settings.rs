@@ -81,6 +81,11 @@ impl LastSettings {
         Self::parse(read_text_file(path)?.as_bytes()).map(Some).with_context(|| path.display().to_string())
     }
 
+    /// The value that a setting had at the node's last start, unless that was the default. Passwords are masked.
+    pub fn value(home: &Home, name: &str) -> Option<String> {
+        Self::read(home).ok()??.0.remove(name)
+    }
+
     pub(crate) fn had_login(&self) -> bool {
         self.0.get("api.login").is_some_and(|value| value == "true")
     }

@@ -10,6 +10,7 @@ use dgt_client::url::masked;
 
 use dgt::config::{Flag, ResolvedSettings, Settings, resolve};
 use dgt::home::Home;
+use dgt::home::last_settings::LastSettings;
 
 /// A node's folder, and flags that override its settings file.
 #[derive(Clone, Debug, Args)]
@@ -59,6 +60,25 @@ impl NodeFlags {
             None => Home::new(&self.home)?.existing_settings_file(),
         };
         Ok(resolve(file.as_deref(), environment(), self.flags()?)?)
+    }
+
+    /// If the node last ran as a replica only through a flag, repeats that flag and the addresses of its ports.
+    pub(crate) fn repeat_replica_flags(&mut self, home: &Home) {
+        let Ok(ResolvedSettings { settings, .. }) = self.resolve() else { return };
+        let Some(sources) =
+            LastSettings::value(home, "network.follow").filter(|_| settings.follow.is_empty())
+        else {
+            return;
+        };
+        self.follow = vec![sources];
+        let defaults = Settings::default();
+        let is_unset = [settings.api == defaults.api, settings.admin == defaults.admin];
+        for (name, _) in
+            ["api.address", "admin.address"].into_iter().zip(is_unset).filter(|(_, is_unset)| *is_unset)
+        {
+            // Not as `--api`, which would also override the port that a running node has recorded. A later `--set` wins.
+            self.set.splice(..0, LastSettings::value(home, name).map(|address| format!("{name}={address}")));
+        }
     }
 
     /// The arguments that give another command the same settings, without `--home`. Passwords are masked.

@@ -97,13 +97,19 @@ pub(super) struct Doctor {
 
 impl Doctor {
     /// Fails if there are errors, but not for warnings alone.
-    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+    pub(super) fn run(mut self, out: &mut dyn Write) -> Result<()> {
         let home = Home::new(&self.node.home)?;
         if self.fix_owners {
             return folder::fix_owners(out, &home);
         }
         if let Some(part) = self.set_aside {
             return set_aside::set_aside(out, &home, part);
+        }
+        // A stopped node with the traces of a vote key may be a validator that has only caught up with `--follow`.
+        let may_vote =
+            [home.keys().join("vote.priv"), home.vote_generation_file()].iter().any(|file| file.exists());
+        if !may_vote || holder(&home.vote_lock()).is_some() {
+            self.node.repeat_replica_flags(&home);
         }
         let mut report = Report::default();
         let ledger = self.examine(&home, &mut report);

@@ -86,8 +86,8 @@ fn may_trust(node: &Situation, answers: &Answers) -> Result<bool, Topic> {
     if !is_possible || answers.is_yes(Topic::RanSinceBackup)? {
         return Ok(false);
     }
-    // An incremental backup has the vote store of its base. If the base is a stopped node's, only `vote-generation` can
-    // show that the node ran in between.
+    // An incremental backup has the vote store of its base. Its restore marks that store as outdated, unless the
+    // backup adds no blocks, or 0.5.0 restored it.
     Ok(node.votes == OwnVotes::Moved || !answers.is_yes(Topic::Incremental)?)
 }
 
@@ -266,7 +266,9 @@ fn of_peers(node: &Situation, answers: &Answers) -> Decision {
         let is_claimed = answers.is(Topic::RanSinceBackup, "no") && !answers.is(Topic::Incremental, "yes");
         is_restored && node.votes != OwnVotes::Moved && !is_claimed
     };
-    let was_asked = answers.offered(Topic::Peer).is_some() && matches!(node.peer, PeerState::Known(_));
+    // A replica has no links, so only the node in `--other` can show it a rollback.
+    let was_asked = (answers.offered(Topic::Peer).is_some() || node.is_replica)
+        && matches!(node.peer, PeerState::Known(_));
     if !needs_peer && !was_asked {
         return Ok(None);
     }
