@@ -96,6 +96,21 @@ pub fn unless_imitation(record: &MemberRecord, names: &MemberNames) -> Option<St
     (!is_imitation).then(|| record.name.clone())
 }
 
+/// Adds the recorded names of those `keys` that have no name in `names`, such as members that have left and are still
+/// to be billed. A name that resembles another one is left out.
+pub(crate) fn with_former_members(
+    reader: &Reader,
+    names: &MemberNames,
+    keys: impl Iterator<Item = PublicKey>,
+) -> Result<MemberNames, ReadError> {
+    let mut records = Vec::new();
+    for key in keys.filter(|key| !names.contains_key(key)) {
+        records
+            .extend(member_record(reader, &key)?.filter(|record| unless_imitation(record, names).is_some()));
+    }
+    Ok(distinct_names(&records).into_iter().chain(names.clone()).collect())
+}
+
 /// A member's record at the head.
 pub fn member_record(reader: &Reader, key: &PublicKey) -> Result<Option<MemberRecord>, ReadError> {
     decoded_record(key, reader.state_at_head(&member::address(key))?)

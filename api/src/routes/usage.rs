@@ -11,6 +11,7 @@ use jiff::tz::TimeZone;
 use crate::http::call::Call;
 use crate::http::envelope;
 use crate::http::error::{ApiError, ApiResult, ErrorKind};
+use crate::reading::members::with_former_members;
 use crate::reading::moment::Settler;
 use crate::reading::shared::ApiContext;
 
@@ -32,7 +33,9 @@ pub(crate) async fn report(
         let now_ms = api.status.time_ms().max(head_ms);
         let (from_ms, to_ms) = period(from.as_deref(), to.as_deref(), now_ms)?;
         let mut usage = api.usage.report(from_ms, to_ms)?;
-        let names = shared.members.at_head(&api.reader)?;
+        let members = usage.payers.iter().filter_map(|payer| payer.member.as_ref()?.parse().ok());
+        let current = shared.members.at_head(&api.reader)?;
+        let names = with_former_members(&api.reader, &current, members)?;
         for payer in &mut usage.payers {
             payer.name = payer.member.as_ref().and_then(|id| names.get(&id.parse().ok()?).cloned());
         }

@@ -197,6 +197,9 @@ fn stored(node: &Connection, key: &str) -> Result<Option<Budget>> {
 fn list(out: &mut dyn Write, node: &Connection, format: Format) -> Result<()> {
     let mut payers = report::read(node, None, None)?.payers;
     payers.retain(|payer| matches!(payer.kind, PayerKind::Member | PayerKind::Shared));
+    // The month's report also contains former members, whose keys now belong to the shared payer.
+    let members = Vec::from_iter(users::members(node)?.0.iter().map(ToString::to_string));
+    payers.retain(|payer| payer.member.as_ref().is_none_or(|id| members.contains(id)));
     payers.sort_by_cached_key(|payer| (payer.member.is_none(), payer.title()));
     let default = stored(node, DEFAULT_KEY)?;
     let mut rows = Vec::new();

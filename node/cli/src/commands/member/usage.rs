@@ -188,6 +188,11 @@ fn keep_payer(node: &Connection, usage: &mut Usage, text: &str) -> Result<()> {
         usage.payers.retain(|payer| payer.kind == kind);
         return Ok(());
     }
+    // The report also names members that have left.
+    if is_member {
+        usage.payers.retain(|payer| payer.name.as_deref() == Some(text));
+        return Ok(());
+    }
     let id = names::member(node, text)?;
     usage.payers.retain(|payer| payer.member == Some(id.to_string()));
     if usage.payers.is_empty() && !users::members(node)?.0.contains(&id) {
