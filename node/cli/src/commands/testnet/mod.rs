@@ -8,6 +8,7 @@
 
 mod compose;
 mod create;
+mod departed;
 mod down;
 mod keys;
 mod plan;

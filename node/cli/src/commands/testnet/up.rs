@@ -11,7 +11,9 @@ use clap::Args;
 use dgt_client::api::Health;
 use dgt_client::{Client, Request};
 
+use super::departed;
 use super::site::{Member, Selection};
+use crate::ask::tell;
 use crate::local::merged_load::doubt_merged_load;
 use crate::local::ports::is_taken;
 use crate::local::process;
@@ -54,7 +56,15 @@ struct Starting {
 
 impl Up {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
-        let members = self.selection.members()?;
+        let mut members = self.selection.members()?;
+        // Such nodes would never be ready, or would even continue the old network.
+        let departed = if self.selection.is_whole() { departed::find(&members) } else { Vec::new() };
+        for node in &departed {
+            tell(format_args!(
+                "note: {node} is left out, because the network has continued without that node"
+            ));
+        }
+        members.retain(|member| !departed.contains(&member.validator));
         for member in members.iter().filter(|member| member.process().is_none()) {
             unfinished_switch::check(&member.home)?;
             doubt_merged_load(&member.home)?;
