@@ -112,6 +112,8 @@ pub(super) fn adopt_rollbacks(folder: &Path, then: &Lineage, now: &Lineage) -> R
         let head = files.head();
         let effect = match head.height.checked_sub(height) {
             Some(undone) => format!("{undone} of its blocks are undone"),
+            // The advice applies to the newest rollback, and covers the earlier ones.
+            None if *network_id != now.current() => "the backup ends below that height".to_owned(),
             None => format!(
                 "the node must fetch the blocks up to that height from its peers. Fetching fails if no other node \
                  stores those blocks, as in a network with a single node. In that case, restore a later backup, or \

@@ -116,6 +116,11 @@ fn text(topic: Topic, node: &Situation) -> String {
                  changed meanwhile. Answer none if you cannot reach any."
             )
         }
+        Topic::Ran if node.is_alone && node.head.is_some() && node.head == node.last_rollback => format!(
+            "A rollback to the newest block has made the id of {network}. Has a node with these keys ever run under that \
+             id? Answer no if you have just made that rollback for the first time. Answer yes, which leads to another \
+             rollback, if an earlier attempt or another machine may have started after the same rollback."
+        ),
         Topic::Ran => format!(
             "Has a node with these keys ever run in {network}, on this machine or on another? If you are not sure, \
              answer yes."
