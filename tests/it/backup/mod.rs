@@ -2,6 +2,7 @@
 
 mod data_files;
 mod dumps;
+mod hurried;
 mod large_ledgers;
 mod mdb_commands;
 mod moved_validators;
