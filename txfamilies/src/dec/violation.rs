@@ -281,6 +281,8 @@ rules! {
             "The run's id {id} is void or used for something else, so no part can pay. Enter the list under a new id"
         CancelOfPart "`cancel` withdraws no approval of a split run, because the other parts could still pay."
             "The id is one part of a run, and a cancellation would leave the others pending. Reject the run instead"
+        CancelBesideRun "A `cancel` that withdraws no approval would not stop a line of a pending run that its signer has approved."
+            "The signer has approved a pending run, which may pay this id despite a cancellation. Reject the id or the run instead"
         InLine { number: usize, cause: Box<Violation> } "One bad line rejects the run. The error names the first."
             "Line {number} of the run: {cause}"
         LineHasRunId { tid: Label } "No line has the transfer id of the run, or of another part of its list."

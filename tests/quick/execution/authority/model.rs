@@ -289,6 +289,11 @@ impl Model {
             return Some(());
         }
         need(self.is_free(id))?;
+        let is_approved = |pending: &Pending| pending.approvers.contains(signer);
+        let has_approved_run = self.pending.iter().any(|((by, _), pending)| {
+            *by == id.0 && is_approved(pending) && matches!(pending.wish, Wish::Run(_))
+        });
+        need(needed == 1 || !has_approved_run || self.pending.get(&id).is_some_and(is_approved))?;
         if needed == 1 {
             self.free_ms.insert(id, self.now_ms + WEEK_MS);
             if id.0 == POOLS && !self.has_protocol_7() {

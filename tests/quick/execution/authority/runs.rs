@@ -8,6 +8,8 @@ use ledger_types::setting::{PROTOCOL, TRANSACTION_FAMILIES};
 use prost::Message as _;
 use serde_json::json;
 use tests::load::fresh;
+use tests::money::pay;
+use tests::user::assert_says;
 use txfamilies::dec::{AccountId, Decimal, NAMESPACE, Order, Run, RunLine};
 use txfamilies::identity;
 use txfamilies::settings::propose;
@@ -120,4 +122,13 @@ fn runs_begin_with_the_vote_and_no_contract_sends_one() {
     assert_eq!(world.order(DESK, "run", to_operator("a")), OK);
     assert_eq!(world.order(TELLER, "run", to_operator("a")), of_contract);
     assert_eq!(world.coins("operator"), 1);
+}
+
+#[test]
+fn a_later_part_does_not_pay_while_only_the_accounts_list_shows_that_the_runs_id_is_used() {
+    let mut world = World::under(5);
+    assert_eq!(world.approve("ann", ("ann", "may"), pay(account("bob"), 100)), OK);
+    ["6", "7"].into_iter().for_each(|next| world.site.ok("admin", propose(PROTOCOL, next, "")));
+    let second = Run::new(full("line", 8)[..1].to_vec(), 2, 2).unwrap();
+    assert_says(&world.approve("ann", ("ann", "may.2"), second), "is void or used for something else");
 }

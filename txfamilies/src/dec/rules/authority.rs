@@ -48,7 +48,10 @@ impl Act<'_> {
         };
         match record.unanswered_offer() {
             Some(offer) => self.cancel_offer(book, &owners, offer, &mut record)?,
-            None => self.cancel_recorded(&mut account.approvals, &owners, &mut record)?,
+            None => {
+                self.check_cancel_beside_runs(book, &account.approvals, &owners)?;
+                self.cancel_recorded(&mut account.approvals, &owners, &mut record)?;
+            }
         }
         book.put_transfer(&record);
         book.put(account)

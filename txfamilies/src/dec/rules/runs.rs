@@ -2,8 +2,11 @@
 //!
 //! Nothing is changed before all lines have passed, and a failed transaction changes nothing anyway (D8).
 
+use ledger_types::Protocol;
+
 use super::Act;
 use super::payments::check_payment;
+use crate::dec::approvals::{Approvals, Board};
 use crate::dec::book::{Applied, Book};
 use crate::dec::command::Order;
 use crate::dec::names::Label;
@@ -15,6 +18,8 @@ use crate::dec::violation::{Violation, require};
 /// The steps to look up a line's id and its payee, which cost no bytes if they are new. It affects which batches are
 /// rejected.
 const LINE_STEPS: usize = 20_000;
+/// The steps to look up what a pending order is. An account can have 1,600, and those must fit into a batch.
+const ORDER_STEPS: usize = 5_000;
 
 impl Act<'_> {
     pub(super) fn pay_run(&self, book: &mut Book<'_>, run: &Run) -> Applied {
@@ -22,10 +27,10 @@ impl Act<'_> {
         book.count_steps(LINE_STEPS * lines.len())?;
         let id = summary.run_id(self.tid()?).ok_or(Violation::PartId { part: summary.part })?;
         let part_ids = PartIds::new(&id, summary.parts)?;
-        if summary.part > 1 {
-            self.check_run_is_open(book, id, summary.parts)?;
-        }
         let payer = book.account(self.account)?;
+        if summary.part > 1 {
+            self.check_run_is_open(book, &payer.approvals, id, summary.parts)?;
+        }
         let mut checks = LineChecks::new(&payer, &self.by);
         let mut payments = Vec::with_capacity(lines.len());
         let mut records = Vec::with_capacity(lines.len());
@@ -49,11 +54,41 @@ impl Act<'_> {
     }
 
     /// Whoever closes a list's id may not know its parts, which can still be on their way. So that id stops them all (D6).
-    fn check_run_is_open(&self, book: &mut Book<'_>, id: Label, parts: u8) -> Applied {
+    fn check_run_is_open(&self, book: &mut Book<'_>, list: &Approvals, id: Label, parts: u8) -> Applied {
         let first = book.transfer(self.account, &id)?;
         let paid = first.execution.as_ref().and_then(|execution| execution.instruction.run());
         let has_paid = paid.map(Run::summary).is_some_and(|paid| (paid.part, paid.parts) == (1, parts));
-        require!(has_paid || first.is_free(&self.by, Reuse::Never), RunClosed { id });
+        let is_free = first.is_free(&self.by, Reuse::Never) && list.check_unused(&id, &self.by).is_ok();
+        require!(has_paid || is_free, RunClosed { id });
+        Ok(())
+    }
+
+    /// Clients report a committed `cancel` as proof that no earlier approval of its signer will pay the id. If several
+    /// approvals are needed, the id stays free, so a pending run could still pay it. The state does not have a pending
+    /// run's lines, so any run that the signer has approved counts. A `cancel` that withdraws an approval is never refused.
+    pub(super) fn check_cancel_beside_runs(
+        &self,
+        book: &mut Book<'_>,
+        approvals: &Approvals,
+        owners: &Board,
+    ) -> Applied {
+        if book.protocol() < Protocol::V7 || owners.needed == 1 {
+            return Ok(());
+        }
+        let is_approved = |tid: &&Label| {
+            let order = approvals.pending_at(tid, owners, self.by.now_ms);
+            order.is_some_and(|order| order.approved_by.contains_key(&self.by.signer))
+        };
+        let approved = Vec::from_iter(approvals.pending.keys().filter(is_approved));
+        // A contract cannot approve a run, so it is spared the fuel for reading each record.
+        if approved.is_empty() || approved.contains(&self.tid()?) || book.call_hash()?.is_some() {
+            return Ok(());
+        }
+        book.count_steps(ORDER_STEPS * approved.len())?;
+        for tid in approved {
+            let proposal = book.transfer(self.account, tid)?.proposal;
+            require!(proposal.is_none_or(|proposal| proposal.instruction.run().is_none()), CancelBesideRun);
+        }
         Ok(())
     }
 }

@@ -395,3 +395,17 @@ fn a_later_part_does_not_pay_after_another_run_has_used_the_lists_id() {
     firm.order("other.2", part(2, 3)).unwrap();
     assert_eq!(firm.sign(MAKER, "other.2.3", part(3, 3)), closed("other.2"));
 }
+
+#[test]
+fn a_cancellation_cannot_pass_for_the_end_of_a_line_that_its_signer_has_approved() {
+    let mut firm = RunWorld::new();
+    firm.sign(MAKER, "single", pay(BOB, 1)).unwrap();
+    firm.sign(MAKER, "run", whole(invoices())).unwrap();
+    let refusal = firm.sign(MAKER, "a", Command::Cancel).unwrap_err();
+    assert!(refusal.contains("Reject the id or the run instead"), "{refusal}");
+
+    // These cancellations withdraw an approval, or come from an owner who has given none.
+    for (owner, tid) in [(CHECKER, "a"), (MAKER, "single"), (MAKER, "run"), (MAKER, "a")] {
+        assert_eq!(firm.sign(owner, tid, Command::Cancel), Ok(()), "{tid}");
+    }
+}
