@@ -55,7 +55,7 @@ pub(super) struct Account {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct Debt {
     since_ms: u64,
-    /// The cost, without governance, that was committed after [`DRAINING_MS`], less the refill since.
+    /// The cost, without governance and stops, that was committed after [`DRAINING_MS`], less the refill since.
     late_cost: u64,
     last_late_ms: u64,
 }
@@ -78,7 +78,7 @@ impl Account {
         Self { limit, refilled_ms, level, payment_level: raised(self.payment_level), debt }
     }
 
-    pub(super) fn charge(&mut self, kind: BatchKind, cost: u64, time_ms: u64) {
+    pub(super) fn charge(&mut self, kind: BatchKind, is_stop: bool, cost: u64, time_ms: u64) {
         *self = self.refilled(time_ms);
         let lowered = |level: i64| level.saturating_sub_unsigned(cost).max(LOWEST_LEVEL);
         self.level = lowered(self.level);
@@ -90,7 +90,9 @@ impl Account {
         }
         let now_ms = self.refilled_ms;
         let debt = self.debt.get_or_insert(Debt { since_ms: now_ms, late_cost: 0, last_late_ms: 0 });
-        if kind != BatchKind::Governance && now_ms.saturating_sub(debt.since_ms) > DRAINING_MS {
+        // Honest nodes admit these during a debt, so they are no sign of a node that ignores the budget.
+        let has_allowance = is_stop || kind == BatchKind::Governance;
+        if !has_allowance && now_ms.saturating_sub(debt.since_ms) > DRAINING_MS {
             debt.late_cost = debt.late_cost.saturating_add(cost).min(MAX_BYTES);
             debt.last_late_ms = now_ms;
         }

@@ -1,9 +1,12 @@
 //! The governance batches that a key may post while its payer is over budget: 100 at once, and then one a minute.
 //!
 //! A large batch counts as several. Otherwise a suspended member could store gigabytes by calling them proposals.
+//!
+//! Each member has one more such allowance, for its rejections and cancellations of transfer ids.
 
 use ledger::pool::Estimates;
-use ledger_types::PublicKey;
+use ledger_types::acting::role_key;
+use ledger_types::{Batch, PublicKey};
 use serde::{Deserialize, Serialize};
 
 const BATCHES_AT_ONCE: u64 = 100;
@@ -22,6 +25,13 @@ impl Draw {
     /// The batch counts as so many small ones as have the same estimate.
     pub(super) fn of(key: PublicKey, bytes: usize) -> Self {
         Self { key, batches: Estimates::of_batch(bytes).div_ceil(Estimates::of_batch(0)) }
+    }
+
+    /// Each transfer id counts, because each stores a record. The allowance belongs to a key that nobody has, so that a
+    /// job's rejections cannot use up the allowance of its member's admin key (B4).
+    pub(super) fn of_stops(member: &PublicKey, batch: &Batch) -> Self {
+        let draw = Self::of(role_key(member, ""), batch.encoded_len());
+        Self { batches: draw.batches.max(batch.transactions.len() as u64), ..draw }
     }
 }
 

@@ -25,7 +25,7 @@ const POOL_WAIT_MS: u64 = 1_000;
 /// What one new batch of a list asks for.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Request {
-    /// `draw` is present if the batch is governance of keys that may govern.
+    /// `draw` is present if the batch is governance of keys that may govern, or a member's stop.
     Billed { billing: Billing, draw: Option<Draw> },
     /// Governance that a vote key has signed. No member pays for it, so only its allowance limits it.
     OfVoteKey(Draw),
@@ -59,6 +59,7 @@ impl Denial {
 pub(super) struct Cost {
     pub(super) payer: PayerId,
     pub(super) kind: BatchKind,
+    pub(super) is_stop: bool,
     pub(super) bytes: u64,
 }
 
@@ -87,7 +88,7 @@ pub(super) struct Meter {
     clock: RefillClock,
     /// Only payers with a limit have an account. Without one, their levels are full.
     accounts: BTreeMap<PayerId, Account>,
-    /// Only keys that may govern have one, so the members' votes bound their number.
+    /// Only members and keys that may govern have one, so the members' votes bound their number.
     allowances: BTreeMap<PublicKey, Allowance>,
 }
 
@@ -191,10 +192,10 @@ impl Meter {
     /// Lowers the levels by the costs of a committed block, perhaps below zero.
     pub(super) fn charge(&mut self, block_ms: u64, costs: impl IntoIterator<Item = Cost>, now: Now) {
         let time_ms = self.clock.date_block(block_ms, now);
-        for Cost { payer, kind, bytes } in costs {
+        for Cost { payer, kind, is_stop, bytes } in costs {
             let Some(limit) = Limit::of(self.table.of(payer)) else { continue };
             let account = self.accounts.entry(payer).or_insert_with(|| Account::full(limit, time_ms));
-            account.charge(kind, bytes, time_ms);
+            account.charge(kind, is_stop, bytes, time_ms);
         }
     }
 

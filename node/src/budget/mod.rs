@@ -13,12 +13,13 @@
 //! - A list passes while each payer's level exceeds the [estimate](ledger::pool::Estimates) for its batches in the pool.
 //!   Batches that are pending or committed always pass, and so do this node's own declarations.
 //! - Over budget, a governing key still has an *allowance* of governance batches.
+//! - Over budget, a member also has one allowance of *stops*: batches that only reject or cancel transfer ids.
 //! - Anybody can repeat a rejected batch. A repeat also needs the shared payer's level, and uses no allowance.
 //! - A changed budget starts full.
 //!
 //! # Invariants
 //!
-//! - **B1** If all nodes check, a member's cost over any period, without governance, is at most two bursts, the rate times
+//! - **B1** If all nodes check, a member's cost over any period, without governance and stops, is at most two bursts, the rate times
 //!   the period, one list per node, and what was underestimated.
 //! - **B2** Budgets change no verdict, receipt or root, and delay no admitted batch.
 //! - **B3** One member's debt refuses no other member's list, and costs no view.
@@ -119,7 +120,11 @@ impl Budgets {
     pub(crate) fn classify(&self, batch: &Batch, governor: Option<PublicKey>) -> Result<NewBatch, ReadError> {
         let draw = |key| Draw::of(key, batch.encoded_len());
         Ok(NewBatch(match self.billing_of(batch)? {
-            Some(billing) => Request::Billed { billing, draw: governor.map(draw) },
+            Some(billing) => {
+                let stopper = billing.payer.filter(|_| usage::only_stops_orders(batch));
+                let stop = stopper.map(|member| Draw::of_stops(&member, batch));
+                Request::Billed { billing, draw: governor.map(draw).or(stop) }
+            }
             // Whoever has signed the later transactions: a batch that no level pays for must use an allowance.
             None => Request::OfVoteKey(draw(Origin::of(batch).signer)),
         }))
@@ -164,7 +169,12 @@ impl usage::Meter for Budgets {
         };
         let costs = debits.iter().filter(|_| present.limits_anybody());
         let costs = costs.filter_map(|debit| {
-            Some(Cost { payer: payer_id(debit.payer)?, kind: debit.kind, bytes: debit.cost })
+            Some(Cost {
+                payer: payer_id(debit.payer)?,
+                kind: debit.kind,
+                is_stop: debit.is_stop,
+                bytes: debit.cost,
+            })
         });
         let (costs, now) = (Vec::from_iter(costs.filter(counts)), self.clock.now());
         state.meter.charge(time_ms, costs, now);

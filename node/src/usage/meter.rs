@@ -26,13 +26,15 @@ pub(crate) struct Debit {
     /// [`Payer::Shared`] if the batch was rejected again.
     pub(crate) payer: Payer,
     pub(crate) kind: BatchKind,
+    /// Whether the batch [only stops orders](super::only_stops_orders).
+    pub(crate) is_stop: bool,
     pub(crate) cost: u64,
     pub(crate) verdict: Verdict,
 }
 
 impl Debit {
-    pub(super) fn of((payer, charge): &(Payer, Charge)) -> Option<Self> {
+    pub(super) fn of((payer, charge): &(Payer, Charge), is_stop: bool) -> Option<Self> {
         let kind = charge.origin?.kind;
-        Some(Self { payer: *payer, kind, cost: charge.cost(), verdict: charge.verdict })
+        Some(Self { payer: *payer, kind, is_stop, cost: charge.cost(), verdict: charge.verdict })
     }
 }

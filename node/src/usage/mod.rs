@@ -21,6 +21,7 @@ mod payers;
 mod recent;
 mod report;
 mod signers;
+mod stops;
 mod store;
 mod tables;
 #[cfg(test)]
@@ -36,12 +37,14 @@ use std::time::Instant;
 use dgt_client::api::{UsageTotals, ValidatorService};
 use ledger::execute::{Charge, Executed};
 use ledger::{Ledger, Pool, Reader};
+use ledger_types::Entry;
 use parking_lot::{Mutex, MutexGuard};
 
 pub(crate) use bookkeeper::Bookkeeper;
 pub(crate) use meter::{Debit, Meter};
 pub(crate) use payers::{Payer, Payers};
 use recent::Recent;
+pub(crate) use stops::only_stops_orders;
 use store::Store;
 use totals::{Day, DayTotals};
 
@@ -124,11 +127,16 @@ impl Accounts {
             api::rationed!(warn, %error, height = header.height, "cannot find the payers of a block");
         });
         if let (Some(meter), Ok(charged)) = (self.meter.get(), &charged) {
-            meter.charge(
-                header.height,
-                header.time_ms,
-                &Vec::from_iter(charged.iter().filter_map(Debit::of)),
-            );
+            // The entry of a rejection does not contain its batch.
+            let is_stop = |entry: &Entry| match entry.batch() {
+                Some(batch) => only_stops_orders(batch),
+                None => pool
+                    .and_then(|pool| pool.get(&entry.batch_id()))
+                    .is_some_and(|batch| only_stops_orders(&batch)),
+            };
+            let entries = charged.iter().zip(&executed.block().entries);
+            let debits = entries.filter_map(|(charged, entry)| Debit::of(charged, is_stop(entry)));
+            meter.charge(header.height, header.time_ms, &Vec::from_iter(debits));
         }
         let stored_bytes = charged.iter().flatten().map(|(_, charge)| charge.stored_bytes).sum();
         self.stored_bytes.fetch_add(stored_bytes, Ordering::Relaxed);

@@ -75,6 +75,22 @@ fn an_import_in_debt_keeps_to_a_given_wait_and_advises_another_run_when_interrup
 }
 
 #[test]
+fn a_suspended_member_can_stop_a_hundred_orders_and_still_vote() {
+    let (_node, user) = one_member();
+    user.ok(&format!(
+        "dgt dec emission --name Credit --total 100 --yes {AS_BETA}
+         dgt member budget suspend beta --force {AS_BETA}"
+    ));
+    let as_payer = format!("--by keys/beta.pub {AS_BETA} --wait 10");
+    // The word in the id does not make a payment a stop.
+    user.refused(&format!("dgt dec send member:beta 1 --tid cancel {as_payer}"), "suspended");
+    user.ok(&format!("dgt dec cancel a {as_payer}; dgt dec reject $(seq 60) {as_payer}"));
+    user.refused(&format!("dgt dec reject $(seq 101 160) --by keys/beta.pub {AS_BETA} --wait 0"), "beta");
+    user.ok(&format!("dgt dec reject $(seq 201 239) {as_payer}"));
+    user.ok(&format!("dgt member budget resume beta {AS_BETA} --wait 10"));
+}
+
+#[test]
 fn doctor_names_a_suspended_member_and_a_misspelt_name_in_private_accept() {
     let (node, user) = one_member();
     user.ok(&format!("dgt member budget suspend beta --force {AS_BETA}"));

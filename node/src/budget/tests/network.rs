@@ -190,8 +190,12 @@ impl Network {
         }
         self.pool_bytes -= bytes;
         let payer_of = |batch: &List| if batch.is_repeat { SHARED } else { batch.payer };
-        let costs =
-            block.iter().map(|batch| Cost { payer: payer_of(batch), kind: batch.kind, bytes: batch.cost });
+        let costs = block.iter().map(|batch| Cost {
+            payer: payer_of(batch),
+            kind: batch.kind,
+            is_stop: false,
+            bytes: batch.cost,
+        });
         for node in (0..NODES).filter(|_| !block.is_empty()) {
             let now = self.now(node);
             let Node { meter, pending, .. } = &mut self.nodes[node];
@@ -200,7 +204,7 @@ impl Network {
             assert_eq!(meter.check_invariants(now), Ok(()));
         }
         let time_ms = self.time_ms;
-        self.decided.extend(costs.map(|Cost { payer, kind, bytes }| Decided {
+        self.decided.extend(costs.map(|Cost { payer, kind, bytes, .. }| Decided {
             time_ms,
             payer,
             kind,

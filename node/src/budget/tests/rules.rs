@@ -31,7 +31,19 @@ fn at(elapsed_ms: u64) -> Now {
 }
 
 fn spent(bytes: u64) -> [Cost; 1] {
-    [Cost { payer: BETA, kind: BatchKind::Other, bytes }]
+    [Cost { payer: BETA, kind: BatchKind::Other, is_stop: false, bytes }]
+}
+
+#[test]
+fn a_stop_lowers_the_level_of_payments_but_is_no_overdraft() {
+    for (is_stop, overdraft) in [(true, 0), (false, 1_000)] {
+        let mut meter = Meter::new(table("0", &[]), at(0));
+        meter.charge(EPOCH_MS, spent(1), at(0));
+        let cost = Cost { payer: BETA, kind: BatchKind::Payment, is_stop, bytes: 1_000 };
+        meter.charge(EPOCH_MS + HOUR, [cost], at(HOUR));
+        let status = meter.status(BETA, at(HOUR)).unwrap();
+        assert_eq!((status.payment_level, status.overdraft), (-1_000, overdraft));
+    }
 }
 
 #[test]
@@ -175,7 +187,12 @@ fn extreme_budgets_and_costs_stay_exact() {
     meter.charge(EPOCH_MS, spent(1_000), at(0));
     (1..=8_640).for_each(|step| meter.charge(EPOCH_MS + step * 5 * SECOND, spent(0), at(step * 5 * SECOND)));
     assert_eq!(meter.status(BETA, at(DAY / 2)).unwrap().level, 500, "small steps have lost their refill");
-    let huge = [BETA, BETA, ALPHA].map(|payer| Cost { payer, kind: BatchKind::Payment, bytes: u64::MAX });
+    let huge = [BETA, BETA, ALPHA].map(|payer| Cost {
+        payer,
+        kind: BatchKind::Payment,
+        is_stop: false,
+        bytes: u64::MAX,
+    });
     meter.charge(u64::MAX, huge, at(DAY));
     assert_eq!(meter.status(BETA, at(DAY)).unwrap().wait_ms, Some(1_000_000 * GB));
     let end = Now { monotonic_ms: u64::MAX, wall_ms: u64::MAX };
