@@ -190,3 +190,18 @@ fn the_rust_wallet_returns_no_payment_for_another_end_or_call() {
         assert!(matches!(other, Err(PaymentError::TransferIdUsed(_))), "{other:?}");
     }
 }
+
+#[test]
+fn a_strict_retry_of_a_purchase_is_already_done() {
+    let bank = Bank::new();
+    let user = bank.0.user();
+    user.ok("dgt dec sell bicycle 12.5 --key bob.priv | tail -1 > target");
+    let buy = |tid: &str| {
+        let ran = user.run(&format!(
+            "dgt dec buy $(cat target) 12.5 --tid {tid} --once --strict --key alice.priv -F json"
+        ));
+        serde_json::from_str::<serde_json::Value>(&ran.stdout).unwrap()["outcome"].clone()
+    };
+    assert_eq!([buy("a"), buy("a"), buy("b")], ["committed", "already_done", "refused"]);
+    assert_eq!(bank.balance("bob"), "12.5");
+}

@@ -81,8 +81,19 @@ impl Buy {
         let target = target.with_context(|| format!("there is no target {}", self.target))?;
         let purchase = Some(Purchase { target: target.id, number: self.invoice });
         let amount = self.price.coins(wallet.node.0)?;
+        let to = first_seller(&wallet, &target)?.unwrap_or(target.owner);
         // Only a key's own account can buy, so no other can be meant.
-        Wallet { by: Some(wallet.account()), ..wallet }
-            .send(out, Order::Pay { to: target.owner, amount, purchase })
+        Wallet { by: Some(wallet.account()), ..wallet }.send(out, Order::Pay { to, amount, purchase })
     }
+}
+
+/// Whom the transfer id has paid for this target, if the buyer now owns the target. A retry must not look like a payment
+/// to the buyer itself, which `--strict` would refuse instead of reporting the purchase.
+fn first_seller(wallet: &Wallet<'_>, target: &Target) -> Result<Option<AccountId>> {
+    let Some(tid) = wallet.tid.as_ref().filter(|_| target.owner == wallet.account()) else { return Ok(None) };
+    let execution = wallet.node.transfer(wallet.account().into(), tid)?.execution;
+    Ok(match execution.as_ref().and_then(|execution| execution.instruction.order()) {
+        Some(Order::Pay { to, purchase: Some(purchase), .. }) if purchase.target == target.id => Some(*to),
+        _ => None,
+    })
 }
