@@ -77,11 +77,14 @@ impl CopiesFlag {
         let _ = writeln!(out, "held by: {}", printable(&have.join(", ")));
         let lack = printable(&lack.join(", "));
         if let Some(copies) = self.copies {
+            let awaited = match lack.is_empty() {
+                true => String::new(),
+                false => format!(" These holders have not confirmed yet: {lack}."),
+            };
             ensure!(
                 have.len() >= members,
                 "the rows are committed, but only {} of {copies} holders have confirmed that they store the private \
-                 values. These holders have not confirmed yet: {lack}. Do not write the rows again; check the \
-                 holders with `dgt private status {name}`",
+                 values.{awaited} Do not write the rows again; check the holders with `dgt private status {name}`",
                 have.len()
             );
         } else if !lack.is_empty() {
