@@ -269,7 +269,7 @@ export class Wallet {
    * @returns {Promise<Dgt.RunOutcome>}
    */
   async payRun(runId, lines) {
-    return this.#giveRun(runId, lines, true);
+    return this.#giveRun(runId, lines, { now: true });
   }
 
   /**
@@ -282,7 +282,8 @@ export class Wallet {
    * @returns {Promise<Dgt.RunOutcome>}
    */
   async approveRun(runId, lines) {
-    return this.#giveRun(runId, lines === undefined ? await this.runLines(runId) : lines, false);
+    const onlyPending = lines === undefined;
+    return this.#giveRun(runId, onlyPending ? await this.runLines(runId) : lines, { now: false, onlyPending });
   }
 
   /**
@@ -491,7 +492,8 @@ export class Wallet {
    * and is safe to repeat. Throws `AlreadyPaid` if it is too late.
    *
    * If the account needs one approval, the id is void for 7 days. Otherwise this withdraws the signer's approval, and
-   * throws `StillPending` while others' remain. An open offer is closed for good. From protocol 7 on, use `reject`.
+   * throws `StillPending` while others' remain. An open offer is closed for good. From protocol 7 on, use `reject`,
+   * which alone stops a line of a pending run.
    * @param {string} transferId
    * @returns {Promise<Dgt.TransferState>}
    */
@@ -536,12 +538,16 @@ export class Wallet {
     this.#lastDoubt = doubt;
   }
 
-  /** @type {(runId: string, lines: Dgt.RunLine[], now: boolean) => Promise<Dgt.RunOutcome>} */
-  async #giveRun(runId, lines, now) {
+  /**
+   * @param {string} runId
+   * @param {Dgt.RunLine[]} lines
+   * @param {{ now: boolean, onlyPending?: boolean }} options
+   */
+  async #giveRun(runId, lines, options) {
     const request = { id: checkedTransferId(runId), lines: checkedLines(lines), signer: await this.#owner() };
     await this.#identify();
     const plan = () => readPlan(this.#client, this.account, request);
-    return new RunGiving(request.lines, plan, partId => this.#begin(partId), { now }).give();
+    return new RunGiving(request.lines, plan, partId => this.#begin(partId), options).give();
   }
 
   /** @type {(verb: string, settlement: Dgt.Settlement) => Promise<Dgt.Outcome>} */

@@ -211,3 +211,21 @@ def test_an_older_node_has_no_runs(proxy: Any, proxied: dgt.Wallet) -> None:
     proxy.faults["/dec"] = repeat(lambda request: request.reply(404))
     assert raised(dgt.Unsupported, proxied.pay_run, "run", lines_of(1)).since == "0.6.0"
     assert raised(dgt.Unsupported, proxied.run, "run").since == "0.6.0"
+
+
+def test_a_checker_does_not_enter_a_withdrawn_run_again(node: Node, proxy: Any) -> None:
+    maker, checker = owners_of_new_account(node, dgt.Client(proxy.url), 2)
+
+    def withdraw_before_the_plan(request: Relay) -> None:
+        if "/run-plan" in request.path:
+            maker.cancel("early")
+        request.forward()
+
+    maker.approve_run("late", lines_of(2))
+    proxy.faults["/batches"] = iter([after(lambda: maker.cancel("late"))])
+    assert raised(dgt.Rejected, checker.approve_run, "late").code == "approval_void"
+
+    maker.approve_run("early", lines_of(2))
+    proxy.faults["/dec"] = repeat(withdraw_before_the_plan)
+    assert "no longer pending" in str(raised(dgt.WouldBeRejected, checker.approve_run, "early"))
+    assert list(maker.pending()) == []

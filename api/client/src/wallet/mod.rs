@@ -199,7 +199,7 @@ impl Wallet {
 
     /// Makes certain that a transfer id has not paid, and that no earlier call of this signer will. It succeeds only
     /// then, and is safe to repeat. From protocol 7 on, use [`Wallet::reject`], which lasts for ever and can stop an order
-    /// that other owners have approved.
+    /// that other owners have approved, or a line of a pending run.
     ///
     /// If the account needs one approval, the id is void for 7 days. Otherwise this withdraws the signer's approval,
     /// and voids all that it has signed with an earlier time and that are not counted yet, whatever their id. An open

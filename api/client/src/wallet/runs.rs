@@ -49,6 +49,14 @@ pub struct RunPartOutcome {
     pub tally: Option<Tally>,
 }
 
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Purpose {
+    Pay,
+    Approve,
+    /// The lines were read from the pending run, so the caller must not enter them anew.
+    ApprovePending,
+}
+
 impl Wallet {
     /// Checks a list without signing anything. The plan names every bad line, and the lines that are already paid.
     pub fn plan_run(&self, id: &str, lines: &[RunLine]) -> Result<RunPlan> {
@@ -62,7 +70,7 @@ impl Wallet {
     /// Lines that another order has paid with the same payee and amount are left out. More than 500 lines become several
     /// parts, after their sum was checked against the balance; a later part can still [fail](PaymentError::RunIncomplete).
     pub fn pay_run(&self, id: &str, lines: &[RunLine]) -> Result<RunOutcome, PaymentError> {
-        self.give_run(&self.checked(id)?, lines, true)
+        self.give_run(&self.checked(id)?, lines, Purpose::Pay)
     }
 
     /// Like [`Wallet::pay_run`], for an account with several owners. The last approval that is needed pays.
@@ -72,7 +80,7 @@ impl Wallet {
     pub fn approve_run(&self, id: &str, lines: Option<&[RunLine]>) -> Result<RunOutcome, PaymentError> {
         let tid = self.checked(id)?;
         if let Some(lines) = lines {
-            return self.give_run(&tid, lines, false);
+            return self.give_run(&tid, lines, Purpose::Approve);
         }
         let run = self.run(id)?;
         let refused = |reason: &str| self.signer.client.unsigned(&format_args!("the run {tid} {reason}"));
@@ -90,7 +98,7 @@ impl Wallet {
         let lines = self.run_lines(&run)?;
         let lines =
             lines.ok_or_else(|| refused("has lines that this node no longer stores; pass your own copy"))?;
-        self.give_run(&tid, &lines, false)
+        self.give_run(&tid, &lines, Purpose::ApprovePending)
     }
 
     /// The status of all parts of a run.
@@ -193,11 +201,16 @@ impl Wallet {
         run.filter(|run| run == listed).map(Some).ok_or_else(changed)
     }
 
-    fn give_run(&self, id: &Label, lines: &[RunLine], must_pay: bool) -> Result<RunOutcome, PaymentError> {
+    fn give_run(&self, id: &Label, lines: &[RunLine], purpose: Purpose) -> Result<RunOutcome, PaymentError> {
+        let must_pay = purpose == Purpose::Pay;
         let plan = self.plan_at(&self.reader().retrying_for(self.time_left()), id, lines)?;
         let (mut steps, mut changes) = (RunSteps::new(self, (id, lines), &plan, must_pay)?, 0);
         while let Some(at) = steps.next_to_sign() {
             let RunStep { id, run, approves, .. } = steps.steps()[at].clone();
+            if purpose == Purpose::ApprovePending && approves.is_none() {
+                let error = self.signer.client.unsigned(&format_args!("the run {id} is no longer pending"));
+                return Err(unless_partly_paid(&steps, error.into()));
+            }
             let error = match self.give_part(&id, run, approves, must_pay) {
                 Ok(Approval::Pending(tally)) => {
                     steps.note(at, Some(tally), false);

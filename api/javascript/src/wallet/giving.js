@@ -94,7 +94,10 @@ export class Giving {
 
   /**
    * Without `approves`, the caller wants this order even if the other owners withdraw.
-   * @type {(pending: Dgt.PendingOrder, once: boolean, approves?: string) => Promise<Dgt.Outcome>}
+   * @param {Dgt.PendingOrder} pending
+   * @param {boolean} once
+   * @param {string} [approves]
+   * @returns {Promise<Dgt.Outcome>}
    */
   async approvePending(pending, once, approves) {
     const { account, order, call, run } = pending;

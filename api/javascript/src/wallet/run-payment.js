@@ -1,6 +1,15 @@
 // Signs the parts that the node has planned for a list of payments, one batch after the other.
 
-import { BadAnswer, DgtError, Rejected, RunIncomplete, RunRefused, TransferIdUsed, Undecided } from '../errors.js';
+import {
+  BadAnswer,
+  DgtError,
+  Rejected,
+  RunIncomplete,
+  RunRefused,
+  TransferIdUsed,
+  Undecided,
+  WouldBeRejected,
+} from '../errors.js';
 import { totalOf } from './run-lines.js';
 import { leftOutOf } from './runs.js';
 import { checkHeight } from './verdict.js';
@@ -14,6 +23,7 @@ export class RunGiving {
   #readPlan;
   #begin;
   #now;
+  #onlyPending;
   #isRepeat = true;
   #changesLeft = CHANGES;
 
@@ -21,13 +31,15 @@ export class RunGiving {
    * @param {Dgt.RunLine[]} lines
    * @param {() => Promise<Dgt.RunPlan>} readPlan
    * @param {(transferId: string) => Promise<import('./giving.js').Giving>} begin
-   * @param {{ now: boolean }} options
+   * @param {{ now: boolean, onlyPending?: boolean }} options With `onlyPending`, the lines were read from the pending
+   *   run, so the caller must not enter them anew.
    */
-  constructor(lines, readPlan, begin, { now }) {
+  constructor(lines, readPlan, begin, { now, onlyPending = false }) {
     this.#lines = lines;
     this.#readPlan = readPlan;
     this.#begin = begin;
     this.#now = now;
+    this.#onlyPending = onlyPending;
   }
 
   /** @returns {Promise<Dgt.RunOutcome>} */
@@ -71,7 +83,10 @@ export class RunGiving {
     const paid = { id, count: lines.length, total: totalOf(lines), isPaid: true, approvals: 0, needed: 0 };
     if (state === 'paid') return paid;
     if (!this.#needsSigning(planned)) return { ...paid, isPaid: false, approvals: approvedBy.length, needed };
-    const outcome = await (await this.#begin(id)).givePart({ lines, part, parts, digest }, { now: this.#now });
+    const approves = state === 'pending' ? planned.transactionId : null;
+    if (this.#onlyPending && !approves) throw new WouldBeRejected(`the run ${id} is no longer pending`);
+    const giving = await this.#begin(id);
+    const outcome = await giving.givePart({ lines, part, parts, digest }, { now: this.#now, approves });
     if (outcome.status !== 'pending') {
       this.#isRepeat &&= outcome.isRepeat;
       return paid;

@@ -102,3 +102,19 @@ export async function aPlanThatDoesNotFitTheLinesIsRefused({ nodes, bank }) {
   }
   await fails(behind(() => new Response('', { status: 404 })).payRun('run', lines), /^Unsupported.* 0\.6\.0/);
 }
+
+export async function aCheckerDoesNotEnterAWithdrawnRunAgain(site) {
+  const [maker] = await ownersOf(new Client(site.nodes), site, site.shared);
+  const failures = { '/batches': /^Rejected/, '/run-plan': /^WouldBeRejected.*no longer pending/ };
+  for (const [route, failure] of Object.entries(failures)) {
+    const id = newName();
+    await maker.approveRun(id, await linesOf(2));
+    const { client } = watched(site.nodes, async (url, pass) => {
+      if (url.pathname.endsWith(route)) await maker.cancel(id);
+      return pass();
+    });
+    const [, checker] = await ownersOf(client, site, site.shared);
+    await fails(checker.approveRun(id), failure);
+    equal((await maker.run(id)).status, 'none');
+  }
+}

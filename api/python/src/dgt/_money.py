@@ -235,7 +235,9 @@ class Wallet:
         Without `lines`, it approves whatever is pending under the id. To approve only what you have checked, pass your
         own list, or the result of `run_lines`.
         """
-        return self._give_run(run_id, self.run_lines(run_id) if lines is None else lines, now=False)
+        if lines is None:
+            return self._give_run(run_id, self.run_lines(run_id), now=False, only_pending=True)
+        return self._give_run(run_id, lines, now=False)
 
     def run(self, run_id: str) -> PaymentRun:
         """The status of a payment run and of all its parts. The node needs 0.6.0."""
@@ -463,7 +465,8 @@ class Wallet:
 
         It returns only then, and is safe to repeat. If the account needs one approval, the id is void for 7 days.
         Otherwise this withdraws the key's approval, and raises `StillPending` while others' remain. Raises
-        `AlreadyPaid` if it is too late. An open offer is closed for good. From protocol 7 on, use `reject` instead.
+        `AlreadyPaid` if it is too late. An open offer is closed for good. From protocol 7 on, use `reject` instead,
+        which alone stops a line of a pending run.
         """
         # It voids only what was signed with an earlier time, perhaps by another process.
         signing = self._begin(transfer_id, reads_time=True).signing
@@ -485,14 +488,14 @@ class Wallet:
         terms = Terms(Order("send", to=to, amount=coins), now, once)
         return self._payment(to, coins, self._begin(transfer_id).give(terms))
 
-    def _give_run(self, run_id: str, lines: Iterable[RunLine], *, now: bool) -> RunOutcome:
+    def _give_run(self, run_id: str, lines: Iterable[RunLine], *, now: bool, only_pending: bool = False) -> RunOutcome:
         run_id, checked, owner = checked_transfer_id(run_id), checked_lines(lines), self._owner()
         self._identify()
 
         def plan() -> RunPlan:
             return _runs.read_plan(self._client, self.account, run_id, checked, owner)
 
-        return RunGiving(checked, plan, self._begin, now=now).give()
+        return RunGiving(checked, plan, self._begin, now=now, only_pending=only_pending).give()
 
     def _payment(self, to: str, amount: Decimal, outcome: Outcome) -> Payment | PendingApproval:
         if isinstance(outcome, PendingApproval):

@@ -4,7 +4,16 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from decimal import Decimal
 
-from ._errors import BadAnswer, Error, OutcomeUnknown, Rejected, RunIncomplete, RunRefused, TransferIdUsed
+from ._errors import (
+    BadAnswer,
+    Error,
+    OutcomeUnknown,
+    Rejected,
+    RunIncomplete,
+    RunRefused,
+    TransferIdUsed,
+    WouldBeRejected,
+)
 from ._giving import Giving
 from ._outcomes import PendingApproval
 from ._run_lines import PartTerms, RunLine, total_of
@@ -45,12 +54,22 @@ class RunOutcome:
 
 
 class RunGiving:
-    """One call of `pay_run`, which has `now`, or of `approve_run`. `begin` prepares the order with a transfer id."""
+    """One call of `pay_run`, which has `now`, or of `approve_run`. `begin` prepares the order with a transfer id.
+
+    With `only_pending`, the lines were read from the pending run, so the caller must not enter them anew.
+    """
 
     def __init__(
-        self, lines: Sequence[RunLine], read_plan: Callable[[], RunPlan], begin: Callable[[str], Giving], *, now: bool
+        self,
+        lines: Sequence[RunLine],
+        read_plan: Callable[[], RunPlan],
+        begin: Callable[[str], Giving],
+        *,
+        now: bool,
+        only_pending: bool,
     ) -> None:
-        self._lines, self._read_plan, self._begin, self._now = lines, read_plan, begin, now
+        self._lines, self._read_plan, self._begin = lines, read_plan, begin
+        self._now, self._only_pending = now, only_pending
         self._is_repeat, self._changes_left = True, _CHANGES
 
     def give(self) -> RunOutcome:
@@ -75,8 +94,11 @@ class RunGiving:
         lines = [self._lines[index] for index in part.lines]
         tally = None if part.state == "paid" else (len(part.approved_by), plan.needed)
         if self._needs_signing(part):
+            approves = part.transaction_id if part.state == "pending" else None
+            if self._only_pending and approves is None:
+                raise WouldBeRejected(f"the run {part.id} is no longer pending")
             terms = PartTerms(lines, part.part, part.parts, part.digest)
-            outcome = self._begin(part.id).give_part(terms, now=self._now)
+            outcome = self._begin(part.id).give_part(terms, now=self._now, approves=approves)
             if not isinstance(outcome, PendingApproval):
                 tally, self._is_repeat = None, self._is_repeat and outcome.is_repeat
             elif self._now:

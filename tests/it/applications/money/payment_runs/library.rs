@@ -108,3 +108,26 @@ fn a_rejected_part_is_not_final_while_another_part_is_pending() {
     let error = overtaken(&bank, 1, take_id).of_account(team).approve_run("may", Some(&lines)).unwrap_err();
     assert!(matches!(error, PaymentError::Rejected { is_final: false, .. }), "{error:?}");
 }
+
+#[test]
+fn a_checker_does_not_enter_a_run_again_that_is_withdrawn_before_the_plan() {
+    let bank = Bank::new();
+    bank.says(
+        "dgt keygen team --key-dir .; dgt dec account open --owners 2 alice.pub bob.pub --key team.priv
+         dgt dec send team.pub 600 --key alice.priv",
+    );
+    let (team, node) = (bank.account("team"), bank.0.client(0).url().to_owned());
+    let client = Client::builder(&node).no_proxy().build().unwrap();
+    let maker = Wallet::new(client.signer(&bank.private_key("bob")).unwrap()).of_account(team);
+    maker.approve_run("may", Some(&salaries(2))).unwrap();
+    let url = serve(move |request| {
+        if request.target().contains("/run-plan") {
+            maker.cancel("may").unwrap();
+        }
+        request.pass_to(&node)
+    });
+    let checker = wallet_at(&bank, &url).of_account(team);
+    let error = checker.approve_run("may", None).unwrap_err();
+    assert!(error.to_string().contains("no longer pending"), "{error}");
+    assert_eq!(checker.pending().count(), 0);
+}
