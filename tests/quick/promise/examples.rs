@@ -6,14 +6,14 @@ use dgt_client::types::signature::Curve;
 use dgt_client::{Client, new_key, sign};
 use tests::node::{Home, Start};
 use tests::processors::{Processor, TALLY, wait_registered};
-use tests::released::{PREVIOUS, Released, THIRD};
+use tests::released::{PREVIOUS, Released, SIXTH, THIRD};
 use tests::testnet::free_ports;
 use tests::user::{User, assert_says, assert_says_all};
 use tests::{binary, tools, wasm, workspace};
 
 use super::{read, stored};
 
-/// All have the same examples in Rust, for Python and in the manual, but for those that a later one has added.
+/// The releases whose examples must keep working.
 fn releases() -> impl Iterator<Item = Released> {
     THIRD.and_later()
 }
@@ -25,6 +25,7 @@ mod released {
     pub(super) mod notary;
     pub(super) mod submit;
     pub(super) mod verify_proof;
+    pub(super) mod verify_proof_0_6_0;
 }
 
 /// A user whose folder has these paths of the release.
@@ -38,10 +39,14 @@ fn with_released(home: &Home, release: Released, paths: &str) -> User {
 fn the_stored_examples_are_those_of_the_release() {
     for release in releases() {
         let user = with_released(&Home::new(), release, "api/client/examples node/examples");
-        for (package, name) in [("node", "notary"), ("api/client", "submit"), ("api/client", "verify_proof")]
-        {
-            let path = format!("examples/{name}.rs");
-            assert_eq!(read(&stored(&path)), read(&user.file(&format!("{package}/{path}"))));
+        let is_from_0_6_0 = SIXTH.and_later().skip(1).any(|later| later == release);
+        let verify_proof = if is_from_0_6_0 { "verify_proof_0_6_0" } else { "verify_proof" };
+        for (name, original) in [
+            ("notary", "node/examples/notary.rs"),
+            ("submit", "api/client/examples/submit.rs"),
+            (verify_proof, "api/client/examples/verify_proof.rs"),
+        ] {
+            assert_eq!(read(&stored(&format!("examples/{name}.rs"))), read(&user.file(original)));
         }
     }
 }
@@ -56,8 +61,10 @@ fn the_rust_client_stores_a_number_and_proves_it() {
     let id = client.transactions().next().unwrap().unwrap().header_signature;
     let network = client.status().unwrap().node.network_id.to_string();
     home.user().asking(node.client()).ok(&format!("dgt transaction proof {id} > proof.json"));
-    let verified = released::verify_proof::verify(&home.scratch("proof.json"), &network).unwrap();
-    assert_eq!(verified, "final in block 1, by c1-1\nintkey: meter has 42");
+    for verify in [released::verify_proof::verify, released::verify_proof_0_6_0::verify] {
+        let verified = verify(&home.scratch("proof.json"), &network).unwrap();
+        assert_eq!(verified, "final in block 1, by c1-1\nintkey: meter has 42");
+    }
 }
 
 #[test]
@@ -125,7 +132,7 @@ fn the_scripts_of_the_manual_write_read_audit_and_carry_over() {
 
 #[test]
 fn a_module_that_the_release_built_is_deployed_and_called() {
-    ["token.wasm", "token-0.3.0.wasm", "token-0.4.0.wasm", "token-0.5.0.wasm"]
+    ["token.wasm", "token-0.3.0.wasm", "token-0.4.0.wasm", "token-0.5.0.wasm", "token-0.6.0.wasm"]
         .into_iter()
         .for_each(deploy_and_call);
 }

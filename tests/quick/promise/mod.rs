@@ -5,6 +5,7 @@
 
 mod commands;
 mod examples;
+mod gateway;
 mod metrics;
 mod probe;
 mod routes;
@@ -68,6 +69,21 @@ fn between(text: &str, mark: char) -> impl Iterator<Item = &str> {
 fn literals(folder: &str, is_wanted: impl Fn(&str) -> bool) -> Lines {
     let text = String::from_iter(workspace::sources(&source(folder)).iter().map(|file| read(file)));
     text.lines().filter(|line| is_wanted(line)).flat_map(|line| between(line, '"')).map(From::from).collect()
+}
+
+/// The refusal of an unknown key lists the known ones.
+fn known_keys(refusal: &str) -> impl Iterator<Item = &str> {
+    let (_, known) = refusal.split_once("expected").unwrap_or_else(|| panic!("{refusal}"));
+    between(known.split(", in ").next().unwrap(), '`')
+}
+
+/// The words for programs in the rows of a page's tables. The last column only explains them, and commands have their own list.
+fn words_in_tables(page: &str) -> Lines {
+    let rows = page.lines().filter_map(|line| line.strip_prefix("| ")?.rsplit_once(" | "));
+    let cells = rows.flat_map(|(cells, _)| cells.split(" | "));
+    let cells = cells.filter(|cell| cell.starts_with('`') && !cell.starts_with("`dgt "));
+    let words = cells.flat_map(|cell| between(cell, '`'));
+    words.filter(|word| word.chars().all(|c| c.is_ascii_lowercase() || c == '_')).map(From::from).collect()
 }
 
 #[test]
@@ -141,15 +157,28 @@ fn no_setting_disappears() {
     let mut keys = literals("ledger/types/src", |line| line.starts_with("pub const "));
     keys.retain(|key| key.starts_with("dgt.") || key.starts_with("sawtooth."));
     offered.extend(keys.iter().map(|key| format!("network {key}")));
-    // The refusal of an unknown key lists the known ones.
-    for table in ["", "[settings]", "[[clusters]]", "[[clusters]]\n[[clusters.validators]]"] {
+    let validators = "[[clusters]]\n[[clusters.validators]]";
+    for table in ["", "[settings]", "[[clusters]]", validators, "[[members]]", "[[rollback]]"] {
         user.save("network.toml", format!("{table}\nunknown = 0\n"));
         let refusal = user.fails("dgt genesis show network.toml");
-        let (_, known) = refusal.split_once("expected").unwrap_or_else(|| panic!("{refusal}"));
         let table = table.lines().last().unwrap_or("[]");
-        offered.extend(between(known, '`').map(|key| format!("network.toml {table} {key}")));
+        offered.extend(known_keys(&refusal).map(|key| format!("network.toml {table} {key}")));
+    }
+    for (table, issuer) in [("NAME", "{unknown = 0}"), ("NAME.grants", "{grants = [{unknown = 0}]}")] {
+        let refusal = user.fails(&format!("dgt config show --set 'api.jwt.issuers={{a = {issuer}}}'"));
+        offered.extend(known_keys(&refusal).map(|key| format!("node api.jwt.issuers.{table}.{key}")));
     }
     assert_kept("settings", &offered);
+}
+
+#[test]
+fn no_field_or_code_of_an_outcome_disappears() {
+    assert_kept("outcomes", &words_in_tables(&read(&source("docs/reference/outcomes.md"))));
+}
+
+#[test]
+fn nothing_of_the_gateway_disappears() {
+    assert_kept("gateway", &gateway::offered());
 }
 
 #[test]

@@ -31,7 +31,7 @@ pub(super) fn served() -> Lines {
     lines
 }
 
-fn members(object: &Value) -> impl Iterator<Item = (&String, &Value)> {
+pub(super) fn members(object: &Value) -> impl Iterator<Item = (&String, &Value)> {
     object.as_object().into_iter().flatten()
 }
 
@@ -44,7 +44,7 @@ fn routes(url: &str, path: &str) -> Vec<String> {
 }
 
 /// An operation's parameters, its body, and its answers except errors.
-fn described(root: &Value, operation: &Value, route: &str) -> Lines {
+pub(super) fn described(root: &Value, operation: &Value, route: &str) -> Lines {
     let mut lines = Lines::new();
     for parameter in operation["parameters"].as_array().into_iter().flatten() {
         let [place, name] = ["in", "name"].map(|key| parameter[key].as_str().unwrap());
