@@ -67,6 +67,9 @@ impl Stranger {
         proof["block"]["headers"] = headers.iter().map(|header| BASE64.encode(&header.encode())).collect();
         proof["block"]["certificate"] = certificate.into();
         proof["block"]["epochs"] = epochs;
+        // False labels alone would give the forgery away.
+        proof["block"]["block_num"] = headers[0].height.to_string().into();
+        proof["block"]["id"] = headers[0].id().to_string().into();
         proof
     }
 
@@ -119,11 +122,14 @@ fn a_made_up_rollback_cannot_hide_the_strangers_committee() {
 
     let name = &stranger.topology.validators().next().unwrap().1.name;
     let unvoted = Some(json!([[HEIGHT, [name]]]));
-    let receipt = forged("receipt", &[&later]);
+    let mut receipt = forged("receipt", &[&later]);
     assert_eq!(checkers.verdict(&json!({"data": forged("data", &[&later]), "receipt": receipt})), unvoted);
     // The proven block claims to be of the founders' epoch, and only its descendant is the stranger's.
     let [data, below] = ["data", "receipt"].map(|part| forged(part, &[&boundary, &later]));
     assert_eq!(checkers.verdict(&json!({"data": data, "receipt": below})), unvoted);
+    for label in ["block_num", "id"] {
+        receipt["block"][label] = genuine["data"]["block"][label].clone();
+    }
     assert_eq!(checkers.verdict(&json!({"data": genuine["data"], "receipt": receipt})), unvoted);
     assert_eq!(checkers.verdict(&genuine), Some(json!([])));
 }
