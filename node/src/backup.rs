@@ -112,13 +112,23 @@ pub fn finish(
     CreatedSet { set, linked_bytes, is_incremental }: CreatedSet,
     why_full: Option<String>,
     keep: Option<NonZeroUsize>,
-    Gaps { skipped, omitted, loss_ms }: Gaps,
+    Gaps { skipped, mut omitted, loss_ms }: Gaps,
 ) -> Result<CreatedBackup> {
     let folder = set.folder.display().to_string();
     let loss = loss_ms.as_ref().map(|loss| clock::utc(loss.start)..clock::utc(loss.end));
     let deleted = keep.map(|keep| set.delete_older(keep, loss)).transpose();
     let deleted =
         deleted.with_context(|| format!("{folder} was created, but deleting an older backup failed"))?;
+    // A loss has its own warning.
+    if let Some(keep) = keep.filter(|_| loss_ms.is_none())
+        && let Some(spared) = set.last_with_private_values(keep)?
+    {
+        omitted.push(format!(
+            "private values, so --keep has spared {}, the newest backup that contains some. If you no longer need \
+             those values, run `dgt backup delete` on that backup",
+            spared.display()
+        ));
+    }
     let size = |name: &str| Some((name.to_owned(), set.folder.join(name).metadata().ok()?.len()));
     Ok(CreatedBackup {
         sizes: set.names().chain(["manifest.json"]).filter_map(size).collect(),

@@ -38,9 +38,11 @@ impl StoredSet {
         Ok(sets)
     }
 
-    /// An error for each set that [`Self::all_in`] skips because its manifest is unreadable.
+    /// An error for each set that [`Self::all_in`] skips because its manifest is unreadable, and for each set that
+    /// is missing a file.
     pub fn unreadable_in(parent: &Path) -> Result<Vec<SetError>, SetError> {
-        let errors = Self::open_all_in(parent)?.into_iter().filter_map(Result::err);
+        let sets = Self::open_all_in(parent)?.into_iter();
+        let errors = sets.filter_map(|set| set.and_then(|set| set.check_files_exist()).err());
         Ok(errors.filter(|error| !matches!(error, SetError::NoSet { .. })).collect())
     }
 
@@ -87,6 +89,16 @@ impl StoredSet {
         self.manifest.names().map(String::as_str).chain([Self::CONFIGURATION])
     }
 
+    /// Fails if a file that the manifest lists is missing, as after an interrupted copy. A set in transit may be
+    /// incomplete by design.
+    pub fn check_files_exist(&self) -> Result<(), SetError> {
+        let mut paths = self.manifest.names().map(|name| self.folder.join(name));
+        match paths.find(|path| !path.is_file()) {
+            Some(path) if !self.is_in_transit() => Err(SetError::Partial { path }),
+            _ => Ok(()),
+        }
+    }
+
     /// The size of the set's files, including those that it shares with other sets.
     pub fn bytes(&self) -> u64 {
         self.names().flat_map(|name| self.folder.join(name).metadata()).map(|file| file.len()).sum()
@@ -115,19 +127,16 @@ impl StoredSet {
     /// this one are never deleted, because they may contain blocks that the node has lost.
     ///
     /// If the node may have lost private values, `loss` has the times between which that happened. The sets that may
-    /// have those values stay, too: the last one before that period, and all within it.
+    /// have those values stay, too: the last one before that period, and all within it. So does
+    /// [`Self::last_with_private_values`].
     pub fn delete_older(
         &self,
         keep: NonZeroUsize,
         loss: Option<Range<String>>,
     ) -> Result<Vec<PathBuf>, SetError> {
-        let mut others = Self::beside(&self.folder)?;
-        others.retain(|set| {
-            set.manifest.network_id == self.manifest.network_id
-                && set.manifest.height <= self.manifest.height
-                && set.manifest.names().all(|name| set.folder.join(name).is_file())
-        });
-        let spared = loss.map(|loss| from_before(&loss, &others)).unwrap_or_default();
+        let mut others = self.predecessors()?;
+        let mut spared = loss.map(|loss| from_before(&loss, &others)).unwrap_or_default();
+        spared.extend(self.last_with_private_values(keep)?);
         // The time only breaks ties, because a clock may have been wrong.
         others.sort_by_key(|set| Reverse(set.manifest.height));
         let delete = |set: Self| {
@@ -136,6 +145,29 @@ impl StoredSet {
         };
         let excess = others.into_iter().skip(keep.get() - 1).rev();
         excess.filter(|set| !spared.contains(&set.folder)).map(delete).collect()
+    }
+
+    /// The folder of the newest set with private values, if none of the newest `keep` sets contains any. A set
+    /// without private values cannot replace that one.
+    pub fn last_with_private_values(&self, keep: NonZeroUsize) -> Result<Option<PathBuf>, SetError> {
+        if self.manifest.private.is_some() {
+            return Ok(None);
+        }
+        let mut others = self.predecessors()?;
+        others.sort_by_key(|set| Reverse(set.manifest.height));
+        let newest = others.into_iter().enumerate().find(|(_, set)| set.manifest.private.is_some());
+        Ok(newest.filter(|(index, _)| *index >= keep.get() - 1).map(|(_, set)| set.folder))
+    }
+
+    /// The complete sets of this network beside this one that are not higher, newest first.
+    fn predecessors(&self) -> Result<Vec<Self>, SetError> {
+        let mut others = Self::beside(&self.folder)?;
+        others.retain(|set| {
+            set.manifest.network_id == self.manifest.network_id
+                && set.manifest.height <= self.manifest.height
+                && set.check_files_exist().is_ok()
+        });
+        Ok(others)
     }
 }
 

@@ -48,6 +48,7 @@ pub(super) fn find(folders: &[PathBuf]) -> Result<Vec<BackupSummary>> {
             set => sets.push(set?),
         }
     }
+    sets.iter().try_for_each(|set| set.check_files_exist().or_else(doubt))?;
     Ok(sets.iter().map(|set| summary(set, &set.folder)).collect())
 }
 
