@@ -6,8 +6,10 @@ use std::collections::BTreeSet;
 use anyhow::Result;
 use ledger::backup::Rollbacks;
 use ledger_types::receipt::Receipt;
+use ledger_types::transfer::CLAIM_FAMILY;
 use ledger_types::{Transaction, setting};
-use txfamilies::dec::{Order, Ticket};
+use txfamilies::container::{self, Verb};
+use txfamilies::dec::{Command, Order, Ticket};
 use txfamilies::request;
 
 use crate::ask::{NoDoubt, doubt, warn};
@@ -25,8 +27,12 @@ struct Safeguards {
     policies_and_roles: BTreeSet<String>,
     /// Transactions that reject, seal or cancel a transfer id or an idempotency key.
     closings: u64,
-    /// Orders that freeze, limit or otherwise configure an account.
+    /// Transactions that freeze, limit, claim or otherwise configure an account, or change an alias.
     account_changes: u64,
+    /// Votes for the coin's admin, issuers or signers.
+    appointments: u64,
+    /// The containers whose owner or writers were changed.
+    containers: BTreeSet<String>,
 }
 
 pub(crate) fn warn_of_undone_safeguards(files: &Rollbacks, height: u64) -> Result<()> {
@@ -44,10 +50,22 @@ pub(crate) fn warn_of_undone_safeguards(files: &Rollbacks, height: u64) -> Resul
 impl Safeguards {
     fn note(&mut self, Transaction { header, payload, .. }: &Transaction, receipt: Option<&Receipt>) {
         if let Some(ticket) = Ticket::decode(&header.family_name, &header.family_version, payload) {
-            let order = ticket.instruction.order();
+            let command = ticket.instruction.command();
             self.closings += u64::from(ticket.instruction.is_cancel());
-            self.account_changes +=
-                u64::from(matches!(order, Some(Order::Options(_) | Order::Govern { .. })));
+            self.account_changes += u64::from(matches!(
+                command,
+                Some(Command::Order(Order::Options(_) | Order::Govern { .. }) | Command::Alias { .. })
+            ));
+            self.appointments += u64::from(matches!(command, Some(Command::Appoint(_))));
+        } else if header.family_name == CLAIM_FAMILY {
+            self.account_changes += 1;
+        } else if header.family_name == container::FAMILY {
+            if let Ok(container::Payload { name, verb: Verb::Alter(alteration), .. }) =
+                container::Payload::decode(payload)
+                && (alteration.writers.is_some() || alteration.owner.is_some())
+            {
+                self.containers.insert(name.to_string());
+            }
         } else if header.family_name == request::FAMILY {
             let is_cancellation = request::Payload::decode(payload).is_ok_and(|key| key.request.is_none());
             self.closings += u64::from(is_cancellation);
@@ -82,8 +100,23 @@ impl Safeguards {
         }
         if self.account_changes > 0 {
             warnings.push(format!(
-                "this undoes changes of accounts ({}), so frozen or limited accounts may pay again",
+                "this undoes changes of accounts ({}), so frozen or limited accounts may pay again, and former \
+                 owners and aliases may apply again",
                 self.account_changes
+            ));
+        }
+        if self.appointments > 0 {
+            warnings.push(format!(
+                "this undoes votes for the coin's admin, issuers or signers ({}), so replaced keys may control the coin \
+                 again. Repeat `dgt dec appoint` as soon as the network is back",
+                self.appointments
+            ));
+        }
+        if !self.containers.is_empty() {
+            warnings.push(format!(
+                "this undoes changes of the owners or writers of the containers {}, so removed keys may write again. \
+                 Afterwards, check `dgt container show`",
+                listed(&self.containers)
             ));
         }
         if self.closings > 0 {
