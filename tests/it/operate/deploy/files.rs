@@ -77,6 +77,11 @@ fn another_network_file_changes_the_service_so_that_compose_restarts_it() {
     home.user().refused(&deploy, "contains a rollback that is missing from the given network file");
     let with_new_file = deploy.replace("network.toml", "site/network.toml");
     home.user().refused(&with_new_file, "a rollback has changed the id");
+
+    let helm = deploy.replace("compose", "helm").replace("--out site", "--out values");
+    home.user().ok("dgt deploy helm alpha --network site/network.toml --out values \
+         --network-id $(dgt genesis id site/network.toml)");
+    home.user().refused(&format!("{helm} --strict"), "was written with a rollback that is missing");
 }
 
 #[test]

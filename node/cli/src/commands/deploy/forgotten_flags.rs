@@ -1,9 +1,12 @@
 //! Notices a flag that a site was written with, and that is missing when `--force` writes the site again. The new files
-//! contain only what the flags name, so an upgrade would otherwise drop a part of the site without a word.
+//! contain only what the flags name, so an upgrade would otherwise drop a part of the site without a word. The same
+//! goes for a rollback that Helm's values contain, and the given network file does not.
 
 use std::path::Path;
 
 use anyhow::{Result, bail};
+use genesis::NetworkFile;
+use ledger_types::Lineage;
 
 use super::site::SiteFile;
 use crate::ask::doubt;
@@ -31,6 +34,23 @@ pub(super) fn check(site: &Path, files: &[SiteFile]) -> Result<()> {
                 path.display()
             ))?;
         }
+        if let Some((old, new)) = lineage_in_values(&old).zip(lineage_in_values(new))
+            && new != old
+            && new.is_begin_of(&old)
+        {
+            doubt(format_args!(
+                "{} was written with a rollback that is missing from the given network file, so the given file is \
+                 outdated, and a restored node could return to the abandoned chain. Pass the newer file with \
+                 --network, and its network id with --network-id",
+                path.display()
+            ))?;
+        }
     }
     Ok(())
+}
+
+/// Helm's values contain the network file as one string, quoted as in JSON.
+fn lineage_in_values(values: &str) -> Option<Lineage> {
+    let quoted = values.lines().find_map(|line| line.strip_prefix("network: "))?;
+    Some(NetworkFile::parse(&serde_json::from_str::<String>(quoted).ok()?).ok()?.lineage())
 }
