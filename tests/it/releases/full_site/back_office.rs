@@ -8,7 +8,7 @@ use tests::full_site::{Company, FullSite};
 use tests::nginx::{Configuration, Nginx};
 use tests::node::{Home, Node, Start};
 use tests::postgres::Postgres;
-use tests::released::Released;
+use tests::released::{FIFTH, Released};
 use tests::testnet::free_ports;
 use tests::tls::certificate;
 use tests::tools;
@@ -16,11 +16,15 @@ use tests::user::User;
 use tests::wait::until;
 
 /// Each program's command, and the keys with which it pays in turn.
-const PROGRAMS: [(&str, &str); 2] = [("python pay.py", "p1 p2 p3 p4"), ("node pay.mjs", "j1 j2 j3 j4")];
+const PROGRAMS: [(&str, &str); 3] =
+    [("python pay.py", "p1 p2 p3 p4"), ("node pay.mjs", "j1 j2 j3 j4"), ("bash pay.sh", "c1 c2 c3 c4")];
+/// What each of these keys owns at first.
+const FUNDS: usize = 5000;
 
 /// A program that pays until the file `stop` exists. Dropping it kills the process.
 struct Payer {
     process: Child,
+    keys: &'static str,
     log: String,
 }
 
@@ -86,30 +90,37 @@ impl BackOffice {
         release.unpack("api/python/src api/javascript", &user.file("release"));
         user.save("pay.py", include_str!("pay.py"));
         user.save("pay.mjs", include_str!("pay.mjs"));
+        user.save("pay.sh", include_str!("pay.sh"));
         user.ok("dgt keygen shop --key-dir .");
+        user.ok(&format!("echo '{} {}' >> .dgt/credentials", proxy.url, token.trim()));
         let programs = user
             .clone()
+            .using(&release.dgt())
             .with("PROXY", &proxy.url)
             .with("TOKEN", token.trim())
             .with("PYTHONPATH", user.file("release/api/python/src"))
             .with("SSL_CERT_FILE", home.scratch("proxy.pem"))
             .with("NODE_EXTRA_CA_CERTS", home.scratch("proxy.pem"));
-        let payers = PROGRAMS.map(|(program, keys)| {
-            for key in keys.split(' ') {
-                user.ok(&format!("dgt keygen {key} --key-dir ."));
-                let public = user.read(&format!("{key}.pub"));
-                site.alpha.user().ok(&format!(
-                    "dgt dec payout sale 5000 --to {public} --tid {key} --key alpha/admin.priv"
-                ));
-            }
-            let log = format!("{}.log", keys.replace(' ', "-"));
-            user.save(&log, "");
-            let process = programs.command(&format!("exec {program} {keys} > {log} 2>&1")).spawn().unwrap();
-            Payer { process, log }
-        });
+        // The command takes part from 0.5.0 on.
+        let payers =
+            PROGRAMS.into_iter().take(if release == FIFTH { 2 } else { 3 }).map(|(program, keys)| {
+                for key in keys.split(' ') {
+                    user.ok(&format!("dgt keygen {key} --key-dir ."));
+                    let public = user.read(&format!("{key}.pub"));
+                    site.alpha.user().ok(&format!(
+                        "dgt dec payout sale {FUNDS} --to {public} --tid {key} --key alpha/admin.priv"
+                    ));
+                }
+                let log = format!("{}.log", keys.replace(' ', "-"));
+                user.save(&log, "");
+                let process =
+                    programs.command(&format!("exec {program} {keys} > {log} 2>&1")).spawn().unwrap();
+                Payer { process, keys, log }
+            });
+        let payers = payers.collect();
 
         let mut office = Self {
-            payers: payers.into(),
+            payers,
             feed: None,
             replica: None,
             _proxy: proxy,
@@ -137,6 +148,12 @@ impl BackOffice {
         self.replica = Some(start.serve());
         self.feed.take().map(Feed::stop);
         self.feed = Some(Feed::start(&mut user.command(&self.feed_command(MIRROR))));
+    }
+
+    /// Gives the paying script the tested `dgt`, and waits until its last payment with the release's command has ended.
+    pub(super) fn upgrade_command(&self) {
+        std::os::unix::fs::symlink(binary::dgt(), self.user.file("upgraded-dgt")).unwrap();
+        self.go_on();
     }
 
     fn feed_command(&self, database: &str) -> String {
@@ -173,6 +190,23 @@ impl BackOffice {
             assert!(payer.process.wait().unwrap().success(), "{}", self.user.read(&payer.log));
         }
         self.paid().iter().sum()
+    }
+
+    /// Checks that each key has lost exactly what its program has reported as paid, and that the shop has the sum.
+    pub(super) fn check_balances(&self) {
+        let balance = |key: &str| {
+            let printed = self.user.ok(&format!("dgt dec balance {key}.pub --url {}", self.sources[0]));
+            printed.trim().parse::<usize>().unwrap()
+        };
+        let paid = self.paid();
+        println!("payments by Python, JavaScript and the command: {paid:?}");
+        for (payer, payments) in self.payers.iter().zip(&paid) {
+            let keys = Vec::from_iter(payer.keys.split(' '));
+            for (turn, key) in keys.iter().enumerate() {
+                assert_eq!(balance(key), FUNDS - (turn..*payments).step_by(keys.len()).count(), "{key}");
+            }
+        }
+        assert_eq!(balance("shop"), paid.iter().sum::<usize>());
     }
 
     /// Checks that the mirror has each payment once, and equals a new one. Returns the stopped replica's folder.

@@ -122,6 +122,26 @@ signers = { needed = 1, members = ["id.pub"] }
         by(&site.alpha, "dgt container alter deals --writer 'member:*:teller'");
     }
 
+    /// Alpha's teller rejects an id, pays a run and writes a row with a key. Retries change nothing.
+    fn use_protocol_7(site: &FullSite) {
+        let teller = site.alpha.user().clone().using(binary::dgt());
+        teller.ok("dgt keygen ann --key-dir .; dgt keygen bob --key-dir .");
+        teller.save("wages.csv", "to,amount,id\nann.pub,7,wage-1\nbob.pub,11,wage-2\n");
+        assert_eq!(teller.json("dgt dec reject mistake --reason 'wrong payee'")["void"], true);
+        for outcome in ["committed", "already_done"] {
+            for write in [
+                "dgt dec run wages.csv --tid wages",
+                "dgt container put tills id=-1 --idempotency-key opening",
+            ] {
+                assert_eq!(teller.json(write)["outcome"], outcome, "{write}");
+            }
+        }
+
+        teller.fails("dgt dec send ann.pub 7 --tid mistake");
+        teller.refused("dgt dec send ann.pub 7 --tid wage-1", "already paid");
+        assert_eq!(teller.ok("dgt dec balance ann.pub; dgt dec balance bob.pub"), "7\n11\n");
+    }
+
     #[test]
     #[ignore = "needs the previous release, OpenSSL, ssh-agent, nginx, PostgreSQL, Python and Node.js"]
     fn it_is_upgraded_goes_back_is_upgraded_again_and_adopts_any_new_protocol() {
@@ -161,15 +181,21 @@ signers = { needed = 1, members = ["id.pub"] }
                     .into_iter()
                     .for_each(|release| load.switch_all_to(release, &mut office));
                 if release == SIXTH {
-                    // Under protocol 7, its command cannot pay without `--tid`. The lock waits for the current round.
+                    // Under protocol 7, many payments of its command fail. The lock waits for the current round.
                     let _round = load.away.lock();
                     load.has_new_commands.store(true, Ordering::SeqCst);
+                    office.iter().for_each(BackOffice::upgrade_command);
                 }
                 if let Some(next) = release.next_protocol() {
                     let created = as_admin(alpha, &format!("dgt proposal create dgt.protocol={next}"));
                     let vote = tests::user::suggested(&created, "dgt proposal vote");
                     as_admin(beta, vote);
+                    office.iter().for_each(BackOffice::go_on);
                     assert_says(&as_admin(gamma, vote), &format!("applied dgt.protocol = {next}"));
+                    office.iter().for_each(BackOffice::go_on);
+                }
+                if release == SIXTH {
+                    use_protocol_7(site);
                 }
                 assert_says(&as_admin(alpha, "dgt member replace-key alpha/second.priv"), "applied");
                 load.go_on();
@@ -184,11 +210,15 @@ signers = { needed = 1, members = ["id.pub"] }
         println!("{rounds} rounds of four writes");
         let replica = office.map(|mut office| {
             let payments = office.stop_paying();
-            println!("{payments} payments by the release's libraries");
+            println!("{payments} payments by the back office");
             site.wait_same_head();
+            office.check_balances();
             office.close(&alpha.client().head().unwrap().id.to_string(), payments)
         });
         site.wait_same_head();
+        let auditor = alpha.user().clone().using(binary::dgt());
+        assert_eq!(auditor.ok("dgt dec balance consortium.pub"), format!("{rounds}\n"));
+        auditor.ok("dgt dec supply --check");
         for holder in [alpha, beta, gamma] {
             let values = Vec::from_iter((0..rounds).map(|round| format!("of-round-{round},ok")));
             let words = Vec::from_iter(values.iter().map(String::as_str).chain(DEALS.map(|deal| deal.1)));
