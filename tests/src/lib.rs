@@ -17,7 +17,8 @@
 //!   frames messages for the component port.
 //! - Tools: [`lmdb`] runs the distribution's LMDB tools, [`trace`] analyses strace recordings, and [`tools`] checks
 //!   that a test has what it needs. [`postgres`] runs a PostgreSQL server, [`processors`] Sawtooth's transaction
-//!   processors, [`nginx`] a proxy, [`chromium`] a browser, and [`wasm`] the toolchain that builds contracts.
+//!   processors, [`nginx`] a proxy, [`chromium`] a browser, [`key_service`] a signer, and [`wasm`] the toolchain that
+//!   builds contracts.
 //!
 //! [`load_generator`] is the implementation of the binary `load`. `fuzz/` and `tests/it/faults/fuzz.rs` run [`fuzz_bodies`].
 #![forbid(unsafe_code)]
@@ -43,6 +44,7 @@ pub mod full_site;
 pub mod fuzz_bodies;
 pub mod gateway;
 pub mod governance;
+pub mod key_service;
 pub mod kubernetes;
 pub mod lab;
 pub mod lmdb;

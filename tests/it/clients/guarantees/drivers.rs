@@ -30,10 +30,10 @@ use std::time::Duration;
 
 use data_encoding::HEXLOWER;
 use serde_json::{Value, json};
+use tests::key_service::KeyService;
 use tests::user::User;
 use tests::{tools, workspace};
 
-use super::key_service::KeyService;
 use super::{rust_driver, wallets};
 
 #[derive(Clone, Copy, Debug, PartialEq)]

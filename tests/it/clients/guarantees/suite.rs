@@ -22,11 +22,11 @@ use std::time::Instant;
 use parking_lot::Mutex;
 use serde_json::{Value, json};
 use tests::client::{Client, Outcome};
+use tests::key_service::KeyService;
 use tests::user::User;
 use tests::{front, workspace};
 
 use super::drivers::{self, Kind, LIBRARIES, Options};
-use super::key_service::KeyService;
 use super::office;
 use super::scripted::{Scripted, play};
 use super::stage::Stage;
