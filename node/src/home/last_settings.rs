@@ -98,6 +98,12 @@ impl LastSettings {
         matches!(Self::read(home), Ok(None))
     }
 
+    /// Whether the node would serve without a login although nobody has chosen that. A recorded login counts as a
+    /// choice, because a service may set it with a variable, and the node refuses to start without it.
+    pub fn is_login_undecided(home: &Home, settings: &Settings) -> bool {
+        !settings.login && !settings.is_login_given && !Self::records_login(home)
+    }
+
     /// Whether the keys come from another folder, and neither a record nor `settings` tell if their node has a login.
     pub fn is_login_unknown(home: &Home, settings: &Settings) -> bool {
         let is_unset = !settings.login && !settings.is_login_given;

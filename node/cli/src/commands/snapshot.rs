@@ -9,12 +9,15 @@ use genesis::Genesis;
 use ledger_types::BlockId;
 
 use crate::ask::{NoDoubt, confirm_routine, warn};
+use crate::connection::credentials::warn_of_lost_login;
 use crate::connection::network_pin::read_pinned_network;
+use crate::local::node_flags::settings_of;
 use crate::local::place::next_start;
 use crate::local::snapshots::{KEEP_IDS, is_for_ledger, print_outcome, request, with_progress};
 use crate::output::shell_word;
 use crate::proof::unvoted::AcceptUnvoted;
 use dgt::home::Home;
+use dgt::home::last_settings::LastSettings;
 use dgt::runs::ChainSource;
 use dgt::snapshot::{self, Outcome, Target, finish_installed};
 
@@ -121,6 +124,12 @@ fn install(out: &mut dyn Write, sources: Vec<ChainSource>, trusted: &Trusted, re
     writeln!(out, "{KEEP_IDS}")?;
     if let Some(advice) = next_start(&data, &request.trust.genesis)? {
         writeln!(out, "Before you start the node: {advice}")?;
+    }
+    if settings_of(&home).is_ok_and(|settings| LastSettings::is_login_undecided(&home, &settings)) {
+        warn_of_lost_login(request.sources.iter().filter_map(|source| {
+            let ChainSource::Node(url) = source else { return None };
+            Some(url)
+        }));
     }
     let folder = trusted.home.to_string_lossy();
     Ok(writeln!(

@@ -21,6 +21,7 @@ use self::deployment::Deployment;
 use self::flags::DeployFlags;
 use self::gateway_service::GatewayService;
 use self::site::SiteFile;
+use crate::connection::credentials::warn_of_lost_login;
 use crate::joining::CHANGE_FILE;
 use crate::membership::words::summary;
 use crate::output::shell_word;
@@ -60,6 +61,10 @@ impl Deploy {
             forgotten_flags::check(&flags.out, &files)?;
         }
         site::write(&flags.out, &files, flags.force)?;
+        // With --force, the site exists already, and its login is among the operator's own settings.
+        if !flags.force {
+            warn_of_lost_login(&flags.join);
+        }
 
         let network = &deployment.network;
         writeln!(out, "network   {} {}", network.name(), network.lineage().current())?;

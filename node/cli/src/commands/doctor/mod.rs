@@ -62,6 +62,7 @@ use dgt::home::peers;
 use dgt::home::refusal::Subject;
 use dgt::home::unexported_key;
 use dgt::home::vote_keys::VoteKeys;
+use dgt::login::credentials::source_with_login;
 use dgt::reason::reason;
 use dgt::tls::{DateConcern, PortTls, PortsTls};
 
@@ -402,7 +403,20 @@ fn of_settings(home: &Home, settings: &Settings) -> Vec<Finding> {
         Ok(exposure) => exposure.map(|what| Finding::warning(what, fix)),
         Err(error) => Some(Finding::error(reason(&error), "correct that file or setting")),
     };
+    let login = login.or_else(|| open_copy_of_login(home, settings));
     unknown.chain(certificates(settings)).chain(login).chain(exposure).collect()
+}
+
+fn open_copy_of_login(home: &Home, settings: &Settings) -> Option<Finding> {
+    let source =
+        source_with_login(home, settings).filter(|_| LastSettings::is_login_undecided(home, settings))?;
+    Some(Finding::warning(
+        format!(
+            "this node logs in at {source}, but api.login is not set here, so anybody who reaches this node can read \
+             the ledger"
+        ),
+        "set api.login to true, or to false if that is intended",
+    ))
 }
 
 /// Even on loopback, the component port gives every local program what the login is meant to guard.

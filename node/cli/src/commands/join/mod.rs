@@ -16,12 +16,14 @@ use self::folder::MachineKeys;
 use self::snapshot::Beginning;
 use crate::ask::{NoDoubt, confirm, warn};
 use crate::connection::client::Connection;
+use crate::connection::credentials::warn_of_lost_login;
 use crate::joining::{NewValidator, ServedNetwork};
 use crate::local::local_node::Port;
 use crate::local::node_flags::settings_of;
 use crate::membership::{cautions, check_addresses, read_changeable};
 use crate::output::printable;
 use dgt::home::Home;
+use dgt::home::last_settings::LastSettings;
 use dgt::home::unused;
 
 impl Join {
@@ -45,12 +47,16 @@ impl Join {
         let beginning = Beginning::choose(&home, &self, &network)?;
         folder::write(&home, &self, &network, &keys, change.as_ref())?;
 
-        let own = Connection::new(Port::Rest.url(&settings_of(&home)?));
+        let settings = settings_of(&home)?;
+        let own = Connection::new(Port::Rest.url(&settings));
         writeln!(out, "network   {} {}", network.file.name(), self.network_id)?;
         writeln!(out, "keys      {}", home.keys().display())?;
         writeln!(out, "settings  {}", home.settings_file().display())?;
         let is_restored = change.is_none() && !unused::has_ledger(&home.data());
         beginning.prepare(out)?;
+        if LastSettings::is_login_undecided(&home, &settings) {
+            warn_of_lost_login(&self.urls);
+        }
         writeln!(out)?;
         next_steps::for_members(out, &connection, &membership, change.as_ref())?;
         let gap = next_steps::Gap::find(&home, &self, network.file.lineage().current());
