@@ -20,7 +20,10 @@ fn a_rollback_names_the_safeguards_that_it_undoes() {
     let admin = |words: &str| network.user().ok(&format!("dgt {words} --key net/keys/admin.priv"));
     admin("dec emission --name Credit --total 100");
     admin("proposal create sawtooth.identity.allowed_keys=$(cat net/keys/admin.pub)");
+    admin("container create notes 'id LONG PRIMARY KEY'");
     let agreed = network.wait_same_head();
+    admin("container alter notes --writer member:*");
+    admin("dec appoint --issuers 1 net/keys/admin.pub");
     admin("member budget suspend --shared");
     admin("identity policy create everybody 'PERMIT_KEY *'");
     admin("dec reject invoice-7");
@@ -33,6 +36,7 @@ fn a_rollback_names_the_safeguards_that_it_undoes() {
         &warnings(agreed.rollback()),
         &["settings dgt.budget.shared.", "roles everybody,", "accounts (1)", "idempotency keys (1)"],
     );
+    assert_says_all(&warnings(agreed.rollback()), &["containers notes,", "issuers or signers (1)"]);
     assert_eq!(warnings(newest.rollback()), "");
 }
 
@@ -46,6 +50,46 @@ fn a_replica_of_a_node_with_a_login_must_decide_on_its_own_login() {
     assert_says(&start().arg("--strict").refusal(), "but api.login is not set here");
     assert_says(&start().serve().stop(), "but api.login is not set here");
     start().arg("--strict").set(&["api.login=false"]).serve().stop();
+}
+
+#[test]
+#[ignore = "slow"]
+fn whatever_sets_up_a_copy_of_a_node_with_a_login_warns() {
+    let source = Closed::start(&[]);
+    let (user, url) = (source.user(), &source.url);
+    source.save(format!("{url} {}\n", source.add("copy", "write")));
+    user.ok(&format!("dgt container create notes 'id LONG PRIMARY KEY' --url {url}"));
+    let id = format!("$(dgt genesis id '{}')", source.site.home.path().join("etc/network.toml").display());
+    let block = format!("$(dgt block list --limit 1 -F csv --url {url} | tail -n 1 | cut -d, -f2)");
+    user.ok("dgt member init fifth --node f1=127.0.0.1:2");
+    for command in [
+        format!("join {url} --network-id {id} --name c1-2 --address 127.0.0.1:1 --home joined"),
+        format!("snapshot install {url} --network joined/etc/network.toml --block {block} --home copy"),
+        format!("deploy compose fifth --join {url} --network-id {id} --out site"),
+    ] {
+        assert_says(&user.ok(&format!("dgt {command} 2>&1")), "does not inherit a login");
+    }
+    let doctor = |variables: &str| user.run(&format!("{variables} dgt doctor --home joined")).stdout;
+    assert_says(&doctor(""), "api.login is not set here");
+    assert!(!doctor("DGT_API_LOGIN=false").contains("api.login is not set here"));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_backup_without_private_values_spares_the_last_one_with_them() {
+    let mut network = Testnet::start(1, 1);
+    network.stop_all();
+    let user = network.home(0).user().with("DGT_HOME", network.home(0).path());
+    user.ok(r#"file=$DGT_HOME/etc/dgt.toml; grep -vFx '[private]' $file > settings
+         printf '[private]\nmember = "%s"\n' $(cat net/keys/admin.pub) | cat settings - > $file"#);
+    network.start_all();
+    user.ok("for name in first second; do dgt backup create $DGT_HOME/backup/$name; done");
+    let report = user.ok("dgt backup create $DGT_HOME/backup/audit --no-private --keep 1 2>&1");
+    assert_says(&report, "--keep has spared");
+    assert_eq!(names(&network.home(0).path().join("backup")), ["audit", "second"]);
+
+    user.ok("dgt backup list $DGT_HOME/backup --strict; rm $DGT_HOME/backup/second/private-01.lmdb.dump");
+    user.refused("dgt backup list $DGT_HOME/backup --strict", "the backup is incomplete");
 }
 
 #[test]

@@ -51,7 +51,8 @@ fn every_rotation_spares_the_only_set_with_a_lost_value() {
     assert_eq!(sets(&members), ["new-store", "whole"]);
     members.network.start_all();
     back_up(&members, "public --no-private --keep 1");
-    assert_eq!(sets(&members), ["public", "whole"]);
+    // Only `new-store` can contain the values that were written after the loss.
+    assert_eq!(sets(&members), ["new-store", "public", "whole"]);
     members.network.stop(0);
     assert_says(&back_up(&members, "stopped --keep 1"), "the set lacks private values");
     assert_eq!(sets(&members), ["stopped", "whole"]);
