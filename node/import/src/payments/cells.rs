@@ -14,8 +14,10 @@ use crate::time::looks_like_time;
 const MONTHS: &str = "jan feb mar mär mrz apr may mai jun jul aug sep oct okt nov dec dez";
 
 /// What spreadsheets, databases and programs write in place of a value that they could not find or compute.
-const PLACEHOLDERS: &str = "#n/a #nv #ref! #bezug! #value! #wert! #name? #div/0! #num! #zahl! #null! #spill! #überlauf! \
-    #error! n/a null (null) <null> \\n none nan <na> undefined - --";
+const PLACEHOLDERS: &str =
+    "#na #n/a #nv n/a n.a. k.a. null (null) <null> \\n none nil nan nat <na> undefined tbd";
+/// What formulas and programs insert into a longer id, as in `2027-01/None`. Case matters, so that names still pass.
+const INSERTED_PLACEHOLDERS: &str = "#N/A #NV None NULL null NaN nan undefined [object";
 
 /// An amount, and what its cell shows about the other amounts of the file.
 pub(super) struct CellAmount {
@@ -72,7 +74,7 @@ pub(super) fn transfer_id(
         Some(format!("is a number, so the spreadsheet may have dropped zeros; {fix}"))
     } else if is_date(text) {
         Some(format!("looks like a date that a spreadsheet has made of an id; {fix}"))
-    } else if PLACEHOLDERS.split(' ').any(|placeholder| placeholder == text.to_lowercase()) {
+    } else if is_placeholder(text) {
         Some("stands for a missing value; enter the payment's own id".to_owned())
     } else if text.starts_with('\'') || text.starts_with("=\"") {
         Some("begins with a spreadsheet's mark for text; remove the mark".to_owned())
@@ -86,6 +88,21 @@ pub(super) fn transfer_id(
         // Some systems save `ä` as two characters. Wallets accept only the composed form.
         _ => Ok(text.nfc().collect()),
     }
+}
+
+fn is_placeholder(text: &str) -> bool {
+    // Spreadsheets' errors have these forms in every language: `#REF!`, `#NAME?` and `Err:502`.
+    let is_error = (text.starts_with('#') && text.ends_with(['!', '?'])) || text.starts_with("Err:");
+    let is_inserted = |word: &str| {
+        text.match_indices(word).any(|(at, _)| {
+            !text[..at].ends_with(char::is_alphanumeric)
+                && !text[at + word.len()..].starts_with(char::is_alphanumeric)
+        })
+    };
+    is_error
+        || !text.contains(char::is_alphanumeric)
+        || PLACEHOLDERS.split(' ').any(|placeholder| placeholder == text.to_lowercase())
+        || INSERTED_PLACEHOLDERS.split(' ').any(is_inserted)
 }
 
 /// Also recognizes `02. Jan` and `Jan-27`, which spreadsheets make of `2-1` and `1-27`.

@@ -50,9 +50,10 @@ const ROLES: [Role; 3] = [
     },
 ];
 const CURRENCY_HEADINGS: &str = "currency ccy waehrung whg";
-/// Columns that give a line another asset, direction or payer than a run has.
-const CONTRARY_HEADINGS: &str = "token asset debitcredit creditdebit drcr sollhaben sh payer payeraccount fromaccount \
-    auftraggeberkonto";
+/// Columns that give a line another asset, direction, payer or date than a run has.
+const CONTRARY_HEADINGS: &str = "token tokenid asset assetid debitcredit creditdebit drcr crdr dc cd direction sollhaben \
+    sh payer payeraccount from fromaccount sender senderaccount sourceaccount debitaccount debtor debtoraccount \
+    auftraggeber auftraggeberkonto belastungskonto executiondate requestedexecutiondate ausfuehrungsdatum";
 
 /// Where the parts of a payment are in each record.
 pub(super) struct PaymentColumns {
@@ -85,8 +86,8 @@ impl PaymentColumns {
         if let Some((_, heading)) = header.headings.iter().enumerate().find(is_contrary) {
             let heading = quoted(heading.trim());
             return Err(format!(
-                "a run does not read the column {heading}: every line pays coins from the run's account to the payee. \
-                 If that is right for all lines, add --ignore {heading}"
+                "a run does not read the column {heading}: every line pays coins from the run's account to the payee, \
+                 at once. If that is right for all lines, add --ignore {heading}"
             )
             .into());
         }

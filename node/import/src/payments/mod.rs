@@ -267,6 +267,17 @@ impl ListReader<'_> {
                     quoted(currency)
                 ));
             }
+            if !is_currency(currency)
+                && !is_currency(&currency.to_uppercase())
+                && !currency.eq_ignore_ascii_case(coin)
+            {
+                return Err(format!(
+                    "the amount {text} is in {}, which may be a token, but a run pays only the coin {}. If coins are \
+                     meant, skip the column of currencies with --ignore HEADING",
+                    quoted(currency),
+                    quoted(coin)
+                ));
+            }
             let (first, line) = self.first_currency.get_or_insert_with(|| {
                 let coin = quoted(&self.options.coin);
                 let note = format!("amounts in {} are paid one to one in the coin {coin}", quoted(currency));

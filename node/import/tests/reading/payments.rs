@@ -66,12 +66,26 @@ fn the_same_payments_are_read_from_files_as_people_save_them() {
 
 #[test]
 fn a_column_that_changes_what_a_line_pays_is_skipped_only_on_request() {
-    for (heading, value) in [("Token", "BOND"), ("Soll/Haben", "H"), ("Payer", "c")] {
+    for (heading, value) in [
+        ("Token", "BOND"),
+        ("Soll/Haben", "H"),
+        ("D/C", "C"),
+        ("Payer", "c"),
+        ("From", "c"),
+        ("Execution date", "2099-01-01"),
+    ] {
         let file = format!("to,amount,id,{heading}\na,10,#1042,{value}\n");
         assert_says(&read(&file), &format!("add --ignore \"{heading}\""));
         let ignoring = options(CsvOptions { ignored: vec![heading.to_owned()], ..CsvOptions::default() });
         assert_eq!(read_with(&file, &ignoring), "a 10 #1042");
     }
+}
+
+#[test]
+fn a_token_in_the_column_of_currencies_is_not_paid_in_coins() {
+    let with = |currency| read(format!("to,amount,id,Currency\na,10,Nan-nullify,{currency}\n"));
+    assert_says(&with("GOLD"), "may be a token");
+    assert_eq!(["EUR", "eur", "DEC"].map(with), ["a 10 Nan-nullify"; 3]);
 }
 
 #[test]
@@ -99,6 +113,10 @@ fn a_doubtful_line_is_refused_with_its_value_and_the_fix() {
         ("b;5;'007", "--ids-as-read"),
         ("b;5;#N/A", "stands for a missing value"),
         ("b;5;NULL", "stands for a missing value"),
+        ("b;5;#CALC!", "stands for a missing value"),
+        ("b;5;Err:502", "stands for a missing value"),
+        ("b;5;#######", "stands for a missing value"),
+        ("b;5;2027-01/None", "stands for a missing value"),
         ("b;5;R-2;6", "has no heading"),
         ("Summe;11;", "the total is \"11\", but the payments above it add up to 10.5"),
         ("Summe;10,5;1 Zahlung", "--totals keep"),

@@ -94,7 +94,8 @@ fn overlapping_files_pay_each_invoice_once() {
     // The run's id is bound to its lines.
     let (words, object) = outcome(&bank, "run both --tid first --key alice.priv --id-prefix new/");
     assert_eq!(words, "1 refused invalid");
-    assert_says(object["message"].as_str().unwrap(), "The run first is already paid, with other lines");
+    let advice = ["The run first is already paid, with other lines", "check that --id-prefix is the same"];
+    assert_says_all(object["message"].as_str().unwrap(), &advice);
     assert_paid_once(&bank, 9);
 }
 

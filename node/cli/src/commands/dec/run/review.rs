@@ -177,6 +177,14 @@ fn refuse(wallet: &Wallet<'_>, library: &Library, id: &Label, list: &RunList, pl
                 outcome::declare(Outcome::Incomplete);
             }
             hints.extend(progress.lines(wallet, id));
+            // The plan advises a new id, which is safe only if the lines have kept theirs.
+            if has(RunProblemKind::Changed) && run.paid != "0" {
+                hints.push(
+                    "a line whose transfer id has changed would be paid AGAIN under a new --tid. First check that \
+                     --id-prefix is the same as before, and that no spreadsheet has altered the ids"
+                        .to_owned(),
+                );
+            }
         }
         Err(cause) => {
             hints.push(format!("parts may have paid earlier; the run's status cannot be read: {cause}"));
