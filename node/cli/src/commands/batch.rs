@@ -131,10 +131,12 @@ impl Batch {
             }
             Command::Submit { file, wait } => submit::run(out, connection, &file, Duration::from_secs(wait)),
             Command::KeyStatus { idempotency_key, key, acting, style } => {
-                let signer = library_signer(connection, client_key(key.as_deref())?, acting.as_deref())?;
+                let key = client_key(key.as_deref())?;
+                let user = key.public_key();
+                let signer = library_signer(connection, key, acting.as_deref())?;
                 let status = key_status(&signer, &idempotency_key)?;
-                if acting.is_none() && status["status"] != json!(api::KeyStatus::Done) {
-                    let roles = RoleKeys::read(connection, signer.id(), &idempotency_key)?;
+                if status["status"] != json!(api::KeyStatus::Done) {
+                    let roles = RoleKeys::read(connection, user, signer.id(), &idempotency_key)?;
                     roles.describe_use(&idempotency_key).map_or(Ok(()), doubt)?;
                 }
                 print_document(out, style.format, &status)

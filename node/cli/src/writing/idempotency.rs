@@ -11,6 +11,7 @@ use anyhow::{Error, Result, anyhow, bail};
 use clap::Args;
 use dgt_client::api::KeyStatus;
 use dgt_client::{SignedWrite, Step, StepProblem, WriteError, Written, check_idempotency_key};
+use ledger_types::PublicKey;
 use txfamilies::dec::Label;
 
 use crate::ask::{NoDoubt, tell, warn};
@@ -48,6 +49,8 @@ pub(crate) struct KeyedWriter<'a> {
     key: &'a Label,
     signing: &'a Signing,
     signer: dgt_client::Signer,
+    /// The key that signs. With `--as`, `signer` is its role.
+    user: PublicKey,
     node: Connection,
 }
 
@@ -56,8 +59,8 @@ impl<'a> KeyedWriter<'a> {
         outcome::add("idempotency_key", key.as_str());
         let wait = Duration::from_secs(signing.wait);
         let node = Connection::of(&signing.connection.client()?.retrying_for(wait));
-        let signer = signing.library_signer_at(&node).map_err(|error| before_lookup(key, error))?;
-        Ok(Self { key, signing, signer: signer.waiting_for(wait), node })
+        let (signer, user) = signing.library_signer_at(&node).map_err(|error| before_lookup(key, error))?;
+        Ok(Self { key, signing, signer: signer.waiting_for(wait), user, node })
     }
 
     /// Executes the steps unless the key is used, and prints the status of the batch that has the request. With
@@ -72,9 +75,7 @@ impl<'a> KeyedWriter<'a> {
         if matches!(earlier, Ok(None))
             && let Some(slip) = self.role_keys()?.describe_use(self.key)
         {
-            bail!(
-                "nothing was sent: {slip}. For a new write by this key itself, choose another idempotency key"
-            );
+            bail!("nothing was sent: {slip}. For a new write, choose another idempotency key");
         }
         let written = earlier.transpose().unwrap_or_else(|| {
             let mut is_first_call = true;
@@ -127,25 +128,19 @@ impl<'a> KeyedWriter<'a> {
         Ok(())
     }
 
-    /// A command with `--as` has named its signer, so no other is meant.
     fn role_keys(&self) -> Result<RoleKeys> {
-        if self.signing.is_acting() {
-            return Ok(RoleKeys::default());
-        }
-        RoleKeys::read(&self.node, self.signer.id(), self.key).map_err(|error| before_lookup(self.key, error))
+        RoleKeys::read(&self.node, self.user, self.signer.id(), self.key)
+            .map_err(|error| before_lookup(self.key, error))
     }
 
     /// A cancellation succeeds for any signer, and is then taken as proof that the write was not made.
     fn check_cancelled_for_roles(&self) -> Result<()> {
         let (roles, key) = (self.role_keys()?, self.key);
-        if let Some(role) = roles.role_with(KeyStatus::Done) {
+        if let Some(slip) = roles.describe(key, KeyStatus::Done) {
             in_flight::forget_all();
             outcome::note_refusal(RefusalCode::TooLate);
             outcome::settle(Outcome::Refused, None);
-            bail!(
-                "too late: a write with the idempotency key {key} and --as {role} has taken effect. This command \
-                 cancels only for writes without --as"
-            );
+            bail!("too late: {slip}, and that write has taken effect");
         }
         if let Some(role) = roles.role_with(KeyStatus::Unused) {
             warn(

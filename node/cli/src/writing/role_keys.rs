@@ -1,6 +1,6 @@
-//! Finds the writes that a user has made for its roles, for a command without `--as`.
+//! Finds the writes that a user has made with `--as` for a command without that flag, and the other way round.
 //!
-//! An idempotency key belongs to one signer, so the ledger takes a retry without `--as` for a new request.
+//! An idempotency key belongs to one signer, so the ledger takes such a retry for a new request.
 
 use anyhow::Result;
 use dgt_client::api::{IdempotencyKey, KeyStatus};
@@ -11,34 +11,54 @@ use txfamilies::dec::Label;
 use crate::connection::client::Connection;
 use crate::parties::users;
 
-/// The status of one idempotency key for each of a user's roles.
+/// The status of one idempotency key for the other signers that a user may mean. `None` is the user without a role.
 #[derive(Default)]
-pub(crate) struct RoleKeys(Vec<(String, KeyStatus)>);
+pub(crate) struct RoleKeys(Vec<(Option<String>, KeyStatus)>);
 
 impl RoleKeys {
-    /// The reads are fresh, because a node that is behind would report a used key as unused.
-    pub(crate) fn read(node: &Connection, user: PublicKey, key: &Label) -> Result<Self> {
+    /// `signer` is the command's signer: the user, or one of its roles. Roles are not compared with each other, because
+    /// each may take its own step of a workflow under one key.
+    pub(crate) fn read(node: &Connection, user: PublicKey, signer: PublicKey, key: &Label) -> Result<Self> {
+        // A node that is behind would report a used key as unused.
         let node = Connection::of(&node.client()?.fresh());
         let Some(record) = users::record(&node, &user)? else { return Ok(Self::default()) };
+        let others = if signer == user {
+            Vec::from_iter(
+                record.roles.iter().map(|role| (Some(role.clone()), role_key(&record.member, role))),
+            )
+        } else {
+            vec![(None, user)]
+        };
         let mut statuses = Vec::new();
-        for role in &record.roles {
-            let signer = role_key(&record.member, role).to_string();
+        for (role, other) in others {
             let found: IdempotencyKey =
-                node.data("/idempotency_key", &[("signer", &signer), ("key", key.as_str())])?;
-            statuses.push((role.clone(), found.status));
+                node.data("/idempotency_key", &[("signer", &other.to_string()), ("key", key.as_str())])?;
+            statuses.push((role, found.status));
         }
         Ok(Self(statuses))
     }
 
     /// The first role for which the key has this status.
     pub(crate) fn role_with(&self, wanted: KeyStatus) -> Option<&str> {
-        self.0.iter().find(|(_, status)| *status == wanted).map(|(role, _)| role.as_str())
+        self.0.iter().find(|(_, status)| *status == wanted).and_then(|(role, _)| role.as_deref())
     }
 
-    /// Describes the first role that has used or cancelled the key.
+    /// Describes the first of the other signers for which the key has this status, if that is a use or a cancellation.
+    pub(crate) fn describe(&self, key: &Label, wanted: KeyStatus) -> Option<String> {
+        let (role, _) = self.0.iter().find(|(_, status)| *status == wanted)?;
+        let verb = if wanted == KeyStatus::Cancelled { "cancelled" } else { "used" };
+        Some(match role {
+            Some(role) => {
+                format!("--as {role} may be missing: that role has already {verb} the idempotency key {key}")
+            }
+            None => format!(
+                "--as may be a mistake: this user has already {verb} the idempotency key {key} without --as"
+            ),
+        })
+    }
+
+    /// Describes the first of the other signers that has used or cancelled the key.
     pub(crate) fn describe_use(&self, key: &Label) -> Option<String> {
-        let done = self.role_with(KeyStatus::Done).map(|role| (role, "used"));
-        let (role, verb) = done.or(self.role_with(KeyStatus::Cancelled).map(|role| (role, "cancelled")))?;
-        Some(format!("--as {role} may be missing: that role has already {verb} the idempotency key {key}"))
+        self.describe(key, KeyStatus::Done).or_else(|| self.describe(key, KeyStatus::Cancelled))
     }
 }

@@ -41,13 +41,14 @@ impl Signing {
         }
     }
 
-    /// Whether `--as` is given.
-    pub(crate) fn is_acting(&self) -> bool {
-        self.acting.is_some()
-    }
-
-    pub(crate) fn library_signer_at(&self, node: &Connection) -> Result<dgt_client::Signer> {
-        library_signer(node, client_key(self.key.as_deref())?, self.acting.as_deref())
+    /// Also returns the public key of `--key`.
+    pub(crate) fn library_signer_at(
+        &self,
+        node: &Connection,
+    ) -> Result<(dgt_client::Signer, ledger_types::PublicKey)> {
+        let key = client_key(self.key.as_deref())?;
+        let user = key.public_key();
+        Ok((library_signer(node, key, self.acting.as_deref())?, user))
     }
 
     pub(crate) fn signer_at(&self, node: &Connection) -> Result<Signer> {

@@ -166,6 +166,10 @@ fn a_retry_without_its_role_is_neither_executed_nor_reported_as_unused() {
     assert_eq!(shop.counted(), 1);
 
     shop.expect(&format!("{call} own"), "0 committed");
+    let retry = shop.expect(&format!("{call} own --as clerk"), "1 refused invalid");
+    assert_says(retry["message"].as_str().unwrap(), "--as may be a mistake");
+    shop.expect("batch cancel-key own --as clerk", "1 refused too_late");
+    assert_eq!(shop.counted(), 2);
     let cancelled = shop.user.run("dgt batch cancel-key other --key ann.priv");
     assert_eq!(cancelled.code, Some(0), "{cancelled:?}");
     assert_says(&cancelled.stderr, "cancels only writes without --as");
