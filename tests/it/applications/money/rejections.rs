@@ -253,6 +253,24 @@ fn a_retry_without_once_is_questioned_after_an_outage_of_8_days() {
 }
 
 #[test]
+#[ignore = "needs faketime"]
+fn a_forgotten_by_is_noticed_after_the_other_accounts_id_is_free_again() {
+    let mut bank = Bank::new();
+    bank.open_joint("firm");
+    bank.says(
+        "dgt dec send bank1.pub 5 --key alice.priv
+        for bank in 1 2; do dgt dec send bob.pub 1 --tid inv-1 --by firm.pub --key bank$bank.priv; done",
+    );
+    let user = later(&mut bank, "+8d");
+    user.ok("dgt dec send bank1.pub 5 --key alice.priv");
+    let retry = user.run("dgt dec send bob.pub 1 --tid inv-1 --once --key bank1.priv --strict");
+    assert_says(&retry.failed(1), "was executed for that payer over 7 days ago");
+    assert_says(&user.run("dgt dec reject inv-1 --key bank1.priv").failed(1), "may belong to 2 payers");
+    user.ok("dgt dec send bob.pub 2 --tid inv-1 --key bank1.priv --strict");
+    assert_eq!(bank.balance("bob"), "3");
+}
+
+#[test]
 #[ignore = "needs script"]
 fn a_rejection_never_guesses_its_payer_and_refuses_bad_input() {
     let bank = Bank::new();

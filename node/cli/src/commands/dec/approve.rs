@@ -57,7 +57,7 @@ impl Approve {
         let coin = node.coin()?;
         let by = node.optional_account(self.by.as_deref())?.map(Payer::Account);
         let named = by.or(self.payout.then_some(Payer::Pools));
-        let found = match named {
+        let mut found = match named {
             Some(payer) => Vec::from_iter(KnownId::find(node, &coin, payer, tid)?),
             None => {
                 let (found, end) = KnownId::search(node, &coin, &[signer], tid, &Window::default())?;
@@ -65,6 +65,7 @@ impl Approve {
                 found
             }
         };
+        found.retain(|known| !known.is_freed());
         if let Some(account) = payer_of_run(&wallet, &found, named.is_some())? {
             let repeat_with = if named.is_some() { Vec::new() } else { payer_flag(account.into()) };
             let wallet = Wallet { by: Some(account), repeat_with, ..wallet };

@@ -34,7 +34,7 @@ pub(super) fn check_own(
 ) -> Result<()> {
     let (coin, own) = (node.coin()?, AccountId::of_key(&key.seen));
     let is_cancel = command.command() == Some(&Command::Cancel);
-    if !is_cancel && KnownId::find(node, &coin, own.into(), tid)?.is_some() {
+    if !is_cancel && KnownId::find(node, &coin, own.into(), tid)?.is_some_and(|known| !known.is_freed()) {
         return Ok(());
     }
     let found = other_payers(node, key, &coin, tid)?;
@@ -44,6 +44,20 @@ pub(super) fn check_own(
     );
     for transfer in found.iter().take(EXAMINED) {
         let (payer, flag) = (transfer.payer, payer_flag(transfer.payer).join(" "));
+        // This only warns, because released scripts may reuse an id after 7 days.
+        if let Some(former) =
+            transfer.former_request(node)?.filter(|former| command.repeats(&former.instruction))
+        {
+            warn(
+                NoDoubt::Asked,
+                format_args!(
+                    "{flag} may be missing, or --as may be wrong. The same order was executed for that payer over 7 \
+                     days ago, and this command would execute it again: {}",
+                    former.asks(None)
+                ),
+            );
+            return confirm("Use the key's own account as well?");
+        }
         let theirs = transfer.request(node)?;
         let is_same = theirs.as_ref().is_ok_and(|it| command.repeats(&it.instruction));
         let is_offer = theirs.as_ref().is_ok_and(|it| it.instruction.is_offer());
@@ -64,6 +78,17 @@ pub(super) fn check_own(
                     ),
                 );
                 return confirm("Cancel the id for this key's own account instead?");
+            }
+            // Released scripts may mean both payments.
+            _ if is_same && Some(payer) == personal_account(key).map(Payer::Account) => {
+                warn(
+                    NoDoubt::Asked,
+                    format_args!(
+                        "--as may be a mistake. The same order already exists on this key's account without a role: \
+                         {request}"
+                    ),
+                );
+                return confirm("Use the role's account as well?");
             }
             _ if !transfer.has_signer(own) && !is_same => {}
             _ if !transfer.has_signer(own) => {
@@ -122,11 +147,12 @@ pub(super) fn doubt_payer(gap: impl std::fmt::Display) -> Result<()> {
     ))
 }
 
-/// The payers that have `tid` pending, lapsed or used, and for which the key or one of its roles signs. The key's own
+/// The payers that have `tid` pending or lapsed, or have ever used it, and for which the key or one of its roles signs. The key's own
 /// account is left out. The key's own payers come first, and among them those with a pending order.
 pub(super) fn other_payers(node: Lookup<'_>, key: &Signer, coin: &Coin, tid: &Label) -> Result<Vec<KnownId>> {
     let own = AccountId::of_key(&key.seen);
     let acting = own_and_role_accounts(node, key)?;
+    let personal = personal_account(key).map(Payer::Account);
     let mut found = payers_with_id(node, coin, &acting, tid)?;
     let mut seen = vec![Payer::from(own)];
     found.retain(|known| {
@@ -134,6 +160,9 @@ pub(super) fn other_payers(node: Lookup<'_>, key: &Signer, coin: &Coin, tid: &La
         seen.push(known.payer);
         is_new && acting.iter().any(|signer| known.has_signer(*signer))
     });
+    if let Some(personal) = personal.filter(|personal| !seen.contains(personal)) {
+        found.extend(KnownId::find(node, coin, personal, tid)?);
+    }
     found.sort_by_key(|known| (!known.has_signer(own), !matches!(known.stage, Stage::Pending(_))));
     Ok(found)
 }
@@ -185,6 +214,11 @@ fn accounts_with_pending(
 /// The owners that a key may be: itself, and each of its roles.
 pub(super) fn own_and_role_accounts(node: Lookup<'_>, key: &Signer) -> Result<Vec<AccountId>> {
     Ok([vec![AccountId::of_key(&key.seen)], accounts_of_roles(node, key)?].concat())
+}
+
+/// With `--as`, the account that the same command would use without that flag.
+pub(super) fn personal_account(key: &Signer) -> Option<AccountId> {
+    key.user.as_ref().map(|_| AccountId::of_key(&key.key.public_key()))
 }
 
 /// The accounts as which the key could sign with `--as`.

@@ -91,6 +91,8 @@ pub(super) enum Stage {
     Lapsed(PendingCommand),
     /// Its command was executed, or the id was cancelled.
     Used,
+    /// Its command was executed without `once` over 7 days ago, so the id is free again.
+    Freed,
 }
 
 impl KnownId {
@@ -114,8 +116,13 @@ impl KnownId {
         tid: &Label,
         now_ms: u64,
     ) -> Result<Option<Self>> {
-        let is_used = now_ms < node.transfer(payer, tid)?.free_ms;
-        Ok(is_used.then(|| Self { tid: tid.clone(), payer, signers, stage: Stage::Used }))
+        let transfer = node.transfer(payer, tid)?;
+        let stage = if now_ms < transfer.free_ms {
+            Some(Stage::Used)
+        } else {
+            transfer.execution.map(|_| Stage::Freed)
+        };
+        Ok(stage.map(|stage| Self { tid: tid.clone(), payer, signers, stage }))
     }
 
     pub(super) fn find(node: Lookup<'_>, coin: &Coin, payer: Payer, tid: &Label) -> Result<Option<Self>> {
@@ -276,10 +283,25 @@ impl KnownId {
         self.signers.terms.contains_key(&signer)
     }
 
+    pub(super) fn is_freed(&self) -> bool {
+        matches!(self.stage, Stage::Freed)
+    }
+
+    /// The order that was executed before the id became free again. The id may have been cancelled since.
+    pub(super) fn former_request(&self, node: Lookup<'_>) -> Result<Option<Request>> {
+        if !matches!(self.stage, Stage::Used | Stage::Freed) {
+            return Ok(None);
+        }
+        let transfer = node.transfer(self.payer, &self.tid)?;
+        let execution =
+            transfer.execution.as_ref().filter(|_| self.is_freed() || transfer.cancellation.is_some());
+        Ok(execution.map(|execution| standing::executed(&transfer, execution)))
+    }
+
     pub(super) fn request(&self, node: Lookup<'_>) -> Result<Result<Request, Hidden>> {
         match &self.stage {
             Stage::Pending(first) | Stage::Lapsed(first) => begun(node, self.payer, &self.tid, first),
-            Stage::Used => {
+            Stage::Used | Stage::Freed => {
                 let transfer = node.transfer(self.payer, &self.tid)?;
                 let execution = transfer.execution.as_ref().filter(|_| transfer.cancellation.is_none());
                 let execution = execution.or(transfer.offer.as_ref());

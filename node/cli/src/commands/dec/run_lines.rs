@@ -10,7 +10,7 @@ use dgt_client::api::{LineNoteKind, PendingOrder};
 use ledger_types::Protocol;
 use txfamilies::dec::{AccountId, Label, Payer, RecordGroup, RecordName, RunLine};
 
-use super::guards::{LOOKED_AT, doubt_payer, own_and_role_accounts};
+use super::guards::{LOOKED_AT, doubt_payer, own_and_role_accounts, personal_account};
 use super::lookup::Lookup;
 use super::namesakes::PendingNames;
 use super::payers::{EXAMINED, approvals_in};
@@ -52,7 +52,8 @@ pub(super) fn check_own_lines(wallet: &Wallet<'_>, lines: &[RunLine]) -> Result<
 
 /// The pending runs that have a line with this id, in the other accounts for which the key or one of its roles signs.
 pub(super) fn runs_with_line(node: Lookup<'_>, key: &Signer, tid: &Label) -> Result<Vec<(AccountId, Label)>> {
-    if node.0.protocol()? < Protocol::V7 {
+    // Payments must keep working behind a proxy that does not pass the list of pending orders.
+    if node.0.protocol()? < Protocol::V7 || !node.has_lists()? {
         return Ok(Vec::new());
     }
     let mut accounts = BTreeSet::new();
@@ -96,6 +97,11 @@ fn other_accounts(node: Lookup<'_>, key: &Signer) -> Result<Vec<AccountId>> {
         doubt_payer("the node does not list the accounts of an owner")?;
     }
     let mut accounts = BTreeSet::new();
+    if let Some(personal) = personal_account(key)
+        && node.has_account(personal)?
+    {
+        accounts.insert(personal);
+    }
     for (payer, signers, _) in records.iter().filter_map(|record| approvals_in(record, &coin)) {
         if let Payer::Account(account) = payer
             && owners.iter().any(|owner| signers.terms.contains_key(owner))

@@ -4,7 +4,7 @@
 use std::io::Write;
 use std::time::Duration;
 
-use anyhow::{Result, ensure};
+use anyhow::{Result, anyhow, ensure};
 use clap::Args;
 use dgt_client::{Intent, Standing};
 use ledger_types::proto::client as proto;
@@ -21,6 +21,7 @@ use super::deadline::Deadline;
 use super::delivery::Delivery;
 use super::guards::{check_own, check_twin};
 use super::lookup::Lookup;
+use super::namesakes::PendingNames;
 use super::outcome::{SignedCommand, has_price, is_payment};
 use super::payers::has_records;
 use super::standing::{self, acceptance_line, command_line};
@@ -466,7 +467,23 @@ impl<'a> Wallet<'a> {
 
     fn after_cancel(&self, ticket: &Ticket, transfer: &Transfer) -> Result<Conclusion> {
         let Transfer { payer, tid, .. } = transfer;
-        let conclusion = match self.of_library()?.standing(transfer, &ticket.clone().into(), None, &[])? {
+        let standing = self.of_library()?.standing(transfer, &ticket.clone().into(), None, &[])?;
+        let mut warning = None;
+        // A line of a pending run reads as free, but the run's next approval may pay it.
+        if let (Standing::Unused, Payer::Account(account)) = (&standing, *payer)
+            && standing::can_reject(self.node)
+        {
+            let pending = PendingNames::of(self.node, account);
+            if let Some(line) =
+                pending.run_with_line(tid).and_then(|_| pending.describe(self.node, account, tid))
+            {
+                let error = anyhow!("{tid} can still be paid: {line}");
+                return Ok(Conclusion::of(Outcome::Incomplete).about(transfer).failing(error));
+            }
+            warning =
+                pending.gap.map(|gap| format!("cannot check whether a pending run will pay {tid}: {gap}"));
+        }
+        let conclusion = match standing {
             Standing::Cancelled(_) if transfer.offer.is_none() => Conclusion::saying(format!(
                 "{tid} is void for {payer} for 7 days, so that payer cannot pay with this transfer id. An order of \
                  another payer with the same id is not affected"
@@ -476,6 +493,7 @@ impl<'a> Wallet<'a> {
             }
             standing => standing::conclude(self.node, transfer, &standing, Some(&ticket.instruction)),
         };
+        let conclusion = Conclusion { warning: warning.or(conclusion.warning), ..conclusion };
         let is_stopped_for_now = !transfer.is_used_for_ever() && transfer.pending.is_none();
         if is_stopped_for_now && transfer.execution.is_none() && standing::can_reject(self.node) {
             let reject = command_line(self.node, "reject", *payer, tid);
