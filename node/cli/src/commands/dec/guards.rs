@@ -4,25 +4,22 @@ use std::collections::BTreeSet;
 use std::io::{IsTerminal as _, stdin};
 
 use anyhow::{Result, bail, ensure};
-use ledger_types::acting::role_key;
 use txfamilies::dec::{
     Account, AccountId, Coin, Command, DecRecord, Instruction, Label, Payer, RecordGroup, RecordName, Reuse,
 };
 
+use super::key_accounts::{LOOKED_AT, doubt_payer, own_and_role_accounts, personal_account};
 use super::lookup::Lookup;
 use super::payers::{EXAMINED, KnownId, PendingAccounts, Stage, approvals_in, begun, pending_accounts};
 use super::run_lines::runs_with_line;
 use super::standing::{command_line, payer_flag};
-use crate::ask::{NoDoubt, confirm, doubt, warn};
+use crate::ask::{NoDoubt, confirm, warn};
 use crate::connection::pages::Window;
 use crate::parties::acting::Signer;
-use crate::parties::{record_lists, users};
+use crate::parties::record_lists;
 
 /// How many accounts a payment reads if the node is too old to search them.
 const SEARCHED_ACCOUNTS: u64 = 5_000;
-/// How many of a key's accounts, or of their pending orders, are looked at. Each takes requests, and anyone can open
-/// accounts that name a key as an owner.
-pub(super) const LOOKED_AT: usize = 100;
 
 /// Refuses a command for the key's own account if its transfer id shows that another payer was meant.
 pub(super) fn check_own(
@@ -139,14 +136,6 @@ pub(super) fn check_own(
     if is_cancel { check_had_coins(node, own) } else { Ok(()) }
 }
 
-/// A search for another payer was cut short.
-pub(super) fn doubt_payer(gap: impl std::fmt::Display) -> Result<()> {
-    doubt(format_args!(
-        "{gap}, so dgt may have missed the order that you mean. This command uses the key's own account. To skip the \
-         search, name the paying account with --by"
-    ))
-}
-
 /// The payers that have `tid` pending or lapsed, or have ever used it, and for which the key or one of its roles signs. The key's own
 /// account is left out. The key's own payers come first, and among them those with a pending order.
 pub(super) fn other_payers(node: Lookup<'_>, key: &Signer, coin: &Coin, tid: &Label) -> Result<Vec<KnownId>> {
@@ -209,22 +198,6 @@ fn accounts_with_pending(
     let PendingAccounts { accounts, gap } = pending_accounts(node, Some(owner), tid, LOOKED_AT);
     gap.map_or(Ok(()), doubt_payer)?;
     Ok(accounts)
-}
-
-/// The owners that a key may be: itself, and each of its roles.
-pub(super) fn own_and_role_accounts(node: Lookup<'_>, key: &Signer) -> Result<Vec<AccountId>> {
-    Ok([vec![AccountId::of_key(&key.seen)], accounts_of_roles(node, key)?].concat())
-}
-
-/// With `--as`, the account that the same command would use without that flag.
-pub(super) fn personal_account(key: &Signer) -> Option<AccountId> {
-    key.user.as_ref().map(|_| AccountId::of_key(&key.key.public_key()))
-}
-
-/// The accounts as which the key could sign with `--as`.
-fn accounts_of_roles(node: Lookup<'_>, key: &Signer) -> Result<Vec<AccountId>> {
-    let Some(user) = users::record(node.0, &key.key.public_key())? else { return Ok(Vec::new()) };
-    Ok(user.roles.iter().map(|role| AccountId::of_key(&role_key(&user.member, role))).collect())
 }
 
 pub(super) fn has_had_coins(node: Lookup<'_>, account: AccountId) -> Result<bool> {

@@ -15,6 +15,7 @@ mod exchange;
 mod failure;
 mod governance;
 mod guards;
+mod key_accounts;
 mod lookup;
 mod namesakes;
 mod outcome;

@@ -5,50 +5,21 @@
 
 use std::collections::BTreeSet;
 
-use anyhow::{Result, bail};
-use dgt_client::api::{LineNoteKind, PendingOrder};
+use anyhow::Result;
+use dgt_client::api::PendingOrder;
 use ledger_types::Protocol;
-use txfamilies::dec::{AccountId, Label, Payer, RecordGroup, RecordName, RunLine};
+use txfamilies::dec::{AccountId, Label, Payer, RecordGroup, RecordName};
 
-use super::guards::{LOOKED_AT, doubt_payer, own_and_role_accounts, personal_account};
+use super::key_accounts::{LOOKED_AT, doubt_payer, own_and_role_accounts, personal_account};
 use super::lookup::Lookup;
 use super::namesakes::PendingNames;
 use super::payers::{EXAMINED, approvals_in};
-use super::wallet::Wallet;
 use crate::connection::pages::{Window, read_list};
 use crate::parties::acting::Signer;
 use crate::parties::record_lists;
 
 /// How many of an owner's pending orders are searched for runs.
 const SEARCHED_ORDERS: u64 = 5_000;
-
-/// Refuses a run from the key's own account if another of the key's accounts has paid one of its lines, or is about to.
-pub(super) fn check_own_lines(wallet: &Wallet<'_>, lines: &[RunLine]) -> Result<()> {
-    if lines.is_empty() {
-        return Ok(());
-    }
-    // Under the run's own id, a plan would take the other account's lines for those of this run, and note nothing.
-    let unused_id = format!("auto-{}", &dgt_client::new_nonce()?[..16]);
-    for account in other_accounts(wallet.node, &wallet.key)? {
-        let plan = wallet.of_library()?.of_account(account).plan_run(&unused_id, lines)?;
-        for note in &plan.notes {
-            let state = match note.kind {
-                LineNoteKind::Paid => "has already paid",
-                LineNoteKind::Pending => "is about to pay",
-                _ => continue,
-            };
-            let Some(line) = lines.get(note.index) else { continue };
-            bail!(
-                "nothing was signed: --by or --as may be missing. This key also signs for {account}, which {state} the \
-                 transfer id {}. To pay the list from that account, add --by {account}, and --as if needed\nTo pay it \
-                 from the key's own account as well, add --by {}",
-                line.tid,
-                wallet.account()
-            );
-        }
-    }
-    Ok(())
-}
 
 /// The pending runs that have a line with this id, in the other accounts for which the key or one of its roles signs.
 pub(super) fn runs_with_line(node: Lookup<'_>, key: &Signer, tid: &Label) -> Result<Vec<(AccountId, Label)>> {
@@ -80,7 +51,7 @@ pub(super) fn runs_with_line(node: Lookup<'_>, key: &Signer, tid: &Label) -> Res
 }
 
 /// The accounts for which the key or one of its roles signs, except the key's own.
-fn other_accounts(node: Lookup<'_>, key: &Signer) -> Result<Vec<AccountId>> {
+pub(super) fn other_accounts(node: Lookup<'_>, key: &Signer) -> Result<Vec<AccountId>> {
     let (coin, owners) = (node.coin()?, own_and_role_accounts(node, key)?);
     let mut records = Vec::from_iter(node.any_record(&RecordName::Account(coin.charter.consortium))?);
     if record_lists::has_index(node.0)? {

@@ -119,7 +119,7 @@ fn a_checker_does_not_enter_a_run_again_that_is_withdrawn_before_the_plan() {
     let (team, node) = (bank.account("team"), bank.0.client(0).url().to_owned());
     let client = Client::builder(&node).no_proxy().build().unwrap();
     let maker = Wallet::new(client.signer(&bank.private_key("bob")).unwrap()).of_account(team);
-    maker.approve_run("may", Some(&salaries(2))).unwrap();
+    assert!(!maker.approve_run("may", Some(&salaries(2))).unwrap().is_paid);
     let url = serve(move |request| {
         if request.target().contains("/run-plan") {
             maker.cancel("may").unwrap();

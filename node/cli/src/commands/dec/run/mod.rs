@@ -12,6 +12,7 @@ mod posting;
 mod progress;
 mod review;
 mod wording;
+mod wrong_account;
 
 use std::io::Write;
 use std::path::PathBuf;
@@ -26,7 +27,6 @@ pub(super) use self::checking::{Checking, payer_of_run};
 use self::file::FileFlags;
 use self::review::Review;
 use super::guards::check_own;
-use super::run_lines::check_own_lines;
 use super::wallet::{AsKey, Wallet};
 use crate::families::require_protocol;
 use crate::outcome;
@@ -68,7 +68,7 @@ impl PayRun {
             check_own(wallet.node, &wallet.key, &self.tid, &first.run.clone().into(), Reuse::Never)?;
             let unsigned = review.steps.steps().iter().filter(|step| step.is_to_sign);
             let lines = Vec::from_iter(unsigned.filter_map(|step| step.run.lines()).flatten().cloned());
-            check_own_lines(&wallet, &lines)?;
+            wrong_account::check_own_lines(&wallet, &lines)?;
         }
         if self.dry_run {
             review.conclude_dry_run(out)
