@@ -18,6 +18,7 @@ mod login;
 mod membership;
 mod memory_limit;
 mod monitoring;
+mod month;
 mod platforms;
 mod proposals;
 mod proxies;
