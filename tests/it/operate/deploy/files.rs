@@ -103,6 +103,18 @@ fn a_site_can_listen_on_ipv6() {
 }
 
 #[test]
+fn a_forgotten_choice_of_nodes_is_noticed() {
+    let home = Home::new();
+    let alpha = network(&home, "a1=a.example:8101 a2=a.example:8102");
+    for tool in ["compose", "helm"] {
+        let deploy = format!("dgt deploy {tool} {alpha} --out {tool} --force --strict");
+        home.user().ok(&format!("{deploy} --node a1"));
+        home.user().refused(&deploy, "contains only a1, and without --node this command adds a2");
+        home.user().ok(&format!("{deploy} --node a1 --node a2; {deploy}; rm -r {tool}; {deploy}"));
+    }
+}
+
+#[test]
 fn a_bundle_from_before_a_rotation_is_named() {
     let network = Testnet::start(1, 1);
     let user = network.user().with("DGT_HOME", network.home(0).path());

@@ -8,6 +8,7 @@ use anyhow::{Result, bail};
 use genesis::NetworkFile;
 use ledger_types::Lineage;
 
+use super::deployment::DeployedNode;
 use super::site::SiteFile;
 use crate::ask::doubt;
 
@@ -47,6 +48,31 @@ pub(super) fn check(site: &Path, files: &[SiteFile]) -> Result<()> {
         }
     }
     Ok(())
+}
+
+/// For a command without `--node`, which deploys all of the member's nodes. A node that the site does not contain yet
+/// probably runs elsewhere, and a second copy with the same keys would sign conflicting votes.
+pub(super) fn check_nodes(site: &Path, files: &[SiteFile], nodes: &[DeployedNode]) -> Result<()> {
+    let replaced =
+        Vec::from_iter(files.iter().filter_map(|file| Some((&file.path, file.replacement_in(site)?.0))));
+    let is_in_site = |name: &&str| {
+        let (values, service) = (format!("{name}.yaml"), format!("  \"{name}\":"));
+        replaced
+            .iter()
+            .any(|(path, old)| *path == Path::new(&values) || old.lines().any(|line| line == service))
+    };
+    let (present, added): (Vec<_>, Vec<_>) =
+        nodes.iter().map(|node| node.name.as_str()).partition(is_in_site);
+    if present.is_empty() || added.is_empty() {
+        return Ok(());
+    }
+    doubt(format_args!(
+        "{} contains only {}, and without --node this command adds {}. A node must never run in two places, so pass \
+         --node for each node that belongs in this site",
+        site.display(),
+        present.join(", "),
+        added.join(", ")
+    ))
 }
 
 /// Helm's values contain the network file as one string, quoted as in JSON.

@@ -59,6 +59,9 @@ impl Deploy {
         files.extend(change.map(|change| SiteFile::public(CHANGE_FILE, change.to_json() + "\n")));
         if flags.force {
             forgotten_flags::check(&flags.out, &files)?;
+            if flags.nodes.is_empty() {
+                forgotten_flags::check_nodes(&flags.out, &files, &deployment.nodes)?;
+            }
         }
         site::write(&flags.out, &files, flags.force)?;
         // With --force, the site exists already, and its login is among the operator's own settings.
