@@ -313,13 +313,14 @@ groups:
           summary: "{{ $labels.instance }} has received private values that do not fit their columns"
           description: "The client that wrote these rows must write them again. `dgt private status` counts the rows."
 
+      # A backup that was made with a clock in the future would otherwise silence this alert until that time.
       - alert: DgtBackupOld
-        expr: time() - (dgt_backup_timestamp_seconds > 0) > 36 * 3600
+        expr: abs(time() - (dgt_backup_timestamp_seconds > 0)) > 36 * 3600
         for: 10m
         labels: {severity: ticket}
         annotations:
           summary: "The last backup of {{ $labels.instance }} is {{ $value | humanizeDuration }} old"
-          description: "Find out why `dgt backup create` no longer runs or succeeds. The node logs failed backups."
+          description: "Find out why `dgt backup create` no longer runs or succeeds. The node logs failed backups. If the backup's time is in the future, correct the clock and make a new backup."
 
       - alert: DgtNoBackup
         expr: dgt_backup_timestamp_seconds == 0 and dgt_backup_timestamp_seconds offset 36h == 0

@@ -5,6 +5,20 @@ rule_files:
 evaluation_interval: 10m
 
 tests:
+  - name: A backup was made with a clock in the future
+    interval: 1m
+    input_series:
+      - series: dgt_backup_timestamp_seconds{instance="ahead"}
+        values: "867600x70"
+    alert_rule_test:
+      - eval_time: 1h
+        alertname: DgtBackupOld
+        exp_alerts:
+          - exp_labels: {severity: ticket, instance: ahead}
+            exp_annotations:
+              summary: "The last backup of ahead is 10d 0h 0m 0s old"
+              description: "Find out why `dgt backup create` no longer runs or succeeds. The node logs failed backups. If the backup's time is in the future, correct the clock and make a new backup."
+
   - name: Backups stop, and a disk shrinks slowly
     interval: 1m
     input_series:
@@ -37,7 +51,7 @@ tests:
           - exp_labels: {severity: ticket, instance: stopped}
             exp_annotations:
               summary: "The last backup of stopped is 1d 12h 59m 0s old"
-              description: "Find out why `dgt backup create` no longer runs or succeeds. The node logs failed backups."
+              description: "Find out why `dgt backup create` no longer runs or succeeds. The node logs failed backups. If the backup's time is in the future, correct the clock and make a new backup."
       - eval_time: 37h
         alertname: DgtNoBackup
         exp_alerts:

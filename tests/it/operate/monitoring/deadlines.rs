@@ -37,6 +37,8 @@ fn the_time_of_the_last_backup_outlasts_its_set_and_a_restart() {
     std::fs::write(site.home.path().join("keys/last-backup"), (now_ms() - 37 * 3_600_000).to_string())
         .unwrap();
     assert_says(&user.run("dgt doctor").stdout, "warning  backup   the last backup was made at");
+    std::fs::write(site.home.path().join("keys/last-backup"), (now_ms() + 3_600_000).to_string()).unwrap();
+    assert_says(&user.run("dgt doctor").stdout, "which is in the future");
     user.ok("dgt backup create cold");
     assert_says(&user.run("dgt doctor").stdout, "ok       backup");
 }

@@ -15,6 +15,8 @@ use dgt::login::{ClientFile, ListedClient};
 
 /// A night's backup may be late, or take long, but not be missing.
 const BACKUP_AGE_MS: u64 = 36 * 3_600_000;
+/// More than a clock is set back by an ordinary correction.
+const CLOCK_TOLERANCE_MS: u64 = 600_000;
 
 pub(super) fn backup(report: &mut Report, home: &Home) {
     let Some(time_ms) = LastBackup::Arrived.read(home) else {
@@ -29,8 +31,15 @@ pub(super) fn backup(report: &mut Report, home: &Home) {
     };
     let what = format!("the last backup was made at {}", utc(time_ms));
     let fix = "find out why `dgt backup create` no longer runs or succeeds; failed backups appear in the node's log";
-    let is_old = wall_ms().saturating_sub(time_ms) > BACKUP_AGE_MS;
-    let finding = is_old.then(|| Finding::warning(what.clone(), fix));
+    let now_ms = wall_ms();
+    let finding = if time_ms.saturating_sub(now_ms) > CLOCK_TOLERANCE_MS {
+        Some(Finding::warning(
+            format!("{what}, which is in the future, so the backup's age is unknown"),
+            "check this machine's clock, and make a new backup",
+        ))
+    } else {
+        (now_ms.saturating_sub(time_ms) > BACKUP_AGE_MS).then(|| Finding::warning(what.clone(), fix))
+    };
     report.add("backup", what, finding.into_iter().collect());
 }
 
