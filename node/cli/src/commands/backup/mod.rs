@@ -8,17 +8,16 @@ mod report;
 mod restore;
 mod stream;
 mod unpack;
+mod verify;
 
 use std::io::Write;
 use std::path::PathBuf;
 
 use anyhow::Result;
 use clap::Subcommand;
-use ledger::backup::{StoredSet, check_set};
+use ledger::backup::StoredSet;
 
 use crate::connection::admin_client::OptionalAdmin;
-use report::{print_configuration, print_manifest, with_progress};
-use unpack::Unpacked;
 
 #[derive(Debug, Subcommand)]
 pub(super) enum Backup {
@@ -55,17 +54,7 @@ impl Backup {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
         match self {
             Self::Create(create) => create.run(out),
-            Self::Verify { set } => {
-                // If this command is killed, private values then lie only beside an archive that has them, too.
-                let scratch = set.with_added_extension("unpacked.tmp");
-                let unpacked = Unpacked::of(&set, &scratch)?;
-                let folder = unpacked.folder().to_owned();
-                let manifest = with_progress(|progress| check_set(&folder, progress));
-                let manifest = manifest.map_err(|error| unpacked.explain(error.into()))?;
-                writeln!(out, "{}: complete and unchanged", unpacked.name())?;
-                print_manifest(out, &manifest)?;
-                print_configuration(out, StoredSet { folder, manifest }.has_configuration())
-            }
+            Self::Verify { set } => verify::run(out, &set),
             Self::Restore(restore) => restore.run(out),
             Self::List { folders, admin } => match admin.client()? {
                 Some(client) => list::print(out, list::request(&client)?),
