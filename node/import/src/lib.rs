@@ -16,6 +16,7 @@ mod footnotes;
 mod griddb;
 mod header;
 mod infer;
+mod joined;
 mod json;
 mod layout;
 mod names;

@@ -9,6 +9,7 @@ use crate::clues::{CellTally, Clues, IgnoredNumbers, number_readings};
 use crate::file::TableFile;
 use crate::footnotes::remark_in;
 use crate::header::{CsvHeader, filled, is_remark};
+use crate::joined::JoinWatch;
 use crate::layout::{FOOTNOTE, FileLayout};
 use crate::names::{CellUse, is_heading};
 use crate::notation::{Notation, advise_rounding, boolean_word, is_integer, is_numeric, number_value};
@@ -218,7 +219,7 @@ impl<'a> CsvTable<'a> {
         };
         let mut clues: Vec<_> = columns.iter().map(new_clues).collect();
         let mut ignored = IgnoredNumbers::new(&self.layout);
-        let mut totals = TotalWatch::default();
+        let (mut totals, mut joins) = (TotalWatch::default(), JoinWatch::default());
         let mut units = vec![UnitWatch::default(); columns.len()];
         let (mut footnote, mut declared, mut last_remark) = (None, Vec::new(), None);
         let (mut multiline, mut gap, mut zeros) = (None, None, CellTally::default());
@@ -230,6 +231,7 @@ impl<'a> CsvTable<'a> {
                 continue;
             }
             multiline = multiline.or(record.text.contains(['\r', '\n']).then_some(record.line));
+            joins.add(&record, &self.layout);
             gap = gap.or((record.line > next_line && multiline.is_none()).then_some(next_line));
             next_line = record.line + 1;
             let place = format_args!("line {}", record.line);
@@ -266,6 +268,7 @@ impl<'a> CsvTable<'a> {
             reader.notation = clues.conclude(&column.name, &all, &mut self.notes)?;
         }
         self.notes.extend(multiline.map(|line| format!("a quoted cell in line {line} spans several lines")));
+        self.warnings.extend(joins.warning());
         self.warnings
             .extend(zeros.first.map(|cell| format!("{cell} is stored as a number, without leading zeros")));
         // Only here could an empty line have been meant as a row of NULL.

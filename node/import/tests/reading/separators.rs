@@ -231,3 +231,20 @@ fn rows_may_end_with_a_separator_unless_it_can_come_from_a_value() {
         assert_says(&outcome.errors, &format!("put values such as {value:?} in quotes"));
     }
 }
+
+#[test]
+fn stray_quotes_that_join_rows_cause_a_warning() {
+    let warnings = |file| import(file, None, &CsvOptions::default()).warnings;
+    for file in [
+        "id,note,who\na,new,me\nb,\",me\nc,\",you\n",
+        "id,note,price\r\n1,new,4\r\n2,\"Big one,5\r\n3,old,6\r\n4,Pipe 3\",7\r\n",
+    ] {
+        assert_says(&warnings(file), "a quote in line 3 joins several rows");
+    }
+    for file in [
+        "id,address\n1,Bonn\n2,\"Meier\nMain Street, Bonn\"\n",
+        "id,address\n1,\"Huber\nBonn\"\n2,\"Meier\n12, Main Street\"\n",
+    ] {
+        assert_eq!(warnings(file), "", "{file}");
+    }
+}
