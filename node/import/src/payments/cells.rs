@@ -17,7 +17,7 @@ const MONTHS: &str = "jan feb mar mär mrz apr may mai jun jul aug sep oct okt n
 const PLACEHOLDERS: &str =
     "#na #n/a #nv n/a n.a. k.a. null (null) <null> \\n none nil nan nat <na> undefined tbd";
 /// What formulas and programs insert into a longer id, as in `2027-01/None`. Case matters, so that names still pass.
-const INSERTED_PLACEHOLDERS: &str = "#N/A #NV None NULL null NaN nan undefined [object";
+const INSERTED_PLACEHOLDERS: &str = "#N/A #NV None NULL null NaN nan NaT <NA> undefined [object";
 
 /// An amount, and what its cell shows about the other amounts of the file.
 pub(super) struct CellAmount {

@@ -117,6 +117,7 @@ fn a_doubtful_line_is_refused_with_its_value_and_the_fix() {
         ("b;5;Err:502", "stands for a missing value"),
         ("b;5;#######", "stands for a missing value"),
         ("b;5;2027-01/None", "stands for a missing value"),
+        ("b;5;2027-01/<NA>", "stands for a missing value"),
         ("b;5;R-2;6", "has no heading"),
         ("Summe;11;", "the total is \"11\", but the payments above it add up to 10.5"),
         ("Summe;10,5;1 Zahlung", "--totals keep"),
