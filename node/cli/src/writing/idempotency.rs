@@ -9,10 +9,10 @@ use std::time::Duration;
 
 use anyhow::{Error, Result, anyhow, bail};
 use clap::Args;
-use dgt_client::api::KeyStatus;
+use dgt_client::api::{KeyStatus, PendingOrder};
 use dgt_client::{SignedWrite, Step, StepProblem, WriteError, Written, check_idempotency_key};
 use ledger_types::PublicKey;
-use txfamilies::dec::Label;
+use txfamilies::dec::{AccountId, Label};
 
 use crate::ask::{NoDoubt, tell, warn};
 use crate::connection::client::Connection;
@@ -111,6 +111,7 @@ impl<'a> KeyedWriter<'a> {
         });
         let cancelled = cancelled.map_err(|error| self.explain(out, &statuses, error))?;
         self.check_cancelled_for_roles()?;
+        self.warn_of_pending_order();
         if cancelled.is_repeat {
             in_flight::forget_all();
             outcome::settle(Outcome::AlreadyDone, None);
@@ -152,6 +153,25 @@ impl<'a> KeyedWriter<'a> {
             );
         }
         Ok(())
+    }
+
+    /// A paid call takes either a key or a transfer id, so the two are easily confused. This only warns, because an
+    /// application may use one text for both.
+    fn warn_of_pending_order(&self) {
+        let (owner, id) = (AccountId::of_key(&self.signer.id()).to_string(), self.key.as_str());
+        // The key is cancelled even if the list cannot be read.
+        let orders: Vec<PendingOrder> =
+            self.node.data("/dec/pending", &[("owner", &owner), ("id", id)]).unwrap_or_default();
+        if let Some(order) = orders.iter().find(|order| order.id == id) {
+            warn(
+                NoDoubt::TooLate,
+                format_args!(
+                    "{id} is also the transfer id of a pending order, which can still pay. To stop that order, use \
+                     `dgt dec reject` with --by {}",
+                    printable(&order.account)
+                ),
+            );
+        }
     }
 
     /// `statuses` gets what the command prints if this batch decides the outcome.

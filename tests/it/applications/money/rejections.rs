@@ -44,6 +44,17 @@ fn open_firm(bank: &Bank) {
 }
 
 #[test]
+fn a_cancelled_idempotency_key_is_not_taken_for_a_stopped_order() {
+    let bank = Bank::new();
+    open_firm(&bank);
+    bank.says("dgt dec send bob.pub 5 --by firm.pub --tid inv-1 --once --key bank1.priv");
+    for (key, is_order) in [("inv-1", true), ("inv-2", false)] {
+        let ran = bank.0.user().run(&format!("dgt batch cancel-key {key} --key bank1.priv"));
+        assert_eq!((ran.code, ran.stderr.contains("can still pay")), (Some(0), is_order), "{ran:?}");
+    }
+}
+
+#[test]
 #[ignore = "needs faketime"]
 fn o1_a_rejected_invoice_does_not_pay_on_day_8() {
     let mut bank = Bank::new();
