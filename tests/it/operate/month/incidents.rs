@@ -120,6 +120,7 @@ pub(super) fn replace_checker(player: &mut Player, company: Company) {
 pub(super) fn vanish(player: &mut Player) -> [Request; 2] {
     let invoice = new_payment(player, maker(Company::Beta));
     player.ask(&invoice);
+    player.model.agreed_day = player.model.today();
     for company in VANISHING {
         player.site.nodes.remove(&company).unwrap().kill();
     }

@@ -80,6 +80,8 @@ pub(super) struct Model {
     pub(super) leavers: BTreeSet<Person>,
     /// Members that a relaunch has removed.
     pub(super) departed: BTreeSet<Company>,
+    /// The day of the last block before the relaunch.
+    pub(super) agreed_day: Date,
     /// Members whose budget is 0.
     pub(super) suspended: BTreeSet<Company>,
     /// Members whose job has used up today's budget.

@@ -43,10 +43,11 @@ fn check_report(player: &Player, node: Company, first: Date, last: Date) {
     let mut differences = Vec::new();
     for row in report("--by day") {
         let Some(company) = member_of(&row) else {
-            assert!(
-                row["kind"] == "validators" || number(&row, "transactions") == 0,
-                "{node:?} reports {row}"
-            );
+            // The relaunch block has the agreed block's time, and one transaction that no member has signed.
+            let is_relaunch = row["kind"] == "shared" && row["from"] == model.agreed_day.to_string();
+            if row["kind"] != "validators" && number(&row, "transactions") != u64::from(is_relaunch) {
+                differences.push(format!("{row}, but only members have written"));
+            }
             continue;
         };
         let key = (row["from"].as_str().unwrap().parse::<Date>().unwrap(), company);
