@@ -69,7 +69,7 @@ enum Command {
         #[command(flatten)]
         vote: Vote,
     },
-    /// Propose to suspend a member. Nodes then refuse its batches, except its votes and removals of its users.
+    /// Propose to suspend a member. Nodes then admit only its votes, removals of its users, and rejections of orders.
     #[command(mut_arg("default", |flag| flag.hide(true)))]
     Suspend {
         #[command(flatten)]
