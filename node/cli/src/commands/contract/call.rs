@@ -97,6 +97,7 @@ impl Call {
         })?;
         let Some(batch) = written.batch.map(|id| id.to_string()) else {
             warn(NoDoubt::TooLate, "the node no longer stores the output of the call");
+            crate::outcome::add("output_unknown", true);
             return Ok(());
         };
         if written.is_repeat {

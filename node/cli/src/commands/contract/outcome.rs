@@ -27,7 +27,8 @@ impl Outcome {
     }
 
     pub(super) fn without_receipt(batch: &str, status: BatchState) -> Self {
-        let document = json!({"batch_id": batch, "status": status});
+        // Without this field, a script would take the empty list for a call that has no output.
+        let document = json!({"batch_id": batch, "status": status, "output_unknown": true});
         Self { document, data: Vec::new(), events: Vec::new(), fuel: None }
     }
 

@@ -195,3 +195,19 @@ fn a_json_payload_is_the_same_request_in_any_order() {
     let nested = |depth: usize| canonical_json(&("[".repeat(depth) + &"]".repeat(depth)));
     assert!(nested(64).is_ok() && nested(65).is_err() && nested(100_000).is_err());
 }
+
+#[test]
+fn an_unread_receipt_does_not_pass_for_a_call_without_output() {
+    let shop = Shop::open();
+    shop.user.save("read", payload(b'g', ""));
+    let node = shop.url();
+    let without_receipts = serve(move |request| match request.target().starts_with("/receipts") {
+        true => response("403 Forbidden"),
+        false => request.pass_to(&node),
+    });
+    let call = "contract call notes --binary read --idempotency-key a";
+    let first = shop.expect(&format!("{call} --url {without_receipts}"), "0 committed");
+    assert_eq!((&first["output"], &first["output_unknown"]), (&json!([]), &json!(true)));
+    let retry = shop.expect(call, "0 already_done");
+    assert_eq!((retry["output"].as_array().unwrap().len(), retry.get("output_unknown")), (1, None));
+}

@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use super::{Attempt, OFFER_DAYS, Reply, call_of, outcome_of};
 use crate::operate::month::founding::Names;
-use crate::operate::month::request::{Action, End, Job, Order, Request, Write, decimal};
+use crate::operate::month::request::{Action, End, Job, Order, Outcome, Request, Write, decimal};
 
 pub(super) fn send(names: &Names, attempt: &Attempt<'_>) -> Reply {
     let by = attempt.request.by;
@@ -17,7 +17,10 @@ pub(super) fn send(names: &Names, attempt: &Attempt<'_>) -> Reply {
     let report: Value = serde_json::from_str(&ran.stdout).unwrap_or_else(|_| panic!("{command}: {ran:?}"));
     let text = format!("{command}: {report} {}", ran.stderr);
     let output = report["output"][0].as_str().map(|text| text.parse().unwrap());
-    Reply { outcome: outcome_of(attempt.request, &report), output, text }
+    // A script that needs the output repeats the call with its key.
+    let is_unknown = report["output_unknown"] == true;
+    let outcome = if is_unknown { Outcome::Unknown } else { outcome_of(attempt.request, &report) };
+    Reply { outcome, output, text }
 }
 
 fn words(names: &Names, attempt: &Attempt<'_>) -> String {

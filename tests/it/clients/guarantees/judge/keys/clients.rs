@@ -118,7 +118,7 @@ fn commands(user: User, patience: Duration) -> Writer {
             response["ok"] = "cancelled".into();
         }
         response["output"] = outcome["output"][0].clone();
-        response["admits_missing_output"] = ran.stderr.contains("its receipt cannot be read").into();
+        response["admits_missing_output"] = (outcome["output_unknown"] == true).into();
         response
     })
 }
