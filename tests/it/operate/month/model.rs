@@ -68,7 +68,7 @@ enum Key {
     Cancelled,
 }
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct Model {
     /// When today's business began. It ends within minutes.
     pub(super) now: Timestamp,

@@ -45,8 +45,8 @@ pub(super) struct Player {
     pub(super) sent: Vec<Sent>,
     /// The company whose job runs wild today. Its staff only pay.
     pub(super) wild: Option<Company>,
-    /// The clients take turns with each kind of request, so every client meets every kind.
-    turns: BTreeMap<(&'static str, &'static str), usize>,
+    /// The clients take turns with each kind of request and each outcome, so every client meets every outcome.
+    turns: BTreeMap<(&'static str, &'static str, Outcome), usize>,
     ids: u64,
 }
 
@@ -97,7 +97,8 @@ impl Player {
     pub(super) fn ask(&mut self, request: &Request) -> Outcome {
         let vias = Via::all_for(request);
         let first = self.random.index(12);
-        let turn = self.turns.entry((request.kind(), request.by.role())).or_insert(first);
+        let expected = self.model.clone().apply(request);
+        let turn = self.turns.entry((request.kind(), request.by.role(), expected)).or_insert(first);
         *turn += 1;
         let via = vias[*turn % vias.len()];
         self.ask_via(via, request)
