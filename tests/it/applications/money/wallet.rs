@@ -210,7 +210,10 @@ fn a_person_approves_only_what_was_shown() {
     let swap = "dgt dec cancel S --by joint.pub --key bank1.priv
         dgt dec send bank1.pub 99 --by joint.pub --tid S --key bank1.priv";
     let cheated = bank.asked(approve, swap, "y");
-    assert!(cheated.code == Some(1) && cheated.stdout.contains("a different pending command"), "{cheated:?}");
+    assert!(
+        cheated.code == Some(1) && cheated.stdout.contains("differs from the pending order"),
+        "{cheated:?}"
+    );
     assert_eq!(bank.balance("joint"), "100");
     assert_says(&bank.asked(approve, "true", "y").ok(), "paid 99 from <joint> to <bank1>");
 

@@ -76,6 +76,10 @@ fn full_links_refuse_their_signer_at_once_while_others_write_and_commands_wait()
         [tests::client::Outcome::Pending],
         "the write should overtake"
     );
+    // On a busy machine, the first list has almost drained by now.
+    let second = list(1);
+    let post = || client.try_submit(&second).unwrap();
+    tests::wait::until("the links are full again", post, |answer| answer.status == 202);
     let waiting = user.run("dgt bgt set heavy 1 --key heavy.priv");
     assert_eq!(waiting.code, Some(0), "{waiting:?}");
     tests::user::assert_says(
