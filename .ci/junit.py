@@ -42,7 +42,7 @@ def run(command: list[str], suite: Element) -> int:
 
 def main(folder: Path, command: list[str]) -> int:
     program = Path(command[0])
-    if program.parent.name != "deps":
+    if program.parent.name != "out":
         # A documentation test has no harness that takes the flags.
         os.execv(program, command)
     target = program.name.rpartition("-")[0]

@@ -7,7 +7,7 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use parking_lot::{Mutex, MutexGuard, RwLock};
+use parking_lot::{FairMutex, Mutex, MutexGuard, RecursiveRwLock};
 
 use crate::durable::{TempFile, sync_folder, temp_path, unless_missing};
 use crate::store::{Durability, File, HeldFile, Snapshot, StoreError, Writer, pages, schema};
@@ -22,9 +22,9 @@ const COPY_BYTES: usize = 8 << 20;
 pub struct PrivateFile {
     path: PathBuf,
     /// `None` until it is opened.
-    file: RwLock<Option<File>>,
-    /// Held by each write, and while the records are copied.
-    writing: Mutex<()>,
+    file: RecursiveRwLock<Option<File>>,
+    /// Held by each write, and while the records are copied. It is fair, so a client's write waits for one step of a scan.
+    writing: FairMutex<()>,
     /// Held while the file is opened or dumped.
     upkeep: Mutex<()>,
     /// Held by a [`BackingUp`] or a [`Rewriting`].
@@ -56,7 +56,7 @@ impl PrivateFile {
     }
 
     pub fn is_open(&self) -> bool {
-        self.file.read_recursive().is_some()
+        self.file.read().is_some()
     }
 
     pub fn exists(&self) -> bool {
@@ -118,7 +118,7 @@ impl PrivateFile {
         &self,
         look: impl FnOnce(&Snapshot<'_>) -> Result<T, E>,
     ) -> Result<T, E> {
-        let file = self.file.read_recursive();
+        let file = self.file.read();
         look(&file.as_ref().ok_or_else(closed)?.read()?)
     }
 
@@ -128,7 +128,7 @@ impl PrivateFile {
         change: impl Fn(&mut Writer<'_>) -> Result<(), StoreError>,
     ) -> Result<(), StoreError> {
         let _writing = self.writing.lock();
-        self.file.read_recursive().as_ref().ok_or_else(closed)?.change(change)
+        self.file.read().as_ref().ok_or_else(closed)?.change(change)
     }
 
     /// Gives one version of the records to a backup, whether the file is open or not.
@@ -137,7 +137,7 @@ impl PrivateFile {
         dump: impl FnOnce(&HeldFile<'_>) -> Result<T, E>,
     ) -> Result<T, E> {
         let _upkeep = self.upkeep.lock();
-        match &*self.file.read_recursive() {
+        match &*self.file.read() {
             Some(file) => dump(&file.hold()?),
             None => dump(&self.checked(File::open_existing)?.hold()?),
         }
@@ -162,7 +162,7 @@ impl PrivateFile {
 
     /// The most that a copy of the records takes.
     pub fn used_bytes(&self) -> Result<u64, StoreError> {
-        let stats = self.file.read_recursive().as_ref().ok_or_else(closed)?.read()?.stats()?;
+        let stats = self.file.read().as_ref().ok_or_else(closed)?.read()?.stats()?;
         Ok((stats.branch_pages + stats.leaf_pages + stats.overflow_pages) as u64
             * u64::from(stats.page_bytes))
     }

@@ -12,7 +12,9 @@ pub fn root() -> &'static Path {
 /// The output folder of this test's build profile, such as `target/debug`.
 pub fn profile_dir() -> PathBuf {
     let test = std::env::current_exe().expect("locating the test executable");
-    test.ancestors().nth(2).expect("invariant: tests are in <target>/<profile>/deps").to_owned()
+    // Cargo does not promise how deep in that folder it puts a test.
+    let profile = test.ancestors().find(|folder| folder.join(".cargo-lock").exists());
+    profile.expect("invariant: tests are below the folder of their profile").to_owned()
 }
 
 /// Cargo's target folder.

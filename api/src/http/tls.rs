@@ -77,10 +77,15 @@ impl TlsCertificate {
         };
         let fingerprint = sha256(&[own]);
         let ms = |time: Time| time.to_unix_duration().as_secs() * 1000;
-        let dates = x509_cert::Certificate::from_der(own).ok().map(|own| own.tbs_certificate.validity);
+        let dates = x509_cert::Certificate::from_der(own).ok().map(|own| *own.tbs_certificate().validity());
         let validity = dates.map(|dates| ms(dates.not_before)..ms(dates.not_after));
         let key = PrivateKeyDer::from_pem_slice(key).map_err(|error| TlsError::Key(error.to_string()))?;
-        let mut config = ServerConfig::builder_with_provider(Arc::new(ring::default_provider()))
+        #[expect(
+            deprecated,
+            reason = "the other provider, aws-lc-rs, would add a large C library to every build"
+        )]
+        let provider = Arc::new(ring::default_provider());
+        let mut config = ServerConfig::builder_with_provider(provider)
             .with_safe_default_protocol_versions()?
             .with_no_client_auth()
             .with_single_cert(chain, key)?;

@@ -27,7 +27,7 @@ use std::time::{Duration, Instant};
 
 use ledger::Reader;
 use ledger_types::Address;
-use parking_lot::Mutex;
+use parking_lot::FairMutex;
 use txfamilies::dec::RecordGroup;
 
 pub(crate) use self::candidates::{Candidate, Search};
@@ -47,7 +47,8 @@ pub(crate) struct RecordIndex {
     reader: Reader,
     folder: PathBuf,
     metrics: ListMetrics,
-    slot: Mutex<Slot>,
+    /// Fair, so that lists get their turn between the steps of indexing.
+    slot: FairMutex<Slot>,
     background_task: Once,
 }
 
@@ -59,7 +60,7 @@ struct Slot {
 
 impl RecordIndex {
     pub(crate) fn new(reader: Reader, folder: PathBuf, metrics: ListMetrics) -> Arc<Self> {
-        Arc::new(Self { reader, folder, metrics, slot: Mutex::default(), background_task: Once::new() })
+        Arc::new(Self { reader, folder, metrics, slot: FairMutex::default(), background_task: Once::new() })
     }
 
     /// Begins to index a group, and works for a bounded time towards `height`.

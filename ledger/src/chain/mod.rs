@@ -39,7 +39,7 @@ use std::sync::atomic::AtomicBool;
 
 use ledger_types::processor::{NoProcessors, Processors};
 use ledger_types::{BatchId, BlockHeader, BlockId, Lineage, Protocol};
-use parking_lot::Mutex;
+use parking_lot::{FairMutex, Mutex};
 
 use crate::execute::{
     BlockTemplate, Built, CheckError, Executed, Executor, FailedBatch, Pace, ParentView, PendingBatch,
@@ -60,7 +60,8 @@ pub struct Ledger {
     lineage: Lineage,
     /// Executed blocks that are not committed yet. New blocks may be built on them.
     executed: Mutex<BTreeMap<BlockId, Arc<Executed>>>,
-    writing: Mutex<()>,
+    /// Fair, so that a backup gets its turn between commits.
+    writing: FairMutex<()>,
     /// See [`OpenOptions::file_bytes`].
     file_bytes: u64,
     /// See [`Ledger::stop_waiting`].

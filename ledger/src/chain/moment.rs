@@ -1,7 +1,7 @@
 //! All files of a ledger at one point in time, for backups.
 
 use ledger_types::{Hash, NetworkId};
-use parking_lot::MutexGuard;
+use parking_lot::FairMutexGuard;
 
 use super::Ledger;
 use crate::ids::IdLog;
@@ -49,7 +49,7 @@ impl<'a> Moment<'a> {
         stores: &'a CommittedStores,
         votes: &'a ConsensusFile,
         ids: Option<&'a IdLog>,
-        writing: Option<MutexGuard<'_, ()>>,
+        writing: Option<FairMutexGuard<'_, ()>>,
     ) -> Result<Self, StoreError> {
         let mut files = Vec::new();
         for newest in [stores.block.last(), stores.receipts.last()] {

@@ -6,7 +6,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use ledger_types::{Lineage, ValidatorId};
-use parking_lot::Mutex;
+use parking_lot::{FairMutex, Mutex};
 
 use super::checks::{check_presence_except, first_to_replay};
 use super::stores::open_stores;
@@ -57,7 +57,7 @@ impl Ledger {
             executor: Executor::new(options.registry.clone()),
             lineage: lineage.clone(),
             executed: Mutex::new(BTreeMap::new()),
-            writing: Mutex::new(()),
+            writing: FairMutex::new(()),
             file_bytes: options.file_bytes,
             is_stopping: false.into(),
         };

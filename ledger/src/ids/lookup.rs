@@ -8,7 +8,7 @@ use std::ops::{Range, RangeInclusive};
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use parking_lot::{Mutex, RwLock};
+use parking_lot::{FairMutex, RwLock};
 
 use super::salt::Salt;
 use super::segment::{Record, Segment, fingerprint};
@@ -27,9 +27,10 @@ pub(super) struct Lookup {
     salt: Salt,
     layers: RwLock<Layers>,
     /// Held while a full table is written. Segments are merged without it, so a long merge delays no table.
-    flushing: Mutex<()>,
+    /// Both locks are fair, because a commit can wait for them.
+    flushing: FairMutex<()>,
     /// Held while the log is searched in place of a damaged segment, so that such searches take one core at most.
-    searching: Mutex<()>,
+    searching: FairMutex<()>,
 }
 
 /// Oldest first.

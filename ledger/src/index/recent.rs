@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::ops::RangeInclusive;
 
 use ledger_types::{BatchId, Block, Hash, TransactionId};
-use parking_lot::{RwLock, RwLockReadGuard};
+use parking_lot::{RwLock, RwLockReadGuard, RwLockWriteGuard};
 
 use super::id::{ChainPosition, Id, IdTables, SLICES, written_at};
 use super::prefix::IdPrefix;
@@ -94,11 +94,12 @@ impl Recent {
     /// it is written again, since clients mostly query recent batches.
     pub(crate) fn forget(&self, heights: RangeInclusive<u64>) {
         for height in heights {
-            // The lock is released after each height, to let readers in.
             let mut places = self.0.write();
             places.batches.forget(height);
             places.transactions.forget(height);
             places.contents.forget(height);
+            // Waiting readers get their turn after each height.
+            RwLockWriteGuard::unlock_fair(places);
         }
     }
 

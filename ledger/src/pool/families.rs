@@ -143,7 +143,7 @@ impl Families {
                 let (known, figures) = match before.remove(name) {
                     Some(FamilyState { queue, versions, figures }) => {
                         // A contract that replaces an external family gets a new queue, and the other way round.
-                        (Some((queue, versions)).filter(|_| queue.is_external() == is_external), figures)
+                        ((queue.is_external() == is_external).then_some((queue, versions)), figures)
                     }
                     None => (None, FamilyFigures { name: name.clone(), ..FamilyFigures::default() }),
                 };

@@ -85,7 +85,7 @@ use std::sync::Arc;
 use ledger_types::limits::BLOCK_BYTES;
 use ledger_types::processor::Processors;
 use ledger_types::{Batch, BatchId, Block, Entry, PublicKey, TransactionId, Verified};
-use parking_lot::Mutex;
+use parking_lot::{Mutex, MutexGuard};
 use thiserror::Error;
 
 use crate::execute::Selection;
@@ -620,6 +620,8 @@ impl Pool {
         inner.queues.now_ms = inner.queues.now_ms.max(now_ms);
         let result = change(&mut inner);
         inner.queues.settle();
+        // Admission locks again at once, and must not keep consensus and commits waiting during a flood.
+        MutexGuard::unlock_fair(inner);
         result
     }
 }

@@ -62,7 +62,7 @@ fn short(parts: &[&[u8]]) -> Option<[u8; 32]> {
     let mut state = INITIAL;
     compress256(&mut state, &blocks[..used]);
     let mut hash = [0; 32];
-    hash.chunks_exact_mut(4).zip(state).for_each(|(bytes, word)| bytes.copy_from_slice(&word.to_be_bytes()));
+    hash.as_chunks_mut().0.iter_mut().zip(state).for_each(|(bytes, word)| *bytes = word.to_be_bytes());
     Some(hash)
 }
 

@@ -10,8 +10,7 @@ fn start_with(pin: Option<&[u8]>) -> (i32, String) {
     pin.inspect(|pin| std::fs::write(folder.path().join("pin"), pin).unwrap());
     let arguments =
         "--module ./missing.so --token dgt --pin-file pin --key vote --socket vote.sock".split(' ');
-    // Tests are in `deps`, below the folder of the programs.
-    let program = std::env::current_exe().unwrap().with_file_name("../dgt-hsm");
+    let program = env!("CARGO_BIN_EXE_dgt-hsm");
     let ended = Command::new(program).current_dir(&folder).args(arguments).output().unwrap();
     (ended.status.code().unwrap(), String::from_utf8(ended.stderr).unwrap())
 }

@@ -63,7 +63,7 @@ impl Signatures {
         let signatures = batches.iter().map(|batch| 1 + batch.transactions.len()).sum();
         let pay = |left: usize| (left > 0).then(|| left.saturating_sub(signatures));
         if protocol < Protocol::V3
-            || self.apart.fetch_update(Relaxed, Relaxed, pay).is_ok()
+            || self.apart.try_update(Relaxed, Relaxed, pay).is_ok()
             || batches.len() < 2
         {
             return batches.into_iter().map(|batch| batch.verify_under(protocol)).collect();

@@ -1,12 +1,12 @@
 //! Tests that the current version is compatible with the released ones, including when both run in the same network.
 
 use std::ffi::OsString;
-use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use ledger_types::proto::client::Batch;
 use ledger_types::signature::Curve;
 use ledger_types::{Protocol, setting};
+use parking_lot::FairMutex;
 use tests::binary::Ran;
 use tests::client::{Client, Outcome};
 use tests::load::{Load, batch, set, signed};
@@ -26,7 +26,7 @@ use txfamilies::{UnsignedTransaction, sign_batch};
 /// A client that submits batches continuously, but not to the node that is about to stop.
 struct Writing<'a> {
     nodes: &'a [Client],
-    away: Mutex<Option<usize>>,
+    away: FairMutex<Option<usize>>,
     is_over: AtomicBool,
 }
 
@@ -39,7 +39,7 @@ impl Writing<'_> {
                 return number;
             }
             // Hold the lock until the batch is committed or rejected, so that a node is stopped only between batches.
-            let away = self.away.lock().unwrap();
+            let away = self.away.lock();
             let nodes = self.nodes.len();
             let node = (number..).map(|next| next % nodes).find(|node| Some(*node) != *away).unwrap();
             let outcome = self.nodes[node].decide(&load.next_batch());
@@ -74,7 +74,7 @@ impl Upgrade<'_> {
         network.wait_linked();
         let nodes: Vec<Client> =
             network.running().iter().map(|index| network.client(*index).clone()).collect();
-        let writing = Writing { nodes: &nodes, away: Mutex::new(None), is_over: AtomicBool::new(false) };
+        let writing = Writing { nodes: &nodes, away: FairMutex::new(None), is_over: AtomicBool::new(false) };
         let written = std::thread::scope(|scope| {
             let writer = scope.spawn(|| writing.run());
             let over = Over(&writing.is_over);
@@ -103,12 +103,12 @@ impl Upgrade<'_> {
     }
 
     fn restart(&mut self, index: usize, wrapper: Vec<OsString>) {
-        *self.writing.away.lock().unwrap() = Some(index);
+        *self.writing.away.lock() = Some(index);
         self.network.stop(index);
         self.network.run_under(index, wrapper);
         self.network.start_node(index);
         self.network.wait_linked();
-        *self.writing.away.lock().unwrap() = None;
+        *self.writing.away.lock() = None;
     }
 
     /// Submits the steps to the nodes in turn. With two nodes of each version, every block needs votes of both.

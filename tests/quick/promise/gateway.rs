@@ -23,7 +23,7 @@ pub(super) fn offered() -> Lines {
     let mut scrapes = caller.get("/metrics").text;
     let pair = rcgen::generate_simple_self_signed(["localhost".to_owned()]).unwrap();
     user.save("tls.crt", pair.cert.pem());
-    user.save("tls.key", pair.key_pair.serialize_pem());
+    user.save("tls.key", pair.signing_key.serialize_pem());
     let [certificate, key] = ["tls.crt", "tls.key"].map(|name| user.file(name).display().to_string());
     gateway.restart_with(&format!("--tls-certificate '{certificate}' --tls-key '{key}'"));
     let secure = Client::insecure(&gateway.url().replace("http:", "https:"), Some(caller.token()));

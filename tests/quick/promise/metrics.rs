@@ -12,7 +12,7 @@ pub(super) fn exported() -> Lines {
     let admin = network.home(0).user();
     let pair = rcgen::generate_simple_self_signed(["localhost".to_owned()]).unwrap();
     admin.save("tls_certificate", pair.cert.pem());
-    admin.save("tls_key", pair.key_pair.serialize_pem());
+    admin.save("tls_key", pair.signing_key.serialize_pem());
     let set = |name| format!("--set=admin.{name}={}", admin.file(name).display());
     network.start_with(0, &[&set("tls_certificate"), &set("tls_key")]);
     network.start_all();

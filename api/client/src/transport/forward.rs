@@ -1,4 +1,5 @@
-//! A request over plain HTTP that a proxy forwards. Its first line must have the whole URL, but ureq writes only the path.
+//! A request over plain HTTP that a proxy forwards. Its first line must have the whole URL, but ureq does not know of
+//! the proxy, and writes only the path.
 
 use ureq::unversioned::transport::{Buffers, NextTimeout, Transport};
 use ureq::{Error, Proxy};

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use ledger_types::Hash;
 use ledger_types::hash::sha256;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
-use rustls::crypto::{WebPkiSupportedAlgorithms, ring, verify_tls12_signature, verify_tls13_signature};
+use rustls::crypto::{WebPkiSupportedAlgorithms, verify_tls12_signature, verify_tls13_signature};
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::{ClientConfig, ClientConnection, DigitallySignedStruct, SignatureScheme, StreamOwned};
 use ureq::Error;
@@ -45,7 +45,7 @@ impl<In: Transport> Connector<In> for PinnedConnector {
             Some(plain) if details.needs_tls() && !before.is_empty() => plain,
             other => return Ok(other.map(Either::A)),
         };
-        let provider = ring::default_provider();
+        let provider = super::crypto_provider();
         let algorithms = provider.signature_verification_algorithms;
         let verifier = PinVerifier { pins: pins.clone(), url: details.uri.clone(), before, algorithms };
         let config = ClientConfig::builder_with_provider(Arc::new(provider))

@@ -1,5 +1,5 @@
-//! Takes each connection the way that the proxy variables prescribe. ureq alone would tunnel plain HTTP too, which most
-//! proxies refuse, and connect directly if it cannot use the proxy.
+//! Takes each connection the way that the proxy variables prescribe. ureq alone would connect directly if it cannot
+//! use the proxy.
 
 use std::env;
 use std::sync::Arc;
@@ -112,7 +112,7 @@ impl Connector for Proxies {
             ..*details
         };
         if details.needs_tls() || self.tunnels_http {
-            let config = config.proxy(Some(proxy)).build();
+            let config = config.proxy(Some(always_tunnelling(&proxy)?)).build();
             let tunnel = ConnectProxyConnector::default()
                 .connect(&onward(details.uri, &config, self.empty()), None::<()>)?;
             return Ok(tunnel.map(Transport::boxed));
@@ -122,6 +122,18 @@ impl Connector for Proxies {
         let connection = dial(&onward(proxy.uri(), &config, addresses))?;
         Ok(Some(Forwarded::new(connection, origin(details.uri), &proxy).boxed()))
     }
+}
+
+/// By default, ureq opens a tunnel only for TLS.
+fn always_tunnelling(proxy: &Proxy) -> Result<Proxy, Error> {
+    let mut builder = Proxy::builder(proxy.protocol()).host(proxy.host()).port(proxy.port());
+    if let Some(name) = proxy.username() {
+        builder = builder.username(name);
+    }
+    if let Some(password) = proxy.password() {
+        builder = builder.password(password);
+    }
+    builder.force_tunnel(true).build()
 }
 
 /// Connects to a proxy itself.

@@ -55,7 +55,7 @@ impl TransactionFamily for Steps {
             return Ok(context.set(Address(*address), Bytes::copy_from_slice(value))?);
         }
         let mut read = Hash::ZERO;
-        for step in transaction.payload.chunks_exact(37) {
+        for step in transaction.payload.as_chunks::<37>().0 {
             let address = Address(step[1..36].try_into().unwrap());
             match step[0] {
                 b'g' => read = sha256(&[&read.0, &context.get(&address)?.unwrap_or_default()]),

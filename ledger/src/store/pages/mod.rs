@@ -232,8 +232,7 @@ struct FreeList<'a> {
 impl FreeList<'_> {
     fn take(&mut self, page: u64, key: &[u8], value: &[u8]) -> Result<(), StoreError> {
         self.newest = key.try_into().ok().map(u64::from_le_bytes);
-        let mut words =
-            value.chunks_exact(8).map(|word| u64::from_le_bytes(word.try_into().unwrap_or_default()));
+        let mut words = value.as_chunks().0.iter().map(|word| u64::from_le_bytes(*word));
         let count = words.next().and_then(|count| usize::try_from(count).ok());
         let Some(count) = count.filter(|count| *count <= words.len()) else {
             return Err(self.image.damaged(page, "a free-list record is too short for its page count"));

@@ -268,6 +268,6 @@ fn changes(receipt: &Receipt) -> Value {
         None => Some(format!("no value at {}", change.address)),
     };
     let known: Vec<String> = receipt.state_changes.iter().filter_map(change).collect();
-    let summary = Some(known.join("; ")).filter(|_| known.len() == receipt.state_changes.len());
+    let summary = (known.len() == receipt.state_changes.len()).then(|| known.join("; "));
     json!({"kind": "receipt", "receipt": api::render::receipt(receipt), "summary": summary, "transaction_id": receipt.transaction})
 }

@@ -60,6 +60,8 @@ impl CellStyles {
         let mut positions = Vec::new();
         for format in styles.iter().map(|style| style.number_format.as_ref()) {
             let id = format.and_then(|it| it.format_id).filter(|id| !redefined.contains(id));
+            // The plain reading never had codes for the built-in currency formats, and stored keys depend on that.
+            let format = format.filter(|_| !matches!(id, Some(5..=8)));
             let given = format.map_or("", |it| it.format_code.as_str());
             let code = id.and_then(built_in).unwrap_or(given);
             positions.push(*known.entry((code, given)).or_insert_with(|| {

@@ -85,6 +85,17 @@ fn the_plain_reading_keeps_words_only_around_zeros() {
 }
 
 #[test]
+fn the_plain_reading_ignores_built_in_currency_formats() {
+    let mut sheet = sheet(4);
+    for (row, id) in (3..).zip(5..=8) {
+        sheet.write_number_with_format(row, 1, 12.5, &Format::new().set_num_format_index(id)).unwrap();
+    }
+    let mut options = CsvOptions::default();
+    options.workbook.cells = Some(CellReading::Plain);
+    assert_eq!(read("STRING".parse().unwrap(), saved([sheet]), &options), "1|12.5\n2|12.5\n3|12.5\n4|12.5");
+}
+
+#[test]
 fn a_code_is_what_the_sheet_shows() {
     assert_means("0#\" \"##\" \"##\" \"##\" \"##", &[600_000_002.0], "STRING 06 00 00 00 02");
     let postcode = r"[<=999]000;[<=9999]000\-00;000\-0000";

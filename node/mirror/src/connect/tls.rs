@@ -15,7 +15,7 @@ use tokio_postgres_rustls::MakeRustlsConnect;
 use super::error::{ConnectError, ConnectResult};
 use super::files;
 use super::parameters::ConnectionParameters;
-use super::trust::{Authorities, ServerTrust};
+use super::trust::{Authorities, ServerTrust, crypto_provider};
 
 /// The value of `sslrootcert` that selects the operating system's root certificates.
 const SYSTEM_ROOTS: &str = "system";
@@ -113,7 +113,7 @@ impl TlsPolicy {
     pub(super) fn connector(&self) -> ConnectResult<(MakeRustlsConnect, &'static str)> {
         let trust = self.trust()?;
         let description = trust.description();
-        let builder = ClientConfig::builder_with_provider(ring::default_provider().into())
+        let builder = ClientConfig::builder_with_provider(crypto_provider())
             .with_protocol_versions(&self.versions)
             .map_err(ConnectError::permanent)?
             .dangerous()

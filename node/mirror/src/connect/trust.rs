@@ -10,14 +10,14 @@ use std::sync::{Arc, LazyLock};
 
 use rustls::client::WebPkiServerVerifier;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
-use rustls::crypto::{WebPkiSupportedAlgorithms, ring, verify_tls13_signature_with_raw_key};
+use rustls::crypto::{CryptoProvider, WebPkiSupportedAlgorithms, ring, verify_tls13_signature_with_raw_key};
 use rustls::pki_types::{
     CertificateDer, CertificateRevocationListDer, ServerName, SignatureVerificationAlgorithm, UnixTime,
 };
 use rustls::server::ParsedCertificate;
 use rustls::{CertificateError, DigitallySignedStruct, Error, RootCertStore, SignatureScheme};
 use x509_cert::der::oid::db::rfc4519::COMMON_NAME;
-use x509_cert::der::{Decode as _, Encode as _};
+use x509_cert::der::{AnyRef, Decode as _, Encode as _, Reader as _, SliceReader};
 use x509_cert::ext::pkix::name::GeneralName;
 use x509_cert::ext::pkix::{BasicConstraints, NameConstraints, SubjectAltName};
 use x509_cert::{Certificate, Version};
@@ -25,7 +25,12 @@ use x509_cert::{Certificate, Version};
 use super::error::ConnectError;
 
 static ALGORITHMS: LazyLock<WebPkiSupportedAlgorithms> =
-    LazyLock::new(|| ring::default_provider().signature_verification_algorithms);
+    LazyLock::new(|| crypto_provider().signature_verification_algorithms);
+
+#[expect(deprecated, reason = "the other provider, aws-lc-rs, would add a large C library to every build")]
+pub(super) fn crypto_provider() -> Arc<CryptoProvider> {
+    Arc::new(ring::default_provider())
+}
 
 #[derive(Debug)]
 pub(super) enum ServerTrust {
@@ -66,12 +71,11 @@ impl Authorities {
             return Err(ConnectError::permanent("sslrootcert contains no currently valid certificate"));
         }
         let has_revocations = !revocations.is_empty();
-        let verifier =
-            WebPkiServerVerifier::builder_with_provider(store.into(), ring::default_provider().into())
-                .with_crls(revocations)
-                .enforce_revocation_expiration()
-                .build()
-                .map_err(|error| ConnectError::permanent(error).context("sslcrl"))?;
+        let verifier = WebPkiServerVerifier::builder_with_provider(store.into(), crypto_provider())
+            .with_crls(revocations)
+            .enforce_revocation_expiration()
+            .build()
+            .map_err(|error| ConnectError::permanent(error).context("sslcrl"))?;
         Ok(Self { verifier, roots, has_revocations })
     }
 
@@ -85,8 +89,9 @@ impl Authorities {
         let server = parse(der)?;
         // This shortcut bypasses rustls and its revocation check, so take it only if there is no revocation list.
         if !self.has_revocations {
-            let is_version_1 = server.tbs_certificate.version == Version::V1;
-            if self.roots.iter().any(|root| *root == server || is_version_1 && has_issued(root, &server)) {
+            let is_version_1 = server.tbs_certificate().version() == Version::V1;
+            if self.roots.iter().any(|root| *root == server || is_version_1 && has_issued(root, &server, der))
+            {
                 return check_dates(&server, now);
             }
         }
@@ -157,7 +162,7 @@ impl ServerCertVerifier for ServerTrust {
         der: &CertificateDer<'_>,
         signed: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        let key = parse(der)?.tbs_certificate.subject_public_key_info.to_der();
+        let key = parse(der)?.tbs_certificate().subject_public_key_info().to_der();
         let key = key.map_err(|_| CertificateError::BadEncoding)?;
         verify_tls13_signature_with_raw_key(message, &key.into(), signed, &ALGORITHMS)
     }
@@ -172,7 +177,7 @@ fn parse(der: &CertificateDer<'_>) -> Result<Certificate, Error> {
 }
 
 fn check_dates(certificate: &Certificate, now: UnixTime) -> Result<(), Error> {
-    let validity = certificate.tbs_certificate.validity;
+    let validity = certificate.tbs_certificate().validity();
     match now.as_secs() {
         now if now < validity.not_before.to_unix_duration().as_secs() => {
             Err(CertificateError::NotValidYet.into())
@@ -182,17 +187,21 @@ fn check_dates(certificate: &Certificate, now: UnixTime) -> Result<(), Error> {
     }
 }
 
-fn has_issued(root: &Certificate, server: &Certificate) -> bool {
-    let is_authority = match root.tbs_certificate.get::<BasicConstraints>() {
+fn has_issued(root: &Certificate, server: &Certificate, der: &[u8]) -> bool {
+    let is_authority = match root.tbs_certificate().get_extension::<BasicConstraints>() {
         Ok(Some((_, constraints))) => constraints.ca,
-        _ => root.tbs_certificate.version == Version::V1,
+        _ => root.tbs_certificate().version() == Version::V1,
     };
-    let is_signed =
-        |content: Vec<u8>| has_signed(root, ALGORITHMS.all, &content, server.signature.raw_bytes());
+    let is_signed = |content| has_signed(root, ALGORITHMS.all, content, server.signature().raw_bytes());
     is_authority
         && !has_name_constraints(root)
-        && root.tbs_certificate.subject == server.tbs_certificate.issuer
-        && server.tbs_certificate.to_der().is_ok_and(is_signed)
+        && root.tbs_certificate().subject() == server.tbs_certificate().issuer()
+        && signed_part(der).is_ok_and(is_signed)
+}
+
+/// The original bytes. Encoding the parsed certificate again could change the form of its dates.
+fn signed_part(der: &[u8]) -> x509_cert::der::Result<&[u8]> {
+    SliceReader::new(AnyRef::from_der(der)?.value())?.tlv_bytes()
 }
 
 fn has_signed(
@@ -201,7 +210,7 @@ fn has_signed(
     message: &[u8],
     signature: &[u8],
 ) -> bool {
-    let key = &signer.tbs_certificate.subject_public_key_info;
+    let key = signer.tbs_certificate().subject_public_key_info();
     let Ok(key_type) = x509_cert::der::Any::encode_from(&key.algorithm) else { return false };
     algorithms.iter().any(|algorithm| {
         algorithm.public_key_alg_id().as_ref() == key_type.value()
@@ -210,7 +219,7 @@ fn has_signed(
 }
 
 fn has_name_constraints(authority: &Certificate) -> bool {
-    !matches!(authority.tbs_certificate.get::<NameConstraints>(), Ok(None))
+    !matches!(authority.tbs_certificate().get_extension::<NameConstraints>(), Ok(None))
 }
 
 /// The certificate's common name. Returns `None` if the certificate has a subject alternative name of the same kind as
@@ -220,11 +229,11 @@ fn common_name(server: &Certificate, host: &ServerName<'_>) -> Option<String> {
         ServerName::IpAddress(_) => matches!(name, GeneralName::IpAddress(_)),
         _ => matches!(name, GeneralName::DnsName(_)),
     };
-    let alternatives = server.tbs_certificate.get::<SubjectAltName>().ok()?;
+    let alternatives = server.tbs_certificate().get_extension::<SubjectAltName>().ok()?;
     if alternatives.is_some_and(|(_, names)| names.0.iter().any(is_same_kind)) {
         return None;
     }
-    let mut attributes = server.tbs_certificate.subject.0.iter().flat_map(|part| part.0.iter());
+    let mut attributes = server.tbs_certificate().subject().iter();
     String::from_utf8(attributes.find(|attribute| attribute.oid == COMMON_NAME)?.value.value().to_vec()).ok()
 }
 

@@ -64,7 +64,8 @@ pub(super) fn stale_replica(start: Start, validator: &Home, source: &Client) -> 
     let (url, is_cut) = (source.url().to_owned(), Arc::new(AtomicBool::new(false)));
     let seen_cut = is_cut.clone();
     let link = front::serve(move |request| {
-        Some(request.pass_to(&url)).filter(|_| !seen_cut.load(Ordering::SeqCst)).unwrap_or_default()
+        let response = request.pass_to(&url);
+        if seen_cut.load(Ordering::SeqCst) { Default::default() } else { response }
     });
     let stale = start.arg("--network").arg(network_file(validator)).arg("--follow").arg(link).serve();
     stale.client().wait_same_head(source);

@@ -190,7 +190,8 @@ impl Generator<'_> {
             3 if self.random.once_in(2) => Wish::BurnCoins,
             3 => Wish::Govern { of: to, limit: None, is_frozen: true },
             4 | 5 => {
-                let arbiter = Some(self.party()).filter(|_| self.random.once_in(2));
+                let party = self.party();
+                let arbiter = self.random.once_in(2).then_some(party);
                 Wish::Hold {
                     name: HoldName::Plain(self.random.below(0..9)),
                     payee: to,

@@ -84,7 +84,7 @@ impl Client {
 
     /// The batch that a waiting caller posts after this one.
     pub(super) fn after(&self, batch: ClientBatch) -> Option<ClientBatch> {
-        let callers = Some(self.list.len() as u64).filter(|_| self.is_waiting)?;
+        let callers = self.is_waiting.then_some(self.list.len() as u64)?;
         let index = batch.index + callers;
         let is_due = index < INDEX.1 && self.rounds.is_none_or(|rounds| index / callers < rounds);
         is_due.then_some(ClientBatch { index, key: index % self.keys, ..batch })

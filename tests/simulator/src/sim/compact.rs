@@ -26,7 +26,7 @@ pub(super) fn leave_out(body: &[u8], has: impl Fn(u64) -> bool) -> Bytes {
 /// Puts the batches back that this node has. A body that still lacks one, or was malformed, matches no header.
 pub(super) fn fill_in(body: &[u8], has: impl Fn(u64) -> bool) -> Bytes {
     let mut whole = body.to_vec();
-    for (entry, (number, is_left_out)) in whole.chunks_exact_mut(ENTRY_BYTES).zip(parts(body)) {
+    for (entry, (number, is_left_out)) in whole.as_chunks_mut::<ENTRY_BYTES>().0.iter_mut().zip(parts(body)) {
         if is_left_out && has(execution::batch_of(number)) {
             entry.copy_from_slice(&execution::entry(number));
         }

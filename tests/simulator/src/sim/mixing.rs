@@ -11,13 +11,11 @@ pub fn mix(one: u64, other: u64) -> u64 {
 
 pub fn hash(seed: u64, bytes: &[u8]) -> u64 {
     let mut state = mix(seed, bytes.len() as u64);
-    let mut chunks = bytes.chunks_exact(8);
-    for chunk in &mut chunks {
-        let word = u64::from_le_bytes(chunk.try_into().unwrap_or_default());
-        state = mix(state, word);
+    let (words, rest) = bytes.as_chunks();
+    for word in words {
+        state = mix(state, u64::from_le_bytes(*word));
     }
     let mut last = [0; 8];
-    let rest = chunks.remainder();
     last[..rest.len()].copy_from_slice(rest);
     mix(state ^ 0x8ebc_6af0_9c88_c6e3, u64::from_le_bytes(last))
 }
@@ -26,9 +24,9 @@ pub fn hash(seed: u64, bytes: &[u8]) -> u64 {
 pub fn digest<const N: usize>(seed: u64, bytes: &[u8]) -> [u8; N] {
     let mut state = hash(seed, bytes);
     let mut out = [0; N];
-    for chunk in out.chunks_exact_mut(8) {
+    for chunk in out.as_chunks_mut().0 {
         state = mix(state, 0x5896_5cd7_2171_3b4d);
-        chunk.copy_from_slice(&state.to_be_bytes());
+        *chunk = state.to_be_bytes();
     }
     out
 }

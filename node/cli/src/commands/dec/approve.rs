@@ -159,7 +159,7 @@ impl Approve {
             now: is_last && request.call.is_some(),
             repeat_with,
             // A script that names the transaction has looked at it.
-            question: Some(question).filter(|_| !is_strict()),
+            question: (!is_strict()).then_some(question),
             answered: self.transaction.map(|_| EXPECTED_ISSUER),
             delivery: request.call.map(Delivery::Approved),
             ..wallet

@@ -84,7 +84,7 @@ impl Next {
             kept.affirm(Topic::RanSinceBackup);
         }
         let then = deployment.doctor(kept.arguments(), is_running);
-        let then = Some(then).filter(|_| !matches!(step, Step::Lost(_)));
+        let then = (!matches!(step, Step::Lost(_))).then_some(then);
         Self {
             step: kind,
             why: Some(why),
