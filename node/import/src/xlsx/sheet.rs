@@ -45,7 +45,7 @@ pub(crate) fn read(
     options: &WorkbookOptions,
     notes: &mut Vec<String>,
 ) -> Result<(RecordSpool, bool), ImportError> {
-    let file = SharedArchive::new(file);
+    let file = SharedArchive::new(file).map_err(damaged)?;
     let mut package = WorkbookPackage::open(&file)?;
     let mut workbook = Xlsx::new(&file).map_err(damaged)?;
     let name = choose(&mut workbook, options.sheet.as_deref(), notes)?;
