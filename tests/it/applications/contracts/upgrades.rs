@@ -202,7 +202,7 @@ mod long {
         let warnings = [
             r#"vault.metal: Metal no longer defines ["gold"], but existing rows"#,
             "no longer finds such a row",
-            "vault.change: i64 becomes u32",
+            "vault.change: the type i64 becomes u32",
         ];
         // A pause hides nothing.
         let switch = |verb: &str| {
@@ -210,7 +210,7 @@ mod long {
         };
         switch("pause");
         deploy_despite(&user, module, &warnings);
-        deploy_despite(&user, "first.wasm --name vault", &["vault.amount: u64 becomes u32"]);
+        deploy_despite(&user, "first.wasm --name vault", &["vault.amount: the type u64 becomes u32"]);
         switch("resume");
 
         let kept = renamed.replace("{ Bullion,", r#"{ Lead, #[column(name = "gold")] Bullion,"#);

@@ -61,9 +61,10 @@ mod long {
     use super::{Containers, docker, node};
     use crate::operate::docker::new_batch;
 
-    /// The volume size: slightly more than the free space that a node requires, so that the node starts but soon runs
-    /// out of space.
-    const VOLUME_MIB: u64 = 48;
+    /// More than the reserve for governance. With less, the node refuses writes until its peers have reported their disks.
+    const VOLUME_MIB: u64 = 80;
+    /// Half of the free space that a validator needs to vote.
+    const LEFT_MIB: u64 = 16;
 
     #[test]
     #[ignore = "needs Docker"]
@@ -87,7 +88,7 @@ mod long {
             let to = format!("{}:/keep/filler", network.project().container("keeper"));
             docker(&["cp", &file.display().to_string(), &to]);
         };
-        fill(VOLUME_MIB * 2 / 3);
+        fill(VOLUME_MIB - LEFT_MIB);
         wait("the node runs out of space", || {
             network.commit(0, &new_batch(), 0..3);
             match network.status(3)["fault"].as_str() {

@@ -30,7 +30,7 @@ fn a_lagging_validator_is_served_by_the_one_peer_with_the_blocks_and_no_id_is_lo
     network.stop_all();
     (2..4).for_each(|index| drop(network.home(index).on_folder(PRUNE_ALL).ok()));
     network.start_all();
-    network.commit(0, &batch("all peers have pruned"));
+    network.commit(0, &batch("all have pruned"));
     for index in 0..4 {
         network.wait_node_ready(index);
         assert!(base_of(network.client(index)) > Some(past.height));
