@@ -29,8 +29,12 @@ func main() {
 		{Call: &dgt.CallStep{Contract: "token", Payload: transfer}},
 		{Call: &dgt.CallStep{Contract: "token", Payload: object{"balance": object{}}}},
 	}}
+	// The client encodes a space as +, which the gateway refuses as ambiguous.
+	if _, _, err := api.PutWrite(login).Key("invoices 1").WriteRequest(write).Execute(); code(err) != "invalid" {
+		panic(err)
+	}
 	for range 2 {
-		written := must(api.PutWrite(login).Key("invoices 1/2&3").WriteRequest(write).Execute())
+		written := must(api.PutWrite(login).Key("invoices+1/2&3").WriteRequest(write).Execute())
 		fmt.Printf("%s %.0f\n", written.Outcome, written.Results[1].Output)
 	}
 
@@ -40,8 +44,12 @@ func main() {
 	}
 	fmt.Println(must(pay("1234567890.25").Execute()).Outcome)
 	_, _, err := pay("1").Execute()
+	fmt.Println(code(err))
+}
+
+func code(err error) string {
 	refusal := err.(*dgt.GenericOpenAPIError).Model().(dgt.WriteOutcome)
-	fmt.Println(refusal.GetCode())
+	return refusal.GetCode()
 }
 
 func must[T, R any](value T, _ R, err error) T {
