@@ -110,6 +110,8 @@ const searchForm = form(
   { type: 'search', name: 'search', placeholder: words.searchHint, 'aria-label': labels.search, required: true },
   it => href('search', it),
 );
+// Each module has a preload link, which is of no use once this script runs.
+for (const preload of document.querySelectorAll('[rel=modulepreload]')) preload.remove();
 document.querySelector('header')?.append(menu, searchForm, identity);
 document.body.append(banner, main, el('footer', {}, version, link(urlOf('docs'), words.rest), shortcuts()));
 watch('status', ({ node }) => {
