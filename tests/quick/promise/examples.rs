@@ -87,18 +87,18 @@ fn the_embedded_node_runs_its_own_family() {
 #[ignore = "needs git and Python"]
 fn the_python_client_pays_writes_rows_and_follows() {
     for release in releases() {
-        assert_says(&run_python_tests(release, "test_examples.py -k 'not version'"), "4 passed");
+        assert_says(&run_python_tests(release, "", "test_examples.py -k 'not version'"), "4 passed");
     }
 }
 
-/// Runs some of the release's tests with today's library, and returns pytest's report.
-fn run_python_tests(release: Released, selection: &str) -> String {
+/// Runs the script `prepare`, and then some of the release's tests with today's library. Returns pytest's report.
+fn run_python_tests(release: Released, prepare: &str, selection: &str) -> String {
     with_released(&Home::new(), release, "api/python/README.md api/python/examples api/python/tests")
         .with_programs(tools::installed("python-client/bin"))
         .with("PYTHONPATH", workspace::root().join("api/python/src"))
         .with("PYTHONDONTWRITEBYTECODE", "1")
         .with("DGT_BINARY", binary::dgt())
-        .ok(&format!("python -m pytest --basetemp temp api/python/tests/{selection}"))
+        .ok(&format!("{prepare}\npython -m pytest --basetemp temp api/python/tests/{selection}"))
 }
 
 #[test]
@@ -158,16 +158,22 @@ fn in_contract_projects(release: Released, examples: &str, prepare: &str, comman
 const TODAYS_SDK: &str = r#"rm -r sdk; cp -R "$today/txfamilies/contracts/sdk" ."#;
 
 mod long {
-    use tests::released::{FIFTH, FOURTH};
+    use tests::released::{FIFTH, FOURTH, SIXTH};
 
     use super::{TODAYS_SDK, assert_says, in_contract_projects, releases, run_python_tests};
+
+    /// The library of 0.5.0 took a pending offer with another end for a repeat, so only the checker noticed that offer.
+    /// Today the unchanged example stops one step earlier, at the maker.
+    const MAKER_NOTICES: &str = "sed -i 's|the checker refuses {BOND}/sale-2|belongs to a different pending command|' \
+        api/python/tests/test_bond.py";
 
     /// The example is new in 0.5.0.
     #[test]
     #[ignore = "needs git and Python"]
     fn the_python_client_settles_a_bond() {
         for release in FIFTH.and_later().skip(1) {
-            assert_says(&run_python_tests(release, "test_bond.py -k page"), "1 passed");
+            let prepare = if release == SIXTH { MAKER_NOTICES } else { "" };
+            assert_says(&run_python_tests(release, prepare, "test_bond.py -k page"), "1 passed");
         }
     }
 
