@@ -29,6 +29,11 @@ pub(super) fn promise(format: DocumentFormat) {
     *OWED.lock() = Some(format);
 }
 
+/// Whether the caller reads the outcome as a document, and not only the exit code.
+pub(super) fn is_owed() -> bool {
+    OWED.lock().is_some()
+}
+
 /// Notes a batch that is about to be posted.
 pub(super) fn note_posting(id: &str) {
     RECORD.lock().set(id, Delivery::Open);

@@ -109,7 +109,7 @@ pub(crate) struct Attempt {
     pub(crate) verb: &'static str,
     /// Where the batch of a payment with a transfer id is noted as well.
     pub(crate) orders: Option<OpenOrders>,
-    /// Whether the note stays after [`Run::Earlier`], until the caller has checked that run and calls [`Attempt::finish`].
+    /// Whether the note stays after a commit, until the caller has read the batch's effect and calls [`Attempt::finish`].
     pub(crate) is_finished_by_caller: bool,
     is_given: bool,
     /// The batches of unfinished runs.
@@ -342,7 +342,9 @@ impl Attempt {
         let posted = submit::post(out, connection, batch, what, wait);
         self.orders.iter().for_each(|orders| orders.end(&id, posted.as_ref().err(), wait));
         let Err(mut error) = posted else {
-            self.finish();
+            if !self.is_finished_by_caller {
+                self.finish();
+            }
             return Ok((Run::This, id));
         };
         // After a busy node's refusal the note stays, so that the next run is a repeat all the same.

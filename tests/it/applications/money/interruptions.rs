@@ -119,6 +119,34 @@ fn a_rejected_new_attempt_keeps_the_record_of_an_old_run() {
     assert_eq!(bank.balance("bob"), "10");
 }
 
+#[test]
+#[ignore = "slow"]
+fn a_retry_after_an_unread_receipt_pays_once() {
+    let bank = Bank::new();
+    let node = bank.0.client(0).url().to_owned();
+    let without_receipts = serve(move |request| {
+        if request.target().starts_with("/receipts") {
+            response("403 Forbidden")
+        } else {
+            request.pass_to(&node)
+        }
+    });
+    let outcome = |flags: &str| {
+        let printed = bank.run(&format!("{SEND} -F json {flags}")).ok();
+        serde_json::from_str::<serde_json::Value>(&printed).unwrap()["outcome"].take()
+    };
+    assert_eq!(outcome(&format!("--url {without_receipts}")), "unknown");
+    assert_eq!(outcome(""), "already_done");
+    assert_eq!(bank.balance("bob"), "10");
+
+    // Without `-F json`, exit code 0 is the outcome, so each run is a new payment.
+    for _ in 0..2 {
+        assert_says(&bank.says(&format!("{SEND} --url {without_receipts}")), "cannot tell whether");
+    }
+    assert_eq!(outcome(""), "committed");
+    assert_eq!(bank.balance("bob"), "40");
+}
+
 /// A relay that says once that the newest block is 71 hours ahead.
 fn postdating(bank: &Bank) -> String {
     let (node, is_first) = (bank.0.client(0).url().to_owned(), AtomicBool::new(true));

@@ -367,8 +367,10 @@ impl<'a> Wallet<'a> {
                 .after_commit(out, &commands, &batch, call)
                 .unwrap_or_else(|error| Conclusion::unknown("whether more approvals are needed", &error)),
         };
-        // After an unknown outcome, the next run must still find the earlier one, or it would pay again.
-        if run == Run::Earlier && conclusion.outcome != Some(Outcome::Unknown) {
+        // After an unknown outcome, a retry must still find the batch, or it would pay again. But a script that reads
+        // only the exit code sees this run's commit as a success, so the same command is then its next payment.
+        let needs_note = run == Run::Earlier || (self.tid.is_none() && outcome::is_owed());
+        if !(needs_note && conclusion.outcome == Some(Outcome::Unknown)) {
             attempt.iter().for_each(Attempt::finish);
         }
         conclusion.batch.get_or_insert(batch);
