@@ -82,7 +82,12 @@ fn a_job_restores_a_set_of_the_cronjob_and_backs_up_only_a_stopped_node() {
     alpha.wait_for("dgt healthcheck", "as the only validator");
     let [doctor] = pages::jobs("doctor");
     alpha.run("stop");
-    let advised = doctor::follow(|line| alpha.run(line), &doctor, &[]);
+    // As the report notes, a Job takes its words joined by commas.
+    let shell = |line: &str| {
+        let answer = if line.starts_with("job ") { ",--answer," } else { " --answer " };
+        alpha.run(&line.replace(" --answer ", answer))
+    };
+    let advised = doctor::follow(shell, &doctor, &["ran-since-backup=yes"]);
     assert_says(&advised[0], "job rollback,");
     alpha.wait_ready();
     alpha.run("dgt bgt trans alice bob 70");
