@@ -167,6 +167,7 @@ impl Posting {
             &format!("{verb} {what}"),
             wait,
         )?;
+        attempt.finish();
         match &payload.verb {
             _ if wait.is_zero() => tell("nothing is done until the batch is committed"),
             _ if run == Run::Earlier => tell_of_repeat(&format!("{verb} {what}")),

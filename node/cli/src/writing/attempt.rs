@@ -109,8 +109,6 @@ pub(crate) struct Attempt {
     pub(crate) verb: &'static str,
     /// Where the batch of a payment with a transfer id is noted as well.
     pub(crate) orders: Option<OpenOrders>,
-    /// Whether the note stays after a commit, until the caller has read the batch's effect and calls [`Attempt::finish`].
-    pub(crate) is_finished_by_caller: bool,
     is_given: bool,
     /// The batches of unfinished runs.
     earlier: Vec<String>,
@@ -229,7 +227,6 @@ impl Attempt {
             must_be_equal: false,
             verb: "pay",
             orders: None,
-            is_finished_by_caller: false,
             is_given: false,
             open_until_ms,
             transactions,
@@ -261,6 +258,9 @@ impl Attempt {
 
     /// Like [`submit::post`], unless an earlier run's batch is committed or pending. `make` is not called if an earlier run
     /// has taken effect, since it may then fail. Also returns the id of the batch that it has reported.
+    ///
+    /// After a success, the caller must call [`Attempt::finish`], but only after its last request to the node. A process
+    /// that is killed during such a request has reported nothing, so its retry must find the note.
     pub(crate) fn post(
         &mut self,
         out: &mut dyn Write,
@@ -341,12 +341,7 @@ impl Attempt {
         }
         let posted = submit::post(out, connection, batch, what, wait);
         self.orders.iter().for_each(|orders| orders.end(&id, posted.as_ref().err(), wait));
-        let Err(mut error) = posted else {
-            if !self.is_finished_by_caller {
-                self.finish();
-            }
-            return Ok((Run::This, id));
-        };
+        let Err(mut error) = posted else { return Ok((Run::This, id)) };
         // After a busy node's refusal the note stays, so that the next run is a repeat all the same.
         if is_refusal(&error) {
             self.withdraw();
@@ -398,10 +393,7 @@ impl Attempt {
         {
             NotCommitted::reopen(error);
         }
-        if reported
-            .as_ref()
-            .map_or_else(|error| self.is_ended_by(error), |is_known| *is_known && !self.is_finished_by_caller)
-        {
+        if reported.as_ref().is_err_and(|error| self.is_ended_by(error)) {
             self.finish();
         }
         if let Some(orders) = self.orders.as_ref().filter(|_| !matches!(reported, Ok(false))) {

@@ -131,20 +131,40 @@ fn a_retry_after_an_unread_receipt_pays_once() {
             request.pass_to(&node)
         }
     });
-    let outcome = |flags: &str| {
-        let printed = bank.run(&format!("{SEND} -F json {flags}")).ok();
-        serde_json::from_str::<serde_json::Value>(&printed).unwrap()["outcome"].take()
-    };
-    assert_eq!(outcome(&format!("--url {without_receipts}")), "unknown");
-    assert_eq!(outcome(""), "already_done");
+    bank.expect_outcomes(&[
+        (&format!("{SEND} --url {without_receipts}"), "0 unknown"),
+        (SEND, "0 already_done"),
+    ]);
     assert_eq!(bank.balance("bob"), "10");
 
     // Without `-F json`, exit code 0 is the outcome, so each run is a new payment.
     for _ in 0..2 {
         assert_says(&bank.says(&format!("{SEND} --url {without_receipts}")), "cannot tell whether");
     }
-    assert_eq!(outcome(""), "committed");
+    bank.expect_outcomes(&[(SEND, "0 committed")]);
     assert_eq!(bank.balance("bob"), "40");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_retry_after_a_kill_while_the_receipt_is_read_takes_effect_once() {
+    let bank = Bank::new();
+    bank.deploy_shop(None);
+    for line in [SEND, "dgt contract call shop 1 --key alice.priv"] {
+        let (node, (hold, held)) = (bank.0.client(0).url().to_owned(), channel());
+        let url = serve_at("127.0.0.1:0", move |request, client| {
+            if request.target().starts_with("/receipts") {
+                return hold.send(client).map_err(io::Error::other);
+            }
+            request.pipe(&node, client)
+        });
+        let mut command = bank.0.user().command(&format!("exec {line} -F json --url {url}")).spawn().unwrap();
+        let _connection = held.recv_timeout(PATIENCE).unwrap();
+        command.kill().unwrap();
+        command.wait().unwrap();
+        bank.expect_outcomes(&[(line, "0 already_done"), (line, "0 committed")]);
+    }
+    assert_eq!(bank.balance("bob"), "20");
 }
 
 /// A relay that says once that the newest block is 71 hours ahead.

@@ -27,6 +27,18 @@ impl Bank {
         self.0.wait_committed(&[batch.to_owned()]);
         error
     }
+
+    /// The URL of a relay that refuses to look up transfer ids.
+    fn without_lookups(&self) -> String {
+        let node = self.0.client(0).url().to_owned();
+        serve(move |request| {
+            if request.target().contains("/transfer?") {
+                response("400 Bad Request")
+            } else {
+                request.pass_to(&node)
+            }
+        })
+    }
 }
 
 #[test]
@@ -79,20 +91,24 @@ fn a_note_is_not_taken_for_more_than_it_shows() {
     bank.expect_outcomes(&[(order, "0 awaiting_approval"), (&format!("{hold} 9d"), "1 incomplete")]);
 
     bank.loses_response(SEND);
-    let node = bank.0.client(0).url().to_owned();
-    let without_lookups = serve(move |request| {
-        if request.target().contains("/transfer?") {
-            response("400 Bad Request")
-        } else {
-            request.pass_to(&node)
-        }
-    });
-    bank.expect_outcomes(&[(&format!("{SEND} --url {without_lookups}"), "0 unknown")]);
+    bank.expect_outcomes(&[(&format!("{SEND} --url {}", bank.without_lookups()), "0 unknown")]);
     for change in ["touch -d '1 day ago' $note", "echo damaged > $note"] {
         bank.says(&format!("for note in .dgt/unfinished/*; do {change}; done"));
         bank.expect_outcomes(&[(&format!("{SEND} --strict"), "1 refused strict")]);
     }
     assert_eq!(bank.balance("bob"), "10");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_retry_that_reports_only_exit_code_0_ends_the_attempt() {
+    let bank = Bank::new();
+    bank.loses_response(SEND);
+    let retry = bank.says(&format!("{SEND} --url {}", bank.without_lookups()));
+    assert_says(&retry, "cannot tell what the previous run did");
+    assert_eq!(bank.balance("bob"), "10");
+    bank.expect_outcomes(&[(SEND, "0 committed")]);
+    assert_eq!(bank.balance("bob"), "20");
 }
 
 #[test]

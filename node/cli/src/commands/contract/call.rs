@@ -220,7 +220,9 @@ impl Call {
             }
             payment.iter().for_each(|payment| payment.warn_if_left(connection, key, until_ms));
         }
-        self.print_outcome(out, &id)
+        let printed = self.print_outcome(out, &id);
+        attempt.finish();
+        printed
     }
 
     /// Where the statuses of batches are printed. A document has them as fields instead.

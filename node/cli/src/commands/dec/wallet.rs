@@ -39,6 +39,8 @@ use crate::writing::signing::Signing;
 const LOOKUP_PATIENCE: Duration = Duration::from_secs(5);
 /// Before protocol 6, an account has 1,000 ids a week. This many are left to payments that name theirs.
 const RESERVED_IDS: usize = 900;
+const FINISH_BY_RETRY: &str = "to learn the outcome, run the same command again on this machine within 15 minutes. Until \
+     then, that command counts as a retry, and not as a second payment";
 
 /// The options for commands in which the signer acts on its own behalf.
 #[derive(Debug, Args)]
@@ -343,7 +345,6 @@ impl<'a> Wallet<'a> {
         transactions.extend(call.clone().filter(|_| self.now));
         let posted = match &mut attempt {
             Some(attempt) => {
-                attempt.is_finished_by_caller = true;
                 attempt.post(out, self.node.0, &self.key.key, || Ok(transactions), &what, self.wait)
             }
             None => {
@@ -368,9 +369,10 @@ impl<'a> Wallet<'a> {
                 .unwrap_or_else(|error| Conclusion::unknown("whether more approvals are needed", &error)),
         };
         // After an unknown outcome, a retry must still find the batch, or it would pay again. But a script that reads
-        // only the exit code sees this run's commit as a success, so the same command is then its next payment.
-        let needs_note = run == Run::Earlier || (self.tid.is_none() && outcome::is_owed());
-        if !(needs_note && conclusion.outcome == Some(Outcome::Unknown)) {
+        // only the exit code sees a success, so the same command is then its next payment.
+        if self.tid.is_none() && outcome::is_owed() && conclusion.outcome == Some(Outcome::Unknown) {
+            conclusion.lines.push(FINISH_BY_RETRY.to_owned());
+        } else {
             attempt.iter().for_each(Attempt::finish);
         }
         conclusion.batch.get_or_insert(batch);
