@@ -250,6 +250,11 @@ impl Attempt {
         !self.is_given && self.superseded.is_some()
     }
 
+    /// Whether a retry will find this run. It will not if the note cannot be written, or if another process holds it.
+    pub(crate) fn is_noted(&self) -> bool {
+        self.note.as_ref().is_some_and(|note| matches!(note.read(), Ok(Some(_))))
+    }
+
     /// Gives a transaction of `key` the id that an unfinished run has given it. [`Attempt::post`] does that itself, so
     /// only a caller that uses the id before needs this.
     pub(crate) fn restore_id(&self, key: PublicKey, transaction: &mut proto::Transaction) {

@@ -143,6 +143,11 @@ fn a_retry_after_an_unread_receipt_pays_once() {
     }
     bank.expect_outcomes(&[(SEND, "0 committed")]);
     assert_eq!(bank.balance("bob"), "40");
+
+    // Only a run that has a record may advise a retry.
+    let unread = format!("{SEND} -F json --url {without_receipts}");
+    assert_says(&bank.says(&format!("HOME=/proc/none {unread}")), "do not run the command again");
+    assert_says(&bank.says(&unread), "run the same command again");
 }
 
 #[test]

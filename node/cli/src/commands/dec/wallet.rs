@@ -39,8 +39,10 @@ use crate::writing::signing::Signing;
 const LOOKUP_PATIENCE: Duration = Duration::from_secs(5);
 /// Before protocol 6, an account has 1,000 ids a week. This many are left to payments that name theirs.
 const RESERVED_IDS: usize = 900;
-const FINISH_BY_RETRY: &str = "to learn the outcome, run the same command again on this machine within 15 minutes. Until \
+const DO_RETRY: &str = "to learn the outcome, run the same command again on this machine within 15 minutes. Until \
      then, that command counts as a retry, and not as a second payment";
+const DO_NOT_RETRY: &str = "do not run the command again: the batch is committed, and dgt has no record of this run, so a \
+     retry would be a second payment";
 
 /// The options for commands in which the signer acts on its own behalf.
 #[derive(Debug, Args)]
@@ -370,10 +372,13 @@ impl<'a> Wallet<'a> {
         };
         // After an unknown outcome, a retry must still find the batch, or it would pay again. But a script that reads
         // only the exit code sees a success, so the same command is then its next payment.
-        if self.tid.is_none() && outcome::is_owed() && conclusion.outcome == Some(Outcome::Unknown) {
-            conclusion.lines.push(FINISH_BY_RETRY.to_owned());
-        } else {
-            attempt.iter().for_each(Attempt::finish);
+        let awaits_retry =
+            self.tid.is_none() && outcome::is_owed() && conclusion.outcome == Some(Outcome::Unknown);
+        match &attempt {
+            Some(attempt) if !awaits_retry => attempt.finish(),
+            Some(attempt) if attempt.is_noted() => conclusion.lines.push(DO_RETRY.to_owned()),
+            Some(_) => conclusion.lines.push(DO_NOT_RETRY.to_owned()),
+            None => {}
         }
         conclusion.batch.get_or_insert(batch);
         Ok(conclusion)
