@@ -1,7 +1,7 @@
 //! Starts all threads and tasks of a node. A thread that panics is never replaced, so every panic is reported to the
 //! code that started the thread.
 //!
-//! Clippy refuses other ways to start one (`node/clippy.toml`). After a panic the node shuts down gracefully, and `dgt
+//! Clippy refuses other ways to start one (`clippy.toml`). After a panic the node shuts down gracefully, and `dgt
 //! start` ends with exit code 1 and the thread's name. The exceptions are `log`, `query`, `private` with its task that
 //! fetches bodies, and threads that serve a single request, such as `resolve`.
 #![allow(clippy::disallowed_methods, reason = "this is where threads are started")]

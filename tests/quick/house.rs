@@ -32,9 +32,10 @@ const MAY_IMPORT: &[(&str, &str)] = &[
     ("hsm", "agent"),
     ("node", "types ledger txfamilies contracts consensus genesis api api-types client component sql"),
     ("gateway", "types txfamilies api client node"),
+    ("cli", "types ledger txfamilies contracts consensus genesis api client sql import mirror node gateway"),
     (
         "dgt",
-        "types ledger txfamilies contracts consensus genesis api api-types client component sql import mirror node gateway tests",
+        "types ledger txfamilies contracts genesis api client sql import mirror node gateway cli tests",
     ),
     (
         "tests",
@@ -59,9 +60,9 @@ const BELONG_TO: [(&[&str], &[&str]); 9] = [
     (&["wasmi", "wasmparser"], &["contracts"]),
     (&["rusqlite"], &["sql", "import", "api"]),
     (&["tokio-postgres"], &["mirror", "tests"]),
-    (&["tokio"], &["dgt", "node", "api", "component", "gateway", "mirror", "tests", "it"]),
+    (&["tokio"], &["dgt", "cli", "node", "api", "component", "gateway", "mirror", "tests", "it"]),
     (&["heed", "rs_merkle", "jmt"], &["ledger"]),
-    (&["hyper", "hyper-util", "tokio-tungstenite", "tokio-util"], &["dgt", "node", "api", "tests", "it"]),
+    (&["hyper", "hyper-util", "tokio-tungstenite", "tokio-util"], &["cli", "node", "api", "tests", "it"]),
     (&["axum", "tower-http"], &["dgt", "node", "api", "gateway"]),
     // The tests need libp2p because their simulated attacker must speak the nodes' link protocol.
     (&["libp2p"], &["node", "it"]),
@@ -85,12 +86,12 @@ const PRODUCTION: &[&str] = &[
     "api/types/src",
     "node/src",
     "node/agent/src",
-    "node/cli/src",
-    "node/gateway/src",
+    "cli/src",
+    "gateway/src",
     "node/hsm/src",
     "node/sql/src",
-    "node/import/src",
-    "node/mirror/src",
+    "cli/import/src",
+    "cli/mirror/src",
 ];
 
 /// Folders that must have no import cycles between their files.
@@ -103,7 +104,7 @@ const WITHOUT_LOOPS: [&str; 9] = [
     "node/src/follower",
     "node/src/network",
     "node/src/runs",
-    "node/cli/src",
+    "cli/src",
 ];
 
 /// The direct dependencies (normal, dev and build) of every crate in the workspace.
@@ -129,7 +130,8 @@ fn table(path: &Path) -> toml::Table {
 fn members() -> Vec<PathBuf> {
     let root = table(&workspace::root().join("Cargo.toml"));
     let members = root["workspace"]["members"].as_array().unwrap();
-    members.iter().map(|member| workspace::root().join(member.as_str().unwrap())).collect()
+    let folders = members.iter().map(|member| workspace::root().join(member.as_str().unwrap()));
+    folders.chain([workspace::root().to_owned()]).collect()
 }
 
 #[test]
@@ -175,7 +177,7 @@ fn the_tests_turn_on_no_feature_that_the_program_lacks() {
         program.lines().filter(|line| !line.is_empty() && !tested.contains(line)).collect();
     assert!(
         program.starts_with("dgt ") && rebuilt.is_empty(),
-        "add features in node/cli/Cargo.toml: {rebuilt:#?}"
+        "add features in cli/Cargo.toml: {rebuilt:#?}"
     );
 }
 
@@ -253,10 +255,10 @@ fn the_folders_of_the_node_and_of_the_api_do_not_import_each_other_in_a_loop() {
 
 #[test]
 fn no_file_imports_from_another_command() {
-    let commands = Path::new("node/cli/src/commands");
+    let commands = Path::new("cli/src/commands");
     let command = |file: &Path| Some(file.strip_prefix(commands).ok()?.iter().next()?.to_owned());
     let dispatcher = commands.join("mod.rs");
-    let modules = Modules::of("node/cli/src");
+    let modules = Modules::of("cli/src");
     let is_borrowed = |&(from, to): &(&Path, &Path)| {
         from != dispatcher && command(to).is_some() && command(to) != command(from)
     };
@@ -325,7 +327,9 @@ fn the_search_for_import_loops_finds_them() {
 fn unsafe_code_is_confined_to_one_file() {
     let mut with_unsafe = Vec::new();
     for member in members() {
-        for path in workspace::sources(&member) {
+        // The root's other folders are packages of their own, or the build folder.
+        let folder = if member == workspace::root() { member.join("src") } else { member.clone() };
+        for path in workspace::sources(&folder) {
             let text = std::fs::read_to_string(&path).unwrap();
             if text.lines().any(has_unsafe_code) {
                 with_unsafe.push(path.strip_prefix(workspace::root()).unwrap().display().to_string());

@@ -9,9 +9,9 @@ use ledger_types::Protocol;
 
 use crate::{binary, tools, workspace};
 
-const LIST: &str = include_str!("../../node/cli/releases.txt");
+const LIST: &str = include_str!("../../cli/releases.txt");
 
-/// A release, named by its place in `node/cli/releases.txt`.
+/// A release, named by its place in `cli/releases.txt`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Released(usize);
 

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Pins what a release writes: make-samples.sh RELEASE_BINARY release-COMMIT.tar.gz
-# Run it once for each release in node/cli/releases.txt. Never make a pinned tarball again.
+# Run it once for each release in cli/releases.txt. Never make a pinned tarball again.
 # A debug build reads the chart from its sources, which .ci/release deletes. So build the binary in a checkout that stays.
 #
 # Needs curl, jq, faketime, wat2wasm, mdb_dump, GNU tar, Node.js, the ports $PORT and $PORT + 7, and PG* variables that

@@ -3,7 +3,7 @@
 //! It is a program of its own, because it loads the vendor's library, whose faults must not end a node. It repairs
 //! nothing: once the device cannot sign it exits, and its service manager starts it again.
 #![forbid(unsafe_code)]
-#![allow(clippy::disallowed_methods, reason = "the list in node/clippy.toml is for the node's own code")]
+#![allow(clippy::disallowed_methods, reason = "the list in clippy.toml is for the node's own code")]
 
 mod key;
 mod pin;

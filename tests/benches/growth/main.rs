@@ -5,7 +5,7 @@
     clippy::panic,
     reason = "a benchmark prints its results and panics on failure"
 )]
-#![allow(clippy::disallowed_methods, reason = "the list in node/clippy.toml is for the node's own code")]
+#![allow(clippy::disallowed_methods, reason = "the list in clippy.toml is for the node's own code")]
 
 mod epochs;
 mod history;

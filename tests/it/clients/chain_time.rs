@@ -31,7 +31,7 @@ fn ahead(mut network: Testnet, offset: &str, wrapper: &[std::ffi::OsString]) -> 
 }
 
 fn write_all_that_expires(user: &User) {
-    user.save("coin.toml", include_str!("../../../node/cli/src/commands/dec/coin.toml"));
+    user.save("coin.toml", include_str!("../../../cli/src/commands/dec/coin.toml"));
     user.save("rows.csv", "id\n2\n");
     user.save("idle.wasm", module(r#"(module (memory 1) (func (export "apply")))"#));
     user.ok(&format!(

@@ -11,7 +11,7 @@ fn sources() -> Vec<(PathBuf, String)> {
         let code = text.split("#[cfg(test)]\nmod tests {").next().unwrap().to_owned();
         (path.strip_prefix(workspace::root()).unwrap().to_owned(), code)
     };
-    workspace::sources(&workspace::root().join("node/cli/src")).into_iter().map(read).collect()
+    workspace::sources(&workspace::root().join("cli/src")).into_iter().map(read).collect()
 }
 
 /// A constant may have the bare prefix, to recognize a warning that is read back.

@@ -103,10 +103,6 @@ impl Threads {
         });
         let spawn = |call: Call| {
             let progress = Arc::clone(&progress);
-            #[allow(
-                clippy::disallowed_methods,
-                reason = "`take_latencies` notices a thread that has panicked"
-            )]
             std::thread::spawn(move || progress.run(call))
         };
         let threads = callers.into_iter().map(spawn).collect();

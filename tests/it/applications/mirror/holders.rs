@@ -32,7 +32,7 @@ fn a_released_mirror_gets_the_holders_who_have_not_moved_tokens_since_the_vote()
     let (home, postgres) = (Home::new(), Postgres::start());
     let node = governed_under("5", &home, &[&keygen(&home, "admin", "secp256k1")], "1");
     let user = node.user();
-    user.save("coin.toml", include_str!("../../../../node/cli/src/commands/dec/coin.toml"));
+    user.save("coin.toml", include_str!("../../../../cli/src/commands/dec/coin.toml"));
     user.ok(UNDER_PROTOCOL_5);
     let before_vote = node.client().head().height;
     user.ok(UNDER_PROTOCOL_6);

@@ -63,7 +63,7 @@ const INSTANTS: [(&str, usize, usize); 10] = [
 
 fn lived() -> Mirrored {
     let home = Home::new();
-    home.user().save("coin.toml", include_str!("../../../../node/cli/src/commands/dec/coin.toml"));
+    home.user().save("coin.toml", include_str!("../../../../cli/src/commands/dec/coin.toml"));
     for (time, script) in HISTORY {
         let seconds = (timestamp::parse(time).unwrap() - now_ms().cast_signed()) / 1_000;
         let clock = at_another_time(&format!("{seconds:+}"));

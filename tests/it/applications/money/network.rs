@@ -12,7 +12,7 @@ use txfamilies::dec::{AccountId, Decimal};
 use crate::applications::money::rest::check_schemas;
 use crate::applications::money::vectors::{list, text};
 
-pub(super) const COIN: &str = include_str!("../../../../node/cli/src/commands/dec/coin.toml");
+pub(super) const COIN: &str = include_str!("../../../../cli/src/commands/dec/coin.toml");
 /// The index of a node in the second cluster.
 const FAR: usize = 6;
 

@@ -9,12 +9,12 @@ use anyhow::{Context as _, Result, ensure};
 use super::manifest::Project;
 
 #[derive(rust_embed::Embed)]
-#[folder = "../../txfamilies/contracts/sdk/src"]
+#[folder = "../txfamilies/contracts/sdk/src"]
 struct Sources;
 
 macro_rules! beside_sources {
     ($($path:literal),+) => {
-        [$(($path, include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/../../txfamilies/contracts/sdk/", $path)))),+]
+        [$(($path, include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/../txfamilies/contracts/sdk/", $path)))),+]
     };
 }
 

@@ -17,7 +17,7 @@ pub(super) static GENESIS: LazyLock<Genesis> = LazyLock::new(genesis);
 pub(super) static ANCHOR: LazyLock<Anchor> = LazyLock::new(|| Anchor::of(genesis()));
 
 fn genesis() -> Genesis {
-    let text = include_str!("../../../../../genesis/networks/example-2x4.toml");
+    let text = include_str!("../../../../genesis/networks/example-2x4.toml");
     NetworkFile::parse(text).unwrap().genesis().unwrap()
 }
 

@@ -11,7 +11,7 @@ use super::site::SiteFile;
 use crate::output::{DocumentFormat, print_document};
 
 #[derive(rust_embed::Embed)]
-#[folder = "../../docker/chart"]
+#[folder = "../docker/chart"]
 struct ChartFiles;
 
 const CHART: &str = "chart";

@@ -15,7 +15,7 @@ use super::sdk::{self, write_files};
 /// A file of txfamilies/contracts.
 macro_rules! source {
     ($path:literal) => {
-        include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/../../txfamilies/contracts/", $path))
+        include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/../txfamilies/contracts/", $path))
     };
 }
 

@@ -87,7 +87,7 @@ mod tests {
     /// No node of this version serves such a block, because the node stops at the vote, too.
     #[test]
     fn a_feed_stops_at_a_block_that_adopts_a_newer_protocol() {
-        let file = NetworkFile::parse(include_str!("../../../../../genesis/networks/example-1x1.toml"));
+        let file = NetworkFile::parse(include_str!("../../../../genesis/networks/example-1x1.toml"));
         let read = with_block_0(&file.unwrap().genesis().unwrap(), |ledger| {
             let mut receipts = Vec::new();
             ledger.reader().for_each_receipt(0, |receipt| {

@@ -1,6 +1,6 @@
-//! The command line: one binary with a subcommand for each task. Results go to stdout, everything else to stderr.
+//! The command line: one subcommand for each task. Results go to stdout, everything else to stderr.
 //!
-//! Commands write to the output they are given and return whether they succeeded; only [`commands::run`] deals with exit codes.
+//! Commands write to the output they are given and return whether they succeeded; only `commands::run` deals with exit codes.
 //! If the reader of stdout closes the pipe early, as `head` does, the command exits without an error.
 #![allow(clippy::print_stderr, reason = "commands print warnings and hints to stderr")]
 #![forbid(unsafe_code)]
@@ -29,7 +29,8 @@ use std::process::ExitCode;
 
 use crate::output::log;
 
-fn main() -> ExitCode {
+/// Runs the command that the process's arguments name.
+pub fn run() -> ExitCode {
     // The panic hook has already reported the panic.
     std::panic::catch_unwind(commands::run).unwrap_or_else(|_panic| {
         log::flush();
