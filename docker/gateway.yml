@@ -4,7 +4,7 @@
 
 services:
   gateway:
-    image: ${DGT_IMAGE:-dgt:0.6.0}
+    image: ${DGT_IMAGE:-dgt:0.7.0}
     # Only its owner can read the folder.
     user: "${DGT_GATEWAY_USER:?set DGT_GATEWAY_USER to the UID:GID that owns the folder gateway}"
     command: [gateway, start, /gateway, "--listen=0.0.0.0:8090", --plain-http, "--url=http://c1-1:8108"]

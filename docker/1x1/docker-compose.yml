@@ -3,7 +3,7 @@
 # `docker-compose up -d` creates the keys at the first start, and returns when all nodes are ready.
 
 x-container: &container
-  image: ${DGT_IMAGE:-dgt:0.6.0}
+  image: ${DGT_IMAGE:-dgt:0.7.0}
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]

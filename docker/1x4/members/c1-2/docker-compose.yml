@@ -4,7 +4,7 @@
 # `docker-compose run --rm c1-2 init` creates a node's keys; run it once for each node.
 
 x-container: &container
-  image: ${DGT_IMAGE:-dgt:0.6.0}
+  image: ${DGT_IMAGE:-dgt:0.7.0}
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
