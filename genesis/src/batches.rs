@@ -17,7 +17,7 @@ use ledger_types::hash::sha512_256;
 use ledger_types::identity::ALLOWED_KEYS;
 use ledger_types::setting::{ADMIN_KEYS, APPROVAL_THRESHOLD, AUTHORIZED_KEYS, PROTOCOL, TOPOLOGY};
 use ledger_types::signature::Curve;
-use ledger_types::{Batch, ConfigHash, Lineage, NetworkId, PrivateKey, Protocol, Topology, Verified};
+use ledger_types::{Batch, ConfigHash, Lineage, NetworkId, PrivateKey, Protocol, Rule, Topology, Verified};
 use txfamilies::settings::{needs_a_majority, proposal_id, propose, vote};
 use txfamilies::{MemoryContext, UnsignedTransaction, batch_of, registry};
 
@@ -142,7 +142,7 @@ impl NetworkFile {
             founding.push(proposal(ALLOWED_KEYS, afterwards));
         }
         let members = &self.settings.authorized_keys;
-        if self.settings.protocol >= Some(Protocol::V5.number())
+        if self.settings.protocol >= Some(Rule::ReplacedAdminKeys.since().number())
             && needs_a_majority(keys.len(), members.len())
         {
             founding.extend(members.iter().map(|id| proposal(ADMIN_KEYS, &id.to_string())));

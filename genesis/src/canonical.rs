@@ -17,7 +17,7 @@
 
 use ledger_types::codec::Encoder;
 use ledger_types::hash::sha512_256;
-use ledger_types::{NetworkId, Protocol};
+use ledger_types::{NetworkId, Rule};
 
 use crate::network_file::NetworkFile;
 
@@ -46,7 +46,9 @@ pub(crate) fn encode(file: &NetworkFile) -> Vec<u8> {
             writer.bytes(&record.encode());
         }
     }
-    if let Some(protocol) = file.settings.protocol.filter(|number| *number >= Protocol::V5.number()) {
+    if let Some(protocol) =
+        file.settings.protocol.filter(|number| *number.has(Rule::ProtocolInNetworkId).number())
+    {
         writer.u8(PROTOCOL).u64(protocol);
     }
     writer.finish()

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use ledger_types::identity::TRANSACTOR;
 use ledger_types::proto::families::policy::EntryType;
 use ledger_types::user::{Group, hex_key};
-use ledger_types::{Protocol, PublicKey, Topology};
+use ledger_types::{PublicKey, Rule, Topology};
 use serde::{Deserialize, Serialize};
 use txfamilies::member::{MemberRecord, distinct_names};
 use txfamilies::{UnsignedTransaction, identity};
@@ -34,7 +34,7 @@ pub(crate) struct Founders {
 
 impl Founders {
     pub(crate) fn check(&self, settings: &NetworkSettings, topology: &Topology) -> Result<(), String> {
-        if *self != Self::default() && settings.protocol < Some(Protocol::V4.number()) {
+        if *self != Self::default() && settings.protocol < Some(Rule::Founders.since().number()) {
             return Err(
                 "recorded members and a closed network need settings.protocol = 4 or later".to_owned()
             );

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
-use ledger_types::{Protocol, PublicKey, UnknownProtocol, contract, external, limits, setting};
+use ledger_types::{Protocol, PublicKey, Rule, UnknownProtocol, contract, external, limits, setting};
 use serde::{Deserialize, Deserializer, Serialize};
 use txfamilies::settings::{ALGORITHM_NAME, ALGORITHM_VERSION, check_value};
 
@@ -130,7 +130,7 @@ impl NetworkSettings {
 
     /// Whether block 0 stores the setting only after it has reached protocol 3, because no earlier one checks it.
     pub(crate) fn waits_for_protocol_3(&self, key: &str) -> bool {
-        self.protocols().contains(&Protocol::V3.number())
+        self.protocols().contains(&Rule::CheckedDefinitions.since().number())
             && ([setting::PROCESSOR_MS, setting::ROUTING].contains(&key)
                 || external::name_in(key).or(contract::name_in(key)).is_some())
     }

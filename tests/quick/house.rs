@@ -33,10 +33,7 @@ const MAY_IMPORT: &[(&str, &str)] = &[
     ("node", "types ledger txfamilies contracts consensus genesis api api-types client component sql"),
     ("gateway", "types txfamilies api client node"),
     ("cli", "types ledger txfamilies contracts consensus genesis api client sql import mirror node gateway"),
-    (
-        "dgt",
-        "types ledger txfamilies contracts genesis api client sql import mirror node gateway cli tests",
-    ),
+    ("dgt", "types ledger txfamilies contracts genesis api client sql import mirror node gateway cli tests"),
     (
         "tests",
         "types ledger txfamilies contracts consensus genesis api api-types client component sql import mirror agent",

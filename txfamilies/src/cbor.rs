@@ -6,7 +6,7 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 
-use ledger_types::Protocol;
+use ledger_types::{Protocol, Rule};
 use minicbor::data::{Int, Type};
 use minicbor::decode::Decoder;
 
@@ -68,7 +68,7 @@ pub(crate) fn read_state(bytes: &[u8]) -> Result<Map<'_>, InvalidCbor> {
 
 /// Decodes a payload. Indefinite lengths, which some client libraries write, are accepted only in protocol 2 and later.
 pub(crate) fn read_payload(bytes: &[u8], protocol: Protocol) -> Result<Map<'_>, InvalidCbor> {
-    let lengths = if protocol >= Protocol::V2 { Lengths::Any } else { Lengths::Definite };
+    let lengths = if protocol.has(Rule::IndefiniteCbor) { Lengths::Any } else { Lengths::Definite };
     CborReader { decoder: Decoder::new(bytes), lengths, is_tree: false }.whole()
 }
 

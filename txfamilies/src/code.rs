@@ -3,7 +3,7 @@
 use ledger_types::contract::{CODE_NAMESPACE, code_address};
 use ledger_types::family::{ApplyError, Context, FamilyDescription, TransactionFamily};
 use ledger_types::hash::sha256;
-use ledger_types::{Hash, Protocol, Transaction, limits};
+use ledger_types::{Hash, Protocol, Rule, Transaction, limits};
 
 use crate::client::UnsignedTransaction;
 
@@ -19,7 +19,7 @@ impl TransactionFamily for CodeFamily {
     }
 
     fn since(&self) -> Protocol {
-        Protocol::V3
+        Rule::Contracts.since()
     }
 
     /// The payload is only hashed.

@@ -10,7 +10,7 @@ use std::fmt;
 use ledger_types::family::{ApplyError, Context, FamilyDescription, TransactionFamily};
 use ledger_types::hash::sha256;
 use ledger_types::topology::NetKey;
-use ledger_types::{Address, Protocol, PublicKey, Transaction, setting};
+use ledger_types::{Address, Protocol, PublicKey, Rule, Transaction, setting};
 
 use crate::cbor_writer::{encode, map};
 use crate::client::UnsignedTransaction;
@@ -107,7 +107,7 @@ pub fn outline(name: &str) -> String {
 /// Whether this is block 0, which records the members of the network file. Any later block has the protocol from its
 /// parent's settings.
 pub(crate) fn is_founding(context: &mut dyn Context) -> Result<bool, ApplyError> {
-    Ok(context.protocol() >= Protocol::V4 && context.setting(setting::PROTOCOL)?.is_none())
+    Ok(context.protocol().has(Rule::Founders) && context.setting(setting::PROTOCOL)?.is_none())
 }
 
 impl fmt::Display for MemberRecord {
@@ -126,7 +126,7 @@ impl TransactionFamily for MemberFamily {
     }
 
     fn since(&self) -> Protocol {
-        Protocol::V3
+        Rule::Members.since()
     }
 
     fn apply(&self, transaction: &Transaction, context: &mut dyn Context) -> Result<(), ApplyError> {

@@ -16,7 +16,8 @@ use ledger_types::hash::sha512_256;
 use ledger_types::signature::Curve;
 use ledger_types::topology::{Cluster, TopologyError, Validator, faulty};
 use ledger_types::{
-    Address, Batch, Block, NetworkId, PrivateKey, Protocol, PublicKey, Topology, Transaction, nonce, setting,
+    Address, Batch, Block, NetworkId, PrivateKey, Protocol, PublicKey, Rule, Topology, Transaction, nonce,
+    setting,
 };
 use serde::{Deserialize, Serialize};
 
@@ -155,7 +156,7 @@ impl Relaunch {
         let value = |key| values.get(key).map(|value| &value[..]);
         let text = |key| setting::value_of(key, value(key)?);
         let protocol = Protocol::read(value(setting::PROTOCOL)).map_err(|_| Unreadable(setting::PROTOCOL))?;
-        if protocol < Protocol::V3 {
+        if !protocol.has(Rule::Relaunches) {
             return Err(RelaunchError::Protocol(protocol));
         }
         let membership =

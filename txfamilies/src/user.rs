@@ -13,7 +13,7 @@ use std::fmt;
 
 use ledger_types::family::{ApplyError, Context, FamilyDescription, TransactionFamily};
 use ledger_types::user::{self, Members, NAMESPACE, ROLES, UserRecord, check_label, check_role};
-use ledger_types::{NetworkId, Protocol, PublicKey, Signature, Transaction, setting};
+use ledger_types::{NetworkId, Protocol, PublicKey, Rule, Signature, Transaction, setting};
 
 use crate::cbor_writer::{encode, map};
 use crate::client::UnsignedTransaction;
@@ -70,8 +70,11 @@ impl Payload {
 
     /// Like [`Self::transaction`], but a removal gets the version that nothing blocks, if the protocol has it.
     pub fn transaction_under(&self, protocol: Protocol) -> UnsignedTransaction {
-        let version =
-            if protocol >= Protocol::V5 && self.verb == Verb::Remove { REMOVAL_VERSION } else { VERSION };
+        let version = if protocol.has(Rule::UnblockedRemovals) && self.verb == Verb::Remove {
+            REMOVAL_VERSION
+        } else {
+            VERSION
+        };
         UnsignedTransaction { family_version: version.to_owned(), ..self.transaction() }
     }
 
@@ -209,7 +212,7 @@ impl TransactionFamily for UserFamily {
     }
 
     fn since(&self) -> Protocol {
-        Protocol::V4
+        Rule::Users.since()
     }
 
     fn apply(&self, transaction: &Transaction, context: &mut dyn Context) -> Result<(), ApplyError> {
@@ -242,7 +245,7 @@ impl TransactionFamily for RemovalFamily {
     }
 
     fn since(&self) -> Protocol {
-        Protocol::V5
+        Rule::UnblockedRemovals.since()
     }
 
     fn apply(&self, transaction: &Transaction, context: &mut dyn Context) -> Result<(), ApplyError> {

@@ -28,7 +28,7 @@ use axum::middleware::Next;
 use axum::response::{IntoResponse as _, Response};
 use dgt_api_types::Position;
 use ledger::reader::Head;
-use ledger_types::{Protocol, setting};
+use ledger_types::{Protocol, Rule, setting};
 use parking_lot::Mutex;
 use tokio::time::{Instant, timeout};
 
@@ -208,7 +208,7 @@ impl Positions {
     /// Released nodes do not know the question, and only protocol 5 proves that none is left.
     fn check_protocol(&self) -> ApiResult<()> {
         let stored = self.shared.api.reader.state_at_head(&setting::address(setting::PROTOCOL))?;
-        let Some(old) = Protocol::read(stored.as_deref()).ok().filter(|it| *it < Protocol::V5) else {
+        let Some(old) = Protocol::read(stored.as_deref()).ok().filter(|it| !it.has(Rule::FreshReads)) else {
             return Ok(());
         };
         let reason = format!(

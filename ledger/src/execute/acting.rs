@@ -4,7 +4,7 @@ use std::borrow::Cow;
 
 use ledger_types::block::RejectionReason;
 use ledger_types::user::User;
-use ledger_types::{Protocol, Transaction, identity, nonce};
+use ledger_types::{Rule, Transaction, identity, nonce};
 
 use super::batch::Stop;
 use super::context::Family;
@@ -22,7 +22,7 @@ impl BlockScope<'_> {
         family: Family<'_>,
     ) -> Result<(Cow<'t, Transaction>, Option<User>), Stop> {
         let mut seen = Cow::Borrowed(transaction);
-        if self.rules.protocol < Protocol::V5 || self.rules.is_relaunch {
+        if !self.rules.protocol.has(Rule::ActingForRoles) || self.rules.is_relaunch {
             return Ok((seen, None));
         }
         let (name, actor) = (&transaction.header.family_name, nonce::actor_in(&transaction.header.nonce));

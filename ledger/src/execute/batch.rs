@@ -7,7 +7,7 @@ use ledger_types::block::RejectionReason;
 use ledger_types::family::DecodedValues;
 use ledger_types::processor::ProcessorFailure;
 use ledger_types::receipt::Receipt;
-use ledger_types::{Batch, Hash, Protocol, Rejection, Transaction, TransactionId, limits};
+use ledger_types::{Batch, Hash, Rejection, Rule, Transaction, TransactionId, limits};
 
 use super::answers::{Answers, FailedBatch};
 use super::confined::{Confined, oversized_record};
@@ -111,7 +111,7 @@ impl BlockScope<'_> {
                 run.batch.meter.done(),
             ),
             Err(Stop::Invalid(mut rejection)) => {
-                rejection.is_final = self.rules.protocol >= Protocol::V5 && batch.has_round();
+                rejection.is_final = self.rules.protocol.has(Rule::FinalRejections) && batch.has_round();
                 (Err(rejection), run.batch.meter.done_without_record())
             }
             Err(Stop::Interrupted(interruption)) => return Err(interruption),
@@ -139,7 +139,7 @@ impl Execution<'_, '_> {
         }
         // Check all dependencies before executing anything. A batch with a missing dependency may be deferred to a
         // later block, in which case it must add nothing to this block's work.
-        if self.scope.rules.protocol >= Protocol::V2 {
+        if self.scope.rules.protocol.has(Rule::DependenciesFirst) {
             for_each_transaction(batch, |earlier, next| self.check_dependencies(earlier, next))?;
         }
         for_each_transaction(batch, |earlier, next| {
@@ -166,7 +166,7 @@ impl Execution<'_, '_> {
             return Err(StoreError::Abandoned.into());
         }
         self.check_new(transaction)?;
-        if self.scope.rules.protocol < Protocol::V2 {
+        if !self.scope.rules.protocol.has(Rule::DependenciesFirst) {
             self.check_dependencies(earlier, transaction)?;
         }
         if let Some(message) = self.scope.foreign(self.before.past, transaction)? {

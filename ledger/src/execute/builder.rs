@@ -7,7 +7,8 @@ use std::sync::{Arc, OnceLock};
 
 use ledger_types::receipt::Record;
 use ledger_types::{
-    Batch, BatchId, Block, BlockHeader, BlockId, Entry, Epoch, Protocol, Rejection, Topology, limits, setting,
+    Batch, BatchId, Block, BlockHeader, BlockId, Entry, Epoch, Protocol, Rejection, Rule, Topology, limits,
+    setting,
 };
 
 use super::Executed;
@@ -104,7 +105,7 @@ impl<'a> BlockBuilder<'a> {
         template: BlockTemplate,
     ) -> Result<Self, StoreError> {
         let rules = Rules::at(past)?;
-        if rules.protocol >= Protocol::V3 {
+        if rules.protocol.has(Rule::IdsHash) {
             past.require_ids()?;
         }
         let limits = Limits::of(&rules);
@@ -314,7 +315,7 @@ impl<'a> BlockBuilder<'a> {
     /// differs from the one that votes on the block (SPEC 3.16 E1).
     fn next_committee(&self) -> Option<Topology> {
         let committee = committee_in(self.effects.changes.get(&COMMITTEE_ADDRESS)?.as_ref()?)?;
-        (self.rules.protocol >= Protocol::V2 && committee.cfg_hash() != self.template.cfg_hash)
+        (self.rules.protocol.has(Rule::CommitteeChanges) && committee.cfg_hash() != self.template.cfg_hash)
             .then_some(committee)
     }
 
@@ -328,7 +329,7 @@ impl<'a> BlockBuilder<'a> {
         let ids = IdList::of(&parent_id, &self.entries);
         let ids_before = match parent {
             Some(BlockHeader { ids_hash: Some(hash), .. }) => Some(hash),
-            Some(_) if self.rules.protocol >= Protocol::V3 => Some(self.past.ids_hash()?),
+            Some(_) if self.rules.protocol.has(Rule::IdsHash) => Some(self.past.ids_hash()?),
             _ => None,
         };
         let header = BlockHeader {

@@ -13,7 +13,9 @@ use ledger_types::family::{ApplyError, Context, ContextError, DecodedValues, Tra
 use ledger_types::ids::ParseIdError;
 use ledger_types::receipt::{Event, Receipt, StateChange};
 use ledger_types::user::User;
-use ledger_types::{Address, AddressPrefix, NetworkId, Protocol, PublicKey, Transaction, limits, transfer};
+use ledger_types::{
+    Address, AddressPrefix, NetworkId, Protocol, PublicKey, Rule, Transaction, limits, transfer,
+};
 
 use super::contracts::{Deployed, Target};
 use super::effects::StateChanges;
@@ -232,7 +234,7 @@ impl<'a> TransactionContext<'a> {
     }
 
     fn may_write(&mut self, address: &Address) -> bool {
-        if self.scope.rules.protocol >= Protocol::V6 && transfer::is_exempt(address) {
+        if self.scope.rules.protocol.has(Rule::TransferRecords) && transfer::is_exempt(address) {
             return false;
         }
         if let Some(trace) = &mut self.batch.trace {

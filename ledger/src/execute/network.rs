@@ -2,7 +2,7 @@
 //! that undid it, or long after it was rejected.
 
 use ledger_types::nonce::{self, NamedNetwork};
-use ledger_types::{Protocol, Transaction, identity};
+use ledger_types::{Rule, Transaction, identity};
 
 use super::scope::BlockScope;
 use super::view::Past;
@@ -15,12 +15,12 @@ impl BlockScope<'_> {
         past: &Past<'_>,
         transaction: &Transaction,
     ) -> Result<Option<String>, StoreError> {
-        if self.rules.protocol < Protocol::V3 {
+        if !self.rules.protocol.has(Rule::NetworkNonces) {
             return Ok(None);
         }
         let header = &transaction.header;
         let id = self.network_id;
-        let actor = nonce::actor_in(&header.nonce).filter(|_| self.rules.protocol >= Protocol::V5);
+        let actor = nonce::actor_in(&header.nonce).filter(|_| self.rules.protocol.has(Rule::ActingForRoles));
         Ok(match NamedNetwork::of(actor.map_or(&header.nonce, |(_, beginning)| beginning), id) {
             NamedNetwork::Other => Some(format!(
                 "The transaction was signed for another network, or before a rollback: this network is {id}"

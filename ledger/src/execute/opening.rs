@@ -5,7 +5,7 @@
 
 use ledger_types::block_info::{self, CONFIG, KEPT, TOLERANCE_SECONDS, address, encode};
 use ledger_types::proto::families::{BlockInfo, BlockInfoConfig};
-use ledger_types::{BlockHeader, Protocol};
+use ledger_types::{BlockHeader, Protocol, Rule};
 
 use super::effects::{Effects, StateChanges};
 use super::view::Past;
@@ -17,7 +17,7 @@ const NO_BLOCK: &str = "0000000000000000";
 
 /// The effects with which a block of this time begins.
 pub(super) fn effects(past: &Past<'_>, protocol: Protocol, time_ms: u64) -> Result<Effects, StoreError> {
-    if protocol < Protocol::V4 {
+    if !protocol.has(Rule::BlockInfo) {
         return Ok(Effects::default());
     }
     let before = past.state(&CONFIG)?.and_then(|config| block_info::recorded(&config));

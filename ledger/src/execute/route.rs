@@ -13,7 +13,7 @@ use ledger_types::block::RejectionReason;
 use ledger_types::contract::{ContractModule, sabre};
 use ledger_types::external::ExternalFamily;
 use ledger_types::family::TransactionFamily;
-use ledger_types::{Protocol, Transaction, nonce};
+use ledger_types::{Rule, Transaction, nonce};
 
 use super::batch::Stop;
 use super::context::Family;
@@ -51,7 +51,7 @@ impl<'a> BlockScope<'a> {
         if !self.rules.permits(name, version, &header.outputs) {
             return Err(not_permitted(name, version).into());
         }
-        if self.rules.protocol >= Protocol::V3 && sabre::is_sabre(name, version) {
+        if self.rules.protocol.has(Rule::Contracts) && sabre::is_sabre(name, version) {
             return self.route_sabre(past, transaction);
         }
         // The members' definition comes before a family of the same name that a program has added to the node.

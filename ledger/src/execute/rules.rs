@@ -10,7 +10,7 @@ use ledger_types::contract::ContractSetting;
 use ledger_types::external::{self, ExternalFamily};
 use ledger_types::setting::PermittedFamily;
 use ledger_types::user::{Standing, User};
-use ledger_types::{Address, Batch, Protocol, PublicKey, identity, limits, setting, transfer};
+use ledger_types::{Address, Batch, Protocol, PublicKey, Rule, identity, limits, setting, transfer};
 use parking_lot::Mutex;
 
 use super::contracts::Deployed;
@@ -71,7 +71,7 @@ impl Rules {
     /// parent state, so block 0 has neither. A built-in family's name costs neither a read nor a lock, and any other is
     /// read once per block.
     pub(super) fn defined(&self, past: &Past<'_>, name: &str) -> Result<Option<Defined>, StoreError> {
-        if self.protocol < Protocol::V3 || external::check_cased_name(name).is_err() {
+        if !self.protocol.has(Rule::DefinedFamilies) || external::check_cased_name(name).is_err() {
             return Ok(None);
         }
         let mut known = self.defined.lock();
@@ -105,7 +105,7 @@ impl Rules {
         batch: &Batch,
         time_ms: u64,
     ) -> Result<Option<Denial>, StoreError> {
-        if self.protocol < Protocol::V2 || self.is_relaunch {
+        if !self.protocol.has(Rule::Permissions) || self.is_relaunch {
             return Ok(None);
         }
         self.permissions.denial(batch, time_ms, &|address| past.state(address))
@@ -145,8 +145,8 @@ impl Rules {
         }
         // Whoever may write rows may make that conditional, and whoever may pay may do so only once.
         let only_restricts = match (family, version) {
-            ("container", "1.1") => self.protocol >= Protocol::V5,
-            ("dec", "1.1") => self.protocol >= Protocol::V6,
+            ("container", "1.1") => self.protocol.has(Rule::RowConditions),
+            ("dec", "1.1") => self.protocol.has(Rule::PermanentTransferIds),
             _ => false,
         };
         let is_meant = |listed: &str| listed == version || only_restricts && listed == "1.0";
@@ -160,7 +160,7 @@ impl Rules {
     /// Whether the transaction is exempt from the list of permitted families. It must always be possible to change
     /// settings; otherwise a mistake in that list could never be corrected.
     fn is_always_permitted(&self, family: &str, version: &str, outputs: &[String]) -> bool {
-        if self.protocol >= Protocol::V2 {
+        if self.protocol.has(Rule::Permissions) {
             return identity::is_governance_under(self.protocol, family, version);
         }
         family.ends_with("_settings") && outputs.iter().all(|output| output.starts_with(setting::NAMESPACE))

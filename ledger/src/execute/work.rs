@@ -20,7 +20,7 @@
 
 use std::ops::AddAssign;
 
-use ledger_types::{Batch, Protocol, limits};
+use ledger_types::{Batch, Protocol, Rule, limits};
 
 /// A byte that is written is encoded, copied into the receipt, and hashed there and in the state tree.
 const STEPS_PER_WRITTEN_BYTE: usize = 4;
@@ -47,14 +47,14 @@ impl Work {
 
     /// The work limit. A block is full once its total work reaches it, and no single batch may exceed it.
     pub(super) fn limit(protocol: Protocol) -> Self {
-        if protocol < Protocol::V2 {
+        if !protocol.has(Rule::WorkLimits) {
             return Self::UNLIMITED;
         }
         Self {
             changes: limits::STATE_CHANGES,
             written_bytes: limits::STATE_CHANGE_BYTES,
             read_bytes: limits::STATE_READ_BYTES,
-            steps: if protocol >= Protocol::V3 { limits::STEPS } else { usize::MAX },
+            steps: if protocol.has(Rule::StepLimits) { limits::STEPS } else { usize::MAX },
             fuel: limits::BLOCK_FUEL,
         }
     }
@@ -117,7 +117,7 @@ pub(super) struct WorkMeter {
 impl WorkMeter {
     pub(super) fn new(protocol: Protocol, batch: &Batch) -> Self {
         let mut limit = Work { fuel: limits::BATCH_FUEL, ..Work::limit(protocol) };
-        if protocol >= Protocol::V3 {
+        if protocol.has(Rule::WritesLimitedBySize) {
             let for_size = limits::WRITTEN_BYTES_PER_BYTE.saturating_mul(batch.encoded_len());
             limit.written_bytes =
                 limit.written_bytes.min(for_size.saturating_add(limits::WRITTEN_BYTES_PER_BATCH));
@@ -174,7 +174,8 @@ impl WorkMeter {
         receipt_bytes: usize,
         is_external: bool,
     ) {
-        let written_bytes = value_bytes + if self.protocol >= Protocol::V3 { receipt_bytes } else { 0 };
+        let written_bytes =
+            value_bytes + if self.protocol.has(Rule::WritesLimitedBySize) { receipt_bytes } else { 0 };
         let steps = STEPS_PER_WRITTEN_BYTE.saturating_mul(written_bytes);
         let work = Work { changes: changes.max(1), written_bytes, steps, ..Work::default() };
         self.done += work;
@@ -188,7 +189,7 @@ impl WorkMeter {
         let Self { protocol, limit, done, .. } = self;
         if done.changes > limit.changes {
             Some(format!("The batch makes more than {} state changes", limit.changes))
-        } else if done.written_bytes > limit.written_bytes && *protocol >= Protocol::V3 {
+        } else if done.written_bytes > limit.written_bytes && *protocol.has(Rule::WritesLimitedBySize) {
             Some(format!("The batch writes more than the {} bytes that its size allows", limit.written_bytes))
         } else if done.written_bytes > limit.written_bytes {
             Some(format!("The batch writes more than {} bytes of state", limit.written_bytes))

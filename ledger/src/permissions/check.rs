@@ -6,7 +6,7 @@ use ledger_types::acting::Actor;
 use ledger_types::admin_keys::AdminKeys;
 use ledger_types::identity::{self, BATCH_SIGNER};
 use ledger_types::user::{self, Lapse, Members, Standing, User};
-use ledger_types::{Batch, Protocol, PublicKey, Transaction, TransactionId, nonce, setting, transfer};
+use ledger_types::{Batch, Protocol, PublicKey, Rule, Transaction, TransactionId, nonce, setting, transfer};
 use parking_lot::Mutex;
 
 use super::key_filter::Rule;
@@ -57,7 +57,8 @@ impl People {
         // With an unknown protocol, no block is executed anyway.
         let protocol = Protocol::read(state(&setting::address(setting::PROTOCOL))?.as_deref())
             .unwrap_or(Protocol::NEWEST);
-        let admin_keys = (protocol >= Protocol::V5).then(|| state(&setting::address(setting::ADMIN_KEYS)));
+        let admin_keys =
+            (protocol.has(Rule::ReplacedAdminKeys)).then(|| state(&setting::address(setting::ADMIN_KEYS)));
         let admin_keys = Arc::new(AdminKeys::read(admin_keys.transpose()?.flatten().as_deref()));
         Ok(Self { protocol, members: Members::read(state)?, admin_keys })
     }
@@ -181,7 +182,7 @@ impl SignerCheck<'_> {
     fn of_transaction_signers(&mut self, batch: &Batch) -> Result<Option<Denial>, StoreError> {
         let is_restricted = self.is_restricted;
         let protocol = self.permissions.people(self.state)?.protocol;
-        let has_actors = protocol >= Protocol::V5;
+        let has_actors = protocol.has(Rule::ActingForRoles);
         // Look up the role once for consecutive transactions of one family. Most batches have only one family.
         for run in batch.transactions.chunk_by(|a, b| a.header.family_name == b.header.family_name) {
             let role = identity::family_role(transfer::permitted_as(protocol, &run[0].header.family_name));

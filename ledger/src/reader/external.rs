@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use ledger_types::contract::{self, ContractSetting};
 use ledger_types::external::{self, ExternalFamily};
-use ledger_types::{Address, AddressPrefix, Protocol, setting};
+use ledger_types::{Address, AddressPrefix, Protocol, Rule, setting};
 
 use super::{ReadError, Reader, StateQuery};
 
@@ -74,7 +74,7 @@ impl Reader {
             let height = self.head().height;
             let found = self.state(&setting::address(setting::PROTOCOL), height).and_then(|stored| {
                 match Protocol::read(stored.as_deref()) {
-                    Ok(protocol) if protocol < Protocol::V3 => Ok(T::default()),
+                    Ok(protocol) if !protocol.has(Rule::DefinedFamilies) => Ok(T::default()),
                     _ => read(height),
                 }
             });

@@ -12,6 +12,7 @@ use crate::ids::{BatchId, TransactionId};
 use crate::limits;
 use crate::proto::client as proto;
 use crate::protocol::Protocol;
+use crate::rule::Rule;
 use crate::signature::{Curve, PublicKey, Signature, SignatureError, SignedMessage, are_valid, verify_all};
 use crate::transaction::{Transaction, TransactionError};
 
@@ -195,7 +196,7 @@ impl Batch {
         let holds = are_valid(batches.iter().filter(|batch| is_summed(batch)).flat_map(Self::claims));
         let verdict = |batch: Self| match holds && is_summed(&batch) {
             true => Ok(Verified(Arc::new(batch))),
-            false => batch.verify_under(Protocol::V3),
+            false => batch.verify_under(Rule::CofactorSignatures.since()),
         };
         batches.into_iter().map(verdict).collect()
     }

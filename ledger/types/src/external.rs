@@ -7,7 +7,7 @@ pub use crate::definition::{
     parse_versions, parse_writes,
 };
 use crate::definition::{Fields, defined_by_setting, parse_flag};
-use crate::{Address, AddressPrefix, Protocol, setting};
+use crate::{Address, AddressPrefix, Protocol, Rule, setting};
 
 /// The key of a definition is this, followed by the family's name.
 pub const KEY_PREFIX: &str = "dgt.processor.";
@@ -50,7 +50,7 @@ defined_by_setting!(ExternalFamily);
 
 /// Like [`check_setting`], by the rules of `protocol`.
 pub fn check_setting_under(protocol: Protocol, name: &str, value: &str) -> Result<(), DefinitionError> {
-    match protocol >= Protocol::V4 {
+    match protocol.has(Rule::CapitalsInFamilyNames) {
         true => check_setting(&name.to_ascii_lowercase(), value),
         false => check_setting(name, value),
     }

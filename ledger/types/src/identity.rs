@@ -7,6 +7,7 @@ use crate::address::Address;
 use crate::hash::sha256;
 use crate::proto::families::{Policy, PolicyList, Role, RoleList};
 use crate::protocol::Protocol;
+use crate::rule::Rule;
 
 pub const FAMILY: &str = "sawtooth_identity";
 pub const TOPOLOGY_FAMILY: &str = "dgt_topology";
@@ -41,7 +42,8 @@ pub fn is_governance(family: &str, version: &str) -> bool {
 
 /// Like [`is_governance`], with the removal of users where the protocol has that.
 pub fn is_governance_under(protocol: Protocol, family: &str, version: &str) -> bool {
-    is_governance(family, version) || protocol >= Protocol::V5 && (family, version) == ("dgt_user", "1.1")
+    is_governance(family, version)
+        || protocol.has(Rule::UnblockedRemovals) && (family, version) == ("dgt_user", "1.1")
 }
 
 /// Splits the value of [`ALLOWED_KEYS`].

@@ -10,69 +10,21 @@ use std::fmt;
 
 use thiserror::Error;
 
+use crate::rule::Rule;
 use crate::setting;
 
 /// The rules by which a block is executed. The setting `dgt.protocol` in the parent's state selects them.
+/// [`Rule`] lists what each protocol adds.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Protocol {
     /// The rules for networks that have no `dgt.protocol` setting, and for the first batch of every block 0.
     #[default]
     V1,
-    /// Adds committee changes, signer permissions, more transaction families, indefinite-length CBOR in payloads, and
-    /// the setting values that Sawtooth documents.
     V2,
-    /// Adds to V2:
-    /// - limits on the steps of a batch and of a block, and a limit on a batch's writes that depends on its size.
-    /// - [nonces](crate::nonce) that name the only network on which a transaction is valid. After a rollback, governance
-    ///   transactions must name it, and earlier declarations of readiness are void.
-    /// - nonces that let a transaction expire, and proposals that name the only key that can make them.
-    /// - changed votes on settings, and withdrawn proposals. Each key has its own room for open proposals, and a
-    ///   proposal closes when its setting changes or its proposer is no longer authorized.
-    /// - checks that `sawtooth.identity.allowed_keys` lists public keys, and that no key below `dgt.protocol` or
-    ///   `dgt.topology` is set.
-    /// - the column type `DECIMAL(p,s)`.
-    /// - a rejection of its own for a payment that gives a target by name.
-    /// - [external families](crate::external), the checks of their settings, and entries with a
-    ///   [record](crate::receipt::Record).
-    /// - [contracts](crate::contract), the checks of their settings, the limits on fuel, and the families `dgt_code` and
-    ///   `sabre`.
-    /// - the cofactor in the rule for clients' ed25519 [signatures](crate::signature).
-    /// - private columns of containers, and the family `dgt_member`.
-    /// - the [ids hash](crate::BlockHeader::ids_hash) in headers.
     V3,
-    /// Adds to V3:
-    /// - a final dot in the host of a validator's address.
-    /// - [users](crate::user): the family `dgt_user`, groups in policies and writers, and members' records in block 0.
-    /// - [`block_info`](crate::block_info), capital letters in the name of an external family, and Sabre modules that
-    ///   import `invoke_smart_permission`.
     V4,
-    /// Adds to V4:
-    /// - the number with which a network begins is part of its id.
-    /// - [final rejections](crate::Rejection::is_final).
-    /// - conditions on rows: version 1.1 of the family `container`.
-    /// - the messages with which validators confirm a fresh read.
-    /// - [replaced admin keys](crate::admin_keys), and [acting](crate::acting) for a role.
-    /// - removals of users that no policy blocks: version 1.1 of the family `dgt_user`.
-    /// - a hold whose payee is its arbiter.
-    /// - indexed values of any size that stay as they are, and tables that their contract no longer lists.
     V5,
-    /// Adds to V5:
-    /// - a record for each transfer id of an account. A used id is named before any other rule of the family `dec`.
-    /// - orders that use their transfer id for ever: version 1.1 of the family `dec`.
-    /// - cancellations by a frozen account.
-    /// - offers of tokens and their acceptance: the family `dgt_trade`, also for contracts that may call `dec`.
-    /// - a member's claim to an account of its own or of its roles: the family `dgt_claim`.
-    /// - holds that only one call of a contract can release.
-    /// - the event `dec/holding`, and the account and transfer id in the event `dec/approval`.
     V6,
-    /// Adds to V6:
-    /// - rejections, which close a transfer id for ever: `cancel` with version 1.1 of the family `dec`, and the event
-    ///   `dec/rejection`.
-    /// - a record for each transfer id of the pools, and payouts that use their id for ever.
-    /// - approvals that name the pending order that they join.
-    /// - the refusal of the pools' reserved account as a payee, except in a contract's command.
-    /// - payment runs: the family `dgt_run`, and the refusal of a `cancel` that would not stop a pending run.
-    /// - idempotency keys: the family `dgt_request`.
     V7,
 }
 
@@ -90,6 +42,11 @@ pub struct UnknownProtocol {
 impl Protocol {
     /// The newest version of the execution rules that this program supports.
     pub const NEWEST: Self = Self::V7;
+
+    /// Whether this protocol has the rule.
+    pub const fn has(self, rule: Rule) -> bool {
+        self.number() >= rule.since().number()
+    }
 
     /// The version number that selects these rules in the `dgt.protocol` setting.
     pub const fn number(self) -> u64 {

@@ -15,6 +15,7 @@ use zeroize::Zeroizing;
 use crate::hash::sha256;
 use crate::ids::fixed_bytes;
 use crate::protocol::Protocol;
+use crate::rule::Rule;
 pub use crate::verifying::KeyTable;
 use crate::verifying::{self, Equation};
 
@@ -115,7 +116,7 @@ pub struct SignedMessage<'a> {
 /// How many ed25519 signatures are verified as one group. The limit bounds the work wasted on a group with an invalid
 /// signature. Larger groups would be barely faster.
 fn group_size(protocol: Protocol) -> usize {
-    if protocol >= Protocol::V3 { 128 } else { 32 }
+    if protocol.has(Rule::CofactorSignatures) { 128 } else { 32 }
 }
 
 /// Verifies each signature according to its scheme. ed25519 signatures are cheaper to verify in groups than
@@ -139,7 +140,9 @@ pub fn verify_all<'a>(
 /// Whether all signatures are valid under protocol 3. Unlike [`verify_all`], it spends no time on finding the invalid one.
 pub(crate) fn are_valid<'a>(claims: impl Iterator<Item = SignedMessage<'a>>) -> bool {
     let equations: Result<Vec<Equation>, _> = claims.filter_map(|claim| claim.check().transpose()).collect();
-    equations.is_ok_and(|equations| equations.chunks(group_size(Protocol::V3)).all(verifying::hold_together))
+    equations.is_ok_and(|equations| {
+        equations.chunks(group_size(Rule::CofactorSignatures.since())).all(verifying::hold_together)
+    })
 }
 
 /// Equations that have not been tested yet, and the indices of their signatures.
@@ -159,7 +162,7 @@ impl Group {
     /// Tests the equations, and empties the group if all hold.
     fn settle(&mut self) -> Result<(), (usize, SignatureError)> {
         let Self { protocol, equations, numbers } = self;
-        let first_bad = if *protocol < Protocol::V3 {
+        let first_bad = if !protocol.has(Rule::CofactorSignatures) {
             verifying::first_unequal(equations)
         } else if equations.len() > 1 && verifying::hold_together(equations) {
             None
@@ -167,7 +170,7 @@ impl Group {
             equations.iter().position(|equation| !equation.holds_with_cofactor())
         };
         if let Some(bad) = first_bad {
-            let is_early = *protocol < Protocol::V3 && equations[bad].holds_with_cofactor();
+            let is_early = !protocol.has(Rule::CofactorSignatures) && equations[bad].holds_with_cofactor();
             let error =
                 if is_early { SignatureError::Torsion } else { SignatureError::Invalid(Curve::Ed25519) };
             return Err((numbers[bad], error));

@@ -6,7 +6,7 @@
 //! limits. In return, only that family's own code can write them, through
 //! [`Context::set_exempt`](crate::family::Context::set_exempt).
 
-use crate::{Address, Hash, Protocol};
+use crate::{Address, Hash, Protocol, Rule};
 
 /// It is apart from the family's own namespace, in which released commands fail on a record that they do not know.
 pub const NAMESPACE: &str = "00d003";
@@ -39,8 +39,9 @@ pub fn is_exempt(address: &Address) -> bool {
 /// their own only because released commands fail on a verb of dec that they do not know.
 pub fn permitted_as(protocol: Protocol, family: &str) -> &str {
     match family {
-        TRADE_FAMILY | CLAIM_FAMILY if protocol >= Protocol::V6 => "dec",
-        RUN_FAMILY if protocol >= Protocol::V7 => "dec",
+        TRADE_FAMILY if protocol.has(Rule::Trades) => "dec",
+        CLAIM_FAMILY if protocol.has(Rule::Claims) => "dec",
+        RUN_FAMILY if protocol.has(Rule::PaymentRuns) => "dec",
         other => other,
     }
 }

@@ -16,7 +16,7 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
 use crate::hash::sha256;
-use crate::{Address, Protocol, PublicKey, identity, setting};
+use crate::{Address, Protocol, PublicKey, Rule, identity, setting};
 
 pub const FAMILY: &str = "dgt_user";
 pub const NAMESPACE: &str = "00d002";
@@ -187,7 +187,7 @@ impl Members {
     /// `None` if the state's protocol has no users.
     pub fn read<E>(state: impl Fn(&Address) -> Result<Option<Bytes>, E>) -> Result<Option<Self>, E> {
         let protocol = Protocol::read(state(&setting::address(setting::PROTOCOL))?.as_deref());
-        if protocol.is_ok_and(|protocol| protocol < Protocol::V4) {
+        if protocol.is_ok_and(|protocol| !protocol.has(Rule::Users)) {
             return Ok(None);
         }
         let value = state(&setting::address(setting::AUTHORIZED_KEYS))?;

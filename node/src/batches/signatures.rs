@@ -19,7 +19,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize};
 
 use ledger::Reader;
 use ledger::store::StoreError;
-use ledger_types::{Batch, BatchError, Protocol, Verified};
+use ledger_types::{Batch, BatchError, Protocol, Rule, Verified};
 
 /// After a sum of several batches was in vain, so many times as many signatures are verified batch by batch. So invalid
 /// signatures add at most a ninth of a sum's cost to others' batches.
@@ -62,7 +62,7 @@ impl Signatures {
     pub(super) fn verify(&self, protocol: Protocol, batches: Vec<Batch>) -> Vec<Verdict> {
         let signatures = batches.iter().map(|batch| 1 + batch.transactions.len()).sum();
         let pay = |left: usize| (left > 0).then(|| left.saturating_sub(signatures));
-        if protocol < Protocol::V3
+        if !protocol.has(Rule::CofactorSignatures)
             || self.apart.try_update(Relaxed, Relaxed, pay).is_ok()
             || batches.len() < 2
         {

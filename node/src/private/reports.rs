@@ -7,7 +7,7 @@ use api::{HolderReport, PrivateError, member_record, unless_imitation};
 use futures_util::future::join_all;
 use ledger::store::StoreError;
 use ledger_types::topology::NetKey;
-use ledger_types::{Address, Protocol, setting};
+use ledger_types::{Address, Protocol, Rule, setting};
 use tokio::time::timeout;
 use txfamilies::container::Definition;
 use txfamilies::member;
@@ -104,7 +104,7 @@ fn prepare(
         validator.map_or_else(|| node.to_string(), |(_, it)| it.name.clone())
     };
     let protocol = holder.reader.state(&setting::address(setting::PROTOCOL), chain.height)?;
-    let has_roles = Protocol::read(protocol.as_deref()).is_ok_and(|it| it >= Protocol::V5);
+    let has_roles = Protocol::read(protocol.as_deref()).is_ok_and(|it| it.has(Rule::ActingForRoles));
     let (names, mut asked) = (holder.names.at_head(&holder.reader)?, Vec::new());
     let dropped = if with_dropped { chain.dropped_holders(container)? } else { BTreeMap::new() };
     for member in container.holders().into_iter().chain(dropped.keys().copied()) {

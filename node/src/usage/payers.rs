@@ -26,7 +26,7 @@ use ledger::execute::{BatchKind, Charge, Executed, Origin, Verdict};
 use ledger::store::StoreError;
 use ledger_types::admin_keys::AdminKeys;
 use ledger_types::user::{self, Members, UserRecord, hex_key};
-use ledger_types::{Address, Batch, Protocol, PublicKey, setting};
+use ledger_types::{Address, Batch, Protocol, PublicKey, Rule, setting};
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use txfamilies::topology::Membership;
@@ -232,7 +232,7 @@ impl Lookup<'_> {
         let keys = NetworkKeys {
             members: Members::parse(&members),
             admin_keys: AdminKeys::read(Some(&admin_keys?)),
-            has_users: Protocol::read(Some(&protocol?)).unwrap_or(Protocol::NEWEST) >= Protocol::V4,
+            has_users: Protocol::read(Some(&protocol?)).unwrap_or(Protocol::NEWEST).has(Rule::Users),
             validators,
         };
         Ok(self.cache.keys.get_or_init(|| keys))

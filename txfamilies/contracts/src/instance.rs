@@ -3,9 +3,9 @@
 use std::any::Any;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 
-use ledger_types::Protocol;
 use ledger_types::contract::{ContractError, ContractModule, Invocation, LoadError, Run, Tables};
 use ledger_types::family::Context;
+use ledger_types::{Protocol, Rule};
 use txfamilies::container::KnownTables;
 use wasmi::errors::{ErrorKind, InstantiationError, LimiterError, MemoryError};
 use wasmi::{
@@ -54,7 +54,7 @@ impl CompiledModule {
             module::meter(module).map_err(|refusal| LoadError::Invalid(refusal.to_string()))?;
         let module = wasmi::Module::new(&engine(), binary)
             .map_err(|error| LoadError::Fault(format!("the engine refuses a valid module: {error}")))?;
-        let since = imports.iter().map(|function| function.since).max().unwrap_or(Protocol::V3);
+        let since = imports.iter().map(|function| function.since).max().unwrap_or(Rule::Contracts.since());
         Ok(Self { module, abi, imports, instance_price, schema, since, known: KnownTables::default() })
     }
 

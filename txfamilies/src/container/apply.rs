@@ -10,7 +10,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use ledger_types::contract::ContractSetting;
 use ledger_types::family::{ApplyError, Context, FamilyDescription, TransactionFamily};
-use ledger_types::{Address, Protocol, PublicKey, Transaction, TransactionId, contract, setting};
+use ledger_types::{Address, Protocol, PublicKey, Rule, Transaction, TransactionId, contract, setting};
 
 use super::address::{NAMESPACE, RowSuffix, is_definition_address};
 use super::definition::{Definition, Groups, TableOptions};
@@ -36,7 +36,7 @@ impl TransactionFamily for ContainerFamily {
     }
 
     fn since(&self) -> Protocol {
-        Protocol::V2
+        Rule::Containers.since()
     }
 
     fn steps_per_byte(&self) -> usize {
@@ -164,7 +164,8 @@ impl<'a> ContainerAccess<'a> {
         let invalid = |error: RowError| ApplyError::Invalid(error.at(place));
         let schema = &definition.schema;
         // The old row is read only if the check would fail, so that other puts keep their fuel.
-        let may_stay = self.context.protocol() >= Protocol::V5 && schema.exceeds_an_index(&row);
+        let may_stay =
+            self.context.protocol().has(Rule::LongIndexedValuesStay) && schema.exceeds_an_index(&row);
         let values = match may_stay.then(|| schema.check_key(schema.key_of(&row))) {
             Some(Ok(key)) => {
                 schema.check_row_after(row, &self.find(definition, &key, place)?.1.unwrap_or_default())
@@ -299,7 +300,11 @@ impl<'a> ContainerAccess<'a> {
     }
 
     fn only_for<T>(&self, contract: &str) -> Result<T, ApplyError> {
-        let freed = if self.context.protocol() < Protocol::V5 { "is removed" } else { "no longer lists it" };
+        let freed = if !self.context.protocol().has(Rule::UnlistedTablesAreFree) {
+            "is removed"
+        } else {
+            "no longer lists it"
+        };
         reject(format!(
             "{} is a table of contract {contract}, and only its calls change it. Once the contract {freed}, the \
              admins can drop it",
@@ -379,7 +384,8 @@ pub(super) fn is_claimed(
         return Ok(false);
     };
     let lists = |it: ContractSetting| it.tables.names.iter().any(|listed| table.matches(listed));
-    Ok(context.protocol() < Protocol::V5 || ContractSetting::parse(&json).map_or(true, lists))
+    Ok(!context.protocol().has(Rule::UnlistedTablesAreFree)
+        || ContractSetting::parse(&json).map_or(true, lists))
 }
 
 /// How many earlier containers of this name were dropped. Fails if the name is not free.

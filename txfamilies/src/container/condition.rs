@@ -7,7 +7,7 @@ use std::fmt;
 
 use ledger_types::family::{ApplyError, Context, FamilyDescription, TransactionFamily};
 use ledger_types::hash::sha256;
-use ledger_types::{Hash, Protocol, Transaction};
+use ledger_types::{Hash, Protocol, Rule, Transaction};
 
 use super::address::NAMESPACE;
 use super::apply::read_slot;
@@ -137,7 +137,7 @@ impl TransactionFamily for ConditionFamily {
     }
 
     fn since(&self) -> Protocol {
-        Protocol::V5
+        Rule::RowConditions.since()
     }
 
     fn steps_per_byte(&self) -> usize {

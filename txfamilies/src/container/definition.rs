@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use ledger_types::user::{Group, User};
-use ledger_types::{Protocol, PublicKey, TransactionId};
+use ledger_types::{Protocol, PublicKey, Rule, TransactionId};
 
 use super::identifier::Identifier;
 use super::limits::{AHEAD_MS, KEEP_MS};
@@ -82,7 +82,7 @@ impl Writers {
 
     /// Like [`Self::parse`], for a list that may also have groups if the protocol has them.
     pub fn parse_under(protocol: Protocol, texts: &[String]) -> Result<(Self, Groups), String> {
-        let is_group = |text: &&String| protocol >= Protocol::V4 && text.starts_with(Group::PREFIX);
+        let is_group = |text: &&String| protocol.has(Rule::Users) && text.starts_with(Group::PREFIX);
         let (groups, keys): (Vec<_>, Vec<_>) = texts.iter().partition(is_group);
         let groups = groups.into_iter().map(|text| text.parse()).collect::<Result<_, _>>()?;
         let writers = Self::parse(&keys)?;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use ledger_types::{Protocol, PublicKey, TransactionId};
+use ledger_types::{Protocol, PublicKey, Rule, TransactionId};
 
 use super::codec::TypedReader;
 use super::definition::{Groups, TableOptions, Writers};
@@ -44,8 +44,10 @@ impl TableFields {
                     Writers::parse_under(protocol, &reader.list(WRITERS, TypedReader::text)?)?;
                 (self.writers, self.groups) = (Some(writers), groups);
             }
-            "Private" if protocol >= Protocol::V3 => self.private = Some(columns(reader, protocol)?),
-            "Holders" if protocol >= Protocol::V3 => self.holders = Some(private::holders(reader)?),
+            "Private" if protocol.has(Rule::PrivateColumns) => {
+                self.private = Some(columns(reader, protocol)?)
+            }
+            "Holders" if protocol.has(Rule::PrivateColumns) => self.holders = Some(private::holders(reader)?),
             _ => return Err("unknown key".to_owned()),
         }
         Ok(())

@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex};
 use bytes::Bytes;
 use ledger_types::contract::Tables;
 use ledger_types::family::{ApplyError, Context};
-use ledger_types::{Address, Protocol, PublicKey, contract};
+use ledger_types::{Address, Protocol, PublicKey, Rule, contract};
 
 use super::apply::{ContainerAccess, is_claimed, slot_of};
 use super::codec::{TypedReader, encode_row};
@@ -116,7 +116,7 @@ impl OpenTable {
             return Ok((known.table.clone(), None));
         }
         if let Some(DefinitionSlot::Live(old)) = slot.as_deref()
-            && protocol >= Protocol::V5
+            && protocol.has(Rule::UnlistedTablesAreFree)
             && let Some(other) = old.contract.as_deref().filter(|other| *other != by.contract)
             && by.tables.adopt.contains(&old.id)
             && !is_claimed(context, other, &old.name)?

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use ledger_types::{Hash, Protocol, PublicKey, TransactionId};
+use ledger_types::{Hash, Protocol, PublicKey, Rule, TransactionId};
 
 use super::address::RowSuffix;
 use super::codec::TypedReader;
@@ -192,7 +192,7 @@ impl PayloadFields {
             "Until" => self.until_ms = Some(reader.unsigned()?),
             "Rows" => self.rows = Some(reader.list(ROWS_PER_TRANSACTION, RowsItem::read)?),
             "Keys" => self.keys = Some(reader.list(ROWS_PER_TRANSACTION, TypedReader::row)?),
-            "Was" if protocol >= Protocol::V3 => {
+            "Was" if protocol.has(Rule::ConditionalAlterations) => {
                 self.alteration.was = Some(reader.text()?.parse().map_err(|_| "expected a SHA-256 in hex")?);
             }
             "Rename" => self.alteration.rename = reader.list(RENAMES, old_and_new_name)?,

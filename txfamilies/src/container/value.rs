@@ -8,7 +8,7 @@ use std::fmt;
 use std::str::FromStr;
 
 use data_encoding::{HEXLOWER, HEXLOWER_PERMISSIVE};
-use ledger_types::Protocol;
+use ledger_types::{Protocol, Rule};
 
 use super::decimal::DecimalType;
 use super::rounding::loses_digits;
@@ -123,7 +123,7 @@ impl ColumnType {
 
     /// Parses the name of a type that `protocol` has.
     pub(super) fn under(protocol: Protocol, text: &str) -> Result<Self, String> {
-        let has_decimals = protocol >= Protocol::V3;
+        let has_decimals = protocol.has(Rule::Decimals);
         if has_decimals && let Some(decimal) = DecimalType::of_name(text) {
             return decimal.map(Self::Decimal);
         }

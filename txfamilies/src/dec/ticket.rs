@@ -5,7 +5,7 @@
 //! protocol can add one without being misunderstood.
 
 use ledger_types::transfer::{RUN_FAMILY, TRADE_FAMILY};
-use ledger_types::{NetworkId, Protocol, TransactionId};
+use ledger_types::{NetworkId, Protocol, Rule, TransactionId};
 
 use super::address::RecordName;
 use super::contract_call::ContractCall;
@@ -163,8 +163,11 @@ impl Ticket {
             network: fields.optional("network", PayloadField::hex_id)?,
             ..Self::new(instruction, fields.required("timestamp")?.time_ms()?)
         };
-        let approves =
-            if protocol >= Protocol::V7 { fields.optional("approves", PayloadField::hex_id)? } else { None };
+        let approves = if protocol.has(Rule::NamedApprovals) {
+            fields.optional("approves", PayloadField::hex_id)?
+        } else {
+            None
+        };
         fields.end()?;
         Ok(DecodedTicket { ticket, is_record_only: true, approves })
     }

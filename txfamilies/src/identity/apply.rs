@@ -6,7 +6,7 @@ use ledger_types::identity::{ALLOWED_KEYS, FAMILY, NAMESPACE, allowed_keys, poli
 use ledger_types::proto::families::policy::{Entry, EntryType};
 use ledger_types::proto::families::{Policy, PolicyList, Role, RoleList};
 use ledger_types::user::Group;
-use ledger_types::{Address, Protocol, Transaction, setting};
+use ledger_types::{Address, Protocol, Rule, Transaction, setting};
 use prost::Message;
 
 use super::payload::Payload;
@@ -26,7 +26,7 @@ impl TransactionFamily for IdentityFamily {
     }
 
     fn since(&self) -> Protocol {
-        Protocol::V2
+        Rule::Permissions.since()
     }
 
     fn apply(&self, transaction: &Transaction, context: &mut dyn Context) -> Result<(), ApplyError> {
@@ -55,7 +55,7 @@ fn check_signer(context: &mut dyn Context, signer: &str) -> Result<(), ApplyErro
 }
 
 fn set_policy(context: &mut dyn Context, policy: Policy) -> Result<(), ApplyError> {
-    if context.protocol() >= Protocol::V4 {
+    if context.protocol().has(Rule::Users) {
         policy.entries.iter().try_for_each(check_group).map_err(ApplyError::Invalid)?;
     }
     let address = policy_address(&policy.name);

@@ -20,7 +20,7 @@ mod payload;
 mod record;
 
 use ledger_types::hash::sha256;
-use ledger_types::{Address, Protocol, PublicKey};
+use ledger_types::{Address, Protocol, PublicKey, Rule};
 
 pub(crate) use self::apply::RequestFamily;
 pub use self::digest::{Digests, RequestHasher, private_digest};
@@ -33,7 +33,7 @@ pub const VERSION: &str = "1.0";
 /// No contract or external family can write below `00`.
 pub const NAMESPACE: &str = "00d005";
 /// The protocol that introduced the family.
-pub const SINCE: Protocol = Protocol::V7;
+pub const SINCE: Protocol = Rule::IdempotencyKeys.since();
 
 /// Where the record of a signer's key is stored.
 pub fn address(signer: &PublicKey, key: &Label) -> Address {

@@ -9,7 +9,7 @@
 use ledger_types::admin_keys::{AdminKeys, LaterKey, Step, UNVOTED, consent, consent_to_vote};
 use ledger_types::family::{ApplyError, Context};
 use ledger_types::proto::families::SettingProposal;
-use ledger_types::{NetworkId, Protocol, PublicKey, setting};
+use ledger_types::{NetworkId, Protocol, PublicKey, Rule, setting};
 
 use super::electorate::Electorate;
 use super::values::authorized_keys;
@@ -21,7 +21,7 @@ const UNVOTED_BYTES: usize = 256 << 10;
 
 /// The step, if it is a proposal for `dgt.admin_keys` under a protocol that knows those.
 pub(super) fn step_in(proposal: &SettingProposal, protocol: Protocol) -> Option<Result<Step, ApplyError>> {
-    (protocol >= Protocol::V5 && proposal.setting == setting::ADMIN_KEYS)
+    (protocol.has(Rule::ReplacedAdminKeys) && proposal.setting == setting::ADMIN_KEYS)
         .then(|| proposal.value.parse().map_err(ApplyError::invalid))
 }
 

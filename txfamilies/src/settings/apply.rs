@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use ledger_types::family::{ApplyError, Context, ContextError, FamilyDescription, TransactionFamily};
 use ledger_types::proto::families::SettingProposal;
-use ledger_types::{Protocol, Transaction, setting};
+use ledger_types::{Rule, Transaction, setting};
 
 use super::ballot::{Choice, OpenProposals, Outcome};
 use super::electorate::Electorate;
@@ -52,7 +52,8 @@ fn propose(
     proposal: SettingProposal,
     id: String,
 ) -> Result<(), ApplyError> {
-    if context.protocol() >= Protocol::V3 && named_proposer(&proposal).is_some_and(|named| named != proposer)
+    if context.protocol().has(Rule::NamedProposers)
+        && named_proposer(&proposal).is_some_and(|named| named != proposer)
     {
         return Err(ApplyError::invalid("The proposal names another key as its proposer"));
     }
@@ -75,7 +76,7 @@ fn propose(
     }
     enact(context, &id, &proposal)?;
     let are_keys_new = proposal.setting == setting::AUTHORIZED_KEYS;
-    if !are_keys_new && context.protocol() < Protocol::V3 {
+    if !are_keys_new && !context.protocol().has(Rule::StaleProposalsClose) {
         return Ok(());
     }
     // No proposal is opened while the threshold is 1, but some may remain from when it was higher.
@@ -137,7 +138,7 @@ fn check_change(
 
 /// Updates the open proposals after a setting has changed.
 fn follow(context: &mut dyn Context, ballot: &mut OpenProposals, key: &str) -> Result<(), ApplyError> {
-    if key != setting::AUTHORIZED_KEYS && context.protocol() < Protocol::V3 {
+    if key != setting::AUTHORIZED_KEYS && !context.protocol().has(Rule::StaleProposalsClose) {
         return Ok(());
     }
     let closed = ballot.follow(key, &Electorate::read(context)?);

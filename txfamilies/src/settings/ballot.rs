@@ -11,7 +11,7 @@ use ledger_types::family::{ApplyError, Context};
 use ledger_types::proto::families::setting_candidate::VoteRecord;
 use ledger_types::proto::families::setting_vote::Vote;
 use ledger_types::proto::families::{SettingCandidate, SettingCandidates, SettingProposal};
-use ledger_types::{Protocol, PublicKey, setting};
+use ledger_types::{Protocol, PublicKey, Rule, setting};
 use prost::Message as _;
 
 use super::electorate::Electorate;
@@ -78,7 +78,7 @@ impl OpenProposals {
         }
         let votes = vec![record(proposer, true)];
         candidates.push(SettingCandidate { proposal_id: id, proposal: Some(proposal), votes });
-        if self.protocol < Protocol::V3 {
+        if !self.protocol.has(Rule::RoomPerProposer) {
             return room::check_total(&self.stored);
         }
         let mut shares = Shares::of(electorate);
@@ -94,7 +94,7 @@ impl OpenProposals {
         Choice { accept, is_change }: Choice,
         electorate: &Electorate,
     ) -> Result<(Outcome, SettingProposal), ApplyError> {
-        let can_change = self.protocol >= Protocol::V3;
+        let can_change = self.protocol.has(Rule::ChangedVotes);
         let candidates = &mut self.stored.candidates;
         let place = candidates
             .iter()
@@ -143,7 +143,7 @@ impl OpenProposals {
         let are_keys_new = key == setting::AUTHORIZED_KEYS;
         let candidates = &mut self.stored.candidates;
         let mut closed = Vec::new();
-        if self.protocol >= Protocol::V3 {
+        if self.protocol.has(Rule::StaleProposalsClose) {
             let (mut shares, protocol) = (Shares::of(electorate), self.protocol);
             let may_end_a_pair = are_keys_new || key == setting::APPROVAL_THRESHOLD;
             let mut is_outdated = |candidate: &SettingCandidate| {

@@ -5,7 +5,7 @@ use bytes::Bytes;
 use ledger_types::family::{ApplyError, Context};
 use ledger_types::proto::families::Setting;
 use ledger_types::proto::families::setting::Entry;
-use ledger_types::{Protocol, contract, external, setting};
+use ledger_types::{Rule, contract, external, setting};
 use prost::Message as _;
 
 pub(super) fn read(context: &mut dyn Context, key: &str) -> Result<Option<String>, ApplyError> {
@@ -17,14 +17,14 @@ pub(super) fn read(context: &mut dyn Context, key: &str) -> Result<Option<String
 pub(crate) fn write(context: &mut dyn Context, key: &str, value: &str) -> Result<(), ApplyError> {
     let mut entries = vec![(key, value.to_owned())];
     let protocol = context.protocol();
-    if key == setting::PROTOCOL && protocol >= Protocol::V2 {
+    if key == setting::PROTOCOL && protocol.has(Rule::CheckedProtocolVotes) {
         // Also store the previous protocol number, to show that the new number was validated. Otherwise
         // `Protocol::read` would ignore the new number, because protocol 1 allowed any value to be stored.
         entries.push((setting::PROTOCOL_BEFORE, protocol.to_string()));
     }
     let is_definition =
-        protocol >= Protocol::V3 && external::name_in(key).or(contract::name_in(key)).is_some();
-    if is_definition || protocol >= Protocol::V5 && key == setting::ADMIN_KEYS {
+        protocol.has(Rule::CheckedDefinitions) && external::name_in(key).or(contract::name_in(key)).is_some();
+    if is_definition || protocol.has(Rule::ReplacedAdminKeys) && key == setting::ADMIN_KEYS {
         entries.push((setting::CHECKED, key.to_owned()));
     }
     let address = setting::address(key);

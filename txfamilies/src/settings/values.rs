@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
 use ledger_types::setting::PermittedFamily;
-use ledger_types::{Protocol, PublicKey, contract, external, identity, limits, setting};
+use ledger_types::{Protocol, PublicKey, Rule, contract, external, identity, limits, setting};
 
 /// This setting cannot be changed after genesis.
 pub const ALGORITHM_NAME: &str = "sawtooth.consensus.algorithm.name";
@@ -42,7 +42,7 @@ pub fn check_value(key: &str, value: &str, protocol: Protocol) -> Result<(), Str
     if key.is_empty() || key.len() > KEY_BYTES {
         return Err(format!("a setting's key must have 1 to {KEY_BYTES} bytes"));
     }
-    if protocol >= Protocol::V3 {
+    if protocol.has(Rule::CheckedDefinitions) {
         if key == identity::ALLOWED_KEYS {
             return check_admins(key, value);
         }
@@ -66,7 +66,7 @@ pub fn check_value(key: &str, value: &str, protocol: Protocol) -> Result<(), Str
             return Err(format!("Setting {key} is read-only"));
         }
     }
-    if protocol >= Protocol::V2 {
+    if protocol.has(Rule::SawtoothSettings) {
         match key {
             setting::PROTOCOL => return check_raised(value, protocol),
             setting::TRANSACTION_FAMILIES => return parse_families(value).map(drop),
@@ -91,7 +91,7 @@ pub fn check_value(key: &str, value: &str, protocol: Protocol) -> Result<(), Str
 
 /// Whether a proposal for this key describes a change of the committee rather than a new value.
 pub(super) fn is_topology_change(key: &str, protocol: Protocol) -> bool {
-    key == setting::TOPOLOGY && protocol >= Protocol::V2
+    key == setting::TOPOLOGY && protocol.has(Rule::CommitteeChanges)
 }
 
 /// Splits the value of the `authorized_keys` setting into individual keys.

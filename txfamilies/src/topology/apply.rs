@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use ledger_types::family::{ApplyError, Context, FamilyDescription, TransactionFamily};
-use ledger_types::{Protocol, PublicKey, Topology, Transaction, VoteKey, setting};
+use ledger_types::{Protocol, PublicKey, Rule, Topology, Transaction, VoteKey, setting};
 
 use super::change::TopologyChange;
 use super::membership::{DroppedChange, Membership};
@@ -29,7 +29,7 @@ impl TransactionFamily for TopologyFamily {
     }
 
     fn since(&self) -> Protocol {
-        Protocol::V2
+        Rule::CommitteeChanges.since()
     }
 
     fn apply(&self, transaction: &Transaction, context: &mut dyn Context) -> Result<(), ApplyError> {
@@ -42,7 +42,7 @@ impl TransactionFamily for TopologyFamily {
         let protocol = context.protocol();
         update(context, |membership| match declaration {
             Declaration::Ready { change, until_ms } => {
-                if protocol >= Protocol::V3 {
+                if protocol.has(Rule::NetworkNonces) {
                     membership.keep_ready_of(network_id);
                 }
                 membership.ready(protocol, node, &change, until_ms, now_ms)

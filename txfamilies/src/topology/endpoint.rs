@@ -2,7 +2,7 @@
 
 use std::net::Ipv6Addr;
 
-use ledger_types::Protocol;
+use ledger_types::{Protocol, Rule};
 
 /// The maximum length of a DNS name, without its final dot.
 const HOST_BYTES: usize = 253;
@@ -15,7 +15,7 @@ pub fn is_endpoint(text: &str) -> bool {
 
 /// The first protocol that knows the syntax of this valid address.
 pub fn endpoint_since(address: &str) -> Protocol {
-    if address.contains(".:") { Protocol::V4 } else { Protocol::V1 }
+    if address.contains(".:") { Rule::FinalDotInHosts.since() } else { Protocol::V1 }
 }
 
 pub(crate) fn check_endpoint(name: &str, address: &str, protocol: Protocol) -> Result<(), String> {

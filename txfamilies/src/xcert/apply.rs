@@ -2,7 +2,7 @@
 
 use ledger_types::family::{ApplyError, Context, FamilyDescription, TransactionFamily};
 use ledger_types::proto::families::X509CertInfo;
-use ledger_types::{Protocol, Transaction};
+use ledger_types::{Protocol, Rule, Transaction};
 
 use super::payload::{Payload, Verb};
 use super::state::{NAMESPACE, address, decode_certificates};
@@ -22,7 +22,7 @@ impl TransactionFamily for Xcert {
     }
 
     fn since(&self) -> Protocol {
-        Protocol::V2
+        Rule::Certificates.since()
     }
 
     fn takes_roles(&self) -> bool {

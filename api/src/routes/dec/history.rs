@@ -10,7 +10,7 @@ use axum::extract::State;
 use dgt_api_types::U64;
 use ledger::reader::ReadError;
 use ledger_types::receipt::Event;
-use ledger_types::{Protocol, TransactionId, setting};
+use ledger_types::{Protocol, Rule, TransactionId, setting};
 use txfamilies::dec::{
     Account, BalanceChange, Holding, HoldingChange, LastMove, PaymentReferences, RecordName, SideRecord,
     TokenId,
@@ -112,7 +112,7 @@ fn latest_change(
     let Some(token) = token else { return Ok(account.last_transaction.map(TransactionId)) };
     // An empty list would say that the account has never had the token.
     let protocol = state.reader.state(&setting::address(setting::PROTOCOL), state.height)?;
-    if Protocol::read(protocol.as_deref()).is_ok_and(|protocol| protocol < Protocol::V6) {
+    if Protocol::read(protocol.as_deref()).is_ok_and(|protocol| !protocol.has(Rule::TokenHistory)) {
         let reason = ", for which the members have not voted yet.";
         return Err(ApiError::with_reason(ErrorKind::TokenHistoryUnsupported, reason));
     }

@@ -10,7 +10,7 @@ use axum::extract::State;
 use dgt_api_types::{List, NamedBlock, StatementLine, StatementPage, U64};
 use ledger::Reader;
 use ledger::reader::ReadError;
-use ledger_types::{BlockId, Protocol, setting};
+use ledger_types::{BlockId, Protocol, Rule, setting};
 use txfamilies::dec::{Account, Decimal, Holding, RecordName};
 
 use super::history::{BalanceEntry, PAGE_TIME, entries_of};
@@ -140,7 +140,7 @@ impl Period {
             stored => stored?,
         };
         match Protocol::read(stored.as_deref()) {
-            Ok(protocol) if protocol < Protocol::V6 => Err(ApiError::with_reason(
+            Ok(protocol) if !protocol.has(Rule::TokenHistory) => Err(ApiError::with_reason(
                 ErrorKind::TokenHistoryUnsupported,
                 ", and the period begins before the members voted for it.",
             )),

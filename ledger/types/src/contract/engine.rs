@@ -7,7 +7,7 @@ use thiserror::Error;
 
 use super::{Contract, Tables};
 use crate::family::{ApplyError, Context, FamilyRegistry};
-use crate::{Address, Hash, Protocol, Transaction};
+use crate::{Address, Hash, Protocol, Rule, Transaction};
 
 /// Turns stored code into modules that can run.
 pub trait ContractEngine: Send + Sync {
@@ -46,7 +46,7 @@ pub trait ContractModule: Send + Sync {
     /// The first protocol that has all its imports. Under an earlier one it is invalid. The caller checks that, because
     /// an engine remembers a module by its hashes alone.
     fn since(&self) -> Protocol {
-        Protocol::V3
+        Rule::Contracts.since()
     }
 }
 

@@ -9,7 +9,7 @@ use super::definition::{Contract, DEFINITION_BYTES, OwnFields, key, name_in};
 use crate::definition::{
     DefinitionError, Field, Fields, LIST_ITEMS, check_name, parse_flag, read_from_setting, strings,
 };
-use crate::{Address, Protocol, TransactionId, setting};
+use crate::{Address, Protocol, Rule, TransactionId, setting};
 
 /// The maximum number of a contract's tables.
 pub const TABLES: usize = 64;
@@ -82,11 +82,11 @@ impl ContractSetting {
 
     /// Checks a vote on a contract's setting by the rules of `protocol`, but not its code.
     pub fn check(protocol: Protocol, name: &str, value: &str) -> Result<(), DefinitionError> {
-        if protocol < Protocol::V4 || value.is_empty() {
+        if !protocol.has(Rule::ContractTables) || value.is_empty() {
             return super::check_setting(name, value);
         }
         check_name(name)?;
-        if protocol < Protocol::V5 {
+        if !protocol.has(Rule::ActingForRoles) {
             Fields::<BeforeRoles>::parse(value, DEFINITION_BYTES)?;
         }
         Self::parse(value).map(drop)
@@ -107,9 +107,9 @@ impl ContractSetting {
     /// The first protocol that accepts it.
     pub fn since(&self) -> Protocol {
         match (self.roles, self.deadline || self.tables != Tables::default()) {
-            (true, _) => Protocol::V5,
-            (false, true) => Protocol::V4,
-            (false, false) => Protocol::V3,
+            (true, _) => Rule::ActingForRoles.since(),
+            (false, true) => Rule::ContractTables.since(),
+            (false, false) => Rule::Contracts.since(),
         }
     }
 }

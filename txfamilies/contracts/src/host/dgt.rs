@@ -5,7 +5,7 @@ use std::ops::Range;
 use bytes::Bytes;
 use ledger_types::contract::{self, ContractError, Invocation};
 use ledger_types::hash::{sha256, sha512};
-use ledger_types::{Address, Protocol, PublicKey, Signature, limits};
+use ledger_types::{Address, PublicKey, Rule, Signature, limits};
 use sha3::{Digest as _, Keccak256};
 use txfamilies::settings::KEY_BYTES;
 
@@ -21,7 +21,7 @@ pub(super) static FUNCTIONS: [HostFunction; 14] = [
     function("time", 0, I64, time),
     function("get", 1, I32, get),
     function("setting", 2, I32, setting),
-    function("user", 2, I32, user).since(Protocol::V4),
+    function("user", 2, I32, user).needs(Rule::Users),
     function("set", 3, Nothing, set),
     function("delete", 1, Nothing, delete),
     function("emit", 6, Nothing, emit),

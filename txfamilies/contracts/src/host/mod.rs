@@ -10,7 +10,7 @@ use std::rc::Rc;
 use bytes::Bytes;
 use ledger_types::contract::{ContractError, Invocation, Tables};
 use ledger_types::family::Context;
-use ledger_types::{Address, Protocol};
+use ledger_types::{Address, Protocol, Rule};
 use txfamilies::container::{KnownTables, OpenTable};
 
 use crate::prices;
@@ -44,7 +44,7 @@ pub(crate) struct HostFunction {
 }
 
 const fn function(name: &'static str, parameters: usize, returns: Returns, call: HostCall) -> HostFunction {
-    HostFunction { name, parameters, returns, call, since: Protocol::V3 }
+    HostFunction { name, parameters, returns, call, since: Rule::Contracts.since() }
 }
 
 impl Abi {
@@ -74,8 +74,8 @@ impl Abi {
 }
 
 impl HostFunction {
-    const fn since(self, since: Protocol) -> Self {
-        Self { since, ..self }
+    const fn needs(self, rule: Rule) -> Self {
+        Self { since: rule.since(), ..self }
     }
 }
 

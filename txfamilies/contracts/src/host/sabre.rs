@@ -7,7 +7,7 @@ use std::ops::Range;
 use bytes::Bytes;
 use ledger_types::contract::{ContractError, Invocation};
 use ledger_types::limits::RECEIPT_BYTES;
-use ledger_types::{Address, Protocol};
+use ledger_types::{Address, Rule};
 
 use super::Returns::{I32, Nothing};
 use super::{Host, HostFunction, bad, function};
@@ -37,7 +37,7 @@ pub(super) static FUNCTIONS: [HostFunction; 15] = [
     function("invoke_smart_permission", 6, I32, |_, _, _| {
         Err(ContractError::Rejected("Smart permissions are not offered".to_owned()))
     })
-    .since(Protocol::V4),
+    .needs(Rule::SmartPermissionImport),
 ];
 
 /// A pointer is the offset of a value in the buffer. Even an empty value takes a byte, so pointers are distinct.

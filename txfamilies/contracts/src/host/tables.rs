@@ -5,7 +5,7 @@
 
 use std::rc::Rc;
 
-use ledger_types::Protocol::V4;
+use ledger_types::Rule;
 use ledger_types::contract::{ContractError, Invocation};
 use ledger_types::family::{ApplyError, Context};
 use txfamilies::container::{ContainerFamily, OpenTable, Opener, Payload};
@@ -16,14 +16,14 @@ use super::{Host, HostFunction, bad, function};
 use crate::prices;
 
 pub(super) static FUNCTIONS: [HostFunction; 4] = [
-    function("open_table", 2, I32, open_table).since(V4),
-    function("get_row", 3, I32, get_row).since(V4),
+    function("open_table", 2, I32, open_table).needs(Rule::ContractTables),
+    function("get_row", 3, I32, get_row).needs(Rule::ContractTables),
     function("put_row", 3, Nothing, |host, memory, arguments| write(host, memory, arguments, OpenTable::put))
-        .since(V4),
+        .needs(Rule::ContractTables),
     function("delete_row", 3, Nothing, |host, memory, arguments| {
         write(host, memory, arguments, OpenTable::delete)
     })
-    .since(V4),
+    .needs(Rule::ContractTables),
 ];
 
 fn open_table(host: &mut Host<'_>, memory: &mut [u8], arguments: &[u32]) -> Outcome {

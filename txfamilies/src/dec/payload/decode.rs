@@ -1,7 +1,7 @@
 //! Decodes payloads. Signatures that the legacy client embeds in a payload are ignored, because they cover neither the
 //! payer nor the receiver. The transaction's signature covers the whole payload.
 
-use ledger_types::{Protocol, TransactionId};
+use ledger_types::{Protocol, Rule, TransactionId};
 
 use super::fields::{Decoded, PayloadField, PayloadMap, RecordReference};
 use super::{Additions, Payload, VERBS, arguments_key, charter};
@@ -47,7 +47,7 @@ impl Payload {
             call: value.optional("call", ContractCall::read).unwrap_or_default(),
             ..Additions::default()
         };
-        if protocol >= Protocol::V7 {
+        if protocol.has(Rule::NamedApprovals) {
             additions.approves = value.optional("approves", PayloadField::hex_id)?;
         }
         let mut fields = arguments(verb, value)?;
@@ -55,7 +55,7 @@ impl Payload {
         require!(tid.is_some() || !["burn", "cancel"].contains(&verb), NoTid);
         let now = fields.optional("now", PayloadField::flag)?.unwrap_or(false);
         let by = fields.optional("by", PayloadField::parse)?;
-        if verb == "cancel" && reuse == Reuse::Never && protocol >= Protocol::V7 {
+        if verb == "cancel" && reuse == Reuse::Never && protocol.has(Rule::RejectedTransferIds) {
             additions.reject = Some(Reject::read(&mut fields, name.is(Emissions, COIN_NAME))?);
         }
         let reader = CommandReader { name, to, fields };

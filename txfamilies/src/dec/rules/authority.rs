@@ -1,7 +1,7 @@
 //! Decides who may authorize a command: the owners of an account, the issuers (for payouts from the pools), or the
 //! network's voters. Counts their approvals, and executes the command as soon as there are enough.
 
-use ledger_types::Protocol;
+use ledger_types::Rule;
 
 use super::{Act, holds};
 use crate::dec::address::RecordName;
@@ -126,7 +126,7 @@ impl Act<'_> {
         }
         require!(!self.ticket.now, NotNow { approvals: tally.approvals, needed: tally.needed });
         book.emit(tally.event());
-        if book.protocol() >= Protocol::V6
+        if book.protocol().has(Rule::SubjectInApprovalEvents)
             && let Some((payer, tid)) =
                 Payer::of(&self.ticket.instruction, self.account).zip(self.ticket.tid.as_ref())
         {
@@ -142,7 +142,8 @@ impl Act<'_> {
             NotTheOwner { account: account.id }
         );
         // Its orders and offers would otherwise revive when it is unfrozen.
-        let may_be_frozen = self.ticket.instruction.is_cancel() && book.protocol() >= Protocol::V6;
+        let may_be_frozen =
+            self.ticket.instruction.is_cancel() && book.protocol().has(Rule::CancelWhileFrozen);
         require!(!account.is_frozen || may_be_frozen, Frozen { account: account.id });
         let owners = account.signers(|| book.coin())?;
         Ok((Account { is_opened: true, ..account }, owners))

@@ -3,7 +3,7 @@
 //! also take them back. From protocol 5 on, the payee may be the arbiter, so that a contract can take a hold.
 //! From protocol 6 on, a hold can be [for one call](crate::dec::ContractCall) of that contract.
 
-use ledger_types::Protocol;
+use ledger_types::Rule;
 
 use super::Act;
 use crate::dec::address::RecordName;
@@ -31,7 +31,7 @@ impl Act<'_> {
     ) -> Applied {
         let payer = self.account;
         require!(payer != payee && arbiter != Some(payer), HoldParties);
-        require!(arbiter != Some(payee) || book.protocol() >= Protocol::V5, HoldParties);
+        require!(arbiter != Some(payee) || book.protocol().has(Rule::PayeeAsArbiter), HoldParties);
         require!((1..=LONGEST_MS).contains(&until_ms.saturating_sub(self.by.now_ms)), HoldTime);
         require!(!book.has(&RecordName::Hold(payer, name.clone()))?, HoldExists { name: name.clone() });
         let units = self.debit(book, amount, payee)?;
@@ -56,7 +56,7 @@ impl Act<'_> {
                 // The payer chooses the name, so it must not bind an arbiter who releases to somebody else.
                 let is_taken = is_arbiter && hold.payee == self.by.signer;
                 if is_taken
-                    && book.protocol() >= Protocol::V6
+                    && book.protocol().has(Rule::HoldsForOneCall)
                     && is_hold_name(&hold.name)
                     && let Some(running) = book.call_hash()?
                 {

@@ -16,7 +16,7 @@ mod transfer_ids;
 
 use ledger_types::family::{Context, FamilyDescription, TransactionFamily};
 use ledger_types::transfer::{CLAIM_FAMILY, RUN_FAMILY, TRADE_FAMILY};
-use ledger_types::{Protocol, PublicKey, Transaction, TransactionId};
+use ledger_types::{Protocol, PublicKey, Rule, Transaction, TransactionId};
 
 use super::address::NAMESPACE;
 use super::approvals::Approver;
@@ -44,7 +44,7 @@ impl TransactionFamily for Dec {
     }
 
     fn since(&self) -> Protocol {
-        Protocol::V2
+        Rule::Money.since()
     }
 
     /// Only accounts grow large, and most of their bytes are hashes, which are merely copied.
@@ -94,7 +94,13 @@ impl TransactionFamily for DecExtension {
     }
 
     fn since(&self) -> Protocol {
-        if matches!(self, Self::Runs) { Protocol::V7 } else { Protocol::V6 }
+        let rule = match self {
+            Self::Once => Rule::PermanentTransferIds,
+            Self::Trades => Rule::Trades,
+            Self::Claims => Rule::Claims,
+            Self::Runs => Rule::PaymentRuns,
+        };
+        rule.since()
     }
 
     fn steps_per_byte(&self) -> usize {
@@ -129,7 +135,9 @@ fn apply(
 ) -> Applied {
     let DecodedTicket { ticket, is_record_only, approves } =
         decoded.map_err(|violation| match violation {
-            Violation::TargetName { .. } if context.protocol() < Protocol::V3 => Violation::InvalidAccount,
+            Violation::TargetName { .. } if !context.protocol().has(Rule::TargetNameRejection) => {
+                Violation::InvalidAccount
+            }
             other => other,
         })?;
     let key = &transaction.signer;
@@ -189,7 +197,9 @@ impl Act<'_> {
     /// A contract is exempt. Deployed code relies on the fact that no payee makes a payment fail, so a caller who names
     /// this account could otherwise block the other payments of a call.
     fn check_payee(&self, book: &mut Book<'_>) -> Applied {
-        if book.protocol() >= Protocol::V7 && self.ticket.instruction.payee() == Some(AccountId::POOLS) {
+        if book.protocol().has(Rule::PoolsAreNoPayee)
+            && self.ticket.instruction.payee() == Some(AccountId::POOLS)
+        {
             require!(book.call_hash()?.is_some(), PayeeIsPools);
         }
         Ok(())

@@ -24,7 +24,7 @@
 //!   enough. This does not protect the lines of a pending run, whose ids have no approvals of their own, nor
 //!   its later parts, which end with the id of the first.
 
-use ledger_types::Protocol;
+use ledger_types::Rule;
 
 use super::Act;
 use super::authority::payout_approvals;
@@ -180,7 +180,7 @@ impl Act<'_> {
         owners: &Board,
     ) -> Applied {
         // The rejection of a sole owner always closes the id, so its payments need not read another record.
-        if book.protocol() < Protocol::V7 || owners.terms.len() == 1 {
+        if !book.protocol().has(Rule::RejectedTransferIds) || owners.terms.len() == 1 {
             return Ok(());
         }
         if let Some(entry) = stored_rejections(book, record.account, &record.tid)?.of_owner(self.by.signer) {

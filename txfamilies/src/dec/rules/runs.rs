@@ -2,7 +2,7 @@
 //!
 //! Nothing is changed before all lines have passed, and a failed transaction changes nothing anyway (D8).
 
-use ledger_types::Protocol;
+use ledger_types::Rule;
 
 use super::Act;
 use super::payments::check_payment;
@@ -72,7 +72,7 @@ impl Act<'_> {
         approvals: &Approvals,
         owners: &Board,
     ) -> Applied {
-        if book.protocol() < Protocol::V7 || owners.needed == 1 {
+        if !book.protocol().has(Rule::PaymentRuns) || owners.needed == 1 {
             return Ok(());
         }
         let is_approved = |tid: &&Label| {

@@ -1,7 +1,7 @@
 //! Tokens, which any account may define. A token is either fungible or unique (non-fungible). Each item of a unique
 //! token counts as one unit, so both kinds track their supply and holdings in the same way.
 
-use ledger_types::{Protocol, TransactionId};
+use ledger_types::{Rule, TransactionId};
 
 use super::Act;
 use crate::dec::address::RecordName;
@@ -87,7 +87,7 @@ impl Act<'_> {
         let Move { token, quantity, from, to, .. } = *moved;
         from.into_iter().try_for_each(|from| take(book, token, from, quantity))?;
         to.into_iter().try_for_each(|to| give(book, token, to, quantity))?;
-        if book.protocol() >= Protocol::V6 && from != to {
+        if book.protocol().has(Rule::TokenHistory) && from != to {
             from.into_iter().chain(to).try_for_each(|holder| self.record_move(book, moved, holder))?;
         }
         Ok(())

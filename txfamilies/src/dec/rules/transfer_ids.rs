@@ -1,6 +1,6 @@
 //! Checks that a payer's transfer id is free, and records what a command does with it.
 
-use ledger_types::Protocol;
+use ledger_types::Rule;
 
 use super::Act;
 use super::authority::payout_approvals;
@@ -20,11 +20,11 @@ impl Act<'_> {
     /// record itself.
     pub(super) fn free_record(&self, book: &mut Book<'_>) -> Applied<Option<TransferRecord>> {
         let instruction = &self.ticket.instruction;
-        if book.protocol() < Protocol::V6 || matches!(instruction, Instruction::Reject(_)) {
+        if !book.protocol().has(Rule::TransferRecords) || matches!(instruction, Instruction::Reject(_)) {
             return Ok(None);
         }
         let is_cancel = instruction.command() == Some(&Command::Cancel);
-        let is_of_pools = book.protocol() >= Protocol::V7
+        let is_of_pools = book.protocol().has(Rule::PayoutRecords)
             && matches!(instruction.command(), Some(Command::Payout { .. } | Command::CancelPayout));
         let has_record =
             instruction.is_order() || is_of_pools || (is_cancel && self.terms.reuse == Reuse::AfterAWeek);

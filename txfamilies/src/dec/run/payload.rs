@@ -2,7 +2,7 @@
 //! later protocol can add one without being misunderstood.
 
 use ledger_types::transfer::RUN_FAMILY;
-use ledger_types::{Protocol, TransactionId};
+use ledger_types::{Rule, TransactionId};
 
 use super::{Run, RunLine};
 use crate::cbor::Item;
@@ -32,7 +32,7 @@ pub(in crate::dec) fn decode(bytes: &[u8]) -> Decoded<DecodedTicket> {
     let lines = lines.map(|(index, field)| line(field).map_err(|cause| cause.in_line(index)));
     let run = Run::new(lines.collect::<Decoded<_>>()?, part, parts)?;
     let summary = *run.summary();
-    let decoded = Ticket::of_flat_map(run.into(), fields, Protocol::V7)?;
+    let decoded = Ticket::of_flat_map(run.into(), fields, Rule::PaymentRuns.since())?;
     require!(decoded.ticket.tid.as_ref().and_then(|tid| summary.run_id(tid)).is_some(), PartId { part });
     Ok(decoded)
 }

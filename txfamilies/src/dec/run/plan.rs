@@ -14,7 +14,7 @@
 
 use std::collections::BTreeMap;
 
-use ledger_types::{Protocol, TransactionId};
+use ledger_types::{Protocol, Rule, TransactionId};
 
 use super::checks::{LineChecks, PartIds};
 use super::findings::{LineFault, LineNote, RunProblem};
@@ -135,7 +135,7 @@ impl<'a, S: TransferSource> Planner<'a, S> {
         let owners = payer.signers(|| Ok(coin.clone()))?;
         payer.approvals.prune(&owners, *now_ms);
         let old_protocol =
-            (request.protocol < Protocol::V7).then_some(RunProblem::Protocol(request.protocol));
+            (!request.protocol.has(Rule::PaymentRuns)).then_some(RunProblem::Protocol(request.protocol));
         let plan = RunPlan {
             balance: payer.amount(payer.balance),
             needed: owners.needed,
