@@ -10,7 +10,7 @@ pub(crate) mod ways;
 
 use std::sync::{Arc, LazyLock};
 
-use rustls::crypto::{CryptoProvider, ring};
+use rustls::crypto::aws_lc_rs;
 use ureq::config::{ConfigBuilder, RedirectAuthHeaders};
 use ureq::http::header::{AUTHORIZATION, CACHE_CONTROL, LOCATION};
 use ureq::http::{HeaderValue, Request, Response};
@@ -64,10 +64,5 @@ pub(crate) fn redirection(response: &Response<Body>) -> Option<String> {
 }
 
 pub(crate) fn tls() -> TlsConfigBuilder {
-    TlsConfig::builder().unversioned_rustls_crypto_provider(Arc::new(crypto_provider()))
-}
-
-#[expect(deprecated, reason = "the other provider, aws-lc-rs, would add a large C library to every build")]
-fn crypto_provider() -> CryptoProvider {
-    ring::default_provider()
+    TlsConfig::builder().unversioned_rustls_crypto_provider(Arc::new(aws_lc_rs::default_provider()))
 }

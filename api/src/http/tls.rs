@@ -9,7 +9,7 @@ use ledger_types::Hash;
 use ledger_types::hash::sha256;
 use parking_lot::RwLock;
 use rustls::ServerConfig;
-use rustls::crypto::ring;
+use rustls::crypto::aws_lc_rs;
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use thiserror::Error;
@@ -80,11 +80,7 @@ impl TlsCertificate {
         let dates = x509_cert::Certificate::from_der(own).ok().map(|own| *own.tbs_certificate().validity());
         let validity = dates.map(|dates| ms(dates.not_before)..ms(dates.not_after));
         let key = PrivateKeyDer::from_pem_slice(key).map_err(|error| TlsError::Key(error.to_string()))?;
-        #[expect(
-            deprecated,
-            reason = "the other provider, aws-lc-rs, would add a large C library to every build"
-        )]
-        let provider = Arc::new(ring::default_provider());
+        let provider = Arc::new(aws_lc_rs::default_provider());
         let mut config = ServerConfig::builder_with_provider(provider)
             .with_safe_default_protocol_versions()?
             .with_no_client_auth()
@@ -106,4 +102,38 @@ pub(crate) fn is_from_loopback(request: &Request) -> bool {
 /// Whether a token in this request was hidden from the network.
 pub fn is_confidential(request: &Request) -> bool {
     is_from_loopback(request) || request.extensions().get::<OverTls>().is_some()
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use rustls::crypto::{CryptoProvider, aws_lc_rs};
+    use rustls::{ClientConfig, NamedGroup, RootCertStore};
+    use tokio_rustls::TlsConnector;
+
+    use super::TlsCertificate;
+
+    #[tokio::test]
+    async fn a_client_that_requires_a_post_quantum_key_exchange_connects() {
+        let own = rcgen::generate_simple_self_signed(["localhost".to_owned()]).unwrap();
+        let (chain, key) = (own.cert.pem(), own.signing_key.serialize_pem());
+        let server = TlsCertificate::from_pem(chain.as_bytes(), key.as_bytes()).unwrap();
+
+        let mut roots = RootCertStore::empty();
+        roots.add(own.cert.der().clone()).unwrap();
+        let kx_groups = vec![aws_lc_rs::kx_group::X25519MLKEM768];
+        let provider = CryptoProvider { kx_groups, ..aws_lc_rs::default_provider() };
+        let config = ClientConfig::builder_with_provider(Arc::new(provider))
+            .with_protocol_versions(&[&rustls::version::TLS13])
+            .unwrap()
+            .with_root_certificates(roots)
+            .with_no_client_auth();
+
+        let (near, far) = tokio::io::duplex(1 << 16);
+        let connect = TlsConnector::from(Arc::new(config)).connect("localhost".try_into().unwrap(), near);
+        let (client, _server) = tokio::try_join!(connect, server.acceptor.accept(far)).unwrap();
+        let group = client.get_ref().1.negotiated_key_exchange_group().unwrap();
+        assert_eq!(group.name(), NamedGroup::X25519MLKEM768);
+    }
 }

@@ -45,7 +45,7 @@ impl<In: Transport> Connector<In> for PinnedConnector {
             Some(plain) if details.needs_tls() && !before.is_empty() => plain,
             other => return Ok(other.map(Either::A)),
         };
-        let provider = super::crypto_provider();
+        let provider = rustls::crypto::aws_lc_rs::default_provider();
         let algorithms = provider.signature_verification_algorithms;
         let verifier = PinVerifier { pins: pins.clone(), url: details.uri.clone(), before, algorithms };
         let config = ClientConfig::builder_with_provider(Arc::new(provider))
