@@ -106,7 +106,7 @@ pub enum Input {
     /// [`Core::awaited`](crate::Core::awaited).
     Answering(Vec<ValidatorId>),
     /// Asks for a height that covers every block which is final now, in place of any earlier such input. The answer is
-    /// `Confirmed`. If the epoch ends first, ask the next core. All peers must know protocol 5.
+    /// `Confirmed`. If the epoch ends first, ask the next core.
     Confirm {
         /// Must never have been used before, also not before a restart.
         number: u64,

@@ -33,15 +33,15 @@ pub struct Timing {
     pub processor_ms: u64,
     /// How far a proposal's time may be ahead of this node's clock.
     pub drift_ms: u64,
-    /// The longest that this node, as leader, lingers in a view for more batches (SPEC 3.20). `None` unless all peers
-    /// know protocol 6, since earlier versions do not allow for it.
+    /// The longest that this node, as leader, lingers in a view for more batches (SPEC 3.20). `None` unless the
+    /// head has `Rule::Lingering`, without which the peers' timers do not allow for it.
     pub linger_ms: Option<u64>,
     /// The minimum interval between blocks that this node keeps by lingering. 0 for none.
     pub block_interval_ms: u64,
-    /// Whether arbitrators carry proposals and votes between clusters (SPEC 3.17). All peers must know protocol 3.
+    /// Whether arbitrators carry proposals and votes between clusters (SPEC 3.17). Needs `Rule::Relaying`.
     pub relays: bool,
-    /// Whether final blocks are fetched in compact runs, from several peers at once (SPEC 3.11). All peers must know
-    /// protocol 6.
+    /// Whether final blocks are fetched in compact runs, from several peers at once (SPEC 3.11). Peers answer
+    /// both kinds of request, whatever their own value is.
     pub compacts: bool,
 }
 

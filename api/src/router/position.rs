@@ -9,8 +9,7 @@
 //! They assume an honest node, and for a replica an honest source.
 //!
 //! - **C1** A batch whose rejection is reported as final never commits under that network id (`ledger::execute`).
-//! - **C2** A client never reads below a block that it has seen, unless it asks for that, is told so, or the node is of
-//!   0.3.0 or older.
+//! - **C2** A client never reads below a block that it has seen, unless it asks for that or is told so.
 //! - **C3** A fresh read sees every block that was final when it began, or fails (SPEC 3.19).
 //! - **C4** A fresh read succeeds while the network could commit. It writes nothing.
 //! - **C5** A batch with a condition commits only if its rows are as expected (`txfamilies::container::Condition`).
@@ -59,7 +58,7 @@ pub(super) async fn keep(State(positions): State<Arc<Positions>>, request: Reque
     let (query, reads_chain) = (Query::of(request.uri()), table::terms_of(&request).reads_chain);
     let network = positions.shared.api.description.lineage.current();
     let in_headers = request.headers().get(Position::NETWORK_HEADER).map(HeaderValue::as_bytes);
-    // A browser cannot send the header, because the CORS rules of released nodes forbid it.
+    // A browser cannot send the header, because a node's CORS rules may forbid it.
     let in_query = query.get(Position::NETWORK_HEADER).map(str::as_bytes);
     let is_for_other_network =
         in_headers.into_iter().chain(in_query).any(|pinned| pinned != network.to_string().as_bytes());
@@ -205,7 +204,8 @@ impl Positions {
         confirmed.map_err(|reason| ApiError::with_reason(ErrorKind::FreshUnconfirmed, reason))
     }
 
-    /// Released nodes do not know the question, and only protocol 5 proves that none is left.
+    /// Validators answer under any protocol. But clients of 0.6.0 sign a conditional write once a fresh read has succeeded,
+    /// and without final rejections anybody could post that batch again after the vote.
     fn check_protocol(&self) -> ApiResult<()> {
         let stored = self.shared.api.reader.state_at_head(&setting::address(setting::PROTOCOL))?;
         let Some(old) = Protocol::read(stored.as_deref()).ok().filter(|it| !it.has(Rule::FreshReads)) else {

@@ -6,7 +6,7 @@ use axum::extract::State;
 use dgt_api_types::{ContractDefinition, DeployedContract, Family, ModuleSummary};
 use ledger_types::contract::{self, ContractSetting};
 use ledger_types::family::FamilyDescription;
-use ledger_types::{Protocol, setting};
+use ledger_types::{Protocol, Rule, setting};
 
 use crate::http::call::Call;
 use crate::http::claimant::Claimant;
@@ -39,7 +39,7 @@ fn built_in(shared: &ApiContext) -> ApiResult<Vec<Family>> {
     let reader = &shared.api.reader;
     let stored = reader.state_at_head(&setting::address(setting::PROTOCOL))?;
     // The families of protocol 2 have always been listed under protocol 1, too.
-    let protocol = Protocol::read(stored.as_deref()).unwrap_or(Protocol::NEWEST).max(Protocol::V2);
+    let protocol = Protocol::read(stored.as_deref()).unwrap_or(Protocol::NEWEST).max(Rule::Money.since());
     let texts = |texts: &[&str]| texts.iter().copied().map(str::to_owned).collect();
     let shape = |family: &FamilyDescription| {
         let name = *family.names.first()?;

@@ -149,7 +149,7 @@ impl Core {
     }
 
     /// Whether this node passes on to its cluster what `from` asks it to. Any delegate does, because the sender may hear
-    /// other delegates than this node. Before protocol 3 none does: a released node would ban it for a SECTION.
+    /// other delegates than this node. None does unless its network relays.
     fn passes_on(&self, from: ValidatorId) -> bool {
         self.timing.relays
             && from.cluster != self.own.cluster

@@ -64,7 +64,6 @@ fn a_section_is_passed_on_once_even_if_its_votes_came_directly() {
         node.hear_from(leader, section(&node, Certified::Notarization(block), leader.cluster));
         assert_eq!(passed_on(&mut node), expected);
     }
-    // A released node may be in the cluster.
     node.feed(Input::Timing(Timing::LAN));
     node.hear_from(leader, section(&node, Certified::Finalization(block), leader.cluster));
     assert_eq!(passed_on(&mut node), 0);

@@ -177,7 +177,7 @@ impl Batch {
 
     /// Like [`Self::verify_under`], but accepts only signatures that are valid under every protocol.
     pub fn verify(self) -> Result<Verified<Self>, BatchError> {
-        self.verify_under(Protocol::V1)
+        self.verify_under(Protocol::OLDEST)
     }
 
     /// Verifies the signatures of the batch and of every transaction. The error names the first invalid signature.

@@ -23,10 +23,9 @@ pub trait TransactionFamily: Send + Sync {
     /// Describes the family for display and for the route `/tx_families`.
     fn describe(&self) -> FamilyDescription;
 
-    /// The protocol version that introduced the family. Under earlier versions the family is treated as unknown, just
-    /// as older releases of dgt treat it.
+    /// The protocol version that introduced the family. Under earlier versions the family is treated as unknown.
     fn since(&self) -> Protocol {
-        Protocol::V1
+        Protocol::OLDEST
     }
 
     /// The [steps](crate::limits::STEPS) that are counted for each byte of the payload and of what the family reads.

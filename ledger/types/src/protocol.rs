@@ -40,6 +40,8 @@ pub struct UnknownProtocol {
 }
 
 impl Protocol {
+    /// The rules of a network that has no valid `dgt.protocol`.
+    pub const OLDEST: Self = Self::V1;
     /// The newest version of the execution rules that this program supports.
     pub const NEWEST: Self = Self::V7;
 

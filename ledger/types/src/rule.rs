@@ -87,6 +87,9 @@ rules! {
         Members,
         /// The [ids hash](crate::BlockHeader::ids_hash) in headers.
         IdsHash,
+        /// Arbitrators carry proposals and votes between clusters. No block depends on it, but a node passes nothing on
+        /// until its head has this rule, so all must begin together.
+        Relaying,
         /// The remaining members can relaunch a network.
         Relaunches,
     }
@@ -113,7 +116,7 @@ rules! {
         FinalRejections,
         /// Conditions on rows: version 1.1 of the family `container`.
         RowConditions,
-        /// Validators confirm a fresh read.
+        /// Nodes serve fresh reads. Clients take one as proof that rejections are final, and that rows can have conditions.
         FreshReads,
         /// [Admin keys](crate::admin_keys) can be replaced.
         ReplacedAdminKeys,
@@ -145,6 +148,9 @@ rules! {
         TokenHistory,
         /// The account and the transfer id in the event `dec/approval`.
         SubjectInApprovalEvents,
+        /// A leader lingers for more batches. No block depends on it, but a node's timers allow for the delay only once
+        /// its head has this rule, so all must begin together.
+        Lingering,
     }
     V7 {
         /// Rejections, which close a transfer id for ever: `cancel` with version 1.1 of the family `dec`, and the event

@@ -90,7 +90,7 @@ impl PublicKey {
 
     /// Accepts only signatures that are valid under every protocol, and for stock libraries. Votes have this rule.
     pub fn verify(&self, message: &[u8], signature: &Signature) -> Result<(), SignatureError> {
-        self.verify_under(Protocol::V1, message, signature)
+        self.verify_under(Protocol::OLDEST, message, signature)
     }
 
     /// Verifies a client's signature.

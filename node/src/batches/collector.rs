@@ -109,7 +109,7 @@ impl Collector {
         let free =
             Vec::from_iter(verified.iter().filter(is_free).map(|it| (it.clone(), height.saturating_sub(1))));
         // If the vote for protocol 3 is not final yet, a block under the old rule may still replace it.
-        if protocol <= signatures.of_pool() {
+        if signatures.suits_pool(protocol) {
             self.tell(self.admission.admit_fitting(&free)?);
         }
         search.add(verified.into_iter().map(Arc::new));

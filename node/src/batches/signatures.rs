@@ -30,7 +30,7 @@ pub(super) type Verdict = Result<Verified<Batch>, BatchError>;
 pub(super) struct Signatures {
     reader: Reader,
     /// No vote lowers the protocol, so what the pool took stays valid.
-    has_protocol_3: AtomicBool,
+    has_cofactor: AtomicBool,
     /// The lowest height whose protocol has not been read.
     unread: AtomicU64,
     /// How many signatures are still to be verified batch by batch.
@@ -39,23 +39,27 @@ pub(super) struct Signatures {
 
 impl Signatures {
     pub(super) fn new(reader: Reader) -> Self {
-        Self { reader, has_protocol_3: false.into(), unread: 0.into(), apart: 0.into() }
+        Self { reader, has_cofactor: false.into(), unread: 0.into(), apart: 0.into() }
     }
 
     /// Adopts the head's rule. Low-priority threads must not call this, because their reads would delay a map's growth.
     pub(super) fn follow_head(&self) -> Result<(), StoreError> {
         let height = self.reader.head().height;
-        if !self.has_protocol_3.load(SeqCst) && self.unread.load(SeqCst) <= height {
-            self.has_protocol_3.fetch_or(self.reader.has_protocol_3()?, SeqCst);
+        if !self.has_cofactor.load(SeqCst) && self.unread.load(SeqCst) <= height {
+            self.has_cofactor.fetch_or(self.reader.has_rule(Rule::CofactorSignatures)?, SeqCst);
             self.unread.fetch_max(height + 1, SeqCst);
         }
         Ok(())
     }
 
-    /// The rule for the pool's batches. Protocols 1 and 2 have the same, and so have all later ones. This names the
-    /// last protocol that has the rule, so that a block's protocol can be compared with it.
+    /// A protocol with the rule for the pool's batches.
     pub(super) fn of_pool(&self) -> Protocol {
-        if self.has_protocol_3.load(SeqCst) { Protocol::NEWEST } else { Protocol::V2 }
+        if self.has_cofactor.load(SeqCst) { Rule::CofactorSignatures.since() } else { Protocol::OLDEST }
+    }
+
+    /// Whether the pool may take batches that were verified under `protocol`.
+    pub(super) fn suits_pool(&self, protocol: Protocol) -> bool {
+        !protocol.has(Rule::CofactorSignatures) || self.has_cofactor.load(SeqCst)
     }
 
     /// One verdict for each batch, in order.

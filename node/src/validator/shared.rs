@@ -10,7 +10,7 @@ use ledger::Pool;
 use ledger::pool::QueuedFamilies;
 use ledger::store::StoreError;
 use ledger_types::topology::NetKey;
-use ledger_types::{Epoch, Protocol, setting};
+use ledger_types::{Epoch, Rule, setting};
 use parking_lot::Mutex;
 use txfamilies::topology::Membership;
 
@@ -127,24 +127,17 @@ impl ValidatorContext {
 
     /// The delays, with time for processors if any family needs one, and the ways of sending.
     pub(super) fn timing(&self, families: &QueuedFamilies) -> Result<Timing, StoreError> {
-        let (relays, compacts) = (self.relays()?, self.has_protocol_6()?);
-        let linger_ms = compacts.then_some(self.settings.linger.as_millis() as u64);
+        let relays = self.relays()?;
+        let lingers = self.role.ledger.reader().has_rule(Rule::Lingering)?;
+        let linger_ms = lingers.then_some(self.settings.linger.as_millis() as u64);
         let block_interval_ms = self.settings.block_interval.as_millis() as u64;
         let processor_ms = families.processor_ms;
-        Ok(Timing { processor_ms, linger_ms, block_interval_ms, relays, compacts, ..self.delays()? })
+        Ok(Timing { processor_ms, linger_ms, block_interval_ms, relays, compacts: true, ..self.delays()? })
     }
 
-    /// Released nodes ban a peer that asks for a compact run, and do not allow for a leader that lingers. Only protocol 6
-    /// proves that none is left.
-    fn has_protocol_6(&self) -> Result<bool, StoreError> {
-        let stored = self.role.ledger.reader().state_at_head(&setting::address(setting::PROTOCOL))?;
-        Ok(Protocol::read(stored.as_deref()).is_ok_and(|protocol| protocol >= Protocol::V6))
-    }
-
-    /// Released nodes know no arbitrators, and only protocol 3 proves that none is left.
     fn relays(&self) -> Result<bool, StoreError> {
         let topology = &self.role.epochs.current().topology;
-        if clusters::count(topology) < 2 || !self.role.ledger.reader().has_protocol_3()? {
+        if clusters::count(topology) < 2 || !self.role.ledger.reader().has_rule(Rule::Relaying)? {
             return Ok(false);
         }
         Ok(match self.setting(setting::ROUTING)?.as_deref() {
