@@ -78,9 +78,6 @@ fn check_anonymous(request: &Request, has_login: bool) -> Result<(), String> {
     let reason = match request.uri().path() {
         // Browsers send this header with every method except GET and HEAD, and pages cannot remove it.
         _ if request.headers().contains_key(ORIGIN) => "web pages may not use the admin port",
-        // Allowed from any address, for compatibility: version 0.1.0 serves this route on any `admin.address`. With a
-        // login it is not, because the filter decides which requests of clients are audited.
-        "/log" if !has_login => return Ok(()),
         // If anonymous requests could add an operator, any user of the machine could lock out the node's owner.
         "/operators" if !request.method().is_safe() => {
             "add the first operator with `dgt operator add --home`"
@@ -120,12 +117,13 @@ mod tests {
     }
 
     #[test]
-    fn without_operators_other_machines_reach_only_the_log_filter() {
+    fn without_operators_other_machines_reach_nothing() {
         for local in ["127.0.0.1", "::1", "::ffff:127.0.0.1"] {
             assert_eq!(check_anonymous(&request(local, "/backups"), false), Ok(()));
         }
-        assert!(check_anonymous(&request("192.0.2.1", "/backups"), false).unwrap_err().contains("localhost"));
-        assert_eq!(check_anonymous(&request("192.0.2.1", "/log"), false), Ok(()));
+        for path in ["/backups", "/log"] {
+            assert!(check_anonymous(&request("192.0.2.1", path), false).unwrap_err().contains("localhost"));
+        }
     }
 
     #[test]
