@@ -28,6 +28,7 @@ mod follower;
 mod forecast;
 mod network;
 mod node;
+mod outdated;
 mod processors;
 mod quota;
 mod role;

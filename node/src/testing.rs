@@ -3,7 +3,9 @@
 
 use std::path::Path;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 
+use bytes::Bytes;
 use consensus::{Change, Committee, Ed25519Signer, Record, Signer as _};
 use genesis::{Genesis, NetworkFile, NetworkSettings};
 use ledger::Ledger;
@@ -34,6 +36,13 @@ fn public(number: u8) -> [u8; 32] {
 
 pub(crate) fn net_key(validator: u8) -> NetKey {
     NetKey(public(100 + validator))
+}
+
+/// An outbox's next frame, with whole batches that were pending at `height`.
+pub(crate) fn outbox_frame(height: u64, list: &[u8]) -> Bytes {
+    static NUMBER: AtomicU64 = AtomicU64::new(1);
+    let number = NUMBER.fetch_add(1, Ordering::Relaxed);
+    [&number.to_be_bytes()[..], &height.to_be_bytes(), &[0], list].concat().into()
 }
 
 /// The id of a validator in the first cluster. `number` starts at 1.

@@ -11,8 +11,7 @@ use thiserror::Error;
 /// A new backup set, with the ledger's manifest.
 pub type CreatedBackup = dgt_api_types::CreatedBackup<Manifest>;
 
-/// The parameters of `POST /backups`. They only save work. So they are not in the body, where an older node would
-/// refuse them: it ignores them, and makes a full set.
+/// The parameters of `POST /backups`. They only save work. A node that cannot use them makes a full set.
 #[derive(Clone, Copy, Debug, Default, Deserialize)]
 #[serde(default)]
 pub struct BackupOptions {

@@ -1,8 +1,7 @@
 //! Lets a request name its block by a height, a day or an instant, wherever it can choose one.
 //!
 //! The request is rewritten before its handler sees it, so handlers know only ids and heights, and the links in an answer
-//! name the block that was found. Nodes of 0.4.0 and older refuse such a text as a malformed id. They would ignore a
-//! parameter of its own, and answer with the present. So `at`, the commands' word, is only a second name for `head`.
+//! name the block that was found. `at`, the commands' word, is a second name for `head`.
 //!
 //! An instant is *settled* once no block can be added at or before it, so that a response for it never changes. A later
 //! block proves that. An idle network makes none, so there all of this must hold, in this order:

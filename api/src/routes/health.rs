@@ -16,7 +16,7 @@ use crate::http::error::{ApiError, ApiResult, ErrorKind};
 use crate::node::clients::Anonymous;
 use crate::reading::shared::ApiContext;
 
-/// How long `/spare` waits for the other validators to show that they vote. Released commands wait 5 s for the answer.
+/// How long `/spare` waits for the other validators to show that they vote. The commands wait 5 s for the answer.
 const SPARE_PATIENCE: Duration = Duration::from_secs(4);
 const LOOK_EVERY: Duration = Duration::from_millis(50);
 

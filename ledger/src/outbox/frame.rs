@@ -7,15 +7,13 @@ use ledger_types::codec::{CodecError, Decoder, Encoder};
 use ledger_types::limits::BLOCK_BYTES;
 use ledger_types::{Batch, batch_list};
 
-use crate::Pool;
-
 /// The least size of a piece that is not the last of its batch.
 pub(super) const LEAST_BYTES: usize = 4 << 10;
 /// The largest batch of each class but the last. Batches of the first class are never cut into pieces.
 const CLASS_BYTES: [usize; 3] = [8 << 10, 128 << 10, 2 << 20];
 pub(super) const CLASSES: usize = CLASS_BYTES.len() + 1;
-/// A list begins with a batch's id, and no signature is zero. So other frames can share a stream with lists.
-pub const NO_ID: [u8; 64] = [0; 64];
+/// An acknowledgement begins with these bytes and [`ACKNOWLEDGEMENT`].
+const NO_ID: [u8; 64] = [0; 64];
 const ACKNOWLEDGEMENT: u8 = 5;
 
 /// One batch of each class can be under way, so none waits for one that is far larger.
@@ -56,18 +54,8 @@ pub struct Frame {
 
 impl Frame {
     /// The whole batches, also of a piece.
-    pub fn list(&self) -> &Bytes {
+    fn list(&self) -> &Bytes {
         self.list.get_or_init(|| batch_list::encode(self.batches.iter().map(Arc::as_ref)))
-    }
-
-    /// The frame with only those of its batches that are still pending, unless none is.
-    pub(super) fn still_in(self: &Arc<Self>, pool: &Pool) -> Option<Arc<Self>> {
-        let batches = Vec::from_iter(self.batches.iter().filter(|batch| pool.contains(&batch.id)).cloned());
-        if batches.len() == self.batches.len() {
-            return Some(self.clone());
-        }
-        let bytes = batches.iter().map(|batch| batch.encoded_len()).sum();
-        (bytes > 0).then(|| Arc::new(Self { batches, bytes, list: Arc::default(), ..**self }))
     }
 
     pub fn encode(&self) -> Bytes {

@@ -26,8 +26,6 @@
 //! - **Refusal.** The node refuses a list if its line has more than [`BACKLOG_MS`] of work, at the pace of the last
 //!   seconds.
 //!
-//! A peer of version 0.3.0 or older acknowledges nothing. It gets plain lists, while little waits for its link.
-//!
 //! # Invariants
 //!
 //! *Capacity* is what the fastest quorum carries, with one copy for each validator. It is the least of what the links,
@@ -41,8 +39,8 @@
 //! - **L5** Peers that the network can spare cannot lower the others' rate below half, whether they are slow, silent or
 //!   lying. Memory stays bounded.
 //! - **L6** No honest node revives a rejected batch.
-//! - **L7** Under 60 % of capacity, a validator that was cut off for 10 s votes again within a minute. This needs the
-//!   compact runs of protocol 6 (SPEC 3.11).
+//! - **L7** Under 60 % of capacity, a validator that was cut off for 10 s votes again within a minute. This needs
+//!   compact runs (SPEC 3.11).
 //!
 //! `sim run --situations` checks them, and `tests/it/simulated/situations.rs` has a scenario for each rule.
 //! `tests/it/faults/slow_links` repeats the main ones on real nodes.
@@ -79,7 +77,7 @@ use ledger_types::{Batch, ValidatorId};
 use crate::Pool;
 use crate::pool::Unsent;
 use frame::LEAST_BYTES;
-pub use frame::{Acknowledgement, Frame, FrameHead, NO_ID, Piece};
+pub use frame::{Acknowledgement, Frame, FrameHead, Piece};
 use inlet::Inlet;
 pub use invariants::BrokenInvariant;
 use lines::{Lines, Owner};
@@ -118,8 +116,6 @@ pub struct Peer {
 #[derive(Clone, Debug)]
 pub enum Outgoing {
     Frame(Arc<Frame>),
-    /// Only the [list](Frame::list) of the frame, since the peer's link is [`Link::Plain`].
-    Plain(Arc<Frame>),
     Acknowledgement(Acknowledgement),
 }
 
@@ -252,7 +248,7 @@ impl Outbox {
             }
         }
         let mut left = Vec::new();
-        self.flush(pool, now_ms, send);
+        self.flush(now_ms, send);
         while let Some(frame) = self.next_frame(pool, now_ms) {
             if frame.head.piece.is_none_or(|piece| piece.offset + frame.bytes == piece.total) {
                 left.extend(frame.batches.iter().map(|batch| batch.id));
@@ -260,7 +256,7 @@ impl Outbox {
             let validators =
                 self.peers.values_mut().filter(|(outlet, _)| outlet.place.is_some() && frame.bytes > 0);
             validators.for_each(|(outlet, _)| outlet.waiting.push_back(frame.clone()));
-            self.flush(pool, now_ms, send);
+            self.flush(now_ms, send);
         }
         !left.is_empty() && pool.mark_sent(&left, now_ms)
     }
@@ -282,14 +278,9 @@ impl Outbox {
         }
     }
 
-    fn flush(&mut self, pool: &Pool, now_ms: u64, send: &mut dyn FnMut(NetKey, Outgoing)) {
+    fn flush(&mut self, now_ms: u64, send: &mut dyn FnMut(NetKey, Outgoing)) {
         for (key, (outlet, _)) in &mut self.peers {
-            let is_plain = matches!(outlet.link, Link::Plain(_));
-            outlet.flush(now_ms, |frame| match is_plain {
-                // A list has no height, so a late one would revive what was rejected meanwhile.
-                true => frame.still_in(pool).into_iter().for_each(|it| send(*key, Outgoing::Plain(it))),
-                false => send(*key, Outgoing::Frame(frame.clone())),
-            });
+            outlet.flush(now_ms, |frame| send(*key, Outgoing::Frame(frame.clone())));
         }
     }
 

@@ -10,8 +10,6 @@ use super::inlet::ACKNOWLEDGED_BYTES;
 use super::window::{LARGEST_WINDOW, LEAST_WINDOW, Window};
 use crate::Pool;
 
-/// The window of a peer that does not acknowledge. It counts what waits for its link.
-const PLAIN_WINDOW: usize = 256 << 10;
 /// A peer is behind once a frame has waited this long for its window, and until none waits.
 const LAG_MS: u64 = 100;
 /// A peer is left out once it has cost this much time. It earns a millisecond back in each `EARNING_MS`.
@@ -25,8 +23,6 @@ const KEPT_MS: u64 = 30_000;
 pub enum Link {
     #[default]
     Down,
-    /// The peer has version 0.3.0 or older. So many bytes of batches wait for the link.
-    Plain(usize),
     /// The number tells a link from the ones before it.
     Acknowledging(u64),
 }
@@ -53,8 +49,7 @@ pub(super) struct Outlet {
 impl Outlet {
     /// Returns whether the link is another one. What was not acknowledged on the last one is then sent again.
     pub(super) fn relink(&mut self, link: Link) -> bool {
-        let before = std::mem::replace(&mut self.link, link);
-        let is_other = before != link && !matches!((before, link), (Link::Plain(_), Link::Plain(_)));
+        let is_other = std::mem::replace(&mut self.link, link) != link;
         if is_other {
             self.flight.drain(..).rev().for_each(|(frame, _)| self.waiting.push_front(frame));
             (self.flying, self.window, self.has_answered) = Default::default();
@@ -63,15 +58,11 @@ impl Outlet {
     }
 
     pub(super) fn window(&self) -> usize {
-        if matches!(self.link, Link::Plain(_)) { PLAIN_WINDOW } else { self.window.bytes }
+        self.window.bytes
     }
 
     pub(super) fn has_room(&self) -> bool {
-        match self.link {
-            Link::Down => false,
-            Link::Plain(unsent) => unsent < PLAIN_WINDOW,
-            Link::Acknowledging(_) => self.flying < self.window.bytes,
-        }
+        self.link != Link::Down && self.flying < self.window.bytes
     }
 
     pub(super) fn is_awaited(&self) -> bool {
@@ -91,15 +82,8 @@ impl Outlet {
         while self.has_room()
             && let Some(frame) = self.waiting.pop_front()
         {
-            match &mut self.link {
-                // Such a peer gets a batch in one part, as early as it can.
-                Link::Plain(_) if frame.head.piece.is_some_and(|piece| piece.offset > 0) => continue,
-                Link::Plain(unsent) => *unsent += frame.head.piece.map_or(frame.bytes, |piece| piece.total),
-                _ => {
-                    self.flying += frame.bytes;
-                    self.flight.push_back((frame.clone(), now_ms));
-                }
-            }
+            self.flying += frame.bytes;
+            self.flight.push_back((frame.clone(), now_ms));
             send(&frame);
         }
         self.is_full = self.link != Link::Down && !self.has_room();

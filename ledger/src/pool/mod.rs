@@ -5,8 +5,7 @@
 //! holding up another's, both when it gives out room and when it chooses batches for a block that its node leads.
 //!
 //! Its rules are local to a node and change no outcome, so they protect networks on every protocol. They bind only
-//! honest leaders: a leader of 0.2.0 takes a contract's calls in their order of arrival. A restart forgets everything,
-//! and clients then post again.
+//! honest leaders. A restart forgets everything, and clients then post again.
 //!
 //! # Queues
 //!

@@ -24,7 +24,7 @@ pub struct OperatorList {
 pub struct ListedOperator {
     name: SafeName,
     role: OperatorRole,
-    /// Has no effect, but released versions accept it.
+    /// Has no effect, but stored files may have it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     private: bool,
     token_sha256: Hash,

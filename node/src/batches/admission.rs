@@ -18,8 +18,6 @@ use crate::budget::{Budgets, Permit};
 use crate::clock::Clock;
 use crate::usage::Accounts;
 
-/// For this many milliseconds after a batch is rejected, a copy without a height counts as a late duplicate.
-pub(super) const LATE_MS: u64 = 10_000;
 /// How long it is reported that a client got 429, in milliseconds.
 const FULL_MS: u64 = 10_000;
 /// How many of the peers' batches are admitted under one lock of the pool.
@@ -38,18 +36,8 @@ pub(crate) struct Admission {
     usage: Option<Arc<Accounts>>,
     /// When and why a client last got 429.
     full: Mutex<Option<(u64, String)>>,
-    aging: Mutex<Aging>,
     reader: Reader,
     clock: Clock,
-}
-
-/// Tells the age of blocks whose own time cannot, because the chain's time is ahead of the clock.
-#[derive(Default)]
-struct Aging {
-    /// The blocks up to this height are at least `LATE_MS` old.
-    old: u64,
-    /// A height, and when it was the head's.
-    seen: (u64, u64),
 }
 
 impl KnownChain for Admission {
@@ -96,7 +84,6 @@ impl Admission {
             reserve: Reserve::default(),
             usage: None,
             full: Mutex::default(),
-            aging: Mutex::default(),
             reader,
             clock,
         }
@@ -216,12 +203,8 @@ impl Admission {
         &self,
         batches: impl Iterator<Item = &'a VerifiedBatch>,
     ) -> Result<bool, StoreError> {
-        let mut copies = Vec::new();
-        for it in batches {
-            let height =
-                it.height().map_or_else(|| self.pending_at(&it.batch.id, None), |said| Ok(Some(said)))?;
-            copies.extend(height.map(|height| (it.batch.clone(), height)));
-        }
+        let copies: Vec<PeerCopy> =
+            batches.map(|verified| (verified.batch.clone(), verified.height())).collect();
         self.admit_fitting(&copies)
     }
 
@@ -249,27 +232,8 @@ impl Admission {
         }
     }
 
-    /// The height at which a peer's copy counts as pending, or `None` if it is a late copy of a rejected batch. `said`
-    /// is that of its frame.
-    pub(super) fn pending_at(&self, id: &BatchId, said: Option<u64>) -> Result<Option<u64>, StoreError> {
-        let height = said.unwrap_or_else(|| self.reader.height());
-        let is_late = match said {
-            Some(_) => self.rejected_at(id)?.is_some_and(|rejected| rejected > height),
-            None => self.is_just_rejected(id)?,
-        };
-        Ok((!is_late).then_some(height))
-    }
-
-    /// A released node does not say when a batch was pending there. So its copy counts as a retry by the client if it
-    /// arrives more than `LATE_MS` after the rejection.
-    fn is_just_rejected(&self, id: &BatchId) -> Result<bool, StoreError> {
-        let rejected = self.reader.rejection_height(id)?;
-        let rejected = rejected.map(|height| self.reader.header(height)).transpose()?.flatten();
-        let Some(block) = rejected else { return Ok(false) };
-        let (now, mut aging) = (self.clock.now(), self.aging.lock());
-        if now.monotonic_ms >= aging.seen.1 + LATE_MS {
-            *aging = Aging { old: aging.seen.0, seen: (self.reader.height(), now.monotonic_ms) };
-        }
-        Ok(block.height > aging.old && block.time_ms.saturating_add(LATE_MS) > now.wall_ms)
+    /// Whether the batch was rejected above `height`, at which it was pending at the peer that sends it.
+    pub(super) fn is_late_copy(&self, id: &BatchId, height: u64) -> Result<bool, StoreError> {
+        Ok(self.rejected_at(id)?.is_some_and(|rejected| rejected > height))
     }
 }

@@ -1,9 +1,8 @@
 //! Batches that peers have sent and that are still waiting for signature verification. If a proposal refers to such a
 //! batch, the execution thread verifies it immediately instead of requesting it from a peer.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
 
 use ledger_types::topology::NetKey;
 use ledger_types::{Batch, BatchId, Verified};
@@ -11,10 +10,6 @@ use parking_lot::{Condvar, Mutex};
 
 use super::signatures::Signatures;
 use crate::quota::Permit;
-
-/// How long a carrier's frames are ignored after one had a forged batch. It is shorter than the longest ban, so a faulty
-/// node of another cluster cannot keep honest carriers out of use.
-const DISTRUST: Duration = Duration::from_secs(10);
 
 /// A batch's id and its sender. The id alone is not unique: two peers may send different contents under one id, and one
 /// copy may be forged.
@@ -24,10 +19,8 @@ pub(super) type Arrival = (BatchId, NetKey);
 pub(super) struct Delivery {
     /// Counts the frame against its sender's quota.
     pub(super) _permit: Permit,
-    /// The sender's name, if it calls itself a carrier, which does not have to answer for the signatures.
-    pub(super) carrier: Option<String>,
-    /// The height at which the batches were pending at the sender. A released node does not say it.
-    pub(super) height: Option<u64>,
+    /// The height at which the batches were pending at the sender.
+    pub(super) height: u64,
 }
 
 /// Unverified batches from peers. Their total size is bounded, because each peer has a quota.
@@ -42,8 +35,6 @@ struct ArrivingBatches {
     batches: BTreeMap<Arrival, VerificationStage>,
     /// For each peer, the id of the last invalid batch that it sent, and why that batch is invalid.
     offences: BTreeMap<NetKey, String>,
-    /// Until when each peer is not accepted as a carrier.
-    distrusted: BTreeMap<NetKey, Instant>,
 }
 
 enum VerificationStage {
@@ -69,7 +60,7 @@ pub(super) struct VerifiedBatch {
 }
 
 impl VerifiedBatch {
-    pub(super) fn height(&self) -> Option<u64> {
+    pub(super) fn height(&self) -> u64 {
         self.delivery.height
     }
 }
@@ -98,12 +89,6 @@ impl Arriving {
             });
         }
         new
-    }
-
-    /// The batches that no peer has sent yet, each once.
-    pub(super) fn first_copies<'a>(&self, batches: &'a [Batch]) -> Vec<&'a Batch> {
-        let (held, mut seen) = (self.held.lock(), BTreeSet::new());
-        batches.iter().filter(|batch| held.of(&batch.id).next().is_none() && seen.insert(batch.id)).collect()
     }
 
     /// Claims a batch for verification. Returns `None` if another thread has already claimed it.
@@ -138,21 +123,6 @@ impl Arriving {
     /// What was wrong with the last invalid batch from this peer, if any. Each offence is returned only once.
     pub(super) fn offence(&self, of: NetKey) -> Option<String> {
         self.held.lock().offences.remove(&of)
-    }
-
-    /// Whether the peer has recently carried a forged batch.
-    pub(super) fn distrusts(&self, carrier: NetKey) -> bool {
-        self.held.lock().distrusted.get(&carrier).is_some_and(|until| Instant::now() < *until)
-    }
-
-    /// Drops what else the peer has carried. It cannot be banned: an honest carrier looks like one that has forged the
-    /// batch itself. Returns whether it was trusted until now.
-    fn distrust(&self, carrier: NetKey) -> bool {
-        let (mut held, now) = (self.held.lock(), Instant::now());
-        held.batches.retain(|(_, from), stage| {
-            *from != carrier || !matches!(stage, VerificationStage::Waits(_, it) if it.carrier.is_some())
-        });
-        held.distrusted.insert(carrier, now + DISTRUST).is_none_or(|until| until <= now)
     }
 
     /// Waits until no batches are left.
@@ -190,17 +160,7 @@ impl Begun {
                 Err(error) if error.is_torsion() => {}
                 Err(error) => {
                     let (batch, from) = end.arrival;
-                    match &delivery.carrier {
-                        None => {
-                            let offence = format!("batch {batch}: {error}");
-                            end.arriving.held.lock().offences.insert(from, offence);
-                        }
-                        Some(peer) if end.arriving.distrust(from) => {
-                            tracing::warn!(%peer, %batch, %error, "a peer relayed a forged batch, so this node \
-                                 temporarily ignores the batches that this peer relays");
-                        }
-                        Some(_) => {}
-                    }
+                    end.arriving.held.lock().offences.insert(from, format!("batch {batch}: {error}"));
                 }
             }
         }

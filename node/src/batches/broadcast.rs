@@ -3,16 +3,13 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use consensus::Recipients;
 use ledger::Pool;
 use ledger::outbox::{Outbox, Outgoing};
 use ledger_types::topology::NetKey;
-use ledger_types::{Batch, batch_list};
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 use tokio::time::timeout;
 
-use super::carriers::Hop;
 use super::hooks::EngineHooks;
 use crate::clock::{Clock, wall_ms};
 use crate::network::{Links, StreamKind};
@@ -31,10 +28,6 @@ impl Broadcast {
         Self { links, pool, clock, outbox: Mutex::new(Outbox::new(wall_ms())), hurried: Notify::new() }
     }
 
-    pub(super) fn name_of(&self, peer: NetKey) -> String {
-        self.links.name(&peer)
-    }
-
     /// Gives access to the outbox and the time, for what makes it send nothing.
     pub(crate) fn with<T>(&self, look: impl FnOnce(&mut Outbox, u64) -> T) -> T {
         look(&mut self.outbox.lock(), self.clock.now().monotonic_ms)
@@ -44,7 +37,6 @@ impl Broadcast {
     pub(super) fn turn<T>(&self, engine: &EngineHooks, input: impl FnOnce(&mut Outbox, u64) -> T) -> T {
         let mut send = |to: NetKey, outgoing: Outgoing| match outgoing {
             Outgoing::Frame(frame) => self.links.put_to(&to, StreamKind::Outbox, &frame.encode()),
-            Outgoing::Plain(frame) => self.links.put_to(&to, StreamKind::Batches, frame.list()),
             // On the other stream it would wait behind this node's own frames.
             Outgoing::Acknowledgement(it) => self.links.put_to(&to, StreamKind::Batches, &it.encode()),
         };
@@ -69,15 +61,6 @@ impl Broadcast {
                 0 => self.turn(&engine, |_, _| ()),
                 wait_ms => _ = timeout(Duration::from_millis(wait_ms), self.hurried.notified()).await,
             }
-        }
-    }
-
-    /// Passes a released node's batches on to this node's cluster. They are not verified yet: if they waited for that,
-    /// the proposal that names them would overtake them.
-    pub(super) fn pass_on(&self, cluster: u16, batches: Vec<&Batch>) {
-        if !batches.is_empty() {
-            let frame = Hop::FromCarrier.mark(&batch_list::encode(batches));
-            self.links.put(Recipients::Cluster(cluster), StreamKind::Batches, &frame);
         }
     }
 }

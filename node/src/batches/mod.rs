@@ -11,7 +11,6 @@ mod admission;
 mod arriving;
 mod backpressure;
 mod broadcast;
-mod carriers;
 mod clients;
 mod collector;
 mod governors;
@@ -26,7 +25,6 @@ mod verifiers;
 
 pub(crate) use admission::Admission;
 pub(crate) use broadcast::Broadcast;
-pub(crate) use carriers::Side;
 pub(crate) use clients::{ClientAdmission, ClientIntake};
 pub(crate) use collector::Collector;
 pub(crate) use hooks::EngineHooks;

@@ -17,11 +17,9 @@ use tokio::task::spawn_blocking;
 use super::admission::Admission;
 use super::arriving::{Arrival, Begun, Delivery, VerifiedBatch};
 use super::broadcast::Broadcast;
-use super::carriers::{Hop, Side};
 use super::hooks::EngineHooks;
 use super::queue::{Queue, Verify};
 use super::verifiers::Verifiers;
-use crate::network::StreamKind;
 use crate::quota::{PeerQuotas, Permit};
 use crate::thread::Joined;
 
@@ -47,11 +45,10 @@ struct PeerBatches {
     verified: Sender<Vec<VerifiedBatch>>,
 }
 
-/// A frame of batches, from either stream.
+/// A whole list of batches from a peer's outbox.
 struct Incoming {
     from: NetKey,
-    way: Option<(Hop, Side)>,
-    height: Option<u64>,
+    height: u64,
     list: Bytes,
 }
 
@@ -75,22 +72,20 @@ impl PeerIntake {
         Ok(Self { quotas, batches, _admission: thread })
     }
 
-    /// Accepts an acknowledgement, or a list of batches, which are verified later. If a signature turns out to be invalid, the sender's next
-    /// frame is refused. `side` is `None` if the sender cannot be a carrier or ask for one.
+    /// Takes a frame of the stream for acknowledgements. Any other frame is ignored, and is no offence: a peer that still
+    /// links with an outdated node passes that node's batches on here.
+    pub(crate) fn take_acknowledgement(&self, from: NetKey, frame: &Bytes) {
+        let PeerBatches { broadcast, engine, .. } = &self.batches.to;
+        if let Some(acknowledgement) = Acknowledgement::decode(frame) {
+            broadcast.turn(engine, |outbox, now_ms| outbox.acknowledge(&from, acknowledgement, now_ms));
+        }
+    }
+
+    /// Takes a frame of a peer's outbox, whose batches are verified later. If a signature turns out to be invalid, the
+    /// sender's next frame is refused.
     ///
     /// # Errors
     /// If the frame violates the protocol.
-    pub(crate) async fn take(&self, from: NetKey, side: Option<Side>, frame: Bytes) -> Result<(), String> {
-        let PeerBatches { broadcast, engine, .. } = &self.batches.to;
-        if let Some(acknowledgement) = Acknowledgement::decode(&frame) {
-            broadcast.turn(engine, |outbox, now_ms| outbox.acknowledge(&from, acknowledgement, now_ms));
-            return Ok(());
-        }
-        let (hop, list) = Hop::read(frame);
-        self.receive(Incoming { from, way: hop.zip(side), height: None, list }).await
-    }
-
-    /// The same for a frame of a peer's outbox.
     pub(crate) async fn take_from_outbox(&self, from: NetKey, frame: Bytes) -> Result<(), String> {
         let PeerBatches { broadcast, engine, .. } = &self.batches.to;
         let (head, body) =
@@ -103,20 +98,15 @@ impl PeerIntake {
             Some([whole]) => whole.clone(),
             Some(pieces) => pieces.concat().into(),
         };
-        self.receive(Incoming { from, way: None, height: Some(head.height), list }).await
+        self.receive(Incoming { from, height: head.height, list }).await
     }
 
     /// Drops a frame's batches, but keeps the windows open: its sender may become a validator again on the same link.
-    pub(crate) fn discard(&self, from: NetKey, way: StreamKind, frame: &Bytes) {
+    pub(crate) fn discard(&self, from: NetKey, frame: &Bytes) {
         let PeerBatches { broadcast, engine, .. } = &self.batches.to;
-        broadcast.turn(engine, |outbox, now_ms| match way {
-            StreamKind::Outbox => {
-                _ = FrameHead::decode(frame).map(|(head, body)| outbox.receive(from, head, body, now_ms));
-            }
-            _ => Acknowledgement::decode(frame)
-                .into_iter()
-                .for_each(|it| outbox.acknowledge(&from, it, now_ms)),
-        });
+        if let Ok((head, body)) = FrameHead::decode(frame) {
+            broadcast.turn(engine, |outbox, now_ms| outbox.receive(from, head, body, now_ms));
+        }
     }
 
     async fn receive(&self, frame: Incoming) -> Result<(), String> {
@@ -141,12 +131,8 @@ impl Queue<PeerBatches> {
     /// synchronous call. Otherwise the task could be cancelled between the two steps when the link closes, and the
     /// batches would stay queued forever.
     fn hold(self: &Arc<Self>, frame: Incoming, permit: Permit) -> Result<(), String> {
-        let PeerBatches { admission, broadcast, .. } = &self.to;
-        let Incoming { from, way, height, list } = frame;
-        let is_carried = way == Some((Hop::FromCarrier, Side::Near));
-        if is_carried && admission.arriving.distrusts(from) {
-            return Ok(());
-        }
+        let admission = &self.to.admission;
+        let Incoming { from, height, list } = frame;
         let mut batches = decode(list)?;
         batches.retain(|batch| self.to.is_wanted(batch, height).inspect_err(unreadable).unwrap_or(false));
         // Check for room before verifying signatures, so that a peer's batches cost almost nothing while the pool is
@@ -157,11 +143,7 @@ impl Queue<PeerBatches> {
             batches.retain(|batch| foresee(batch).is_ok());
         }
         admission.signatures.follow_head().unwrap_or_else(|error| unreadable(&error));
-        if let Some((Hop::ToCarrier, Side::Far { own_cluster })) = way {
-            broadcast.pass_on(own_cluster, admission.arriving.first_copies(&batches));
-        }
-        let carrier = is_carried.then(|| broadcast.name_of(from));
-        let delivery = Delivery { _permit: permit, carrier, height };
+        let delivery = Delivery { _permit: permit, height };
         self.put(admission.arriving.hold(from, batches, &Arc::new(delivery)));
         Ok(())
     }
@@ -169,11 +151,11 @@ impl Queue<PeerBatches> {
 
 impl PeerBatches {
     /// Whether a batch is neither in the pool nor decided, and this node would not refuse it from a client for its signer.
-    /// That is no offence: released nodes pass such batches on.
-    fn is_wanted(&self, batch: &Batch, height: Option<u64>) -> Result<bool, StoreError> {
+    /// That is no offence: the sender may be at another height.
+    fn is_wanted(&self, batch: &Batch, height: u64) -> Result<bool, StoreError> {
         let admission = &self.admission;
         Ok(!admission.pool.contains(&batch.id)
-            && admission.pending_at(&batch.id, height)?.is_some()
+            && !admission.is_late_copy(&batch.id, height)?
             && !admission.is_closed(batch)?
             && admission.governors.refusal(batch)?.is_none())
     }

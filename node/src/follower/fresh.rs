@@ -1,36 +1,30 @@
 //! Confirms fresh reads and the quorum's time on a replica, by a request to one of its sources.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use api::{Confirmation, FreshSource};
 use dgt_client::Request;
-use dgt_client::api::{Data, NodeState, Status};
-use ledger::Epochs;
-use ledger_types::{NetworkId, Quorum};
+use dgt_client::api::{Data, Status};
+use ledger_types::NetworkId;
 use tokio::sync::oneshot;
 
 use super::forward::ForwardTarget;
 use super::status::FollowerStatus;
-use crate::clock::quorum_time_ms;
 use crate::runs::RemoteNode;
 use crate::thread;
 
 /// A source that is silent or cut off must leave the read time for another.
 const PATIENCE: Duration = Duration::from_secs(2);
-/// The same for the quorum's time, for which a source that is a replica may need twice [`HEARTBEATS`].
+/// The same for the quorum's time, for which a source may have to wait for heartbeats.
 const TIME_PATIENCE: Duration = Duration::from_millis(5_500);
-/// Within this time, every validator sends a heartbeat.
-const HEARTBEATS: Duration = Duration::from_millis(2_500);
 const OTHER_NETWORK: &str = "the source has another network id";
 
 #[derive(Clone)]
 pub(super) struct SourceRounds {
     pub(super) targets: Arc<[ForwardTarget]>,
     pub(super) status: Arc<FollowerStatus>,
-    pub(super) epochs: Epochs,
     pub(super) network: NetworkId,
     /// The target to ask first. Replicas that list each other would otherwise wait for each other in every round.
     pub(super) first: Arc<AtomicUsize>,
@@ -78,44 +72,14 @@ impl SourceRounds {
     }
 
     fn time_at(&self, source: &RemoteNode) -> Result<u64, String> {
-        let status = self.status_of(source)?;
-        if let Some(time_ms) = status.quorum_time_ms {
-            return Ok(time_ms.0);
-        }
-        // A replica of 0.5.0 or older knows no validator's clock. The API also demands that of this node, so at least
-        // two clocks agree.
-        if status.following.is_some() {
-            return Ok(status.time_ms.0);
-        }
-        // A validator of 0.5.0 or older reports only offsets from its own clock. If that has just jumped, they are wrong
-        // until the next heartbeats, so one measurement is not enough.
-        let first_ms = self.time_by_offsets(&status)?;
-        std::thread::sleep(HEARTBEATS);
-        Ok(first_ms.min(self.time_by_offsets(&self.status_of(source)?)?))
-    }
-
-    fn status_of(&self, source: &RemoteNode) -> Result<NodeState, String> {
         let request = Request::get("/status").query("quorum_time", true).timeout(Some(TIME_PATIENCE));
         let response = source.ask(|client| client.call::<Data<Status>>(&request));
         let status = response.map_err(|failure| failure.message)?.data.node;
-        if status.network_id == self.network { Ok(status) } else { Err(OTHER_NETWORK.to_owned()) }
-    }
-
-    fn time_by_offsets(&self, status: &NodeState) -> Result<u64, String> {
-        let epoch = self.epochs.current();
-        if status.epoch.0 != epoch.number {
-            return Err("the source is in another epoch".to_owned());
+        if status.network_id != self.network {
+            return Err(OTHER_NETWORK.to_owned());
         }
-        // Only a validator that was heard recently has `is_voting`.
-        let heard = status.links.iter().filter(|link| link.is_voting.is_some());
-        let offsets = heard.filter_map(|link| Some((link.validator.as_str(), link.clock_offset_ms?)));
-        let offsets = BTreeMap::from_iter(offsets.chain([(status.name.as_str(), 0)]));
-        let clocks = epoch.topology.validators().filter_map(|(validator, _)| {
-            let offset_ms = offsets.get(validator.to_string().as_str())?;
-            Some((status.time_ms.0.saturating_add_signed(*offset_ms), validator))
-        });
-        quorum_time_ms(&Quorum::of(&epoch.topology), clocks.collect())
-            .ok_or_else(|| "the source is not connected to a quorum of validators".to_owned())
+        let time_ms = status.quorum_time_ms.ok_or("the source's status has no quorum_time_ms")?;
+        Ok(time_ms.0)
     }
 }
 

@@ -79,15 +79,11 @@ impl Follower {
             RunVerifier::new(&lineage, &epochs.current()),
             cursor,
         )?
-        .through(checkpoint);
+        .through(checkpoint)
+        .refusing_outdated();
         let pending = Arc::new(pending::ForwardedBatches::new(ledger.reader()));
-        let status = Arc::new(status::FollowerStatus::new(
-            ledger.clone(),
-            epochs.clone(),
-            names,
-            checkpoint,
-            fault.clone(),
-        )?);
+        let status =
+            Arc::new(status::FollowerStatus::new(ledger.clone(), epochs, names, checkpoint, fault.clone())?);
         let stopped = Arc::new(AtomicBool::new(false));
         let applier = apply::Applier {
             ledger: ledger.clone(),
@@ -118,7 +114,6 @@ impl Follower {
         let fresh = Arc::new(fresh::SourceRounds {
             targets: intake.targets.clone(),
             status: status.clone(),
-            epochs,
             network: lineage.current(),
             first: Arc::default(),
         });

@@ -34,7 +34,7 @@ pub struct OpenPort {
 }
 
 impl OpenPorts {
-    /// The ports of the node that last locked this folder. `None` after it has stopped, and for releases up to 0.2.0.
+    /// The ports of the node that last locked this folder. `None` after it has stopped.
     pub fn read(home: &Home) -> Option<Self> {
         let path = Some(path(home)).filter(|path| path.is_file())?;
         let ports: Self = serde_json::from_str(&read_text_file(&path).ok()?).ok()?;

@@ -25,7 +25,6 @@ pub struct ClientList {
     client: Vec<ListedClient>,
 }
 
-/// An entry without a limit or an expiry is written as 0.5.0 wrote it. That version refuses a file with any other.
 #[derive(Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct ListedClient {

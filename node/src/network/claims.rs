@@ -67,6 +67,12 @@ impl Claims {
         self.0.lock().get(&peer).is_some_and(|claim| claim.connections.contains(&connection))
     }
 
+    /// The accepted process to which this connection belongs.
+    pub(super) fn process_on(&self, peer: NetKey, connection: ConnectionId) -> Option<ProcessId> {
+        let claims = self.0.lock();
+        Some(claims.get(&peer).filter(|claim| claim.connections.contains(&connection))?.process)
+    }
+
     /// Removes a connection. A process loses its claim when its last connection is removed.
     pub(super) fn release(&self, peer: NetKey, connection: ConnectionId) {
         let mut claims = self.0.lock();

@@ -19,10 +19,8 @@ pub(super) const SILENCE: Duration = Duration::from_secs(5);
 /// Silence is excused if another stream has brought something within this time. A peer that has died is still noticed
 /// after [`SILENCE`], because its heartbeats came until shortly before.
 const BUSY: Duration = Duration::from_secs(3);
-/// How often a keep-alive is sent when there is nothing else to send.
-const LIFE: Duration = Duration::from_millis(1_500);
-/// The same on the consensus stream. A validator's heartbeats come more often, so it needs none.
-const CONSENSUS_LIFE: Duration = Duration::from_millis(2_500);
+/// How often an idle consensus stream carries a keep-alive. A validator's heartbeats come more often, so it needs none.
+const KEEP_ALIVE: Duration = Duration::from_millis(2_500);
 /// How many bytes are allocated at a time. Memory is allocated as data arrives, not up front for a frame's declared
 /// length.
 const CHUNK: usize = 64 << 10;
@@ -145,13 +143,12 @@ pub(super) async fn send_all<S: AsyncWrite + Unpin>(
     sent: &Traffic,
     way: StreamKind,
     mut stream: S,
-    needs_keep_alive: impl Fn() -> bool,
 ) -> StreamError {
-    let life = if way == StreamKind::Consensus { CONSENSUS_LIFE } else { LIFE };
     loop {
-        let frames = match needs_keep_alive() {
-            true => timeout(life, lane.take()).await.unwrap_or_else(|_| vec![Bytes::new()]),
-            false => lane.take().await,
+        let frames = if way == StreamKind::Consensus {
+            timeout(KEEP_ALIVE, lane.take()).await.unwrap_or_else(|_| vec![Bytes::new()])
+        } else {
+            lane.take().await
         };
         if let Err(error) = send(way, &mut stream, &frames).await {
             return error;
@@ -223,7 +220,7 @@ mod tests {
         };
         tokio::select! {
             () = reading => {}
-            error = send_all(&lane, &traffic, StreamKind::Blocks, near, || true) => unreachable!("{error}"),
+            error = send_all(&lane, &traffic, StreamKind::Blocks, near) => unreachable!("{error}"),
         }
     }
 

@@ -169,7 +169,7 @@ proptest! {
         let mut sink = Sink(Vec::new(), expected.len());
         // The sink fails on this frame, and that failure ends the stream.
         lane.push(Bytes::from_static(b"last"));
-        runtime.block_on(send_all(&lane, &traffic, StreamKind::Consensus, &mut sink, || true));
+        runtime.block_on(send_all(&lane, &traffic, StreamKind::Consensus, &mut sink));
         prop_assert_eq!(&sink.0, &expected);
         let _runtime = runtime.enter();
         prop_assert_eq!(read(vec![sink.0]).0, frames);

@@ -56,7 +56,7 @@ pub(super) enum Brought {
     Ready(OpenStream),
     /// The peer does not support this network's stream protocols.
     Foreign(ConnectionId),
-    NoOutbox(ConnectionId),
+    WithoutVitals(ConnectionId),
 }
 
 #[derive(Debug)]
@@ -226,7 +226,7 @@ impl NetworkBehaviour for ConnectionGate {
                 Brought::Ready(OpenStream { connection, way, is_inbound, stream })
             }
             StreamOutcome::Refused => Brought::Foreign(connection),
-            StreamOutcome::NoOutbox => Brought::NoOutbox(connection),
+            StreamOutcome::WithoutVitals => Brought::WithoutVitals(connection),
         };
         self.events.push_back(ToSwarm::GenerateEvent(brought));
     }

@@ -19,6 +19,7 @@ use super::hello::{self, Answer};
 use super::links::Links;
 use super::streams::StreamKind;
 use super::vitals;
+use crate::outdated::Outdated;
 
 /// Receives frames from peers. If `take` stalls, it holds up only frames of the same kind from the same peer.
 pub(crate) trait Inbox: Send + Sync + 'static {
@@ -65,6 +66,8 @@ pub(super) enum News {
     Up { peer: NetKey },
     /// The peer is already linked to another process that uses this node's key.
     Busy { peer: NetKey, connection: ConnectionId },
+    /// The process on this connection is older than the previous release.
+    Outdated { connection: ConnectionId, outdated: Outdated },
     /// A stream has ended, which makes its connection unusable.
     Ended { peer: NetKey, connection: ConnectionId, error: StreamError },
 }
@@ -116,6 +119,12 @@ async fn admit<I>(
         return Ok(timeout(SILENCE, is_welcome).await.map_err(silent)?.is_ok());
     }
     let process = hello::hear(stream).await?;
+    if let Some(outdated) = shared.links.peer(&place.peer).and_then(|end| end.introduce(process)) {
+        let _ = shared.tell.send(News::Outdated { connection: place.connection, outdated }).await;
+        // Keep the stream open, so that the manager learns the cause before the peer can hang up.
+        let _ = timeout(SILENCE, stream.read_u8()).await;
+        return Ok(false);
+    }
     let is_welcome = shared.claims.claim(place.peer, process, place.connection, Instant::now());
     hello::answer(stream, if is_welcome { Answer::Welcome } else { Answer::Busy }).await?;
     welcomed.send_replace(is_welcome);
@@ -166,6 +175,7 @@ pub(super) async fn write<I: Inbox>(shared: Arc<LinkContext<I>>, place: StreamId
     let mut stream = stream.compat();
     let Some(end) = shared.links.peer(&peer) else { return };
     if way == StreamKind::Consensus {
+        end.until_not_refused().await;
         match hello::ask(&mut stream, shared.process).await {
             Ok(Answer::Welcome) => {
                 end.set_up();
@@ -179,26 +189,28 @@ pub(super) async fn write<I: Inbox>(shared: Arc<LinkContext<I>>, place: StreamId
         }
     }
     if way == StreamKind::Outbox {
-        end.set_outbox(true);
+        end.set_outbox_open();
     }
     let track = end.track(way);
-    // Version 0.1.0 drops a link if any stream is silent. Later versions are known by their vitals. Sparing them the
-    // keep-alives matters in a large network, where the idle links would otherwise keep a processor busy.
-    let needs_keep_alive = || way == StreamKind::Consensus || end.vitals().is_none();
-    let error = send_all(&track.lane, &track.sent, way, stream, needs_keep_alive).await;
+    let error = send_all(&track.lane, &track.sent, way, stream).await;
     shared.ended(place, error).await;
 }
 
-/// Keeps the vitals that a peer reports, once its process is accepted.
-pub(super) async fn read_vitals(
-    links: Links,
+/// Keeps the vitals that a peer reports, once its process is accepted, unless they show an outdated version.
+pub(super) async fn read_vitals<I>(
+    shared: Arc<LinkContext<I>>,
     peer: NetKey,
+    connection: ConnectionId,
     stream: Stream,
     mut welcome: watch::Receiver<bool>,
 ) {
-    let is_welcome = welcome.wait_for(|is_welcome| *is_welcome).await.is_ok();
-    if let Some(end) = links.peer(&peer).filter(|_| is_welcome) {
-        vitals::hear(stream.compat(), |vitals, space| end.set_vitals(vitals, space)).await;
+    if welcome.wait_for(|is_welcome| *is_welcome).await.is_err() {
+        return;
+    }
+    let Some(end) = shared.links.peer(&peer) else { return };
+    if let Some(outdated) = vitals::hear(stream.compat(), |vitals, space| end.set_vitals(vitals, space)).await
+    {
+        let _ = shared.tell.send(News::Outdated { connection, outdated }).await;
     }
 }
 

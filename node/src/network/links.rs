@@ -120,7 +120,7 @@ impl Links {
         let links = Self::none();
         links.set_roster(Roster { peers, ..Roster::default() });
         links.entries().values().for_each(|entry| entry.peer.set_up());
-        links.entries().keys().for_each(|peer| links.feign(peer, false));
+        links.entries().values().for_each(|entry| entry.peer.set_outbox_open());
         links
     }
 
@@ -133,12 +133,6 @@ impl Links {
     #[cfg(test)]
     pub(crate) fn drain(&self, peer: &NetKey, way: StreamKind) -> Vec<Bytes> {
         self.peer(peer).map(|peer| peer.track(way).lane.drain()).unwrap_or_default()
-    }
-
-    /// Lets a peer of [`Self::to`] accept or refuse a new stream for the outbox.
-    #[cfg(test)]
-    pub(crate) fn feign(&self, peer: &NetKey, has_outbox: bool) {
-        self.peer(peer).inspect(|peer| peer.set_outbox(has_outbox));
     }
 
     /// Replaces the roster. Links to peers that remain in it are not interrupted.
@@ -338,7 +332,12 @@ impl Links {
         let text = trouble.to_string();
         // Count only refusals by validators. It is normal for a joining node to refuse links until it has caught up.
         let is_refusal = trouble.is_refusal() && entry.config.place.is_some();
+        let is_outdated = matches!(trouble, LinkProblem::Outdated(_));
         if !entry.peer.set_trouble(trouble) {
+            return;
+        }
+        if is_outdated {
+            tracing::warn!(%peer, "no link: {text}");
             return;
         }
         if !is_refusal {

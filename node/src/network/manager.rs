@@ -26,6 +26,7 @@ use super::remote::Remote;
 use super::streams::StreamUse;
 use super::transport::Transport;
 use super::trouble::LinkProblem;
+use crate::outdated::Outdated;
 use crate::thread;
 
 /// How many strangers may become peers, if the gate is open.
@@ -243,9 +244,8 @@ impl<I: Inbox> ConnectionManager<I> {
             }
             SwarmEvent::Behaviour(Brought::Ready(ready)) => self.on_stream(ready),
             SwarmEvent::Behaviour(Brought::Foreign(connection)) => self.on_foreign(connection),
-            SwarmEvent::Behaviour(Brought::NoOutbox(connection)) => {
-                let peer = self.connections.get(&connection).and_then(|it| self.shared.links.peer(&it.peer));
-                peer.inspect(|peer| peer.set_outbox(false));
+            SwarmEvent::Behaviour(Brought::WithoutVitals(connection)) => {
+                self.on_outdated(connection, Outdated::WithoutVitals);
             }
             _ => {}
         }
@@ -331,6 +331,19 @@ impl<I: Inbox> ConnectionManager<I> {
         }
     }
 
+    /// Refuses a peer because of its version. This is no ban: only its present process is refused from now on, so that
+    /// the upgraded one links at once.
+    fn on_outdated(&mut self, id: ConnectionId, outdated: Outdated) {
+        let Some(peer) = self.connections.get(&id).map(|held| held.peer) else { return };
+        if let Some(process) = self.shared.claims.process_on(peer, id)
+            && let Some(end) = self.shared.links.peer(&peer)
+        {
+            end.refuse(process, outdated.clone());
+        }
+        self.close_all(peer);
+        self.note(peer, LinkProblem::Outdated(outdated));
+    }
+
     fn note(&self, peer: NetKey, trouble: LinkProblem) {
         self.shared.links.note(peer, trouble);
     }
@@ -357,8 +370,9 @@ impl<I: Inbox> ConnectionManager<I> {
                 tasks.spawn(link::guard(shared, place(way), write))
             }
             (StreamUse::Vitals, true) => tasks.spawn(link::read_vitals(
-                shared.links.clone(),
+                shared,
                 *peer,
+                ready.connection,
                 ready.stream,
                 welcomed.subscribe(),
             )),
@@ -383,6 +397,7 @@ impl<I: Inbox> ConnectionManager<I> {
                 remote.tell(&self.shared.links.name(&peer), "link up");
             }
             News::Heard { peer, connection } => self.on_heard(peer, connection),
+            News::Outdated { connection, outdated } => self.on_outdated(connection, outdated),
             News::Busy { peer, connection } => {
                 if let Some(remote) = self.remotes.get_mut(&peer) {
                     remote.busy();

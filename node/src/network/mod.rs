@@ -11,12 +11,17 @@
 //!
 //! # Streams
 //!
-//! A vote must never wait for a whole transfer. So a link has three streams in each direction, for consensus, for
-//! blocks and for batches, and their frames take turns. Noise and the socket each take only 16 KiB that they cannot
-//! send yet, and the socket reads up to 1 MiB ahead while it waits.
+//! A vote must never wait for a whole transfer. So a link has four streams in each direction: for consensus, for blocks,
+//! for the outbox's batches and for their acknowledgements. Their frames take turns. Noise and the socket each take only
+//! 16 KiB that they cannot send yet, and the socket reads up to 1 MiB ahead while it waits.
 //!
-//! A link also works without its three other streams. `/dgt/outbox/1` carries batches between nodes that acknowledge
-//! them. `questions` explains `/dgt/private/1`, and `vitals` explains `/dgt/vitals/1`.
+//! A link has two other streams. `questions` explains `/dgt/private/1`, and `vitals` explains `/dgt/vitals/1`.
+//!
+//! # Versions
+//!
+//! A peer is refused if its vitals state a version before the previous release, or if it refuses their stream. Its
+//! first link lasts until that is known, and its process gets no further one. A peer that only sends no vitals stays
+//! linked: a node that searches for newer validators before it starts sends none, and neither does one whose disk hangs.
 //!
 //! # Limits
 //!
@@ -30,15 +35,14 @@
 //! - Consensus: 4,000 units and 16 MB per second.
 //! - Blocks: 4,000 units and 64 MB per second. Together with those of consensus, at most 256 messages and 32 MiB may be
 //!   received and not handled yet.
-//! - Batches, and likewise the outbox: 30,000 units and 32 MB per second. Together, at most 512 frames and 2 MiB may be received and
-//!   not handled yet.
+//! - The outbox, and likewise its acknowledgements: 30,000 units and 32 MB per second. At most 512 frames and 2 MiB of
+//!   batches may be received and not handled yet.
 //!
 //! # Keeping a link up
 //!
 //! A link is dropped after 5 s of silence on the consensus stream, or after a pause of that length in reading it.
 //! Silence is excused while another stream brings a long frame. An idle consensus stream carries a keep-alive every
-//! 2.5 s. The other streams may pause for any time. They carry keep-alives only to a peer without vitals, because
-//! version 0.1.0 needs them.
+//! 2.5 s. The other streams may pause for any time.
 //!
 //! The node makes 4 dials at once, each counted for at most 0.5 s. After a failure it waits 0.25 s, doubled up to 2 s.
 //! After a protocol violation it *bans* the peer, which means that it refuses its connections, for 1 s, doubled up to

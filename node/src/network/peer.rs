@@ -8,6 +8,7 @@ use ledger::outbox::Link;
 use parking_lot::Mutex;
 use tokio::sync::watch;
 
+use super::claims::ProcessId;
 use super::frames::LastPiece;
 use super::lane::{Lane, Overflow, Unsent};
 use super::questions::Questions;
@@ -15,6 +16,7 @@ use super::streams::StreamKind;
 use super::traffic::{RateLimiter, Traffic};
 use super::trouble::LinkProblem;
 use super::vitals::{Space, VALID};
+use crate::outdated::Outdated;
 
 /// Limits on the bytes queued for one peer, by kind of frame.
 const CONSENSUS_BYTES: usize = 16 << 20;
@@ -30,12 +32,14 @@ pub(super) struct Peer {
     trouble: Mutex<Option<LinkProblem>>,
     /// The peer's last report, and when it arrived.
     vitals: Mutex<Option<(Vitals, Space, Instant)>>,
+    /// The peer's process that is refused because of its version, until another one introduces itself.
+    refused: watch::Sender<Option<(ProcessId, Outdated)>>,
     pub(super) questions: Questions,
     consensus: Track,
     blocks: Track,
     batches: Track,
     outbox: Track,
-    /// What the peer has said to the stream for the outbox on this link, and how many such answers there have been.
+    /// The stream for the outbox on this link, and how many such streams there have been.
     outbox_link: Mutex<(Link, u64)>,
 }
 
@@ -75,6 +79,7 @@ impl Peer {
             came_up_at: Mutex::new(Instant::now()),
             trouble: Mutex::default(),
             vitals: Mutex::default(),
+            refused: watch::Sender::new(None),
             questions: Questions::new(),
             consensus: Track::new(StreamKind::Consensus),
             blocks: Track::new(StreamKind::Blocks),
@@ -109,19 +114,15 @@ impl Peer {
             .fold(Unsent::default(), add)
     }
 
-    /// The link as the outbox sees it. It is down until the peer has accepted or refused that stream.
+    /// The link as the outbox sees it. It is down until the peer has accepted that stream.
     pub(super) fn link(&self) -> Link {
-        match self.outbox_link.lock().0 {
-            _ if !self.is_up() => Link::Down,
-            Link::Plain(_) => Link::Plain(self.batches.lane.unsent().bytes),
-            link => link,
-        }
+        if self.is_up() { self.outbox_link.lock().0 } else { Link::Down }
     }
 
-    pub(super) fn set_outbox(&self, is_accepted: bool) {
+    pub(super) fn set_outbox_open(&self) {
         let (link, count) = &mut *self.outbox_link.lock();
         *count += 1;
-        *link = if is_accepted { Link::Acknowledging(*count) } else { Link::Plain(0) };
+        *link = Link::Acknowledging(*count);
     }
 
     pub(super) fn is_up(&self) -> bool {
@@ -166,6 +167,25 @@ impl Peer {
         *self.vitals.lock() = Some((vitals, space, Instant::now()));
     }
 
+    pub(super) fn refuse(&self, process: ProcessId, outdated: Outdated) {
+        self.refused.send_replace(Some((process, outdated)));
+    }
+
+    /// Why a process that introduces itself is refused. Any other process ends the refusal, since it may be the upgrade.
+    pub(super) fn introduce(&self, process: ProcessId) -> Option<Outdated> {
+        let (refused, outdated) = self.refused.borrow().clone()?;
+        if refused == process {
+            return Some(outdated);
+        }
+        self.refused.send_replace(None);
+        self.trouble.lock().take_if(|trouble| matches!(trouble, LinkProblem::Outdated(_)));
+        None
+    }
+
+    pub(super) async fn until_not_refused(&self) {
+        let _ = self.refused.subscribe().wait_for(Option::is_none).await;
+    }
+
     pub(super) fn trouble(&self) -> Option<LinkProblem> {
         self.trouble.lock().clone()
     }
@@ -173,6 +193,10 @@ impl Peer {
     /// Records what is wrong with the link. Returns whether the recorded problem changed.
     pub(super) fn set_trouble(&self, trouble: LinkProblem) -> bool {
         let mut held = self.trouble.lock();
+        // An outdated peer keeps dialling. If this node's own failed dials replaced the cause, both would fill the log.
+        if matches!(*held, Some(LinkProblem::Outdated(_))) && !matches!(trouble, LinkProblem::Outdated(_)) {
+            return false;
+        }
         // Do not overwrite `Foreign` with the less specific `HangsUp`.
         let is_less = trouble == LinkProblem::HangsUp && *held == Some(LinkProblem::Foreign);
         (trouble.is_wrong_address() || !self.is_up())

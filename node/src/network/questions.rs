@@ -1,6 +1,6 @@
 //! The stream on which a node asks a peer for private values, one question at a time, and gets the answers.
 //!
-//! A link stays up if the stream fails, or if the peer refuses it, as earlier versions do. Each message is its length
+//! A link stays up if the stream fails, or if the peer refuses it. Each message is its length
 //! in 4 bytes, big-endian, and its content.
 //!
 //! The stream is `/dgt/private/1`. A question asks for bodies or for a report, and has at most 128 KiB. An answer has

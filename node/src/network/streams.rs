@@ -26,9 +26,9 @@ pub(crate) enum StreamKind {
     /// Responses that carry entries or runs of blocks. They can be several megabytes long. Also the requests
     /// for compact runs, whose inventories would delay a vote.
     Blocks,
-    /// Acknowledgements, and lists of batches to and from released nodes.
+    /// Acknowledgements of the receiver's outbox.
     Batches,
-    /// The frames of the sender's outbox. A link works without this stream.
+    /// The frames of the sender's outbox.
     Outbox,
 }
 
@@ -46,9 +46,8 @@ impl StreamKind {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum StreamUse {
     Frames(StreamKind),
-    /// A link works without this stream.
     Vitals,
-    /// A link works without this one, too. It also carries the answers.
+    /// A link works without this stream. It also carries the answers.
     Questions,
 }
 
@@ -89,8 +88,8 @@ pub(super) enum StreamOutcome {
         stream: Stream,
     },
     Refused,
-    /// The peer has version 0.3.0 or older.
-    NoOutbox,
+    /// The peer is of this network, but refuses the stream of vitals.
+    WithoutVitals,
 }
 
 /// Tells a connection to open its streams.
@@ -103,6 +102,9 @@ pub(super) struct Streams {
     names: Names,
     wanted: VecDeque<StreamUse>,
     outcomes: VecDeque<StreamOutcome>,
+    /// Whether the peer has accepted any stream. With QUIC, a peer of another network refuses all of them.
+    has_accepted: bool,
+    has_refused_vitals: bool,
 }
 
 /// Negotiates the kind of a stream: `way` if it is set, otherwise whichever kind the peer requests.
@@ -156,7 +158,13 @@ impl OutboundUpgrade<Stream> for Agree {
 impl Streams {
     /// Creates a handler that opens no streams until it receives [`Open`].
     pub(super) fn new(names: Names) -> Self {
-        Self { names, wanted: VecDeque::new(), outcomes: VecDeque::new() }
+        Self {
+            names,
+            wanted: VecDeque::new(),
+            outcomes: VecDeque::new(),
+            has_accepted: false,
+            has_refused_vitals: false,
+        }
     }
 
     fn take(&mut self, is_inbound: bool, (way, stream): (Option<StreamUse>, Stream)) {
@@ -213,6 +221,7 @@ impl ConnectionHandler for Streams {
                 self.take(true, protocol);
             }
             ConnectionEvent::FullyNegotiatedOutbound(FullyNegotiatedOutbound { protocol, .. }) => {
+                self.has_accepted = true;
                 self.take(false, protocol);
             }
             ConnectionEvent::DialUpgradeError(DialUpgradeError {
@@ -221,8 +230,8 @@ impl ConnectionHandler for Streams {
             }) => self.tell(StreamOutcome::Refused),
             ConnectionEvent::DialUpgradeError(DialUpgradeError {
                 error: StreamUpgradeError::NegotiationFailed,
-                info: StreamUse::Frames(StreamKind::Outbox),
-            }) => self.tell(StreamOutcome::NoOutbox),
+                info: StreamUse::Vitals,
+            }) => self.has_refused_vitals = true,
             // Nothing else would notice that a link lacks its stream for blocks or batches.
             ConnectionEvent::DialUpgradeError(DialUpgradeError {
                 error: StreamUpgradeError::Timeout,
@@ -233,6 +242,9 @@ impl ConnectionHandler for Streams {
             // If opening a stream fails for another reason, the link stays down until the peer drops the
             // silent connection.
             _ => {}
+        }
+        if self.has_accepted && std::mem::take(&mut self.has_refused_vitals) {
+            self.tell(StreamOutcome::WithoutVitals);
         }
     }
 }

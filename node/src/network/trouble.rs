@@ -6,6 +6,8 @@ use std::fmt;
 use libp2p::swarm::DialError;
 use libp2p::{PeerId, TransportError, noise};
 
+use crate::outdated::Outdated;
+
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum LinkProblem {
     /// The peer's host name cannot be resolved.
@@ -24,6 +26,8 @@ pub(crate) enum LinkProblem {
     Busy,
     /// The peer is banned because it violated the protocol.
     Banned(String),
+    /// This node refuses the peer because of its version.
+    Outdated(Outdated),
 }
 
 impl LinkProblem {
@@ -111,6 +115,7 @@ impl fmt::Display for LinkProblem {
                 f.write_str("the peer is linked to another process with this node's keys: stop one of the two \
                              processes")
             }
+            Self::Outdated(outdated) => outdated.fmt(f),
             Self::Banned(reason) => {
                 write!(f, "the peer is banned for a while after a protocol violation: {reason}")
             }

@@ -1,7 +1,8 @@
 //! The stream on which a node tells a peer its version, uptime and free disk space, and a reason not to count it as
 //! voting.
 //!
-//! Only the status and the reserve for governance depend on the values. A link stays up if the stream fails, or if the peer refuses it, as version 0.1.0 does.
+//! The version decides whether the peer is refused. Only the status and the reserve for governance depend on the other
+//! values. A link stays up if the stream fails.
 //! A report has a fixed size and any bytes are a report, so the stream knows no protocol violation.
 //!
 //! The stream is `/dgt/vitals/1`. A node reports every 2 s, or up to 8 s if it has many peers. The reasons not to count
@@ -19,6 +20,8 @@ use tokio::sync::watch;
 use tokio::task::spawn_blocking;
 use tokio::time::sleep;
 
+use crate::outdated::Outdated;
+
 const EVERY: Duration = Duration::from_secs(2);
 /// The interval grows by [`EVERY`] for each eight peers, up to this length.
 const RAREST: Duration = Duration::from_secs(8);
@@ -26,7 +29,7 @@ const RAREST: Duration = Duration::from_secs(8);
 pub(super) const VALID: Duration = Duration::from_secs(15);
 const VERSION_BYTES: usize = 34;
 const UNKNOWN: u64 = u64::MAX;
-/// By their codes. Version 0.2.0 always sends 0, and reads nothing behind the version.
+/// By their codes.
 const ABSTENTIONS: [Option<Abstention>; 3] = [None, Some(Abstention::Outvoted), Some(Abstention::LostVotes)];
 /// The code of a node that has no abstention, but hears no quorum.
 const NO_QUORUM: u8 = 3;
@@ -36,7 +39,7 @@ const NO_QUORUM: u8 = 3;
 pub(super) type VitalsReport = [u8; 12 + VERSION_BYTES + 2];
 
 /// Where a report has a zero, and then one more than the MiB by which the node's fullest file may grow under
-/// `--map-gib` (4 bytes). Nodes without a limit, and those up to 0.5.0, send zeros. Those nodes also ignore the number.
+/// `--map-gib` (4 bytes). Nodes without a limit send zeros.
 const MAP_ROOM: std::ops::Range<usize> = 12 + VERSION_BYTES - 5..12 + VERSION_BYTES;
 
 /// The free space that a peer reports.
@@ -121,13 +124,21 @@ pub(super) async fn tell(
     Ok(())
 }
 
-/// Reads a peer's reports, at most twice as fast as an honest peer sends them.
-pub(super) async fn hear(mut stream: impl AsyncRead + Unpin, take: impl Fn(Vitals, Space)) {
+/// Reads a peer's reports, at most twice as fast as an honest peer sends them. Ends early if one has an outdated version.
+pub(super) async fn hear(
+    mut stream: impl AsyncRead + Unpin,
+    take: impl Fn(Vitals, Space),
+) -> Option<Outdated> {
     let mut report = [0; _];
     while stream.read_exact(&mut report).await.is_ok() {
-        take(decode(&report), space(&report));
+        let vitals = decode(&report);
+        if let Some(outdated) = Outdated::of(&vitals.version) {
+            return Some(outdated);
+        }
+        take(vitals, space(&report));
         sleep(EVERY / 2).await;
     }
+    None
 }
 
 #[cfg(test)]
@@ -139,7 +150,7 @@ mod tests {
     use super::{Space, VERSION_BYTES, decode, encode, space, with_map_room};
 
     #[test]
-    fn the_room_in_the_maps_changes_nothing_that_released_nodes_read() {
+    fn the_room_in_the_maps_leaves_the_vitals_as_they_are() {
         let vitals = Vitals::own(Duration::from_secs(9), Some(7));
         for map_bytes in [None, Some(0), Some(0x4141_4140 << 20)] {
             let report = with_map_room(encode(&vitals), map_bytes);

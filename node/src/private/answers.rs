@@ -163,7 +163,7 @@ fn report(holder: &Holder, container: &Definition, question: &Question) -> Resul
             progress.followed >= question.height && !progress.is_scanning && counts.missing == 0;
         let mut has_rows = is_complete || !question.rows.is_empty();
         let mut declined = 0;
-        for found in tallies(view, question.container).take_while(|_| question.purpose == Purpose::Report) {
+        for found in tallies(view, question.container) {
             match found? {
                 (of, _, tally) if of == question.container => declined += tally.declined,
                 _ => break,

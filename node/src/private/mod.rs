@@ -277,7 +277,7 @@ impl PrivateStore for PrivateService {
             )
         });
         PrivateState {
-            // Released clients skip their check for an erasure if no row is missing.
+            // Clients skip their check for an erasure if no row is missing.
             counts: BodyCounts {
                 missing: progress.counts.bodies.missing + progress.counts.declined,
                 ..progress.counts.bodies

@@ -9,7 +9,7 @@ use super::records::{Record as _, Records, RowRecord, due_key};
 /// The wait after a row's first failed attempt, which doubles up to the longest.
 const FIRST_WAIT_MS: u64 = 1_000;
 const LONGEST_WAIT_MS: u64 = 60_000;
-/// The time of a declined row, which never comes. Version 0.5.0 takes it for that of a wrong clock, and fetches the row.
+/// The time of a declined row, which never comes.
 pub(super) const DECLINED_MS: u64 = u64::MAX - 1;
 
 /// Why a pass did not get a row's body.

@@ -1,6 +1,6 @@
 //! The records that attribute each row to its writer, and their sums by party and container (`ledger/FORMAT.md`).
 //!
-//! Version 0.5.0 ignores these records, and sees a declined row as a missing one. So the sums follow only from the
+//! A store may have been last written by a version that ignores these records. So the sums follow only from the
 //! accounts, never from the row records, and [`custody`](super::custody) notices when the accounts are outdated.
 
 use api::BodyCounts;

@@ -11,13 +11,10 @@ use super::records::Record;
 /// The most rows in a question.
 pub(super) const ROWS: usize = ROWS_PER_TRANSACTION;
 
-/// Version 0.5.0 takes any code but 0 for a question for a report.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Purpose {
-    Bodies,
-    /// The question of version 0.5.0, which cannot decode a report that counts the declined rows.
-    PlainReport,
-    Report,
+    Bodies = 0,
+    Report = 2,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -68,7 +65,6 @@ impl Record for Question {
         Ok(Self {
             purpose: match input.u8("purpose")? {
                 0 => Purpose::Bodies,
-                1 => Purpose::PlainReport,
                 _ => Purpose::Report,
             },
             height: input.u64("height")?,

@@ -15,6 +15,7 @@ use super::remote::{BlockGone, LockedOut, RemoteNode, RunAnswer};
 use super::source::ChainSource;
 use super::time_limit::{Standby, TimeLimit};
 use super::verify::{Cursor, RunVerifier, VerifiedRun};
+use crate::outdated::Outdated;
 use crate::reason::reason;
 
 /// How long a source is used before the next one gets its turn. Without this limit, a slow source could hold the reader
@@ -62,6 +63,8 @@ enum SourceHealth {
 struct TrackedSource {
     open: OpenSource,
     health: SourceHealth,
+    /// Whether the last request failed because of its version.
+    is_outdated: bool,
     standby: Standby,
     next_request: Instant,
     /// The height up to which the source claims to have the checkpoint's chain. There is no limit once it has shown
@@ -110,6 +113,7 @@ pub struct RunReader {
     verifier: RunVerifier,
     cursor: Cursor,
     checkpoint: Option<Cursor>,
+    checks_versions: bool,
     /// Never empty.
     sources: Vec<TrackedSource>,
     current: usize,
@@ -145,6 +149,7 @@ impl RunReader {
         let track = |open| TrackedSource {
             open,
             health: SourceHealth::Untried,
+            is_outdated: false,
             standby: Standby::default(),
             next_request: now,
             vetted_height: 0,
@@ -154,6 +159,7 @@ impl RunReader {
             verifier,
             cursor,
             checkpoint: None,
+            checks_versions: false,
             sources,
             current: 0,
             turn_began: now,
@@ -164,6 +170,11 @@ impl RunReader {
     /// Makes the reader accept only a chain that contains this block.
     pub fn through(self, checkpoint: Option<Cursor>) -> Self {
         Self { checkpoint, ..self }
+    }
+
+    /// Makes the reader refuse nodes that are older than the previous release. A replica needs more of them than runs.
+    pub(crate) fn refusing_outdated(self) -> Self {
+        Self { checks_versions: true, ..self }
     }
 
     fn lacked_checkpoint(&self) -> Option<Cursor> {
@@ -218,6 +229,7 @@ impl RunReader {
             // A source that trickles must not take most of the time.
             (Err(_), _) => SourceHealth::FailedUntil(Instant::now() + REST.max(3 * began.elapsed())),
         };
+        self.sources[source].is_outdated = result.as_ref().is_err_and(anyhow::Error::is::<Outdated>);
         let is_locked_out = result.as_ref().is_err_and(anyhow::Error::is::<LockedOut>);
         let result = result.map_err(|error| reason(&error));
         let run = result.as_ref().ok().and_then(|delivery| delivery.run.as_ref());
@@ -294,13 +306,22 @@ impl RunReader {
         let has_node = self.sources.iter().any(|source| matches!(source.open, OpenSource::Node(_)));
         let limit = self.limit();
         let lacked = self.lacked_checkpoint();
-        let TrackedSource { open, health, .. } = &mut self.sources[self.current];
+        let TrackedSource { open, health, is_outdated, .. } = &mut self.sources[self.current];
         match open {
             OpenSource::Node(node) => {
                 // Long-poll only if the source is known to work. Batches are forwarded only to working sources, so a
                 // slow first response would delay the batches.
                 let wait = if *health == SourceHealth::Working { wait } else { Duration::ZERO };
-                check_answer(node.run(self.cursor.height + 1, wait, limit)?, &self.verifier, self.cursor)
+                // The version is asked after a run, so that a source that is down costs one timeout and not two. But
+                // one that is known to be outdated must not send a run each time.
+                if *is_outdated {
+                    node.check_version()?;
+                }
+                let answer = node.run(self.cursor.height + 1, wait, limit)?;
+                if self.checks_versions && *health != SourceHealth::Working {
+                    node.check_version()?;
+                }
+                check_answer(answer, &self.verifier, self.cursor)
             }
             // Each request over links may go to another peer, so the claim of one says nothing about the next.
             OpenSource::Links(links) if has_node && lacked.is_some() && links.has_link() => {

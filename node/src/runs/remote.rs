@@ -5,16 +5,20 @@ use std::time::Duration;
 
 use anyhow::{Result, anyhow, bail, ensure};
 use api::ForwardMark;
-use dgt_client::api::Position;
+use dgt_client::api::{Data, Position};
 use dgt_client::{Builder, Client, Credentials, Error, Request, StatusCode};
 use ledger_types::{Batch, NetworkId};
+use serde_json::Value;
 
 use super::format::EncodedRun;
 use super::verify::Cursor;
+use crate::outdated::Outdated;
 
 const CONNECT: Duration = Duration::from_secs(3);
 /// How long to wait for a source that has stopped responding, or that only trickles.
 const STALL: Duration = Duration::from_secs(10);
+/// How long to wait for the version of a source that has just answered.
+const VERSION_PATIENCE: Duration = Duration::from_secs(2);
 /// Size limit of an answer other than a run.
 const ANSWER_BYTES: u64 = 1 << 20;
 /// How much of a source's error is kept.
@@ -109,13 +113,23 @@ impl RemoteNode {
         Ok(status.node.base.map_or(0, |base| base.0))
     }
 
+    /// Fails only if the source states an outdated version. A gateway in front of it may pass on nothing but runs.
+    pub(super) fn check_version(&self) -> Result<(), Outdated> {
+        let request = Request::get("/status").timeout(Some(VERSION_PATIENCE));
+        // An outdated source's status may lack fields that `Status` requires.
+        let Ok(status) = self.ask(|client| client.call::<Data<Value>>(&request)) else { return Ok(()) };
+        match status.data["node"]["version"].as_str().and_then(Outdated::of) {
+            Some(outdated) => Err(outdated),
+            None => Ok(()),
+        }
+    }
+
     /// Posts batches. Those that this node only passes on have a `mark`.
     pub fn submit(&self, batches: &[Batch], mark: Option<ForwardMark>) -> Result<(), SourceFailure> {
         self.ask(|client| client.deliver(&post_of(batches, mark)))
     }
 
-    /// Passes on batches that a node of `network` has received. A source of another network refuses them. Unlike
-    /// [`Self::of_network`], this also works with sources whose responses name no network.
+    /// Passes on batches that a node of `network` has received. A source of another network refuses them.
     pub(crate) fn forward(
         &self,
         batches: &[Batch],

@@ -22,13 +22,11 @@ const NICENESS: i32 = 10;
 
 #[derive(Serialize, Deserialize)]
 pub(super) struct SqlJob {
-    /// Without `/proc`, a worker runs whichever `dgt` is installed now. One of 0.5.0 would ignore `visible`, so it must
-    /// not find the query.
-    #[serde(rename = "query", alias = "request")]
+    /// Without `/proc`, a worker runs whichever `dgt` is installed now, so the names must stay across releases.
+    #[serde(rename = "query")]
     pub(super) request: SqlRequest,
     pub(super) format: SqlFormat,
     pub(super) private: bool,
-    #[serde(default)]
     pub(super) visible: ContainerLimit,
     pub(super) limits: AnswerLimits,
     pub(super) memory_bytes: u64,
@@ -104,21 +102,4 @@ fn answer(file: &Path, job: &SqlJob, bodies: Option<BodySource>) -> Result<(JobO
         SqlFormat::Csv => result.to_csv(),
     };
     Ok((JobOutcome::Answered { height, head, unreadable_rows, body_bytes: body.len() }, body))
-}
-
-#[cfg(test)]
-mod tests {
-    use serde_json::json;
-
-    use super::SqlJob;
-
-    #[test]
-    fn a_job_of_0_5_0_is_read_but_never_written() {
-        let released = json!({
-            "request": {"sql": "SELECT 1"}, "format": "Json", "private": false,
-            "limits": {"rows": 1, "bytes": 1}, "memory_bytes": 1,
-        });
-        let job: SqlJob = serde_json::from_value(released).unwrap();
-        assert_eq!(serde_json::to_value(job).unwrap().get("request"), None);
-    }
 }

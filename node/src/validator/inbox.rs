@@ -16,8 +16,7 @@ use tokio::time::timeout;
 use super::history::HistoryServer;
 use super::reports::Reports;
 use super::term::{CurrentTerm, Term};
-use crate::batches::{PeerIntake, Side};
-use crate::clusters;
+use crate::batches::PeerIntake;
 use crate::home::names;
 use crate::network::{Inbox, Links, StreamKind};
 use crate::quota::PeerQuotas;
@@ -64,18 +63,6 @@ impl PeerInbox {
             links,
             reports,
             awaited: Mutex::default(),
-        }
-    }
-
-    /// A peer may be a carrier even if this node does not relay yet, because it may learn of a vote earlier.
-    fn side_of(&self, peer: NetKey) -> Option<Side> {
-        let term = self.term.get();
-        let topology = term.committee.topology();
-        let peer = topology.find_by_net_key(&peer).filter(|_| clusters::count(topology) > 1)?;
-        // A validator that is catching up has no engine, but carriers serve it.
-        match term.engine().filter(|engine| engine.own().cluster != peer.cluster) {
-            Some(engine) => engine.status().relays.then(|| Side::Far { own_cluster: engine.own().cluster }),
-            None => Some(Side::Near),
         }
     }
 
@@ -154,11 +141,14 @@ impl PeerInbox {
 impl Inbox for PeerInbox {
     async fn take(&self, from: NetKey, way: StreamKind, frame: Bytes) -> Result<(), String> {
         match (way, FollowerFrame::decode(&frame)) {
-            (StreamKind::Batches | StreamKind::Outbox, _) if self.links.ended_handover(&from).is_some() => {
-                self.batches.discard(from, way, &frame);
+            (StreamKind::Batches, _) => {
+                self.batches.take_acknowledgement(from, &frame);
                 Ok(())
             }
-            (StreamKind::Batches, _) => self.batches.take(from, self.side_of(from), frame).await,
+            (StreamKind::Outbox, _) if self.links.ended_handover(&from).is_some() => {
+                self.batches.discard(from, &frame);
+                Ok(())
+            }
             (StreamKind::Outbox, _) => self.batches.take_from_outbox(from, frame).await,
             (StreamKind::Consensus, Some(frame)) => {
                 self.take_follower_frame(from, frame).await;

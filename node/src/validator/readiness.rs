@@ -10,8 +10,8 @@
 //! - `turnout` knows from the core and the links who is heard and allowed to vote. It decides whether writes are
 //!   refused. A validator is *heard* if a message from it arrived in the last 5 s and its link is up. This node always
 //!   hears itself.
-//! - `reports` knows each peer's height, and whether it keeps up. It reads heartbeats of any epoch, which released
-//!   nodes send, too. It decides the final height that a node in a past epoch shows.
+//! - `reports` knows each peer's height, and whether it keeps up. It reads heartbeats of any epoch.
+//!   It decides the final height that a node in a past epoch shows.
 //! - `voters` combines both with the vitals, and decides every figure of health.
 
 use std::sync::Arc;

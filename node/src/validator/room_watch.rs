@@ -5,7 +5,7 @@
 //! - A validator without a report is assumed to have as much space as this node, since disks are usually alike.
 //! - Only the validators that vote count. If they are no quorum, all count, so that the reserve is in place when they
 //!   return.
-//! - A file that nears `--map-gib` counts like a disk that fills. Nodes up to 0.5.0 report only their disk.
+//! - A file that nears `--map-gib` counts like a disk that fills.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;

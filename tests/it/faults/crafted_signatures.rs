@@ -8,9 +8,10 @@ use ledger_types::proto::client as proto;
 use ledger_types::signature::Curve;
 use ledger_types::{PublicKey, Signature, setting};
 use prost::Message as _;
+use tests::epochs::network_file;
 use tests::load::{key, set};
+use tests::network_file::begin_with;
 use tests::node::Home;
-use tests::released::SECOND;
 use tests::replicas::follow;
 use tests::testnet::{Testnet, check_stopped};
 use tests::user::assert_says;
@@ -68,29 +69,25 @@ mod long {
     use super::*;
 
     #[test]
-    #[ignore = "needs the second release"]
-    fn before_the_vote_both_releases_give_the_verdict_of_verify_strict() {
-        let mut network = Testnet::create_by(&SECOND.dgt(), 1, 2);
-        network.run_under(0, SECOND.instead());
+    #[ignore = "needs the LMDB tools"]
+    fn before_the_vote_the_verdict_is_that_of_verify_strict() {
+        let mut network = Testnet::create(1, 2);
+        (0..2).for_each(|node| begin_with(&network_file(network.home(node)), 2));
         network.start_all();
         network.wait_ready();
         let mut refused = Vec::new();
-        for (node, words) in [(0, "does not verify"), (1, "does not verify before protocol 3")] {
+        for node in 0..2 {
             let mut accepted = Vec::new();
             for (batch, is_strict) in crafted(&format!("to {node}")) {
                 let answer = network.client(node).try_submit(std::slice::from_ref(&batch)).unwrap();
                 assert_eq!(answer.status, if is_strict { 202 } else { 400 }, "{answer:?}");
-                assert!(is_strict || answer.text.contains(words), "{answer:?}");
+                assert!(is_strict || answer.text.contains("does not verify before protocol 3"), "{answer:?}");
                 if is_strict { accepted.push(batch) } else { refused.push(batch) }
             }
             assert!((2..32).contains(&accepted.len()), "{}", accepted.len());
             network.wait_committed(&ids(&accepted));
         }
 
-        network.stop(0);
-        network.run_under(0, Vec::new());
-        network.start_node(0);
-        network.wait_ready();
         network.commit(1, &sign_batch(&network.admin_key(), &[propose(setting::PROTOCOL, "3", "")]));
         network.client(1).submit(&refused);
         network.wait_committed(&ids(&refused));

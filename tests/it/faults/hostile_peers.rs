@@ -6,19 +6,12 @@
 
 use std::fmt::Debug;
 use std::sync::Arc;
-use std::time::Duration;
 
-use ledger_types::{Batch, batch_list};
 use simulator::byzantine::Casting;
-use tests::client::Outcome;
-use tests::load::batch;
 use tests::testnet::Testnet;
-use tests::wait::until;
-use tokio::time::timeout;
 
 use crate::hostile::Acts;
 use crate::hostile::liar::Liar;
-use crate::hostile::link::{Ears, say};
 use crate::hostile::members::Member;
 use crate::hostile::siege::{Outcomes, Siege, phase};
 
@@ -97,46 +90,6 @@ fn a_faulty_validator_can_neither_stop_the_others_nor_split_their_chain() {
         trial.judge(casting, &outcomes, LIAR_BYTES, most_ms);
     }
     trial.end();
-}
-
-/// The node cannot tell this peer from an honest carrier, so the link must stay up.
-#[test]
-fn a_carrier_of_forged_batches_is_ignored_but_not_banned() {
-    let mut network = Testnet::create(2, 2);
-    let peer = Liar::instead_of(&network, 1);
-    network.start_node(0);
-    let runtime = tokio::runtime::Runtime::new().unwrap();
-    let (_link, mut ways) = runtime.block_on(peer.link(peer.doors[0], Ears::Open)).unwrap();
-    let from_carrier = [&[0; 64][..], &[2]].concat();
-    let (frames, mut waiting) = tokio::sync::mpsc::unbounded_channel::<Vec<u8>>();
-    // Empty frames keep the link up.
-    runtime.spawn(async move {
-        while let Some(frame) =
-            timeout(Duration::from_millis(500), waiting.recv()).await.unwrap_or(Some(Vec::new()))
-        {
-            say(&mut ways.batches, &frame).await?;
-            say(&mut ways.consensus, &[]).await?;
-            say(&mut ways.blocks, &[]).await?;
-        }
-        std::io::Result::Ok(())
-    });
-    let send = |mark: &[u8], batch| {
-        let list = batch_list::encode([&Batch::from_proto(batch).unwrap()]);
-        frames.send([mark, &list].concat()).unwrap();
-    };
-    let node = network.client(0).clone();
-    let outcome = |name| node.try_outcomes(&[batch(name).header_signature], 0).unwrap().remove(0);
-
-    send(&from_carrier, batch("carried"));
-    until("a carried batch is taken", || outcome("carried"), |it| *it == Outcome::Pending);
-    let mut forged = batch("forged");
-    forged.header_signature = batch("another").header_signature;
-    send(&from_carrier, forged);
-    network.await_warning(0, "ignores the batches that this peer relays");
-    send(&from_carrier, batch("ignored"));
-    send(&[], batch("its own"));
-    until("the peer's own batch is taken", || outcome("its own"), |it| *it == Outcome::Pending);
-    assert_eq!(outcome("ignored"), Outcome::Unknown);
 }
 
 mod long {

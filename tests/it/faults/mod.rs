@@ -11,6 +11,7 @@ mod fuzz_rest;
 mod hostile_clients;
 mod hostile_peers;
 mod networks;
+mod outdated_peers;
 mod partitions;
 mod power_loss;
 mod process;

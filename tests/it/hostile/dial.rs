@@ -58,15 +58,25 @@ pub(crate) async fn propose<S: AsyncRead + AsyncWrite + Unpin>(stream: &mut S, n
     Ok(())
 }
 
-/// Accepts any protocol that the other side proposes, and returns its name.
+/// Accepts the protocol that the other side proposes if it `is_known`, and returns its name.
 ///
 /// # Errors
-/// If the other side violates the negotiation protocol or closes the connection.
-pub(crate) async fn accept<S: AsyncRead + AsyncWrite + Unpin>(stream: &mut S) -> io::Result<String> {
+/// If the other side proposes an unknown one, violates the negotiation protocol or closes the connection.
+pub(crate) async fn accept<S: AsyncRead + AsyncWrite + Unpin>(
+    stream: &mut S,
+    is_known: impl Fn(&str) -> bool,
+) -> io::Result<String> {
     read_line(stream).await?;
     stream.write_all(&line(MULTISTREAM)).await?;
     stream.flush().await?;
     let name = read_line(stream).await?;
+    if !is_known(&name) {
+        stream.write_all(&line("na")).await?;
+        stream.flush().await?;
+        // A reset could overtake the answer, so the other side ends the stream.
+        read_line(stream).await?;
+        return Err(io::Error::other(format!("{name} is unknown")));
+    }
     stream.write_all(&line(&name)).await?;
     stream.flush().await?;
     Ok(name)

@@ -29,6 +29,7 @@ pub(crate) const CONSENSUS: &str = "/dgt/consensus/1";
 pub(crate) const BLOCKS: &str = "/dgt/blocks/1";
 pub(crate) const BATCHES: &str = "/dgt/batches/1";
 pub(crate) const OUTBOX: &str = "/dgt/outbox/1";
+pub(crate) const VITALS: &str = "/dgt/vitals/1";
 /// The protocol name of the stream for private values.
 pub(crate) const PRIVATE: &str = "/dgt/private/1";
 /// The handshake reply that tells a peer that its process has been accepted.
@@ -54,6 +55,8 @@ pub(crate) enum Ears {
     Open,
     /// Streams that the node opens are accepted but never read.
     Closed,
+    /// Like `Open`, but the stream of vitals is refused.
+    WithoutVitals,
     /// Like `Open`, but a node that asks for private values gets this body for every row, after this time.
     Answering(&'static [u8], Duration),
 }
@@ -201,7 +204,7 @@ async fn listen(mut opened: mpsc::Receiver<yamux::Stream>, tell: mpsc::Sender<By
 
 /// Reads to the end of a stream that the node opened.
 async fn read(mut stream: Stream, tell: mpsc::Sender<Bytes>, ears: Ears) -> io::Result<()> {
-    let name = dial::accept(&mut stream).await?;
+    let name = dial::accept(&mut stream, |name| ears != Ears::WithoutVitals || name != VITALS).await?;
     if name == CONSENSUS {
         stream.read_exact(&mut [0; 16]).await?;
         stream.write_u8(WELCOME).await?;

@@ -198,7 +198,7 @@ impl Attacker {
     }
 
     async fn break_frames(&self) -> io::Result<()> {
-        let (_link, mut ways) = self.liar.link(self.door, Ears::Open).await?;
+        let (link, mut ways) = self.liar.link(self.door, Ears::Open).await?;
         self.acts.add();
         match self.number % 4 {
             0 => ways.blocks.write_all(&u32::MAX.to_be_bytes()).await?,
@@ -213,7 +213,7 @@ impl Attacker {
                 }
             }
             2 => say(&mut ways.consensus, b"junk").await?,
-            _ => say(&mut ways.batches, &[0xff; 1_000]).await?,
+            _ => say(&mut link.open_way(OUTBOX).await?, &[0xff; 1_000]).await?,
         }
         ways.blocks.flush().await?;
         // Keep the connection open until the caller's timeout expires.
@@ -237,13 +237,20 @@ impl Attacker {
     }
 
     async fn send_batches(&self) -> io::Result<()> {
-        let (_link, mut ways) = self.liar.link(self.door, Ears::Open).await?;
+        let (link, _ways) = self.liar.link(self.door, Ears::Open).await?;
+        let mut outbox = link.open_way(OUTBOX).await?;
+        // The node drops a frame whose number it has seen, also on an earlier link.
+        let mut frame_number = self.number << 32;
+        let mut whole = |list: &[u8]| {
+            frame_number += 1;
+            [&frame_number.to_be_bytes()[..], &0_u64.to_be_bytes(), &[0], list].concat()
+        };
         let signer = key(Curve::Ed25519, "mallory");
         let mut frame = Bytes::new();
         for number in 0..FRAMES {
             frame = batches(&signer, &format!("{}-{}-{number}", self.door.validator, self.number));
             for _ in 0..COPIES {
-                say(&mut ways.batches, &frame).await?;
+                say(&mut outbox, &whole(&frame)).await?;
                 self.acts.add();
             }
         }
@@ -253,7 +260,7 @@ impl Attacker {
         if let Some(last) = wrong.last_mut() {
             *last ^= 1;
         }
-        say(&mut ways.batches, &wrong).await?;
+        say(&mut outbox, &whole(&wrong)).await?;
         std::future::pending().await
     }
 

@@ -52,7 +52,7 @@
 //! # Links
 //! Seeds with limited links have small networks, and no drills or processors. Each node has an uplink and a downlink,
 //! whose packets leave in their order of arrival, so votes and acknowledgements queue behind batches. Clients import
-//! lists of large batches with small ones behind them. Any number of nodes may run a released version, or withhold,
+//! lists of large batches with small ones behind them. Any number of nodes may withhold,
 //! trickle or invent acknowledgements. After healing, every live validator must commit every import; its client posts
 //! again only what none of them knows.
 //!

@@ -191,7 +191,7 @@ impl<'a> RowRange<'a> {
                     .find_map(|(_, address, stored)| self.add(filling, *address, stored).transpose())
                     .transpose()?
             } else {
-                // Version 0.2.0 serves a large group in pieces. To go on from one would skip or repeat rows.
+                // A large group is sorted as a whole. To go on from a row inside it would skip or repeat rows.
                 if filling.began_at_row || peek_address(&mut self.scan(group.clone())?)? != Some(first) {
                     return Err(ErrorKind::PagingInvalid.into());
                 }

@@ -15,7 +15,7 @@ pub(super) fn pending_shape(
     state: StateAtHeight<'_>,
     pending: &PendingTransfer,
 ) -> Result<shape::PendingOrder, ReadError> {
-    let mut order = pending.instruction.as_ref().filter(|asked| is_known_to_released(asked)).map(order_shape);
+    let mut order = pending.instruction.as_ref().filter(|asked| is_single_order(asked)).map(order_shape);
     let asked = pending.instruction.as_ref().and_then(Instruction::order);
     if let Some((shape, Order::Settle { name, payer, made_by, .. })) = order.as_mut().zip(asked) {
         let hold = record::<Hold>(state, &RecordName::Hold(*payer, name.clone()))?;
@@ -44,8 +44,8 @@ pub(super) fn pending_shape(
     })
 }
 
-/// Released Rust clients decode every order in a response, and fail on a run. So a run has a field of its own.
-pub(super) fn is_known_to_released(instruction: &Instruction) -> bool {
+/// A run is no order in a response: it has a field of its own.
+pub(super) fn is_single_order(instruction: &Instruction) -> bool {
     instruction.run().is_none()
 }
 

@@ -15,7 +15,7 @@ use txfamilies::dec::{
     AccountId, Execution, Label, Ticket, Transfer, TransferRecord, TransferSource, TransferStatus, Violation,
 };
 
-use super::orders::{is_known_to_released, order_shape, pending_shape, rejection_shape, run_shape};
+use super::orders::{is_single_order, order_shape, pending_shape, rejection_shape, run_shape};
 use super::records::{damaged, parse_account, text, texts};
 use super::signers;
 use crate::http::call::Call;
@@ -128,7 +128,7 @@ pub(super) fn transfer_shape(
 ) -> ApiResult<shape::Transfer> {
     let once = transfer.is_used_for_ever();
     let (execution, run_payment) = match &transfer.execution {
-        Some(done) if is_known_to_released(&done.instruction) => (Some(execution_shape(done)), None),
+        Some(done) if is_single_order(&done.instruction) => (Some(execution_shape(done)), None),
         other => (None, other.as_ref()),
     };
     let signers = signers::of_transfer(shared, state, (account, transfer), signers_deadline)?;
@@ -147,7 +147,7 @@ pub(super) fn transfer_shape(
         offer: transfer.offer.as_ref().map(execution_shape),
         once,
         pending: pending.map(|pending| shape::PendingOrder { signers: signers.clone(), ..pending }),
-        rejected: transfer.rejected.as_ref().filter(|order| is_known_to_released(order)).map(order_shape),
+        rejected: transfer.rejected.as_ref().filter(|order| is_single_order(order)).map(order_shape),
         rejections: transfer.rejections.iter().map(rejection_shape).collect(),
         run: transfer.run().map(|run| run_shape(run, &transfer.tid, run_payment)),
         signers,

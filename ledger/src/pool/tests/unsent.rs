@@ -36,7 +36,7 @@ impl Sender {
             Vec::new(),
         );
         self.outbox.poll(&self.site.pool, &[peer], self.now_ms, &mut |_, outgoing| {
-            let (Outgoing::Frame(frame) | Outgoing::Plain(frame)) = outgoing else { panic!("{outgoing:?}") };
+            let Outgoing::Frame(frame) = outgoing else { panic!("{outgoing:?}") };
             frames.push(frame);
         });
         assert_eq!(self.site.pool.check_invariants(), Ok(()));
@@ -198,17 +198,4 @@ fn a_new_validator_gets_the_pending_batches_of_this_nodes_clients() {
     sender.now_ms = 200;
     sender.outbox.poll(&sender.site.pool, &[], sender.now_ms, &mut |_, _| panic!("there is no peer"));
     assert_eq!(sender.drain(), [own.id]);
-}
-
-#[test]
-fn a_released_node_does_not_get_what_was_decided_while_its_link_was_down() {
-    let (mut sender, [rejected, pending]) = (Sender::new(), [1, 2].map(|number| sized(1, number, 0)));
-    sender.outbox.set_committee(Quorum::new(vec![1]), Some(ValidatorId { cluster: 0, node: 0 }));
-    sender.link = Link::Down;
-    sender.poll();
-    sender.post(&[&rejected, &pending]);
-    sender.poll();
-    sender.site.pool.remove(&[rejected.id]);
-    sender.link = Link::Plain(0);
-    assert_eq!(sender.drain(), [pending.id]);
 }

@@ -17,7 +17,7 @@ use super::clients::intake;
 use super::{Bench, occupy};
 use crate::clock::wall_ms;
 use crate::network::Links;
-use crate::testing::{batch, commit_at, forged, key, net_key, rejected_batch};
+use crate::testing::{batch, commit_at, forged, key, net_key, outbox_frame, rejected_batch};
 use crate::usage::{Meter as _, Payer};
 
 /// The key of the only member. All other keys belong to the shared payer.
@@ -146,7 +146,7 @@ async fn a_suspension_stops_only_the_new_batches_of_clients() {
     bench.set(DEFAULT_KEY, "0");
     assert_eq!(post(&intake, &[batch(1), batch(2), batch(3)]).await.unwrap_err().budget, "0");
 
-    peers.take(net_key(2), None, batch_list::encode([&*batch(3)])).await.unwrap();
+    peers.take_from_outbox(net_key(2), outbox_frame(0, &batch_list::encode([&*batch(3)]))).await.unwrap();
     bench.admission.arriving.settle();
     assert!(bench.pool.contains(&batch(3).id), "B2: a peer's batch was refused");
     post(&intake, &[batch(1), batch(2), batch(3)]).await.unwrap();
@@ -171,7 +171,10 @@ async fn a_peers_batches_count_until_a_block_charges_them() {
     let bench = Bench::new();
     let (intake, peers) = (intake(&bench, &Links::none()), bench.peers(bench.broadcast(&Links::none())));
     bench.set(&key_of(None), "1kB/day 2MB");
-    peers.take(net_key(2), None, batch_list::encode([&*batch(1), &*rejected_batch(2)])).await.unwrap();
+    peers
+        .take_from_outbox(net_key(2), outbox_frame(0, &batch_list::encode([&*batch(1), &*rejected_batch(2)])))
+        .await
+        .unwrap();
     bench.admission.arriving.settle();
     post(&intake, &[batch(3)]).await.unwrap_err();
     assert_eq!((bench.shared().unwrap().level, bench.pool.check_invariants()), (2_000_000, Ok(())));

@@ -43,13 +43,13 @@ async fn small_queued_batches_are_processed_together() {
     let mut submitted =
         Box::pin(join_all((0..40).map(|number| intake.submit(vec![unverified(&batch(number))]))));
     assert!(submitted.as_mut().now_or_never().is_none());
-    assert_eq!((bench.pool.size().0, links.waiting(validator(2), StreamKind::Batches)), (0, 0));
+    assert_eq!((bench.pool.size().0, links.waiting(validator(2), StreamKind::Outbox)), (0, 0));
     drop(release);
     assert!(submitted.await.into_iter().all(|answer| answer.is_ok()));
     assert_eq!(bench.pool.size().0, 40, "each batch should be admitted once");
-    let frames = links.waiting(validator(2), StreamKind::Batches);
-    assert!((1..=3).contains(&frames), "{frames} frames of 40 batches");
-    assert_eq!(bench.changes.try_iter().count(), frames);
+    assert!(links.waiting(validator(2), StreamKind::Outbox) > 0);
+    let groups = bench.changes.try_iter().count();
+    assert!((1..=3).contains(&groups), "{groups} groups of 40 batches");
 }
 
 #[tokio::test]

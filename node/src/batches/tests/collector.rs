@@ -32,7 +32,7 @@ fn an_arriving_batch_is_verified_at_once() {
         let held = bench.admission.arriving.hold(
             net_key(from),
             vec![batch],
-            &Arc::new(Delivery { _permit: Permit::unlimited(), carrier: None, height: None }),
+            &Arc::new(Delivery { _permit: Permit::unlimited(), height: 0 }),
         );
         assert_eq!(held.len(), 1);
     };

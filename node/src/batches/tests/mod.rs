@@ -2,7 +2,6 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, reason = "tests")]
 
 mod budgets;
-mod carriers;
 mod clients;
 mod collector;
 mod encoding;

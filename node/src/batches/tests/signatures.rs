@@ -14,7 +14,7 @@ use txfamilies::{batch_of, sign_batch};
 use super::super::Collector;
 use super::Bench;
 use crate::network::Links;
-use crate::testing::{batch, commit, forged, key, net_key};
+use crate::testing::{batch, commit, forged, key, net_key, outbox_frame};
 
 fn payload(name: &str) -> txfamilies::UnsignedTransaction {
     Payload { verb: Verb::Set, name: name.to_owned(), value: 1 }.transaction()
@@ -67,7 +67,7 @@ fn the_pool_has_the_rule_of_the_head_and_a_block_that_of_its_parent() {
     let crafted = crafted();
     let frame = batch_list::encode([&crafted]);
     let forward = || {
-        assert_eq!(intake.take(net_key(2), None, frame.clone()).now_or_never(), Some(Ok(())));
+        assert_eq!(intake.take_from_outbox(net_key(2), outbox_frame(0, &frame)).now_or_never(), Some(Ok(())));
         bench.admission.arriving.settle();
         assert_eq!(bench.admission.arriving.offence(net_key(2)), None);
         bench.pool.contains(&crafted.id)

@@ -170,13 +170,15 @@ fn a_displaced_node_stops() {
 }
 
 #[test]
-fn batches_go_to_the_pool() {
+fn batches_go_to_the_pool_only_from_the_outbox() {
     let bench = Bench::new(4);
     let inbox = inbox(&bench);
-    let frame = batch_list::encode([&*batch(1)]);
-    assert_eq!(inbox.take(net_key(2), StreamKind::Batches, frame).now_or_never(), Some(Ok(())));
+    let stray = batch_list::encode([&*batch(2)]);
+    assert_eq!(inbox.take(net_key(2), StreamKind::Batches, stray).now_or_never(), Some(Ok(())));
+    let frame = crate::testing::outbox_frame(0, &batch_list::encode([&*batch(1)]));
+    assert_eq!(inbox.take(net_key(2), StreamKind::Outbox, frame).now_or_never(), Some(Ok(())));
     assert!(matches!(bench.events.recv(), Ok(EngineEvent::PoolChanged)));
-    assert!(bench.pool.contains(&batch(1).id));
+    assert!(bench.pool.contains(&batch(1).id) && !bench.pool.contains(&batch(2).id));
 }
 
 #[tokio::test]
@@ -188,7 +190,7 @@ async fn batches_of_a_removed_validator_are_read_only_during_its_handover() {
         let links = Links::none();
         links.set_roster(Roster { peers: [(net_key(5), former)].into(), ..Roster::default() });
         let inbox = inbox_with(&bench, bench.handle(4, true), links);
-        assert_eq!(inbox.take(net_key(5), StreamKind::Batches, "junk".into()).await.is_err(), is_read);
+        assert_eq!(inbox.take(net_key(5), StreamKind::Outbox, "junk".into()).await.is_err(), is_read);
     }
 }
 

@@ -6,17 +6,17 @@ use std::time::{Duration, Instant};
 use ledger_types::PrivateKey;
 use ledger_types::limits::PAYLOAD_BYTES;
 use ledger_types::proto::client as proto;
+use ledger_types::proto::families::policy::EntryType::{DenyKey, PermitKey};
 use ledger_types::signature::Curve;
 use query::parse_columns;
 use tests::client::Client;
 use tests::load::{dec, key, raw, set};
 use tests::measure::number_from_env;
 use tests::memory;
-use tests::released::SECOND;
 use tests::testnet::Testnet;
 use tests::wait::wait;
 use txfamilies::container::{Payload, TableOptions, Value, Verb};
-use txfamilies::{UnsignedTransaction, settings, sign_batch};
+use txfamilies::{UnsignedTransaction, identity, settings, sign_batch};
 
 use crate::faults::hostile_clients::victim::MEMORY_CAP;
 
@@ -126,8 +126,9 @@ fn withstand(mut network: Testnet, floods: &[Flood]) {
     let identity_keys = network.admin_key().public_key().to_string();
     let allow = settings::propose("sawtooth.identity.allowed_keys", &identity_keys, "");
     network.commit(0, &sign_batch(&network.admin_key(), &[allow]));
-    let permit = [&alice, &mallory()].map(|key| format!("PERMIT_KEY {}", key.public_key()));
-    govern(0, &format!("identity policy create default '{}' '{}' 'DENY_KEY *'", permit[0], permit[1]));
+    let permit = [&alice, &mallory()].map(|key| (PermitKey, key.public_key().to_string()));
+    let policy = identity::Payload::policy("default", permit.into_iter().chain([(DenyKey, "*".to_owned())]));
+    network.commit(0, &sign_batch(&network.admin_key(), &[policy.transaction()]));
     let columns: String = (1..1000).map(|index| format!(", c{index:062} LONG")).collect();
     let columns = parse_columns(&format!("k LONG PRIMARY KEY{columns}")).unwrap();
     network.commit(0, &sign_batch(&mallory(), &[wide(Verb::Create(columns, TableOptions::default()))]));
@@ -141,7 +142,7 @@ fn withstand(mut network: Testnet, floods: &[Flood]) {
                 let (client, posted, is_over) = (network.client(node), &posted, &is_over);
                 scope.spawn(move || flood.pour(client, posted, is_over));
             }
-            // Enough lists to fill a pool of the previous release.
+            // Enough lists to fill a pool that has no shares.
             let enough = if *flood == Flood::LargeAndSlow { 12 } else { 32 };
             wait("the flood", || match posted.load(Ordering::Relaxed) {
                 count if count < enough => Err(format!("{count} lists")),
@@ -173,13 +174,18 @@ fn withstand(mut network: Testnet, floods: &[Flood]) {
 }
 
 mod long {
+    use tests::epochs::network_file;
+    use tests::network_file::begin_with;
+
     use super::*;
 
     /// Protocol 2 does not limit the computation of a batch.
     #[test]
-    #[ignore = "needs the second release; timed"]
+    #[ignore = "timed"]
     fn slow_batches_do_not_stop_a_network_on_protocol_2() {
-        withstand(Testnet::create_by(&SECOND.dgt(), 1, 4), &[Flood::LargeAndSlow]);
+        let network = Testnet::create(1, 4);
+        (0..4).for_each(|node| begin_with(&network_file(network.home(node)), 2));
+        withstand(network, &[Flood::LargeAndSlow]);
     }
 
     #[test]

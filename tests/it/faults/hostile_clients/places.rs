@@ -9,10 +9,9 @@ use component::proto::{MessageType, PeersResponse, RegisterRequest, RegisterResp
 use tests::admin::Administered;
 use tests::client::Client;
 use tests::node::{Home, Node, Start};
-use tests::released::FIFTH;
-use tests::tools;
 use tests::wait::{PATIENCE, until};
 use tests::zmtp::{self, Peer};
+use tests::{tools, workspace};
 
 /// Longer than any grace period, and shorter than the timeouts that would free a place anyway.
 const PROMPTLY: Duration = Duration::from_secs(10);
@@ -237,7 +236,7 @@ const WORKERS: &str = "
 import dgt, os, resource, sys
 from concurrent.futures import ThreadPoolExecutor
 resource.setrlimit(resource.RLIMIT_NOFILE, (4096, resource.getrlimit(resource.RLIMIT_NOFILE)[1]))
-workers = [dgt.Client(sys.argv[1]) for _ in range(100)]
+workers = [dgt.Client(sys.argv[1], connections=16) for _ in range(100)]
 threads = ThreadPoolExecutor(16 * len(workers))
 calls = [
     threads.submit(worker.get, '/batch_statuses', {'id': os.urandom(64).hex(), 'wait': 2})
@@ -248,17 +247,15 @@ served = sum(call.result()['data'][0]['status'] == 'UNKNOWN' for call in calls)
 print(served, sum('data' in worker.get('/blocks') for worker in workers))
 ";
 
-/// The library of 0.4.0 does not bound its connections.
 #[test]
-#[ignore = "needs Python and the git history; timed"]
-fn a_hundred_released_workers_keep_their_connections_and_all_are_served() {
+#[ignore = "needs Python; timed"]
+fn a_hundred_workers_keep_their_connections_and_all_are_served() {
     let home = Home::new();
     let node = home.start();
-    FIFTH.unpack("api/python/src", &home.scratch("released"));
-    let user = node.user().with_programs(tools::installed("python-client/bin"));
+    let library = workspace::root().join("api/python/src");
+    let user = node.user().with_programs(tools::installed("python-client/bin")).with("PYTHONPATH", library);
     user.save("workers.py", WORKERS);
-    let line =
-        format!("PYTHONPATH=released/api/python/src timeout 60 python workers.py {}", node.client().url());
+    let line = format!("timeout 60 python -B workers.py {}", node.client().url());
     let mut slowest = Duration::ZERO;
     std::thread::scope(|scope| {
         let workers = scope.spawn(|| user.ok(&line));

@@ -20,7 +20,7 @@ fn an_import_reaches_each_peer_once_while_other_writes_commit() {
 
 mod long {
     use tests::measure::Shape;
-    use tests::released::{FOURTH, PREVIOUS, THIRD};
+    use tests::released::PREVIOUS;
 
     use super::*;
 
@@ -28,37 +28,11 @@ mod long {
         assert!(imported.views_without_block <= 2, "{imported:.1?}");
     }
 
-    fn with_release_at(node: usize) -> Import {
-        Import { other: Some((node, THIRD.dgt())), ..Import::of(10.0, Links::SLOW) }
-    }
-
-    #[test]
-    #[ignore = "needs iproute2, root and the third release; timed"]
-    fn a_released_node_receives_an_import() {
-        // It resends what waits in its pool, and requests what a proposal has overtaken.
-        assert_few_views_lost(&check(&with_release_at(3), 3.0, 6.0));
-    }
-
-    /// It is the last release that acknowledges no batches.
-    #[test]
-    #[ignore = "needs iproute2, root and the fourth release; timed"]
-    fn the_fourth_release_receives_an_import() {
-        let import = Import { other: Some((3, FOURTH.dgt())), ..Import::of(10.0, Links::SLOW) };
-        assert_few_views_lost(&check(&import, 3.0, 4.5));
-    }
-
     #[test]
     #[ignore = "needs iproute2, root and the previous release; timed"]
     fn the_previous_release_receives_an_import() {
         let import = Import { other: Some((3, PREVIOUS.dgt())), ..Import::of(10.0, Links::SLOW) };
         assert_few_views_lost(&check(&import, 3.0, 4.5));
-    }
-
-    #[test]
-    #[ignore = "needs iproute2, root and the third release; timed"]
-    fn a_released_node_imports() {
-        // Nothing paces its batches, so there is no bound.
-        check(&with_release_at(0), 3.0, f64::INFINITY);
     }
 
     #[test]

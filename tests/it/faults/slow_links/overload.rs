@@ -90,8 +90,6 @@ fn full_links_refuse_their_signer_at_once_while_others_write_and_commands_wait()
 }
 
 mod long {
-    use tests::released::FOURTH;
-
     use super::*;
 
     fn keeps_its_rate(mbit: f64) {
@@ -202,27 +200,5 @@ mod long {
         let copies = lab.sent_since(&before)[0] as f64 / 3e6;
         eprintln!("{second} s, {copies:.1} copies");
         assert!(copies <= 4.5);
-    }
-
-    #[test]
-    #[ignore = "needs iproute2, root and the fourth release; timed"]
-    fn a_far_import_takes_no_longer_than_with_the_fourth_release() {
-        let seconds = |is_released: bool| {
-            let mut network = Testnet::create_by(&FOURTH.dgt(), 1, 4);
-            let lab = Lab::house(&mut network, Links { mbit: 100.0, delay_ms: 80.0, ..Links::SLOW }, 0);
-            (0..4)
-                .filter(|_| is_released)
-                .for_each(|node| lab.run_instead(&mut network, node, &FOURTH.dgt()));
-            network.start_all();
-            network.wait_linked();
-            network.user_of(0).save("rows.csv", rows(15.0));
-            network.user_of(0).ok("dgt container create big 'id LONG PRIMARY KEY, note STRING'");
-            let (began, _) = (Instant::now(), import(&network));
-            network.wait_same_head();
-            began.elapsed().as_secs_f64()
-        };
-        let (released, now) = (seconds(true), seconds(false));
-        eprintln!("until all nodes have it: {now:.1} s, and {released:.1} s with the release");
-        assert!(now <= released);
     }
 }

@@ -10,8 +10,6 @@ use super::scenario::Scenario;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Manner {
     Honest,
-    /// Has no stream for the outbox, as version 0.3.0.
-    Released,
     Withholds,
     /// Sends each peer one acknowledgement in this time.
     Trickles {

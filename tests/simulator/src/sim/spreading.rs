@@ -10,7 +10,6 @@ use super::common::Common;
 use super::limits::Manner;
 use super::queue::Event;
 use super::shell::Shell;
-use super::uplink::Lane;
 
 fn key_of(node: usize) -> NetKey {
     NetKey([node as u8; 32])
@@ -42,12 +41,10 @@ impl Shell {
         let now_ms = common.clocks(self.node).monotonic_ms;
         match cargo {
             Outgoing::Acknowledgement(it) => self.outbox.acknowledge(&key_of(from), it, now_ms),
-            // A real node tells a late copy without a height by its time.
-            Outgoing::Plain(frame) => self.take_copies(common, from, &frame, 0),
             Outgoing::Frame(frame) => {
                 let body: Bytes = batches::zeros(frame.bytes);
                 if self.outbox.receive(key_of(from), frame.head, body, now_ms).is_some() {
-                    self.take_copies(common, from, &frame, frame.head.height);
+                    self.take_copies(common, from, &frame);
                 }
             }
         }
@@ -55,14 +52,14 @@ impl Shell {
     }
 
     /// Like a real node, it drops the batches of a peer that is no validator, but has acknowledged their frame.
-    fn take_copies(&mut self, common: &mut Common, from: usize, frame: &Frame, height: u64) {
+    fn take_copies(&mut self, common: &mut Common, from: usize, frame: &Frame) {
         if !self.accepts(common, from) {
             return;
         }
         let now_ms = common.clocks(self.node).monotonic_ms;
         for batch in &frame.batches {
             let (number, copy) = (batches::number(&batch.id.0), Verified::of_final_block((**batch).clone()));
-            if self.pool.pending.admit_copies(vec![(copy, height)], &self.pool, now_ms).is_err() {
+            if self.pool.pending.admit_copies(vec![(copy, frame.head.height)], &self.pool, now_ms).is_err() {
                 common.recorder.count("outbox: no room for a peer's batch");
             }
             if self.pool.has_committed(number) {
@@ -84,13 +81,7 @@ impl Shell {
     pub(super) fn poll_outbox(&mut self, common: &mut Common) {
         let roster = common.roster(self.epoch);
         let peer = |peer: usize| {
-            let is_released =
-                [self.node, peer].into_iter().any(|it| common.scenario.manner(it) == Manner::Released);
-            let link = match common.wires.breaks_if_up(self.node, peer) {
-                None => Link::Down,
-                Some(_) if is_released => Link::Plain(common.wires.unsent(self.node, peer, Lane::Batches)),
-                Some(breaks) => Link::Acknowledging(breaks),
-            };
+            let link = common.wires.breaks_if_up(self.node, peer).map_or(Link::Down, Link::Acknowledging);
             Peer { key: key_of(peer), place: roster.seat_of(peer).map(|_| common.places[peer]), link }
         };
         let peers = Vec::from_iter((0..common.places.len()).filter(|it| *it != self.node).map(peer));

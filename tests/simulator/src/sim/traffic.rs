@@ -39,7 +39,7 @@ pub struct Plan {
     pub blocks: u64,
     /// The delay between clusters.
     pub between_ms: u64,
-    /// The nodes of this cluster pass nothing on, neither as arbitrators nor as carriers.
+    /// The nodes of this cluster pass nothing on as arbitrators.
     pub silent_cluster: Option<u16>,
 }
 

@@ -13,7 +13,7 @@ pub(super) enum Lane {
     Consensus,
     /// Entries, runs, and the requests for compact runs.
     Answers,
-    /// Acknowledgements, and the batches of released nodes.
+    /// Acknowledgements.
     Batches,
     Outbox,
 }

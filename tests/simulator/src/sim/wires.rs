@@ -171,7 +171,6 @@ impl Common {
     pub(super) fn put_cargo(&mut self, from: usize, to: usize, cargo: Outgoing) {
         let (lane, bytes) = match &cargo {
             Outgoing::Frame(frame) => (Lane::Outbox, frame.bytes),
-            Outgoing::Plain(frame) => (Lane::Batches, frame.batches.iter().map(|it| it.encoded_len()).sum()),
             Outgoing::Acknowledgement(_) => (Lane::Batches, 0),
         };
         self.put(from, to, 0, (Frame::Cargo(cargo), lane, bytes));

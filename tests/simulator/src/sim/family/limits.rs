@@ -13,8 +13,7 @@ const SHAPES: [(usize, &[usize]); 8] =
 /// Beyond the fault bounds, forks would hide what happens to imports.
 const MODELS: [Model; 6] = [Model::Honest, Model::Honest, Model::Honest, Model::Honest, Model::M1, Model::M2];
 const KBIT: [u64; 5] = [2_000, 4_000, 20_000, 20_000, 100_000];
-const MANNERS: [Manner; 4] =
-    [Manner::Released, Manner::Withholds, Manner::Trickles { every_ms: 300 }, Manner::Invents];
+const MANNERS: [Manner; 3] = [Manner::Withholds, Manner::Trickles { every_ms: 300 }, Manner::Invents];
 
 pub(super) fn pick<T: Copy>(from: &[T], random: &mut Random) -> T {
     from[random.index(from.len())]
@@ -37,7 +36,7 @@ impl Scenario {
             let shapes = SHAPES.into_iter().flat_map(|(weight, shape)| std::iter::repeat_n(shape, weight));
             family.shape = Some(pick(&Vec::from_iter(shapes.filter(fits)), random).to_vec());
         }
-        // Few shapes have carriers, so these should relay.
+        // Few shapes have several clusters, so these should relay.
         if family.relays == Share::Drawn && family.shape.is_some() && !random.once_in(2) {
             family.relays = Share::Always;
         }
@@ -87,8 +86,7 @@ impl Scenario {
         let mut acknowledging = self.live();
         for _ in 0..pick(&[0, 1, 1, 2, self.size()], random) {
             let (node, manner) = (random.index(self.size()), pick(&MANNERS, random));
-            let rest =
-                acknowledging & !(u64::from(!matches!(manner, Manner::Released | Manner::Invents)) << node);
+            let rest = acknowledging & !(u64::from(manner != Manner::Invents) << node);
             if rest == acknowledging
                 || self.rosters().iter().all(|roster| roster.arithmetic().is_quorum(rest))
             {
