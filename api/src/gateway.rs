@@ -5,6 +5,7 @@ use axum::http::Method;
 
 pub use crate::body::{declared_length, read_reserved};
 use crate::grants::ClientRole;
+pub use crate::handlers::pages::{built_in, docs_assets};
 pub use crate::http::audit::{AuditNote, observed};
 pub use crate::http::json::response as json_response;
 use crate::http::link::{BaseUrl, LEADING};
@@ -13,10 +14,9 @@ use crate::http::tls::OverTls;
 pub use crate::http::tls::is_confidential;
 pub use crate::login::TokenLogin;
 pub use crate::metrics::{ConnectionMetrics, RequestMetrics, TlsMetrics};
-use crate::route::{COMMON_PARAMETERS, Parameter, Route, Topic, Verb};
-pub use crate::routes::pages::{built_in, docs_assets};
-use crate::table;
-pub use crate::table::audit_category;
+use crate::route_table;
+pub use crate::route_table::audit_category;
+use crate::route_types::{COMMON_PARAMETERS, Parameter, Route, Topic, Verb};
 
 /// A gateway serves routes of its own under these paths.
 const REPLACED: [&str; 3] = ["/docs", "/metrics", "/openapi.json"];
@@ -47,7 +47,7 @@ pub fn relayed_routes() -> Vec<RelayedRoute> {
         is_stream: route.answer.media == "text/event-stream",
         parameters: parameter_names(&route),
     };
-    table::routes().into_iter().filter(is_relayed).map(relayed).collect()
+    route_table::routes().into_iter().filter(is_relayed).map(relayed).collect()
 }
 
 /// A node's links can contain the parameters of paging even if their route does not list them.

@@ -4,8 +4,8 @@
 //! [`BatchIntake`], and reads everything else through [`ledger::Reader`]. [`ApiLimits`] bounds the memory and CPU time
 //! that clients can consume.
 //!
-//! Four modules work together to produce each response: `call` reads the request line and headers, a handler in
-//! `routes` reads the ledger, `shapes` converts the values to the types of [`dgt_api_types`], and `json` writes them
+//! Four modules work together to produce each response: `call` reads the request line and headers, a module in
+//! `handlers` reads the ledger, `shapes` converts the values to the types of [`dgt_api_types`], and `json` writes them
 //! like Python's `json.dumps`.
 #![forbid(unsafe_code)]
 
@@ -13,17 +13,17 @@ mod admin;
 mod body;
 pub mod gateway;
 mod grants;
+mod handlers;
 mod http;
 mod login;
 mod metrics;
 mod node;
 pub mod openapi;
 mod reading;
-mod route;
+mod route_table;
+mod route_types;
 mod router;
-mod routes;
 pub mod service;
-mod table;
 
 pub use admin::{
     AdminError, AdminServices, Authentication, BackupOptions, BackupStore, CreatedBackup, LogLevels,
@@ -40,6 +40,7 @@ pub use grants::{
     Claimed, ClientRole, ContainerNames, ContainerNamesError, Grant, KnownClient, LimitedWriter, ReadScope,
     Scope,
 };
+pub use handlers::dec::orders::order_shape;
 pub use http::audit::{AuditCategory, AuditEvent, AuditSink, AuditedPort};
 pub use http::claimant::Claimant;
 pub use http::connection::serve;
@@ -68,4 +69,3 @@ pub use reading::members::{NameCache, member_record, unless_imitation};
 pub use reading::shared::ApiState;
 pub use reading::{moment, render, scan};
 pub use router::{audited, router};
-pub use routes::dec::orders::order_shape;

@@ -17,6 +17,7 @@ use ledger_types::{Address, AddressPrefix, BatchId, Hash};
 
 pub use self::chain::{BlockKey, Chain, ChainPage, ListRequest};
 use self::roots::Roots;
+use crate::handlers::{batches, state, statuses};
 use crate::http::audit::{AuditCategory, AuditNote, AuditSink, observe_component};
 pub use crate::http::closing::Closing;
 pub use crate::http::connection::accept_connections;
@@ -34,7 +35,6 @@ pub use crate::reading::deltas::BlockDelta;
 pub use crate::reading::selection::{EXPRESSIONS, FILTER_TEXT_BYTES, FILTERS, SUBSCRIPTIONS, Selection};
 pub use crate::reading::shapes::NO_PARENT;
 use crate::reading::shared::{ApiContext, ApiState};
-use crate::routes::{batches, state, statuses};
 
 /// Serves the clients of one port. Its budgets are as large as those of the REST interface, but separate from them.
 /// Each call takes its turns for the [current](crate::Claimant::current) client.

@@ -22,10 +22,10 @@ use axum::routing::{delete, get, post, put};
 use dgt_api_types::OperatorRole;
 use tower_http::catch_panic::CatchPanicLayer;
 
+use crate::handlers::{health, metrics};
 use crate::http::error;
 use crate::http::limits::ApiLimits;
 use crate::reading::shared::{ApiContext, ApiState};
-use crate::routes::{health, metrics};
 use context::AdminContext;
 
 /// The size limit of a request body.

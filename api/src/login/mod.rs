@@ -29,8 +29,8 @@ use crate::http::limits::Cors;
 use crate::http::socket::RequestCounter;
 use crate::http::tls::is_confidential;
 use crate::node::clients::{Anonymous, ClientDirectory, LoginError};
-use crate::route::OutsideLimit;
-use crate::table::{check_limit, is_private, terms_of};
+use crate::route_table::{check_limit, is_private, terms_of};
+use crate::route_types::OutsideLimit;
 use sessions::Sessions;
 
 /// With Basic, a browser asks for the token and sends it with all requests of the dashboard.

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use serde_json::{Map, Value, json};
 
 use crate::http::error::ErrorKind::{self, BodyIncomplete, BodyTooLarge, Busy};
-use crate::route::{Body, Parameter, Route, Topic, Verb};
+use crate::route_types::{Body, Parameter, Route, Topic, Verb};
 pub use dialect::{reference, request_schemas, response_schemas, with_exact_numbers};
 
 const LOGIN: &str = "A client's token or a JWT. A node with `api.login` needs a token for every route except /healthz \
@@ -28,7 +28,7 @@ const OF_CHAIN: &[ErrorKind] = &[
 
 /// The document that a node serves. A gateway describes the routes that it forwards with parts of it.
 pub fn node_document() -> Value {
-    document(&crate::table::routes())
+    document(&crate::route_table::routes())
 }
 
 pub(crate) fn document(routes: &[Route]) -> Value {
@@ -132,7 +132,7 @@ mod tests {
     use std::collections::BTreeSet;
 
     use super::document;
-    use crate::table::routes;
+    use crate::route_table::routes;
 
     #[test]
     fn every_reference_has_a_schema_and_every_schema_is_used() {

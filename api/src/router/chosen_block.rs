@@ -23,7 +23,7 @@ use crate::http::query::Query;
 use crate::reading::committed::{ensure_header_kept, header_at};
 use crate::reading::moment::{Moment, Place, Settler, before_first_block, still_open};
 use crate::reading::shared::ApiContext;
-use crate::route::{Parameter, is_limited};
+use crate::route_types::{Parameter, is_limited};
 
 /// An idle network makes no block that would settle an instant. But its validators refuse a block whose time is more than
 /// a few views ago (SPEC 3.5 V2), which is far less than this.

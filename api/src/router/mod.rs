@@ -15,15 +15,15 @@ use tower_http::catch_panic::CatchPanicLayer;
 use tower_http::compression::CompressionLayer;
 
 use self::chosen_block::Chooser;
+use crate::handlers::{health, json_writes, metrics, pages};
 use crate::http::audit::{self, AuditCategory, AuditSink, AuditedPort};
 use crate::http::error;
 use crate::http::limits::ApiLimits;
 use crate::login::{self, Login};
 use crate::node::clients::ClientDirectory;
 use crate::reading::shared::{ApiContext, ApiState};
-use crate::route::Parameter;
-use crate::routes::{health, json_writes, metrics, pages};
-use crate::table;
+use crate::route_table;
+use crate::route_types::Parameter;
 
 /// Builds the router for a node's API. Every GET route also supports HEAD. With `clients`, some or all requests need a
 /// login.
@@ -33,7 +33,7 @@ pub fn router(state: ApiState, limits: ApiLimits, clients: Option<Arc<dyn Client
     let shared = Arc::new(ApiContext::new(state, limits));
     let (mut router, mut legacy) = (Router::new(), Router::new());
     let positions = Arc::new(position::Positions::new(Arc::clone(&shared)));
-    for route in table::routes() {
+    for route in route_table::routes() {
         let (mut handler, parameters) = (route.handler, route.parameters);
         let chooser = Chooser {
             shared: Arc::clone(&shared),
@@ -82,11 +82,11 @@ pub fn router(state: ApiState, limits: ApiLimits, clients: Option<Arc<dyn Client
 /// Reports a router's requests to the audit log.
 pub fn audited(router: Router, port: AuditedPort, sink: Arc<dyn AuditSink>) -> Router {
     let category_of: fn(&Request) -> _ = match port {
-        AuditedPort::Rest => table::audit_category,
+        AuditedPort::Rest => route_table::audit_category,
         // This port serves the same health checks and metrics, and one check of its own.
         AuditedPort::Admin => |request| match request.uri().path() {
             "/spare" | "/legacy/spare" => None,
-            _ => table::terms_of(request).audit.and(Some(AuditCategory::Admin)),
+            _ => route_table::terms_of(request).audit.and(Some(AuditCategory::Admin)),
         },
     };
     audit::observed(router, category_of, sink)

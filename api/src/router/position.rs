@@ -36,8 +36,8 @@ use crate::http::query::Query;
 use crate::node::rounds::Rounds;
 use crate::reading::cursor::{check_block, check_network};
 use crate::reading::shared::ApiContext;
-use crate::route::{HIDDEN_CAUSE, is_limited};
-use crate::table;
+use crate::route_table;
+use crate::route_types::{HIDDEN_CAUSE, is_limited};
 
 /// How long a read waits for the block in `seen`, and then for the network's word on whether there is one.
 const SEEN_PATIENCE: Duration = Duration::from_secs(2);
@@ -55,7 +55,7 @@ pub(super) struct Positions {
 }
 
 pub(super) async fn keep(State(positions): State<Arc<Positions>>, request: Request, next: Next) -> Response {
-    let (query, reads_chain) = (Query::of(request.uri()), table::terms_of(&request).reads_chain);
+    let (query, reads_chain) = (Query::of(request.uri()), route_table::terms_of(&request).reads_chain);
     let network = positions.shared.api.description.lineage.current();
     let in_headers = request.headers().get(Position::NETWORK_HEADER).map(HeaderValue::as_bytes);
     // A browser cannot send the header, because a node's CORS rules may forbid it.

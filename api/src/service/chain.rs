@@ -9,6 +9,7 @@ use ledger_types::{Batch, Block, BlockId, Transaction};
 
 use super::PageChoice;
 use super::roots::Roots;
+use crate::handlers::{blocks, receipts};
 use crate::http::error::{ApiError, ApiResult, ErrorKind};
 use crate::http::paging::Page;
 use crate::http::query::{parse_id, parse_ids};
@@ -18,7 +19,6 @@ use crate::reading::heights::page_of_heights;
 use crate::reading::listing::{InBlock, page_of_chain, page_of_ids};
 use crate::reading::shapes;
 use crate::reading::shared::{ApiContext, Pin};
-use crate::routes::{blocks, receipts};
 
 /// The committed chain. Its methods block.
 pub struct Chain<'a> {

@@ -164,7 +164,7 @@ async fn pages_have_a_strict_policy_and_the_dashboard_can_be_turned_off() {
             "{head}"
         );
     }
-    for path in ["0/main.js", &main.replace("main.js", "../../api/src/routes/docs/page.js")] {
+    for path in ["0/main.js", &main.replace("main.js", "../../api/src/handlers/docs/page.js")] {
         assert_eq!(node.get(&format!("/dashboard/{path}")).await.status, 404, "{path}");
     }
     let without = Node::with_limits(ApiLimits { dashboard: false, ..ApiLimits::default() }).await;

@@ -10,6 +10,7 @@ use txfamilies::dec::{Holding, OpenOffer, RecordGroup, RecordName, SideRecord, T
 
 use super::listing::{Listing, account_parameter};
 use super::records::{damaged, decode, holding, kind_shape, parse_account, record, text, token};
+use crate::handlers::state::page_under;
 use crate::http::call::Call;
 use crate::http::envelope;
 use crate::http::error::{ApiResult, ErrorKind};
@@ -19,7 +20,6 @@ use crate::reading::committed::StateAtHeight;
 use crate::reading::record_index::{Search, Term};
 use crate::reading::scan::{ALL_ADDRESSES, ScannedState, ScannedValue, ascending};
 use crate::reading::shared::ApiContext;
-use crate::routes::state::page_under;
 
 /// `GET /dec/tokens`.
 pub(crate) async fn list(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {

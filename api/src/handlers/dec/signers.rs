@@ -15,10 +15,10 @@ use ledger_types::admin_keys::AdminKeys;
 use ledger_types::{PublicKey, Transaction, TransactionId, nonce};
 use txfamilies::dec::{AccountId, Command, Label, PendingTransfer, Ticket, Transfer, TransferRecord};
 
+use crate::handlers::names;
 use crate::http::error::ApiResult;
 use crate::reading::committed::StateAtHeight;
 use crate::reading::shared::ApiContext;
-use crate::routes::names;
 
 /// Bounds the search if owners have cancelled and approved again many times. An account has at most 16 owners.
 const MOST_TRANSACTIONS: usize = 64;

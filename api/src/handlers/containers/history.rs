@@ -14,6 +14,7 @@ use txfamilies::container::{ContainerChange, Definition, StoredRow, find_row, ro
 
 use super::page::response_bytes;
 use super::records;
+use crate::handlers::revisions::{DEFAULT_REVISIONS, MOST_REVISIONS};
 use crate::http::call::Call;
 use crate::http::envelope;
 use crate::http::error::{ApiError, ApiResult, ErrorKind};
@@ -23,7 +24,6 @@ use crate::reading::committed::{block_at, header_at, missing};
 use crate::reading::heights::parse_height;
 use crate::reading::scan::damaged;
 use crate::reading::shared::ApiContext;
-use crate::routes::revisions::{DEFAULT_REVISIONS, MOST_REVISIONS};
 
 /// A change, and how many later ones its block has. Several pages can share a block.
 struct PlacedChange {

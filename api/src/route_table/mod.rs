@@ -8,21 +8,21 @@ use axum::handler::Handler as _;
 use axum::http::{Method, Uri};
 
 use crate::grants::ContainerNames;
-use crate::http::audit::AuditCategory;
-use crate::http::error::ErrorKind::{self, *};
-use crate::http::private::asks_for_private;
-use crate::http::query::Query;
-use crate::route::LimitRule::*;
-use crate::route::Parameter::*;
-use crate::route::{
-    ASK, Body, LOCAL, OutsideLimit, PAGE, PROBE, Parameter, READ, Route, SCRAPE, STREAM, SUBMIT,
-    SuccessResponse, Terms, Topic, Verb, WRITE, accepted, json, route, text,
-};
-use crate::routes::{
+use crate::handlers::{
     batches, blocks, certificates, containers, dag, dec, docs, events, families, find, health, history,
     idempotency, legacy, live, metrics, names, network, pages, private, proofs, receipts, rejections,
     revisions, runs, signer, simulation, snapshots, speed, sql, state, status, statuses, subscriptions,
     transactions, usage, views,
+};
+use crate::http::audit::AuditCategory;
+use crate::http::error::ErrorKind::{self, *};
+use crate::http::private::asks_for_private;
+use crate::http::query::Query;
+use crate::route_types::LimitRule::*;
+use crate::route_types::Parameter::*;
+use crate::route_types::{
+    ASK, Body, LOCAL, OutsideLimit, PAGE, PROBE, Parameter, READ, Route, SCRAPE, STREAM, SUBMIT,
+    SuccessResponse, Terms, Topic, Verb, WRITE, accepted, json, route, text,
 };
 
 /// For look-up. Each router makes its own [`routes`], because a handler may have state.

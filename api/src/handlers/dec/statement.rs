@@ -15,6 +15,7 @@ use txfamilies::dec::{Account, Decimal, Holding, RecordName};
 
 use super::history::{BalanceEntry, PAGE_TIME, entries_of};
 use super::records;
+use crate::handlers::names::of_accounts;
 use crate::http::call::Call;
 use crate::http::envelope;
 use crate::http::error::{ApiError, ApiResult, ErrorKind};
@@ -22,7 +23,6 @@ use crate::http::paging::{Listed as _, Page};
 use crate::http::query::parse_id;
 use crate::reading::committed::{StateAtHeight, ensure_header_kept, header_at};
 use crate::reading::shared::{ApiContext, Pin};
-use crate::routes::names::of_accounts;
 
 /// How many changes after the period one request passes.
 const PASSED_PER_PAGE: usize = 2_000;

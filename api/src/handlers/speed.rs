@@ -5,12 +5,12 @@ use std::sync::Arc;
 use axum::extract::State;
 use dgt_api_types::{Interval, Speed};
 
+use crate::handlers::views::milliseconds;
 use crate::http::call::Call;
 use crate::http::envelope;
 use crate::http::error::ApiResult;
 use crate::metrics::{INTERVAL_SECONDS, SpeedSample};
 use crate::reading::shared::ApiContext;
-use crate::routes::views::milliseconds;
 
 /// `GET /speed`.
 pub(crate) async fn recent(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {

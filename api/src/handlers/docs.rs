@@ -8,7 +8,7 @@ use serde_json::Value;
 
 use crate::http::json;
 use crate::openapi;
-use crate::route::Route;
+use crate::route_types::Route;
 
 static DOCUMENT: OnceLock<Value> = OnceLock::new();
 

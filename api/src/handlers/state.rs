@@ -8,13 +8,13 @@ use dgt_api_types::{Base64, StateValue};
 use ledger::reader::{ReadError, StateQuery};
 use ledger_types::{Address, AddressPrefix};
 
+use crate::handlers::proofs;
 use crate::http::call::Call;
 use crate::http::envelope;
 use crate::http::error::{ApiResult, ErrorKind};
 use crate::http::paging::{Listed, Page};
 use crate::http::query::{PageRequest, SortOrder, parse_prefix};
 use crate::reading::shared::{ApiContext, Pin};
-use crate::routes::proofs;
 
 /// How many values are read from the ledger at a time. Kept small, because a value may be as large as 1 MiB and a page
 /// may end early.

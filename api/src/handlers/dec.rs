@@ -21,12 +21,12 @@ use dgt_api_types::{Alias, Aliases};
 use txfamilies::dec::{AccountId, Coin, RecordGroup, RecordName};
 
 use self::listing::{Listing, account_parameter};
+use crate::handlers::state::page_under;
 use crate::http::call::Call;
 use crate::http::envelope;
 use crate::http::error::ApiResult;
 use crate::reading::record_index::{Search, Term};
 use crate::reading::shared::ApiContext;
-use crate::routes::state::page_under;
 
 /// `GET /dec`.
 pub(crate) async fn coin(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {

@@ -11,6 +11,7 @@ use ledger_types::receipt::Event;
 
 use super::exact_json::parse_exactly;
 use super::parse_selectors;
+use crate::handlers::following::{self, PageSource};
 use crate::http::call::Call;
 use crate::http::error::{ApiError, ApiResult, ErrorKind};
 use crate::reading::bookmark::Subject;
@@ -20,7 +21,6 @@ use crate::reading::private::Reading;
 use crate::reading::selection::Selection;
 use crate::reading::shapes;
 use crate::reading::shared::ApiContext;
-use crate::routes::following::{self, PageSource};
 
 /// Parsed JSON takes many times the memory of its text.
 const JSON_BYTES: usize = 64 << 10;

@@ -13,7 +13,7 @@ use crate::node::processors;
 use crate::node::status::{Link, NodeStatus, Vitals};
 use crate::reading::members;
 use crate::reading::shared::{ApiContext, ApiState};
-use crate::route::HIDDEN_CAUSE;
+use crate::route_types::HIDDEN_CAUSE;
 
 /// `GET /peers`.
 pub(crate) async fn peers(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {

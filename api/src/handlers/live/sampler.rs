@@ -10,15 +10,15 @@ use serde::Serialize;
 use serde_json::json;
 use tokio::sync::watch;
 
+use crate::handlers::dag::vertex_at;
+use crate::handlers::status::status_shape;
+use crate::handlers::views::{milliseconds, view_shape};
 use crate::http::error::{ApiResult, ErrorKind};
 use crate::http::json::to_line;
 use crate::metrics::ViewRecord;
 use crate::node::status::NodeStatus;
 use crate::reading::committed::oldest_header;
 use crate::reading::shared::{ApiContext, ApiState};
-use crate::routes::dag::vertex_at;
-use crate::routes::status::status_shape;
-use crate::routes::views::{milliseconds, view_shape};
 
 /// The interval between `blocks` events.
 const TICK: Duration = Duration::from_millis(250);

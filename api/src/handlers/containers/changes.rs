@@ -21,6 +21,7 @@ use txfamilies::container::{
 
 use super::object::with_object;
 use super::records;
+use crate::handlers::following::{self, PageSource};
 use crate::http::call::Call;
 use crate::http::error::{ApiError, ApiResult, ErrorKind};
 use crate::http::private::{asks_for_private, check_complete};
@@ -31,7 +32,6 @@ use crate::reading::item_scan::{ItemScan, Overflow, PageEnd, PageItems, ScannedB
 use crate::reading::private::{BodyReader, Reading};
 use crate::reading::scan::damaged;
 use crate::reading::shared::ApiContext;
-use crate::routes::following::{self, PageSource};
 
 /// A change's index is its transaction's number in the block times this, plus its own number in the transaction. So a
 /// scan that begins inside a block need not decode the rows of earlier transactions.

@@ -28,7 +28,7 @@ use crate::reading::cursor::REPORT_EVERY;
 use crate::reading::item_scan::{ItemScan, PageEnd};
 use crate::reading::private::Reading;
 use crate::reading::shared::ApiContext;
-use crate::route::COMMON_PARAMETERS;
+use crate::route_types::COMMON_PARAMETERS;
 
 /// Turns blocks into the JSON that one route lists.
 pub(super) trait PageSource: Send + Sync + 'static {

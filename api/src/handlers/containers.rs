@@ -17,6 +17,7 @@ use axum::response::Response;
 use dgt_api_types::{Base64, Row, RowProof, RowStatus};
 use txfamilies::container::{BodyStatus, Definition, RowClaim, Value, parse_key_value, row_claim};
 
+use crate::handlers::proofs::{final_block, proven_value};
 use crate::http::call::Call;
 use crate::http::envelope;
 use crate::http::error::{ApiError, ApiResult, ErrorKind};
@@ -28,7 +29,6 @@ use crate::reading::access::PrivateAccess;
 use crate::reading::committed::StateAtHeight;
 use crate::reading::private::{BodyReader, Reading};
 use crate::reading::shared::{ApiContext, Pin};
-use crate::routes::proofs::{final_block, proven_value};
 use object::with_object;
 use range::{Progress, RowRange};
 
