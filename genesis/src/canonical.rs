@@ -46,8 +46,8 @@ pub(crate) fn encode(file: &NetworkFile) -> Vec<u8> {
             writer.bytes(&record.encode());
         }
     }
-    if let Some(protocol) =
-        file.settings.protocol.filter(|number| *number.has(Rule::ProtocolInNetworkId).number())
+    if let Some(protocol) = file.settings.protocol
+        && protocol >= Rule::ProtocolInNetworkId.since().number()
     {
         writer.u8(PROTOCOL).u64(protocol);
     }

@@ -45,7 +45,7 @@ impl TableFields {
                 (self.writers, self.groups) = (Some(writers), groups);
             }
             "Private" if protocol.has(Rule::PrivateColumns) => {
-                self.private = Some(columns(reader, protocol)?)
+                self.private = Some(columns(reader, protocol)?);
             }
             "Holders" if protocol.has(Rule::PrivateColumns) => self.holders = Some(private::holders(reader)?),
             _ => return Err("unknown key".to_owned()),
