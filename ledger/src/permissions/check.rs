@@ -9,7 +9,7 @@ use ledger_types::user::{self, Lapse, Members, Standing, User};
 use ledger_types::{Batch, Protocol, PublicKey, Rule, Transaction, TransactionId, nonce, setting, transfer};
 use parking_lot::Mutex;
 
-use super::key_filter::Rule;
+use super::key_filter::KeyRule;
 use super::roles::{ReadState, Restriction, RoleCache};
 use crate::store::StoreError;
 
@@ -213,8 +213,8 @@ impl SignerCheck<'_> {
         let actor = actor.and_then(|text| text.parse().ok()).map(|actor: Actor| actor.key());
         let named = actor.iter().chain([&key]).filter_map(|key| restriction.filter.denial_of(key));
         let denials = named.chain([restriction.filter.rule(&id)]).filter_map(|rule| match rule {
-            Rule::Permit => None,
-            Rule::DenyAfter(groups) => Some(groups),
+            KeyRule::Permit => None,
+            KeyRule::DenyAfter(groups) => Some(groups),
         });
         let Some(groups) = denials.min() else { return Ok(None) };
         let standing = if groups == 0 { None } else { self.standing(id)? };

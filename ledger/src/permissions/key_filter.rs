@@ -9,21 +9,21 @@ use ledger_types::user::{Group, User};
 
 #[derive(Debug, Default)]
 pub(super) struct KeyFilter {
-    listed: HashMap<PublicKey, Rule>,
-    others: Rule,
+    listed: HashMap<PublicKey, KeyRule>,
+    others: KeyRule,
     /// The permitted groups, numbered in the order of their entries.
     groups: HashMap<Group, usize>,
 }
 
 /// What the entries say about a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Rule {
+pub(super) enum KeyRule {
     Permit,
     /// It is denied unless one of this many groups, whose entries come earlier, includes it.
     DenyAfter(usize),
 }
 
-impl Default for Rule {
+impl Default for KeyRule {
     fn default() -> Self {
         Self::DenyAfter(0)
     }
@@ -37,7 +37,7 @@ impl KeyFilter {
         for entry in entries.iter().filter(|entry| entry.r#type() != EntryType::Unset) {
             let groups = filter.groups.len();
             let permits = entry.r#type() == EntryType::PermitKey;
-            let rule = if permits { Rule::Permit } else { Rule::DenyAfter(groups) };
+            let rule = if permits { KeyRule::Permit } else { KeyRule::DenyAfter(groups) };
             if entry.key == ANY_KEY {
                 return Self { others: rule, ..filter };
             }
@@ -47,16 +47,16 @@ impl KeyFilter {
                 filter.groups.entry(group).or_insert(groups);
             }
         }
-        Self { others: Rule::DenyAfter(filter.groups.len()), ..filter }
+        Self { others: KeyRule::DenyAfter(filter.groups.len()), ..filter }
     }
 
-    pub(super) fn rule(&self, key: &PublicKey) -> Rule {
+    pub(super) fn rule(&self, key: &PublicKey) -> KeyRule {
         self.listed.get(key).copied().unwrap_or(self.others)
     }
 
     /// The rule of an entry that denies this very key.
-    pub(super) fn denial_of(&self, key: &PublicKey) -> Option<Rule> {
-        self.listed.get(key).copied().filter(|rule| *rule != Rule::Permit)
+    pub(super) fn denial_of(&self, key: &PublicKey) -> Option<KeyRule> {
+        self.listed.get(key).copied().filter(|rule| *rule != KeyRule::Permit)
     }
 
     /// Whether one of the first `groups` includes the user.

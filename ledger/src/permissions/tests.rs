@@ -5,7 +5,7 @@ use ledger_types::user::User;
 use ledger_types::{Address, PublicKey, identity};
 use proptest::prelude::*;
 
-use super::key_filter::{KeyFilter, Rule};
+use super::key_filter::{KeyFilter, KeyRule};
 use super::roles::{CACHED_ROLES, RoleCache};
 
 /// Resolves `role` against an empty state, and returns the number of state reads that the cache made.
@@ -76,8 +76,8 @@ proptest! {
             });
             let first = matching.map(Entry::r#type).find(|kind| *kind != EntryType::Unset);
             let permits = match filter.rule(&key) {
-                Rule::Permit => true,
-                Rule::DenyAfter(groups) => user(key).is_some_and(|user| filter.admits(&user, groups)),
+                KeyRule::Permit => true,
+                KeyRule::DenyAfter(groups) => user(key).is_some_and(|user| filter.admits(&user, groups)),
             };
             prop_assert_eq!(permits, first == Some(EntryType::PermitKey));
         }
