@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
 use clap::{Args, Subcommand};
-use dgt_client::Request;
 use serde_json::json;
 use txfamilies::BatchSigner as _;
 use txfamilies::bgt::{NAMESPACE, Payload, Verb, Wallets, address, decode_wallets};
@@ -136,8 +135,6 @@ impl Change {
 impl Posting {
     fn submit(&self, out: &mut dyn Write, payload: &Payload) -> Result<()> {
         let key = self.signing.signer_without_id()?;
-        // Any response will do. Without one, no batch must be announced or noted as unfinished.
-        self.signing.connection.ask(|node| node.send(&Request::get("/healthz")))?;
         let intent = format!("bgt {} {payload:?}", key.seen);
         let mut attempt = match &self.nonce {
             Some(nonce) => Attempt::with_token(&intent, nonce)?,

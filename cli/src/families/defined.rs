@@ -7,8 +7,7 @@ use dgt_client::Client;
 use dgt_client::api::Family;
 use ledger_types::contract::{self, ContractSetting};
 use ledger_types::external::{self, ExternalFamily};
-use ledger_types::{AddressPrefix, Protocol, setting};
-use txfamilies::code;
+use ledger_types::{AddressPrefix, Rule, setting};
 
 use crate::connection::client::Connection;
 use crate::connection::pages::{Window, read_values};
@@ -32,16 +31,14 @@ impl Families {
 
     /// Fails unless the network can have external families.
     pub(crate) fn with_processors(connection: &Connection) -> Result<Self> {
-        require_protocol(connection, Protocol::V3, "processors need")?;
+        require_rule(connection, Rule::DefinedFamilies, "processors need")?;
         Self::read(connection)
     }
 
-    /// Fails unless the network can have contracts, and the node knows them.
+    /// Fails unless the network can have contracts.
     pub(crate) fn with_contracts(connection: &Connection) -> Result<Self> {
-        require_protocol(connection, Protocol::V3, "contracts need")?;
-        let families = Self::read(connection)?;
-        ensure!(families.is_built_in(code::FAMILY), "this node is too old for contracts: upgrade it");
-        Ok(families)
+        require_rule(connection, Rule::Contracts, "contracts need")?;
+        Self::read(connection)
     }
 
     pub(crate) fn is_built_in(&self, name: &str) -> bool {
@@ -115,12 +112,12 @@ fn definitions<T>(
     Ok(found)
 }
 
-/// `who_needs` begins the error.
-pub(crate) fn require_protocol(connection: &Connection, needed: Protocol, who_needs: &str) -> Result<()> {
-    let protocol = connection.protocol()?;
+/// For reads, and for the writes that work under any protocol, such as votes. `who_needs` begins the error.
+pub(crate) fn require_rule(connection: &Connection, rule: Rule, who_needs: &str) -> Result<()> {
+    let (protocol, needed) = (connection.protocol()?, rule.since());
     let vote = |number| format!("`dgt proposal create {}={number}{}`", setting::PROTOCOL, connection.flag());
     ensure!(
-        protocol >= needed,
+        protocol.has(rule),
         "{who_needs} dgt.protocol {needed}, but the network runs {protocol}. Upgrade all nodes, then vote with {}",
         Vec::from_iter((protocol.number() + 1..=needed.number()).map(vote)).join(" and then ")
     );

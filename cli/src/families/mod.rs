@@ -15,7 +15,7 @@ mod unsimulated;
 
 pub(super) use amounts::TypedAmount;
 pub(super) use code::Code;
-pub(super) use defined::{Families, contract_named, require_protocol, suggestion};
+pub(super) use defined::{Families, contract_named, require_rule, suggestion};
 pub(super) use needs::Needs;
 pub(super) use permitted::unpermitted;
 pub(super) use proposing::Definition;

@@ -5,7 +5,7 @@ use std::io::Write;
 use anyhow::Result;
 use ledger_types::contract::{self, Callee, ContractModule as _, ContractSetting};
 use ledger_types::external::{self, ExternalFamily};
-use ledger_types::{AddressPrefix, Protocol};
+use ledger_types::{AddressPrefix, Rule};
 use txfamilies::settings::check_value;
 
 use super::code::Code;
@@ -38,7 +38,7 @@ impl Review {
             return Ok(Self::default());
         };
         let protocol = connection.protocol()?;
-        if protocol < Protocol::V3 || check_value(key, value, protocol).is_err() {
+        if !protocol.has(Rule::DefinedFamilies) || check_value(key, value, protocol).is_err() {
             return Ok(Self::default());
         }
         let families = Families::read(connection)?;

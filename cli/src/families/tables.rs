@@ -2,7 +2,7 @@
 
 use anyhow::{Error, Result};
 use ledger_types::contract::{self, ContractSetting};
-use ledger_types::{Protocol, TransactionId};
+use ledger_types::{Rule, TransactionId};
 use txfamilies::container::{
     Column, Declaration, Definition, DefinitionSlot, Identifier, Opener, TableChange, TableSchema,
 };
@@ -44,7 +44,7 @@ pub(super) fn opening(
     if let Some(DefinitionSlot::Live(old)) = &mut slot
         && let Some(other) = old.contract.as_deref().filter(|other| *other != name)
         && !families.contracts.get(other).is_some_and(|it| lists(it, &table.name))
-        && connection.protocol()? >= Protocol::V5
+        && connection.protocol()?.has(Rule::UnlistedTablesAreFree)
     {
         old.contract = None;
     }
@@ -110,7 +110,8 @@ pub(super) fn abandoned(
     let mut warnings = Vec::new();
     for table in old.tables.names.iter().filter_map(|it| it.parse().ok()).filter(|it| !lists(new, it)) {
         if slot_of(connection, &table)?.is_some_and(|slot| is_table_of(name, &slot)) {
-            let when = if connection.protocol()? < Protocol::V5 { "From dgt.protocol 5 on" } else { "Then" };
+            let is_freed = connection.protocol()?.has(Rule::UnlistedTablesAreFree);
+            let when = if is_freed { "Then" } else { "From dgt.protocol 5 on" };
             warnings.push(format!(
                 "{name} no longer lists the table {table}, and stops using its rows. {when}, the keys in \
                  dgt.container.admins can drop the table, and a vote can give the table to another contract"

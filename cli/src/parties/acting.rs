@@ -1,16 +1,15 @@
 //! For whom a key signs: for itself, for the member whose present admin key it is, or with `--as` for a role.
 
 use anyhow::{Context as _, Error, Result, ensure};
-use dgt_client::api::ErrorKind;
 use ledger_types::acting::{Actor, role_key};
 use ledger_types::admin_keys::AdminKeys;
 use ledger_types::proto::client as proto;
 use ledger_types::user::{Group, Members, User, check_role};
-use ledger_types::{NetworkId, Protocol, PublicKey, Signature, nonce};
+use ledger_types::{NetworkId, PublicKey, Rule, Signature, nonce};
 use txfamilies::{BatchSigner, UnsignedTransaction};
 
 use crate::connection::client::Connection;
-use crate::families::require_protocol;
+use crate::families::require_rule;
 use crate::parties::member_ids::admin_keys;
 use crate::parties::{names, users};
 use dgt::home::keys::{is_public_file, read_public};
@@ -24,7 +23,7 @@ pub(crate) fn role_named(node: &Connection, text: &str) -> Result<Option<PublicK
         format!("{text:?} is a group, not a single member's role. A group can only be a container's writer. Write a \
              role as member:NAME:ROLE")
     })?;
-    require_protocol(node, Protocol::V5, "a role that owns something needs")?;
+    require_rule(node, Rule::ActingForRoles, "a role that owns something needs")?;
     Ok(Some(role_key(&member, &role)))
 }
 
@@ -73,18 +72,14 @@ pub(crate) fn library_signer(
     key: SigningKey,
     acting: Option<&str>,
 ) -> Result<dgt_client::Signer> {
-    let identify = |node: &Connection| -> Result<_> {
-        let admin_keys = admin_keys(node)?;
-        let id = admin_keys.id_of(&key.public_key());
-        let actor = acting.map(|text| actor_named(node, text, id, (&users::members(node)?, &admin_keys)));
-        Ok((id, actor.transpose()?))
-    };
-    let is_too_old = |error: &dgt_client::Error| error.is(ErrorKind::FreshUnsupported);
     let client = node.client()?;
     // A node that is behind would name another signer, whose idempotency keys are all unused.
-    let (id, actor) = match identify(&Connection::of(&client.fresh())) {
-        Err(error) if error.downcast_ref().is_some_and(is_too_old) => identify(node)?,
-        identified => identified?,
+    let fresh = &Connection::of(&client.fresh());
+    let admin_keys = admin_keys(fresh)?;
+    let id = admin_keys.id_of(&key.public_key());
+    let actor = match acting {
+        Some(text) => Some(actor_named(fresh, text, id, (&users::members(fresh)?, &admin_keys))?),
+        None => None,
     };
     Ok(client.signer_seen_as(key, actor.as_ref().map_or(id, Actor::key), actor))
 }
@@ -110,7 +105,7 @@ impl Signer {
         let admin_keys = admin_keys(node)?;
         let id = admin_keys.id_of(&key.public_key());
         let Some(text) = acting else { return Ok(Self::known_as(id, key)) };
-        require_protocol(node, Protocol::V5, "--as needs")?;
+        require_rule(node, Rule::ActingForRoles, "--as needs")?;
         let members = users::members(node)?;
         let standing = members.standing(&id, node.now_ms()?, |address| node.state(address))?;
         let actor = actor_named(node, text, id, (&members, &admin_keys))?;

@@ -9,7 +9,7 @@ use anyhow::Result;
 use dgt_client::api::KeyKind;
 use ledger_types::acting::role_key;
 use ledger_types::user::{self, UserRecord};
-use ledger_types::{Protocol, PublicKey};
+use ledger_types::{PublicKey, Rule};
 use txfamilies::dec::{AccountId, DecRecord, Owners, RecordName};
 
 use crate::ask::{NoDoubt, tell, warn};
@@ -128,7 +128,7 @@ fn tell_of_departure(
     if !belongings.has_possessions {
         return Ok(());
     }
-    let how = if node.protocol()? < Protocol::V6 { "once the network runs dgt.protocol 6, " } else { "" };
+    let how = if node.protocol()?.has(Rule::Claims) { "" } else { "once the network runs dgt.protocol 6, " };
     for account in names::of_accounts(node, &Vec::from_iter(belongings.shared_accounts)).unwrap_or_default() {
         if matches!(account.kind, KeyKind::Role | KeyKind::Member) {
             let (id, name) = (printable(&account.key), printable(&account.name));

@@ -3,7 +3,7 @@
 
 use anyhow::{Result, bail};
 use ledger_types::contract::{self, ContractSetting};
-use ledger_types::{Protocol, PublicKey};
+use ledger_types::{PublicKey, Rule};
 use txfamilies::dec::AccountId;
 
 use crate::connection::client::Connection;
@@ -35,9 +35,11 @@ pub(crate) fn named_by(node: &Connection, text: &str) -> Result<Option<String>> 
     if let Some(name) = name_in(text) {
         if !known_names(node)?.iter().any(|known| known == name) {
             let protocol = node.protocol()?;
-            bail!(Unknown(match protocol >= Protocol::V3 {
-                true => format!("no contract {name:?} is deployed or proposed; see `dgt contract list`"),
-                false => format!("contracts need dgt.protocol 3, and this network has {protocol}"),
+            let needed = Rule::Contracts.since();
+            bail!(Unknown(if protocol.has(Rule::Contracts) {
+                format!("no contract {name:?} is deployed or proposed; see `dgt contract list`")
+            } else {
+                format!("contracts need dgt.protocol {needed}, and this network has {protocol}")
             }));
         }
         return Ok(Some(name.to_owned()));

@@ -10,7 +10,7 @@ use ledger_types::proto::families::PolicyList;
 use ledger_types::proto::families::policy::EntryType;
 use ledger_types::proto::families::setting_vote::Vote;
 use ledger_types::transfer::SIDE_NAMESPACE_BYTES;
-use ledger_types::{Protocol, PublicKey, identity, setting};
+use ledger_types::{PublicKey, Rule, identity, setting};
 use prost::Message as _;
 use txfamilies::dec::{
     self, AccountId, DecRecord, Instruction, Label, Owners, Payer, PendingClaim, PendingCommand, RecordName,
@@ -84,7 +84,7 @@ impl Inventory {
         let mut inventory = Self::empty(keys, node.now_ms()?);
         let window = Window::first(COUNTED);
         // Whose offers are read; `None` stands for everybody.
-        let sellers = if inventory.wanted.len() <= LOOKED_UP && record_lists::has_index(node)? {
+        let sellers = if inventory.wanted.len() <= LOOKED_UP {
             Vec::from_iter(inventory.look_up_records(node)?.into_iter().map(Some))
         } else {
             inventory.read_all_records(node)?;
@@ -96,8 +96,11 @@ impl Inventory {
             Ok(())
         })?;
         inventory.gaps.extend(end.gap("containers"));
-        if node.protocol()? >= Protocol::V6 {
+        let protocol = node.protocol()?;
+        if protocol.has(Rule::Trades) {
             sellers.into_iter().try_for_each(|seller| inventory.read_offers(node, seller))?;
+        }
+        if protocol.has(Rule::Claims) {
             inventory.read_claims(node)?;
         }
         inventory.describe_approvals(node)?;
@@ -287,7 +290,7 @@ impl Inventory {
     }
 
     fn describe_approvals(&mut self, node: &Connection) -> Result<()> {
-        let detailed = if node.protocol()? >= Protocol::V7 { DETAILED } else { 0 };
+        let detailed = if node.protocol()?.has(Rule::RejectedTransferIds) { DETAILED } else { 0 };
         for (index, (payer, tid, approvers)) in std::mem::take(&mut self.approved).into_iter().enumerate() {
             let mut text = match payer {
                 Payer::Pools => format!("approves the pending payout {tid}"),

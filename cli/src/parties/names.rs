@@ -8,13 +8,13 @@ use anyhow::{Context as _, Error, Result, bail, ensure};
 use dgt_client::api::{KeyKind, KeyName};
 use ledger_types::identity::ANY_KEY;
 use ledger_types::user::{Group, check_role};
-use ledger_types::{Protocol, PublicKey, UnknownProtocol};
+use ledger_types::{PublicKey, Rule, UnknownProtocol};
 use serde_json::Value;
 use txfamilies::dec::AccountId;
 
 use crate::ask::{NoDoubt, tell, warn};
 use crate::connection::client::Connection;
-use crate::families::{require_protocol, suggestion};
+use crate::families::{require_rule, suggestion};
 use crate::output::{Cell, DocumentFormat, Format, Row, printable, terminal_width};
 use crate::parties::holders::member_key;
 use crate::parties::member_ids::as_id;
@@ -25,8 +25,7 @@ use dgt::home::keys::is_public_file;
 pub(crate) struct Names(BTreeMap<String, String>);
 
 impl Names {
-    /// Looks up the keys and accounts in `texts`, also the keys in groups. If the node cannot tell, such as one of 0.2.0,
-    /// keys stay keys.
+    /// Looks up the keys and accounts in `texts`, also the keys in groups. If the node cannot tell, keys stay keys.
     pub(crate) fn of(node: &Connection, texts: impl IntoIterator<Item = impl AsRef<str>>) -> Self {
         let texts = Vec::from_iter(texts);
         let key = |text: &str| text.parse().ok().or_else(|| text.parse::<Group>().ok()?.member);
@@ -204,7 +203,7 @@ fn is_temporary(error: &Error) -> bool {
 /// The group of `member:NAME` or `member:NAME:ROLE`, or `None` for any other text.
 pub(crate) fn group(node: &Connection, text: &str) -> Result<Option<Group>> {
     let Some(rest) = text.strip_prefix(Group::PREFIX) else { return Ok(None) };
-    require_protocol(node, Protocol::V4, "groups of users need")?;
+    require_rule(node, Rule::Users, "groups of users need")?;
     let (name, role) = rest.split_once(':').map_or((rest, None), |(name, role)| (name, Some(role)));
     role.into_iter().try_for_each(check_role).map_err(Error::msg).with_context(|| format!("{text:?}"))?;
     let member = (name != ANY_KEY).then(|| member(node, name)).transpose()?;

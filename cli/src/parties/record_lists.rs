@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::Result;
 use dgt_client::api::StateValue;
-use dgt_client::{Error, StatusCode};
 use ledger_types::AddressPrefix;
 use txfamilies::dec::{Account, AccountId, Coin, DecRecord, RecordGroup, RecordName};
 
@@ -15,25 +14,15 @@ use crate::parties::users::COUNTED;
 /// Each account takes a request of its own. For more accounts than this, reading all records takes fewer requests.
 pub(crate) const LOOKED_UP: usize = 1_000;
 
-/// Whether the node has the routes that use its index. A node of 0.5.0 or older does not, and a proxy may pass only the
-/// routes of such a node.
-pub(crate) fn has_index(node: &Connection) -> Result<bool> {
-    // No record has this prefix, so the node reads nothing.
-    let probe = node.reading(&path(AccountId::of_text("")), &[("address", "00")])?;
-    node.ask(|client| match client.list::<StateValue>(probe).next_page().transpose() {
-        Err(Error::Http { status: StatusCode::NOT_FOUND | StatusCode::FORBIDDEN, .. }) => Ok(false),
-        page => page.map(|_| true),
-    })
-}
-
-/// Passes the records under a prefix that name `party` to `take`, a page at a time. Needs [`has_index`].
+/// Passes the records under a prefix that name `party` to `take`, a page at a time.
 pub(crate) fn naming(
     node: &Connection,
     (party, prefix): (AccountId, AddressPrefix),
     window: &Window,
     mut take: impl FnMut(Vec<DecRecord>) -> Result<()>,
 ) -> Result<End> {
-    read_list(node, &path(party), &[("address", &prefix.to_string())], window, |values: Vec<StateValue>| {
+    let path = format!("/dec/accounts/{party}/records");
+    read_list(node, &path, &[("address", &prefix.to_string())], window, |values: Vec<StateValue>| {
         let decode = |value: &StateValue| {
             node.check_record(&value.address, &value.data.0)?;
             Ok(DecRecord::decode(&value.data.0)?)
@@ -65,7 +54,7 @@ pub(crate) fn accounts_of_owners(
         Ok(())
     };
     let (prefix, window, mut gap) = (RecordGroup::Accounts.prefix(), Window::first(COUNTED), None);
-    if owners.len() <= LOOKED_UP && has_index(node)? {
+    if owners.len() <= LOOKED_UP {
         for owner in owners {
             gap = gap.or(naming(node, (*owner, prefix), &window, &mut collect)?.gap("accounts of an owner"));
         }
@@ -76,8 +65,4 @@ pub(crate) fn accounts_of_owners(
         gap = end.gap("accounts");
     }
     Ok((accounts.into_values().collect(), gap))
-}
-
-fn path(party: AccountId) -> String {
-    format!("/dec/accounts/{party}/records")
 }

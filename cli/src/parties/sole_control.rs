@@ -7,9 +7,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::Result;
 use dgt_client::api::KeyKind;
+use ledger_types::PublicKey;
 use ledger_types::acting::role_key;
 use ledger_types::user::UserRecord;
-use ledger_types::{Protocol, PublicKey};
 use txfamilies::dec::{AccountId, Coin, DecRecord, Payer, RecordName, Signers};
 
 use super::names::{self, Names};
@@ -102,7 +102,7 @@ pub(crate) fn warn_of_signers(node: &Connection, noun: &str, signers: &Signers) 
 
 /// The keys of the active users who can sign for enough of the `signers`.
 fn controlling_keys(node: &Connection, signers: &Signers) -> Result<Vec<PublicKey>> {
-    if signers.needed < 2 || node.protocol()? < Protocol::V4 {
+    if signers.needed < 2 {
         return Ok(Vec::new());
     }
     // Without a role among the signers, nobody needs to read all users.

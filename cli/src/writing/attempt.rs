@@ -47,7 +47,7 @@ const NOTE_BYTES: u64 = 16 << 10;
 const GIVEN: &str = "given-";
 /// In a note, this precedes [`Attempt::open_until_ms`].
 const OPEN_UNTIL: &str = "open-until-";
-/// In a note, this precedes the id of a transaction. Earlier releases skip such lines.
+/// In a note, this precedes the id of a transaction.
 const TRANSACTION: &str = "transaction-";
 
 #[derive(Debug, thiserror::Error)]
@@ -313,10 +313,7 @@ impl Attempt {
         let mut transactions = make()?;
         transactions.iter_mut().for_each(|transaction| self.restore_id(key.public_key(), transaction));
         let (batch, rounds) = open_round(connection, key, &transactions, &self.earlier)?;
-        let is_repeat = way_out.is_none()
-            || rounds.iter().any(|round| self.earlier.contains(round))
-            // That is how version 0.3.0 signed them.
-            || self.earlier.contains(&key.batch_of(transactions.clone())?.header_signature);
+        let is_repeat = way_out.is_none() || rounds.iter().any(|round| self.earlier.contains(round));
         self.reminder.0.clear();
         let id = batch.header_signature.clone();
         if self.is_given && is_any_committed(connection, std::slice::from_ref(&id))? {

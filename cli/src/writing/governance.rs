@@ -2,7 +2,7 @@
 
 use anyhow::Result;
 use ledger_types::proto::client as proto;
-use ledger_types::{Protocol, nonce, setting};
+use ledger_types::{Rule, nonce, setting};
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 use txfamilies::{BatchSigner as _, UnsignedTransaction};
@@ -31,7 +31,7 @@ pub(crate) fn sign(
     transactions: impl IntoIterator<Item = UnsignedTransaction>,
 ) -> Result<proto::Batch> {
     let network = connection.network_id()?;
-    if connection.protocol()? < Protocol::V3 && was_rolled_back(connection)? {
+    if !connection.protocol()?.has(Rule::NetworkNonces) && was_rolled_back(connection)? {
         warn(
             NoDoubt::Certain,
             "if this network is a trial copy, anybody can post this batch to the original network. A \
@@ -47,7 +47,6 @@ pub(crate) fn sign(
 }
 
 fn was_rolled_back(connection: &Connection) -> Result<bool> {
-    /// The oldest nodes lack other fields of the response.
     #[derive(Deserialize)]
     struct Network {
         rollbacks: Vec<IgnoredAny>,

@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Result;
 use clap::Args;
+use dgt_client::{Client, Error};
 use ledger_types::signature::Curve;
 
 use crate::connection::client::Connection;
@@ -33,11 +34,17 @@ impl Signing {
         self.signer_at(&self.connection)
     }
 
-    /// For a command that needs no member's id, and so works through a gateway that takes only posts.
+    /// The signer of a command that works under any protocol, because it stops a payment or only simulates. All other
+    /// signers [require the protocol of writes](require_write_protocol).
+    pub(crate) fn signer_for_any_protocol(&self) -> Result<Signer> {
+        Signer::new(&self.connection, client_key(self.key.as_deref())?, self.acting.as_deref())
+    }
+
+    /// For a command that needs no member's id.
     pub(crate) fn signer_without_id(&self) -> Result<Signer> {
         match self.acting {
             Some(_) => self.signer(),
-            None => client_key(self.key.as_deref()).map(|key| Signer::known_as(key.public_key(), key)),
+            None => self.key_for_writes(&self.connection).map(|key| Signer::known_as(key.public_key(), key)),
         }
     }
 
@@ -46,14 +53,35 @@ impl Signing {
         &self,
         node: &Connection,
     ) -> Result<(dgt_client::Signer, ledger_types::PublicKey)> {
-        let key = client_key(self.key.as_deref())?;
+        let key = self.key_for_writes(node)?;
         let user = key.public_key();
         Ok((library_signer(node, key, self.acting.as_deref())?, user))
     }
 
     pub(crate) fn signer_at(&self, node: &Connection) -> Result<Signer> {
-        Signer::new(node, client_key(self.key.as_deref())?, self.acting.as_deref())
+        Signer::new(node, self.key_for_writes(node)?, self.acting.as_deref())
     }
+
+    fn key_for_writes(&self, node: &Connection) -> Result<SigningKey> {
+        let key = client_key(self.key.as_deref())?;
+        require_write_protocol(node)?;
+        Ok(key)
+    }
+}
+
+/// The network's protocol is too old for writes. This hides the library's error from the code that takes any such error
+/// for a failed request, after which the outcome may be unknown.
+#[derive(Debug, thiserror::Error)]
+#[error("nothing was sent: {0}")]
+pub(crate) struct ProtocolTooOld(Error);
+
+/// The one check of the protocol for writes. [`Signing`] makes it for a client's key. A command that signs with an admin
+/// key calls it itself, unless it votes or removes a user.
+pub(crate) fn require_write_protocol(node: &Connection) -> Result<()> {
+    node.ask(Client::require_write_protocol).map_err(|error| match error.downcast_ref() {
+        Some(&Error::Unsupported { protocol }) => ProtocolTooOld(Error::Unsupported { protocol }).into(),
+        _ => error,
+    })
 }
 
 /// The key in this file, or else the default one, which is created if it is missing.

@@ -129,11 +129,8 @@ impl PutRow {
     }
 
     fn writer(&self) -> Result<ContainerWriter> {
-        let needs = match self.expected() {
-            Some(_) => Needs::Conditions,
-            None if self.omission.merges() => Needs::Freshness,
-            None => Needs::Nothing,
-        };
+        let reads_row = self.expected().is_some() || self.omission.merges();
+        let needs = if reads_row { Needs::Freshness } else { Needs::Nothing };
         ContainerWriter::new(&self.signing, &[], needs)
     }
 
@@ -274,8 +271,7 @@ impl PutRow {
             );
         }
         // Without waiting, nobody would read the row again after a conflict.
-        let is_guarded =
-            omission.relies_on_old_rows() && !writer.wait.is_zero() && writer.takes_conditions()?;
+        let is_guarded = omission.relies_on_old_rows() && !writer.wait.is_zero();
         if is_merged && expected.is_none() && writer.wait.is_zero() {
             doubt("with --wait 0, --merge can overwrite a change that is not committed yet")?;
         }
@@ -351,8 +347,7 @@ impl DeleteRow {
     }
 
     fn writer(&self) -> Result<ContainerWriter> {
-        let needs = if self.version.if_version.is_some() { Needs::Conditions } else { Needs::Freshness };
-        ContainerWriter::new(&self.signing, &[], needs)
+        ContainerWriter::new(&self.signing, &[], Needs::Freshness)
     }
 
     fn check(&self, writer: &ContainerWriter, definition: &Definition, key: &Row) -> Result<()> {

@@ -97,7 +97,7 @@ impl<'a> ExistingRows<'a> {
 
     fn fetch_page(&mut self, staged: &StagedRows, from: Address) -> Result<()> {
         let page = self.nodes.retry(|node| {
-            // Before protocol 5, only readiness says that a node is not far behind.
+            // A node that is not ready may be far behind.
             node.ask(Client::ready)?;
             remote::values(node, self.stored.rows_prefix(), from, self.limit)
         })?;

@@ -101,7 +101,7 @@ struct WorkbookFlags {
     #[arg(long, value_name = "ROWS")]
     merged_cells: Option<MergedCells>,
     /// How to read formatted cells: `shown` applies the cell's format, as in INV-1001, and `plain` ignores it, as in
-    /// 1001. Version 0.2.0 read plain cells [default: shown].
+    /// 1001 [default: shown].
     #[arg(long, value_name = "READING")]
     cells: Option<CellReading>,
 }

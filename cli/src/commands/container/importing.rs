@@ -6,9 +6,9 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Error, Result, bail, ensure};
 use clap::Args;
 use dgt_client::api::Row;
-use import::{CellReading, CsvOptions, CsvTable, InferredSchema, TableFile};
+use import::{CsvOptions, CsvTable, InferredSchema, TableFile};
 use txfamilies::container::limits::ROWS_PER_TRANSACTION;
-use txfamilies::container::{Identifier, TableOptions};
+use txfamilies::container::{ColumnType, Identifier, TableOptions};
 
 use super::checking::RowChecker;
 use super::copies::CopiesFlag;
@@ -19,7 +19,6 @@ use super::holding::{PublishFlag, SlipGuard, check_not_private};
 use super::inferring::{CreationFlags, column_list};
 use super::names::new_name;
 use super::omitted::OmissionFlags;
-use super::readings::{ChosenReading, ReadingTrial};
 use super::rejects::RejectsFile;
 use super::target::ImportTarget;
 use super::upload::upload;
@@ -104,37 +103,36 @@ impl ImportRows {
         let options = CsvOptions { rejects_lines: self.rejects.is_some(), ..options };
         let mut file = TableFile::open(&source, &options).context(label.clone())?;
         print_notes(file.notes());
-        let mut reading = ChosenReading::default();
-        if file.has_two_readings() {
-            let mut plainly = options.clone();
-            plainly.workbook.cells = Some(CellReading::Plain);
-            let mut plain = TableFile::open(&source, &plainly).context(label.clone())?;
-            let (existing, creation, omission) = (existing.as_ref(), &self.creation, self.omission);
-            let trial = ReadingTrial { writer, name, existing, creation, omission, options: &options };
-            reading = trial.choose(&mut file, &mut plain).context(label.clone())?;
-            match &reading.warning {
-                Some(warning) if reading.is_risky => warn(NoDoubt::Asked, warning),
-                Some(warning) => doubt(warning)?,
-                None => {}
+        let has_formats = file.has_two_readings();
+        let suggest_plain = |_: &Error| {
+            if has_formats {
+                eprintln!("note: the cell formats are applied; to ignore them, add --cells plain");
             }
-            file = if reading.is_plain { plain } else { file };
-        }
+        };
         let target = match existing {
             Some(target) => target,
-            None => plan(
-                out,
-                writer,
-                name,
-                &self.creation.infer(writer, &mut file, &options).context(label.clone())?,
-            )?,
+            None => {
+                let inferred = self.creation.infer(&mut file, &options).context(label.clone());
+                inferred.and_then(|inferred| plan(out, writer, name, &inferred)).inspect_err(suggest_plain)?
+            }
         };
         if !target.exists {
             check_not_private(writer, &target.definition, self.dry_run)?;
         }
+        let has_text_key =
+            target.definition.schema.key_columns().any(|column| column.kind == ColumnType::String);
+        if target.exists && has_text_key && has_formats {
+            eprintln!(
+                "note: the cell formats are applied, as in INV-1001. If {name} has its keys without the formats, as in \
+                 1001, add --cells plain; otherwise those rows are stored twice"
+            );
+        }
         self.copies.check(writer, &target.definition)?;
         let whole = target.definition.whole();
         let schema = self.omission.schema_to_read(&whole.schema);
-        let table = CsvTable::survey(&mut file, &schema, &options).context(label.clone())?;
+        let table = CsvTable::survey(&mut file, &schema, &options)
+            .context(label.clone())
+            .inspect_err(suggest_plain)?;
         print_notes(table.notes());
         table.warnings().iter().for_each(|warning| warn(NoDoubt::Asked, warning));
         let mut rejects = self
@@ -156,8 +154,8 @@ impl ImportRows {
         if self.dry_run {
             checker.rehearse();
         }
-        table.rows(&mut file)?.try_for_each(|row| checker.check(&label, row?))?;
-        let rows = checker.finish(&writer.nodes, &target.definition)?;
+        table.rows(&mut file)?.try_for_each(|row| checker.check(&label, row?)).inspect_err(suggest_plain)?;
+        let rows = checker.finish(&writer.nodes, &target.definition).inspect_err(suggest_plain)?;
         if table.numbered_column().is_some() && rows.skipped.unchanged > 0 {
             eprintln!(
                 "note: skipping {} that {name} already contains under the same row numbers; if this is a \
@@ -165,7 +163,7 @@ impl ImportRows {
                 rows_text(rows.skipped.unchanged)
             );
         }
-        if reading.is_risky || !table.warnings().is_empty() {
+        if !table.warnings().is_empty() {
             (if self.dry_run { unasked } else { confirm })("Import the file anyway?")?;
         }
         if self.dry_run {

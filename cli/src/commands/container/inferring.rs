@@ -3,12 +3,8 @@
 use anyhow::{Error, Result};
 use clap::Args;
 use import::{CsvOptions, InferredSchema, SchemaWishes, TableFile};
-use ledger_types::Protocol;
 use query::ColumnList;
 use txfamilies::container::{ColumnType, Identifier, TableSchema};
-
-use super::writer::ContainerWriter;
-use crate::connection::client::Connection;
 
 #[derive(Debug, Args)]
 #[command(next_help_heading = "A new container")]
@@ -29,16 +25,11 @@ impl CreationFlags {
         !self.primary_key.is_empty() || !self.types.is_empty()
     }
 
-    pub(super) fn infer(
-        &self,
-        writer: &ContainerWriter,
-        file: &mut TableFile<'_>,
-        options: &CsvOptions,
-    ) -> Result<InferredSchema> {
+    pub(super) fn infer(&self, file: &mut TableFile<'_>, options: &CsvOptions) -> Result<InferredSchema> {
         let wishes = SchemaWishes {
             types: self.types.clone(),
             key: self.primary_key.clone(),
-            lacks_decimal: writer.nodes.retry(Connection::protocol)? < Protocol::V3,
+            ..SchemaWishes::default()
         };
         let mut inferred = InferredSchema::of(file, options, &wishes)?;
         let as_created = ColumnList::parse(&column_list(&inferred.schema), str::parse).map_err(Error::msg)?;

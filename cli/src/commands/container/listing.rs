@@ -83,12 +83,12 @@ pub(super) fn all(node: &Connection, with_usage: bool) -> Result<Vec<Container>>
     Ok(containers)
 }
 
-/// Fails at a node that does not know the parameter `usage`.
+/// Fails if the usage is missing, which would read as an empty container without a member.
 pub(super) fn all_with_usage(node: &Connection) -> Result<Vec<Container>> {
     let containers = all(node, true)?;
     ensure!(
         containers.iter().all(|container| container.usage.is_some()),
-        "this node does not report the sizes and members of containers; use a node of version 0.6.0 or later"
+        "the node sent a container without its size and member"
     );
     Ok(containers)
 }

@@ -20,7 +20,6 @@ mod names;
 mod omitted;
 mod pipeline;
 mod read;
-mod readings;
 mod rejects;
 mod remote;
 mod sweep;

@@ -208,7 +208,7 @@ impl RowView {
 
     fn cells(&mut self, row: api::Row) -> Result<Row> {
         let version =
-            self.has_versions.then(|| row.version.context("--versions needs dgt 0.4.0 or later on the node"));
+            self.has_versions.then(|| row.version.context("the node sent a row without its version"));
         let version = version.transpose()?.map(|version| version.to_string().into());
         Ok(self.values(row)?.into_iter().chain(version).map(Cell::Json).collect())
     }

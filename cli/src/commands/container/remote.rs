@@ -24,7 +24,7 @@ pub(super) fn existing(node: &Connection, name: &Identifier) -> Result<Definitio
     find(node, name)?.with_context(|| unknown(name))
 }
 
-/// Fetches a row and its version. Before protocol 5, only readiness says that a node is not far behind.
+/// Fetches a row and its version. Fails at a node that is not ready, which may be far behind.
 pub(super) fn row(node: &Connection, address: &Address) -> Result<Option<(StoredRow, Hash)>> {
     node.ask(Client::ready)?;
     let found = node.state(address)?;

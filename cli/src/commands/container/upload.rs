@@ -34,7 +34,7 @@ pub(super) fn upload(
     CheckedRows { mut staged, mut skipped, guard }: CheckedRows,
     recheck: Recheck<'_>,
 ) -> Result<()> {
-    let mut is_guarded = guard != Guard::Nothing && writer.has_conditions;
+    let mut is_guarded = guard != Guard::Nothing;
     let (all, unchanged_before) = (staged.count(), skipped.unchanged);
     let (mut written, mut most_rows, mut advanced) = (0, ROWS_PER_TRANSACTION, Instant::now());
     let node = Connection::of(&writer.nodes.client);

@@ -4,13 +4,13 @@ use std::hash::{BuildHasher as _, RandomState};
 use std::io::Write;
 use std::time::{Duration, Instant};
 
-use anyhow::{Context as _, Error, Result, bail};
-use dgt_client::api::{ErrorKind, chain_time_ms};
+use anyhow::{Context as _, Error, Result};
+use dgt_client::api::chain_time_ms;
 use dgt_client::{Bytes, Client, SealedPut};
 use ledger_types::proto::client as proto;
-use ledger_types::{NetworkId, Protocol, PublicKey, nonce};
+use ledger_types::{NetworkId, PublicKey, nonce};
 use txfamilies::BatchSigner as _;
-use txfamilies::container::{ColumnType, Condition, Definition, Groups, Identifier, Payload, Row, Verb};
+use txfamilies::container::{Condition, Definition, Groups, Identifier, Payload, Row, Verb};
 
 use super::failover::Failover;
 use super::remote;
@@ -19,7 +19,7 @@ use crate::parties::acting::Signer;
 use crate::writing::signing::Signing;
 use crate::writing::submit;
 
-/// How long a signed transaction stays valid. Before protocol 5, anyone can post a rejected one again until then.
+/// How long a signed transaction stays valid.
 pub(super) const VALID_MS: u64 = 3_600_000;
 const BACK_OFF_MS: u64 = 50;
 
@@ -27,13 +27,8 @@ const BACK_OFF_MS: u64 = 50;
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum Needs {
     Nothing,
-    /// It decides from what it reads, so that must be fresh, if the protocol has fresh reads.
+    /// It decides from what it reads, so that must be fresh.
     Freshness,
-    Conditions,
-}
-
-fn is_unsupported(error: &Error) -> bool {
-    error.downcast_ref::<dgt_client::Error>().is_some_and(|it| it.is(ErrorKind::FreshUnsupported))
 }
 
 /// Pauses before another try after a conflict, for a random time so that rivals do not meet again. Returns `false` at
@@ -50,8 +45,6 @@ pub(super) fn back_off(since: Instant, patience: Duration) -> bool {
 /// A signing key, and the nodes to which the signed batches are submitted.
 pub(super) struct ContainerWriter {
     pub(super) nodes: Failover,
-    /// Whether the network is known to have protocol 5.
-    pub(super) has_conditions: bool,
     has_fallbacks: bool,
     pub(super) signer: Signer,
     network: NetworkId,
@@ -71,16 +64,13 @@ impl ContainerWriter {
     pub(super) fn new(signing: &Signing, fallbacks: &[String], needs: Needs) -> Result<Self> {
         let (nodes, status) = Failover::connect(signing, fallbacks)?;
         let clock = (status.time_ms.0, Instant::now());
-        let has_conditions = needs != Needs::Nothing
-            && match nodes.retry(|node| node.ask(Client::confirm)) {
-                Err(error) if needs == Needs::Freshness && is_unsupported(&error) => false,
-                confirmed => confirmed.context("nothing was written").map(|_| true)?,
-            };
-        let head_ms = nodes.retry(|node| node.ask(Client::head))?.time_ms.0;
         let signer = nodes.retry(|node| signing.signer_at(node))?;
+        if needs == Needs::Freshness {
+            nodes.retry(|node| node.ask(Client::confirm)).context("nothing was written")?;
+        }
+        let head_ms = nodes.retry(|node| node.ask(Client::head))?.time_ms.0;
         Ok(Self {
             nodes,
-            has_conditions,
             has_fallbacks: !fallbacks.is_empty(),
             signer,
             network: status.network_id,
@@ -88,11 +78,6 @@ impl ContainerWriter {
             clock,
             head_ms,
         })
-    }
-
-    /// Whether the network has protocol 5, also if the command has needed no fresh read.
-    pub(super) fn takes_conditions(&self) -> Result<bool> {
-        Ok(self.has_conditions || self.nodes.retry(Connection::protocol)? >= Protocol::V5)
     }
 
     /// The key that the family sees as the signer.
@@ -137,39 +122,10 @@ impl ContainerWriter {
         (payload, groups): (&Payload, &Groups),
         condition: Option<&Condition>,
     ) -> Result<proto::Batch> {
-        self.check_types(&payload.verb)?;
         let nonce = nonce::naming(self.network, dgt_client::new_nonce()?);
         let transactions =
             condition.map(Condition::transaction).into_iter().chain([payload.transaction_with(groups)]);
         Ok(self.signer.sign_round(&Vec::from_iter(transactions.map(|it| it.with_nonce(&nonce))), 1)?)
-    }
-
-    /// Refuses a column type that the network does not have yet. Its rejection would only call the type unknown.
-    fn check_types(&self, verb: &Verb) -> Result<()> {
-        let (columns, private) = match verb {
-            Verb::Create(schema, options) => (schema.columns(), options.private.as_ref()),
-            Verb::Alter(alteration) => (&alteration.add[..], None),
-            _ => return Ok(()),
-        };
-        let decimal = columns.iter().find(|it| matches!(it.kind, ColumnType::Decimal(_)));
-        let (column, what, meanwhile) = match (private.and_then(|it| it.columns.first()), decimal) {
-            (Some(column), _) => (column, "PRIVATE", ""),
-            (None, Some(column)) => {
-                (column, "DECIMAL", ". Until then, store exact amounts as cents in a LONG column")
-            }
-            (None, None) => return Ok(()),
-        };
-        let (protocol, url) = self.nodes.retry(|node| Ok((node.protocol()?, node.flag())))?;
-        let next = match protocol {
-            Protocol::V1 => Protocol::V2,
-            Protocol::V2 => Protocol::V3,
-            _ => return Ok(()),
-        };
-        bail!(
-            "column {}: {what} needs dgt.protocol 3, but the network runs {protocol}. Once all nodes are upgraded, \
-             the members vote for the next protocol: `dgt proposal create dgt.protocol={next}{url}`{meanwhile}",
-            column.name
-        )
     }
 
     /// Fails if private values would go to a node that is no holder's. It would see them before it refuses them.

@@ -11,8 +11,8 @@ use dgt_client::api::{BatchState, RejectionCode, SimulatedRejection, SimulationR
 use dgt_client::{Declare, Prepared, Step};
 use ledger_types::contract::{Callee, Contract, ContractSetting};
 use ledger_types::hash::sha256;
+use ledger_types::nonce;
 use ledger_types::proto::client as proto;
-use ledger_types::{Protocol, nonce};
 use txfamilies::BatchSigner as _;
 use txfamilies::dec::{ContractCall, Label};
 
@@ -20,14 +20,14 @@ use self::payment::{Payment, PaymentFlags};
 use super::outcome::Outcome;
 use super::payload::PayloadFlags;
 use crate::ask::{NoDoubt, tell, warn};
-use crate::families::{contract_named, require_protocol, unpermitted};
+use crate::families::{contract_named, unpermitted};
 use crate::output::{DocumentFormat, DocumentStyle, printable};
 use crate::parties::acting::Signer;
 use crate::writing::attempt::{Attempt, Run, tell_of_repeat};
 use crate::writing::call_approval::Approver;
 use crate::writing::governance::{LIFETIME_MS, deadline_ms};
 use crate::writing::idempotency::{IdempotencyFlag, KeyedWriter, Purpose, before_lookup};
-use crate::writing::signing::Signing;
+use crate::writing::signing::{Signing, require_write_protocol};
 use dgt::clock::wall_ms;
 
 #[derive(Debug, Args)]
@@ -59,6 +59,10 @@ impl Call {
             return self.run_with_key(out, key, &self.payload.read_canonical()?);
         }
         let payload = self.payload.read()?;
+        if !self.dry_run {
+            // Otherwise an old protocol would show as a missing contract.
+            require_write_protocol(&self.signing.connection)?;
+        }
         let contract = contract_named(&self.signing.connection, &self.name)?;
         let version = self.version(&contract)?;
         self.check_payable(&contract)?;
@@ -68,7 +72,8 @@ impl Call {
             // The last batch has the call, if that was made.
             return batch.map_or(Ok(()), |batch| self.print_outcome(out, &batch));
         }
-        let key = self.signing.signer()?;
+        let key =
+            if self.dry_run { self.signing.signer_for_any_protocol()? } else { self.signing.signer()? };
         let request = SimulationRequest::new(&self.name, version, payload, &key.public_key());
         if !self.dry_run {
             return self.send(out, &contract, &request, &key);
@@ -135,7 +140,6 @@ impl Call {
 
     fn check_payable(&self, contract: &Contract) -> Result<()> {
         if self.payment.pays() {
-            require_protocol(&self.signing.connection, Protocol::V5, "--pay needs")?;
             ensure!(
                 contract.calls.contains(&Callee::Dec),
                 "the contract {} cannot be paid, because the contract is not permitted to call dec, the family for \

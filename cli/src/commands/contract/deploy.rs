@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use anyhow::{Context as _, Result, bail, ensure};
 use clap::Args;
 use contracts::Abi;
-use ledger_types::contract::{ContractModule as _, ContractSetting};
+use ledger_types::contract::ContractSetting;
 use ledger_types::external::check_name;
 use ledger_types::signature::Curve;
 
@@ -15,10 +15,11 @@ use super::store::Parts;
 use super::terms::Terms;
 use crate::ask::confirm;
 use crate::connection::client::UrlFlag;
-use crate::families::{Code, Definition, Families, Review, require_protocol};
+use crate::families::{Code, Definition, Families, Review};
 use crate::local::local_node::HomeFlag;
 use crate::output::printable;
 use crate::proposals::Voting;
+use crate::writing::signing::require_write_protocol;
 use dgt::home::keys::read_private;
 
 #[derive(Debug, Args)]
@@ -55,7 +56,7 @@ impl Deploy {
             .context("a .wasm file needs the contract's name: pass --name")?;
         check_name(name).with_context(|| format!("cannot deploy {name:?}"))?;
         // These two would otherwise fail only after a long build.
-        Families::with_contracts(connection)?;
+        require_write_protocol(connection)?;
         let admin = (!self.dry_run).then(|| self.how.key(connection)).transpose()?;
         let code_key = self.code_key.as_deref().map(|file| read_private(file, Curve::Ed25519)).transpose()?;
 
@@ -80,7 +81,6 @@ impl Deploy {
             parts.hashes.clone(),
             (needs, source.calls()),
         )?;
-        require_protocol(connection, new.since().max(compiled.since()), "this contract needs")?;
 
         let mut review = Review::of_contract(connection, &families, name, &new, &code)?;
         if !review.obstacles.is_empty() {

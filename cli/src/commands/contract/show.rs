@@ -26,7 +26,7 @@ const COLUMNS: &[Column] = &[
 pub(super) fn list(out: &mut dyn Write, connection: &Connection, format: Format) -> Result<()> {
     let contracts = connection.ask(Client::contracts)?;
     if contracts.is_empty() {
-        // The reason may be an old protocol or node.
+        // The reason may be an old protocol.
         Families::with_contracts(connection)?;
     }
     let rows = contracts.iter().map(|it| row(connection, it, format)).collect::<Result<Vec<_>>>()?;

@@ -6,11 +6,10 @@ use anyhow::{Context as _, Result};
 use clap::Args;
 use dgt_client::api::{self as shape, PendingOrder, U64};
 use dgt_client::{typed_rejections, typed_signers};
-use ledger_types::{AddressPrefix, TransactionId};
+use ledger_types::TransactionId;
 use serde_json::{Value, json};
 use txfamilies::dec::{
-    Account, AccountId, Coin, DecRecord, Hold, Label, Order, OrderRejection, Payer, RecordGroup, RecordName,
-    Reuse,
+    Account, AccountId, Coin, DecRecord, Hold, Label, Order, OrderRejection, Payer, RecordName, Reuse,
 };
 
 use super::cautions::unpaid_price;
@@ -95,20 +94,16 @@ impl Search<'_> {
                 .payouts((&self.coin, self.owner), &Window::whole(self.outliving), collect)?
                 .whole("records")?;
         }
-        if self.node.has_lists()? {
-            let pages = self.node.0.client()?.pending_orders(self.account.as_ref(), self.owner.as_ref());
-            let end =
-                self.outliving.read_pages(self.node.0, pages, |orders| {
-                    found.extend(orders.into_iter().filter(|it| {
-                        self.wants(&it.id, &it.approved_by, it.needed) && !self.has_rejected(it)
-                    }));
-                    Ok(())
-                })?;
-            end.whole("pending orders")?;
-        } else {
-            let one = self.account.map(|account| RecordName::Account(account).address().into());
-            self.scan(one.unwrap_or_else(|| RecordGroup::Accounts.prefix()), &mut found)?;
-        }
+        let pages = self.node.0.client()?.pending_orders(self.account.as_ref(), self.owner.as_ref());
+        let end = self.outliving.read_pages(self.node.0, pages, |orders| {
+            found.extend(
+                orders
+                    .into_iter()
+                    .filter(|it| self.wants(&it.id, &it.approved_by, it.needed) && !self.has_rejected(it)),
+            );
+            Ok(())
+        })?;
+        end.whole("pending orders")?;
         Ok(found)
     }
 
@@ -122,12 +117,6 @@ impl Search<'_> {
     fn has_rejected(&self, order: &PendingOrder) -> bool {
         let owner = self.owner.map(|owner| owner.to_string());
         order.rejections.iter().any(|rejection| Some(&rejection.owner) == owner.as_ref())
-    }
-
-    /// Reads the payers' records themselves. Released nodes do not list pending orders.
-    fn scan(&self, prefix: AddressPrefix, found: &mut Vec<PendingOrder>) -> Result<()> {
-        let collect = |records: &[DecRecord]| records.iter().try_for_each(|it| self.collect(it, found));
-        self.node.scan(prefix, &Window::whole(self.outliving), collect)?.whole("records")
     }
 
     fn collect(&self, record: &DecRecord, found: &mut Vec<PendingOrder>) -> Result<()> {

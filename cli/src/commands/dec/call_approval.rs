@@ -4,13 +4,11 @@
 use std::io::Write;
 
 use anyhow::{Context as _, Error, Result, ensure};
-use ledger_types::Protocol;
-use txfamilies::dec::{ContractCall, Instruction, Reuse};
+use txfamilies::dec::{ContractCall, Instruction};
 
 use super::deadline::Deadline;
 use super::delivery::Delivery;
 use super::wallet::Wallet;
-use crate::families::require_protocol;
 use crate::writing::call_approval::CallApproval;
 use crate::writing::signing::Signing;
 
@@ -31,9 +29,6 @@ pub(crate) fn send(
         "the call is too large: a call that needs the owners' approval may have at \
          most {most} bytes"
     );
-    if reuse == Reuse::Never {
-        require_protocol(&signing.connection, Protocol::V6, "--once needs")?;
-    }
     let mut wallet = Wallet { tid: Some(tid.clone()), ..Wallet::new(signing)?.acting_for(Some(by))? };
     let hold = Instruction::from(call.hold(amount, wallet.end_ms(until)?));
     // Co-signers must repeat the first one's end.

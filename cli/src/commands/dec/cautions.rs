@@ -2,7 +2,6 @@
 //! person is asked as well.
 
 use anyhow::Result;
-use ledger_types::Protocol;
 use txfamilies::dec::{
     Account, AccountId, Command, ContractCall, Hold, Holding, Instruction, Label, Order, Owners, Payer,
     Quantity, RecordName, Settlement, TokenItem, Trade, TradeTerms, TransferRecord, TransferStatus,
@@ -191,7 +190,7 @@ pub(super) fn of_mistyped_id(
 
 /// If `tid` is free, the ids of the account's pending orders and offers: all, or one more than are named.
 fn other_open_ids(node: Lookup<'_>, account: AccountId, tid: &Label) -> Result<Vec<String>> {
-    if node.transfer(account.into(), tid)?.status() != TransferStatus::Free || !node.has_lists()? {
+    if node.transfer(account.into(), tid)?.status() != TransferStatus::Free {
         return Ok(Vec::new());
     }
     let (client, seller) = (node.0.client()?, account.to_string());
@@ -305,8 +304,7 @@ pub(super) fn check_exchange(node: Lookup<'_>, parties: [AccountId; 2]) -> Resul
         }
     }
     if has_warned {
-        let remark = if node.0.protocol()? < Protocol::V6 { ", which needs dgt.protocol 6" } else { "" };
-        tell(format_args!("note: for accounts with several signers, use `dgt dec trade`{remark}"));
+        tell("note: for accounts with several signers, use `dgt dec trade`");
         confirm(GO_ON)?;
     }
     Ok(())

@@ -10,14 +10,14 @@ use dgt_client::api::{self as shape, KeyKind};
 use ledger_types::acting::role_key;
 use ledger_types::transfer::SIDE_NAMESPACE_BYTES;
 use ledger_types::user::Group;
-use ledger_types::{Protocol, PublicKey};
+use ledger_types::{PublicKey, Rule};
 use txfamilies::dec::{AccountId, ClaimPayload, ClaimVerb, PendingClaim, SideRecord, Signers, Tally};
 
 use super::conclusion::Conclusion;
 use super::lookup::Lookup;
 use crate::ask::{NoDoubt, confirm_routine, tell, warn};
 use crate::connection::pages::{Window, read_values};
-use crate::families::require_protocol;
+use crate::families::require_rule;
 use crate::output::printable;
 use crate::parties::belongings;
 use crate::parties::names::{self, Names, with_names};
@@ -51,8 +51,13 @@ struct Claimable {
 impl Claim {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
         let node = Lookup(&self.signing.connection);
-        require_protocol(node.0, Protocol::V6, "a claim needs")?;
-        let signer = self.signing.signer()?;
+        // A claim with enough votes takes the account, so its withdrawal cannot wait for an upgrade.
+        let signer = if self.withdraw {
+            require_rule(node.0, Rule::Claims, "a claim needs")?;
+            self.signing.signer_for_any_protocol()?
+        } else {
+            self.signing.signer()?
+        };
         ensure!(
             users::members(node.0)?.0.contains(&signer.seen),
             "nothing was sent: only a member's admin key can make a claim or vote for one; check --key"
@@ -296,8 +301,7 @@ pub(super) fn claimed_accounts(node: Lookup<'_>) -> Result<Vec<AccountId>> {
 /// Warns of the owners of a company's account that are no role, member or contract. Returns whether there are any.
 pub(super) fn warn_of_plain_keys(node: Lookup<'_>, owners: &Signers) -> Result<bool> {
     let members = Vec::from_iter(users::members(node.0)?.0.iter().map(AccountId::of_key));
-    // A node of 0.2.0 knows no names.
-    let known = names::of_accounts(node.0, &owners.members).unwrap_or_default();
+    let known = names::of_accounts(node.0, &owners.members)?;
     let is_lasting = |owner: &AccountId| {
         let kind = known.iter().find(|it| it.key == owner.to_string()).map(|it| it.kind);
         members.contains(owner) || matches!(kind, Some(KeyKind::Role | KeyKind::Contract))

@@ -7,7 +7,7 @@ use txfamilies::dec::{Payer, Transfer};
 
 use super::conclusion::Conclusion;
 use super::outcome::{SignedCommand, has_price, is_payment};
-use super::standing::{self, command_line, stop_verb};
+use super::standing::{self, command_line};
 use super::wallet::Wallet;
 use crate::connection::client::postdated_ms;
 use crate::outcome::Outcome;
@@ -119,9 +119,8 @@ impl Wallet<'_> {
             }
             Fate::Never if self.tid.is_some() && !can_store_notes() => format!(
                 "nothing is {paid} so far, but dgt cannot check earlier runs of this command, because ~/.dgt is not \
-                 writable. To be certain that no earlier run takes effect later, {verb} the transfer id with \
-                 `dgt dec {verb}`",
-                verb = stop_verb(self.node)
+                 writable. To be certain that no earlier run takes effect later, reject the transfer id with \
+                 `dgt dec reject`"
             ),
             Fate::Never => format!("nothing was {paid}"),
             Fate::IfPostedAgain if postdated_ms().is_none() => format!("nothing is {paid} so far"),
@@ -132,14 +131,11 @@ impl Wallet<'_> {
                 "{tid} was not cancelled, so a signed payment with this id can still be made until that \
                  payment expires"
             )),
-            Some((payer, tid)) if fate == Fate::Open && is_rejected && self.tid.is_some() => {
-                let verb = stop_verb(self.node);
-                Some(format!(
-                    "{unpaid}. Retry with the same transfer id, or {verb} the id by running the following command \
+            Some((payer, tid)) if fate == Fate::Open && is_rejected && self.tid.is_some() => Some(format!(
+                "{unpaid}. Retry with the same transfer id, or reject the id by running the following command \
                      with the same --key and --as:\n  {}",
-                    command_line(self.node, verb, payer, tid)
-                ))
-            }
+                command_line(self.node, "reject", payer, tid)
+            )),
             _ if is_known && rejection == Some(RejectionCode::OfferAccepted) => Some(
                 "the offer was already paid for under another transfer id, and not paid again".to_owned(),
             ),

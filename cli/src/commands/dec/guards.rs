@@ -5,7 +5,7 @@ use std::io::{IsTerminal as _, stdin};
 
 use anyhow::{Result, bail, ensure};
 use txfamilies::dec::{
-    Account, AccountId, Coin, Command, DecRecord, Instruction, Label, Payer, RecordGroup, RecordName, Reuse,
+    Account, AccountId, Coin, Command, DecRecord, Instruction, Label, Payer, RecordName, Reuse,
 };
 
 use super::key_accounts::{LOOKED_AT, doubt_payer, own_and_role_accounts, personal_account};
@@ -16,10 +16,6 @@ use super::standing::{command_line, payer_flag};
 use crate::ask::{NoDoubt, confirm, warn};
 use crate::connection::pages::Window;
 use crate::parties::acting::Signer;
-use crate::parties::record_lists;
-
-/// How many accounts a payment reads if the node is too old to search them.
-const SEARCHED_ACCOUNTS: u64 = 5_000;
 
 /// Refuses a command for the key's own account if its transfer id shows that another payer was meant.
 pub(super) fn check_own(
@@ -93,7 +89,7 @@ pub(super) fn check_own(
                     "--as and {flag} may be missing. The same order already exists on another account, and one of \
                      this key's roles is a signer of that account. The existing order is: {request}"
                 );
-                // Scripts from before `--once` keep working.
+                // Without `--once`, a script may mean both payments.
                 ensure!(reuse == Reuse::AfterAWeek, "nothing was sent: {slip}\n{otherwise}");
                 warn(NoDoubt::Asked, slip);
                 return confirm("Use the key's own account as well?");
@@ -158,29 +154,16 @@ pub(super) fn other_payers(node: Lookup<'_>, key: &Signer, coin: &Coin, tid: &La
 
 /// The payers that know `tid`, among them all for which one of `acting` signs. A payer may be repeated.
 fn payers_with_id(node: Lookup<'_>, coin: &Coin, acting: &[AccountId], tid: &Label) -> Result<Vec<KnownId>> {
+    let mut found = KnownId::of_offices(node, coin, tid)?;
     // The owners whose accounts were not all examined. Their pending orders can still be found.
     let mut unfinished = Vec::new();
-    let mut found;
-    if record_lists::has_index(node.0)? {
-        found = KnownId::of_offices(node, coin, tid)?;
-        for owner in acting {
-            let (owned, end) =
-                KnownId::among_accounts_of(node, coin, *owner, tid, &Window::first(LOOKED_AT as u64))?;
-            found.extend(owned);
-            if let Some(gap) = end.gap("accounts that name this key as an owner") {
-                doubt_payer(gap)?;
-                unfinished.push(*owner);
-            }
-        }
-    } else {
-        let end;
-        (found, end) =
-            KnownId::among_all_accounts(node, coin, acting, tid, &Window::first(SEARCHED_ACCOUNTS))?;
-        if let Some(gap) = end.gap("accounts") {
+    for owner in acting {
+        let (owned, end) =
+            KnownId::among_accounts_of(node, coin, *owner, tid, &Window::first(LOOKED_AT as u64))?;
+        found.extend(owned);
+        if let Some(gap) = end.gap("accounts that name this key as an owner") {
             doubt_payer(gap)?;
-            if node.has_lists()? {
-                unfinished.extend(acting);
-            }
+            unfinished.push(*owner);
         }
     }
     for owner in unfinished {
@@ -231,18 +214,14 @@ pub(super) fn check_twin(node: Lookup<'_>, own: AccountId, command: &Instruction
             let open = approvals.pending.iter().filter(|(_, first)| is_shared && now_ms < first.lapses_ms);
             waiting.extend(open.map(|(tid, first)| (payer, tid.clone(), first.clone())));
         }
-        Ok(())
     };
-    examine(node.any_record(&RecordName::Account(coin.charter.consortium))?.as_slice())?;
-    if stdin().is_terminal() && node.has_lists()? {
+    examine(node.any_record(&RecordName::Account(coin.charter.consortium))?.as_slice());
+    if stdin().is_terminal() {
         for account in accounts_with_pending(node, own, None)? {
             if account != coin.charter.consortium {
-                examine(node.any_record(&RecordName::Account(account))?.as_slice())?;
+                examine(node.any_record(&RecordName::Account(account))?.as_slice());
             }
         }
-    } else if stdin().is_terminal() {
-        let end = node.scan(RecordGroup::Accounts.prefix(), &Window::first(SEARCHED_ACCOUNTS), examine)?;
-        end.gap("accounts").map_or(Ok(()), doubt_payer)?;
     }
     let is_cut = waiting.len() > LOOKED_AT;
     for (payer, tid, first) in waiting.into_iter().take(LOOKED_AT) {

@@ -3,12 +3,12 @@
 use std::path::Path;
 
 use anyhow::{Context as _, Result, ensure};
+use dgt_client::Error;
 use dgt_client::api::{ErrorKind, Receipt};
-use dgt_client::{Error, StatusCode};
 use ledger_types::contract::{self, Callee, ContractSetting};
 use ledger_types::receipt::Event;
 use ledger_types::user::Group;
-use ledger_types::{AddressPrefix, Protocol, PublicKey, UnknownProtocol};
+use ledger_types::{AddressPrefix, PublicKey, Rule, UnknownProtocol};
 use txfamilies::dec::{
     Account, AccountId, Alias, Coin, DecRecord, Label, Payer, RecordGroup, RecordKind, RecordName, Signers,
     Target, Token, TokenId, Transfer, Violation,
@@ -66,24 +66,12 @@ impl Lookup<'_> {
         match coin.issuers.terms.keys().find(|present| issuer.is_none_or(|issuer| issuer == **present)) {
             None => Ok(End::default()),
             // Each issuer can approve all payouts.
-            Some(issuer) if record_lists::has_index(self.0)? => {
-                record_lists::naming(self.0, (*issuer, prefix), window, |records| take(&records))
-            }
-            Some(_) => self.scan(prefix, window, take),
+            Some(issuer) => record_lists::naming(self.0, (*issuer, prefix), window, |records| take(&records)),
         }
     }
 
     pub(super) fn transfer(self, payer: Payer, tid: &Label) -> Result<Transfer> {
         self.0.ask(|node| node.transfer(payer, tid))
-    }
-
-    /// Whether the node has the routes for pending orders and tokens. A released one has not, and a proxy may pass only
-    /// the routes of one.
-    pub(super) fn has_lists(self) -> Result<bool> {
-        self.0.ask(|node| match node.tokens().at_most(1).next_page().transpose() {
-            Err(Error::Unsupported { .. } | Error::Http { status: StatusCode::FORBIDDEN, .. }) => Ok(false),
-            page => page.map(|_| true),
-        })
     }
 
     pub(super) fn coin(self) -> Result<Coin> {
@@ -133,7 +121,11 @@ impl Lookup<'_> {
             return found;
         }
         let has_alias = self.record::<Alias>(&RecordName::Alias(AccountId::of_text(text)))?.is_some();
-        if has_alias && (found.is_err() || self.0.protocol()? < Protocol::V5) { Ok(None) } else { found }
+        if has_alias && (found.is_err() || !self.0.protocol()?.has(Rule::ActingForRoles)) {
+            Ok(None)
+        } else {
+            found
+        }
     }
 
     /// The account of a member, in place of that of its later admin key. An account's id is taken as it is.

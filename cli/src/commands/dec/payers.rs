@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use anyhow::Result;
 use dgt_client::api::PendingOrder;
-use ledger_types::{Protocol, TransactionId};
+use ledger_types::TransactionId;
 use txfamilies::dec::{
     AccountId, Approvals, Board, Coin, DecRecord, Label, Payer, PendingCommand, RecordGroup,
 };
@@ -33,9 +33,6 @@ pub(super) fn approvals_in<'r>(record: &'r DecRecord, coin: &Coin) -> Option<(Pa
     }
 }
 
-/// Takes a page of records.
-type Examine<'a> = &'a mut dyn FnMut(&[DecRecord]) -> Result<()>;
-
 /// Accounts that have an order pending.
 pub(super) struct PendingAccounts {
     pub(super) accounts: BTreeSet<AccountId>,
@@ -57,8 +54,7 @@ pub(super) fn pending_accounts(
     // Without an owner, anybody can make the list long.
     let window = if owner.is_some() { Window::default() } else { Window::first(most as u64) };
     let end = read_list(node.0, "/dec/pending", &query, &window, |orders: Vec<PendingOrder>| {
-        // A node of 0.5.0 ignores the parameter `id`.
-        for order in orders.iter().filter(|order| tid.is_none_or(|tid| order.id == tid.as_str())) {
+        for order in &orders {
             let account: AccountId = order.account.parse()?;
             if accounts.len() < most {
                 accounts.insert(account);
@@ -129,9 +125,7 @@ impl KnownId {
         let Some(record) = node.any_record(&payer.record(tid))? else { return Ok(None) };
         let now_ms = node.0.now_ms()?;
         match (Self::within(&record, coin, tid, now_ms), approvals_in(&record, coin)) {
-            (None, Some((_, signers, _))) if has_records(node)? => {
-                Self::unlisted(node, (payer, signers), tid, now_ms)
-            }
+            (None, Some((_, signers, _))) => Self::unlisted(node, (payer, signers), tid, now_ms),
             (found, _) => Ok(found),
         }
     }
@@ -148,9 +142,6 @@ impl KnownId {
     ) -> Result<(Vec<Self>, End)> {
         if let Some(awaiting) = Self::awaiting(node, coin, acting, tid)? {
             return Ok((awaiting, End::default()));
-        }
-        if !record_lists::has_index(node.0)? {
-            return Self::among_all_accounts(node, coin, acting, tid, window);
         }
         let (mut found, mut end) = (Self::of_offices(node, coin, tid)?, End::default());
         for owner in acting {
@@ -210,7 +201,7 @@ impl KnownId {
         Ok(())
     }
 
-    /// Looks for the id in one owner's accounts, except the consortium's. The node must have an index.
+    /// Looks for the id in one owner's accounts, except the consortium's.
     pub(super) fn among_accounts_of(
         node: Lookup<'_>,
         coin: &Coin,
@@ -218,63 +209,29 @@ impl KnownId {
         tid: &Label,
         window: &Window,
     ) -> Result<(Vec<Self>, End)> {
-        Self::among(node, coin, &[owner], tid, |examine| {
-            let accounts = (owner, RecordGroup::Accounts.prefix());
-            record_lists::naming(node.0, accounts, window, |records| examine(&records))
-        })
-    }
-
-    /// Looks for the id in the pools and in all accounts in `window`, for a node without an index.
-    pub(super) fn among_all_accounts(
-        node: Lookup<'_>,
-        coin: &Coin,
-        acting: &[AccountId],
-        tid: &Label,
-        window: &Window,
-    ) -> Result<(Vec<Self>, End)> {
-        let mut found = Self::of_offices(node, coin, tid)?;
-        let scan = |examine: Examine<'_>| node.scan(RecordGroup::Accounts.prefix(), window, examine);
-        let (in_accounts, end) = Self::among(node, coin, acting, tid, scan)?;
-        found.extend(in_accounts);
-        Ok((found, end))
-    }
-
-    /// Looks for the id in the accounts that `read` lists, except the consortium's. An id that has only a record is found
-    /// where one of `acting` is a signer.
-    fn among(
-        node: Lookup<'_>,
-        coin: &Coin,
-        acting: &[AccountId],
-        tid: &Label,
-        read: impl FnOnce(Examine<'_>) -> Result<End>,
-    ) -> Result<(Vec<Self>, End)> {
         let (consortium, now_ms) = (Payer::Account(coin.charter.consortium), node.0.now_ms()?);
         let (mut found, mut to_ask) = (Vec::new(), Vec::new());
-        let end = read(&mut |records| {
-            for record in records {
+        let end = record_lists::naming(node.0, (owner, RecordGroup::Accounts.prefix()), window, |records| {
+            for record in &records {
                 let Some((payer, signers, _)) = approvals_in(record, coin) else { continue };
                 match Self::within(record, coin, tid, now_ms) {
                     _ if payer == consortium => {}
                     Some(known) => found.push(known),
-                    None if acting.iter().any(|signer| signers.terms.contains_key(signer)) => {
-                        to_ask.push((payer, signers));
-                    }
+                    None if signers.terms.contains_key(&owner) => to_ask.push((payer, signers)),
                     None => {}
                 }
             }
             Ok(())
         })?;
-        if !to_ask.is_empty() && has_records(node)? {
-            if to_ask.len() > ASKED {
-                doubt(format_args!(
-                    "only {ASKED} of this key's {} accounts were checked for the transfer id {tid}. Name the paying \
-                     account with --by",
-                    to_ask.len()
-                ))?;
-            }
-            for payer in to_ask.into_iter().take(ASKED) {
-                found.extend(Self::unlisted(node, payer, tid, now_ms)?);
-            }
+        if to_ask.len() > ASKED {
+            doubt(format_args!(
+                "only {ASKED} of this key's {} accounts were checked for the transfer id {tid}. Name the paying \
+                 account with --by",
+                to_ask.len()
+            ))?;
+        }
+        for payer in to_ask.into_iter().take(ASKED) {
+            found.extend(Self::unlisted(node, payer, tid, now_ms)?);
         }
         Ok((found, end))
     }
@@ -309,11 +266,6 @@ impl KnownId {
             }
         }
     }
-}
-
-/// Whether transfer ids have records of their own, and no quota.
-pub(super) fn has_records(node: Lookup<'_>) -> Result<bool> {
-    Ok(node.0.protocol()? >= Protocol::V6)
 }
 
 /// The command that these approvals are for.

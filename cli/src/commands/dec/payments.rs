@@ -34,7 +34,7 @@ pub(crate) enum Payments {
         /// 2030-01-31T12:00+01:00. If the payer's account has a single owner, you can also give a duration such as 14d.
         #[arg(long, value_name = "TIME", value_parser = Deadline::parse)]
         until: Deadline,
-        /// An account that can release or refund the hold. From protocol 5 on, it may be the payee.
+        /// An account that can release or refund the hold. It may be the payee.
         #[arg(long, value_name = "ACCOUNT")]
         arbiter: Option<String>,
         /// Call the contract that is the arbiter (--arbiter contract:NAME) with this payload, in the same batch. If the
@@ -111,7 +111,7 @@ impl Payments {
             Self::Refund(settle) => settle.run(out, Settlement::Refund),
             Self::Cancel { tid, by, payout, key } => {
                 check_spelling(&tid)?;
-                let wallet = Wallet { tid: Some(tid), ..key.wallet()?.acting_for(by.as_deref())? };
+                let wallet = Wallet { tid: Some(tid), ..key.wallet_to_cancel()?.acting_for(by.as_deref())? };
                 wallet.send(out, if payout { Command::CancelPayout } else { Command::Cancel })
             }
             Self::Faucet { to, amount, key } => {

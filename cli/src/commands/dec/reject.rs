@@ -18,7 +18,7 @@ use super::failure::key_advice;
 use super::guards::{has_had_coins, other_payers};
 use super::namesakes::has_order;
 use super::payers::EXAMINED;
-use super::reject_checks::{before_rejecting, before_sealing, require_protocol_7};
+use super::reject_checks::{advise_cancel, before_rejecting, before_sealing};
 use super::reject_report::Report;
 use super::run_lines::runs_with_line;
 use super::standing::{self, command_line};
@@ -65,8 +65,9 @@ impl RejectIds {
         if let [tid] = &tids[..] {
             outcome::add("transfer_id", tid.as_str());
         }
-        let wallet = self.key.wallet()?.acting_for(self.by.as_deref())?;
-        require_protocol_7(wallet.node, self.used)?;
+        let wallet =
+            self.key.wallet().map_err(|error| if self.used { error } else { advise_cancel(error) })?;
+        let wallet = wallet.acting_for(self.by.as_deref())?;
         let payer = match (wallet.by, &tids[..]) {
             (Some(account), _) => account.into(),
             (None, _) if self.payout => Payer::Pools,

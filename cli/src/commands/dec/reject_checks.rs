@@ -1,7 +1,6 @@
 //! What `dgt dec reject` checks before it signs. The ledger closes any id, and that cannot be undone.
 
-use anyhow::{Result, bail};
-use ledger_types::Protocol;
+use anyhow::{Error, Result, anyhow, bail};
 use txfamilies::dec::{Label, Payer, Transfer, TransferStatus};
 
 use super::cautions;
@@ -9,22 +8,21 @@ use super::lookup::Lookup;
 use super::namesakes::{PendingNames, has_order, open_hold};
 use super::standing;
 use crate::ask::{NoDoubt, confirm, confirm_routine, doubt, is_strict, require_yes, tell, warn};
-use crate::families::require_protocol;
 use crate::parties::names::with_names;
+use crate::writing::signing::ProtocolTooOld;
 
 /// How many ids a message names.
 const NAMED: usize = 10;
 
 /// Somebody who wants to stop an order cannot wait for an upgrade.
-pub(super) fn require_protocol_7(node: Lookup<'_>, is_seal: bool) -> Result<()> {
-    let is_older = node.0.protocol()? < Protocol::V7;
-    match require_protocol(node.0, Protocol::V7, "`dgt dec reject` needs") {
-        Err(error) if is_older && !is_seal => bail!(
-            "nothing was sent, so the order can still pay. To stop it on this network, each signer who has approved \
-             it, such as the maker, runs `dgt dec cancel` with the transfer id and --by or --payout\n{error:#}"
-        ),
-        result => result,
+pub(super) fn advise_cancel(error: Error) -> Error {
+    if !error.is::<ProtocolTooOld>() {
+        return error;
     }
+    anyhow!(
+        "{error}\nthe order can still pay. To stop it on this network, each signer who has approved it, such as the \
+         maker, runs `dgt dec cancel` with the transfer id and --by or --payout"
+    )
 }
 
 /// Refuses a text that names something which its rejection would not stop as the user expects. Then shows what is about

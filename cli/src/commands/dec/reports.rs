@@ -8,16 +8,16 @@ use anyhow::{Context as _, Result, bail, ensure};
 use clap::{Args, Subcommand};
 use dgt_client::api::BalanceChange;
 use ledger_types::signature::Curve;
-use ledger_types::{Protocol, PublicKey};
+use ledger_types::{PublicKey, Rule};
 use serde::de::DeserializeOwned;
 use serde_json::json;
-use txfamilies::dec::{Account, AccountId, Decimal, Holding, NAMESPACE, RecordName, Supply, TokenId};
+use txfamilies::dec::{Account, AccountId, Decimal, NAMESPACE, RecordName, Supply, TokenId};
 
 use super::lookup::{Lookup, direct_account, direct_key};
 use crate::ask::doubt;
 use crate::connection::client::Connection;
 use crate::connection::pages::{Window, read_list};
-use crate::families::require_protocol;
+use crate::families::require_rule;
 use crate::output::{
     Cell, Column, DocumentFormat, DocumentStyle, Format, List, ListStyle, Row, print_document, printable,
 };
@@ -190,7 +190,7 @@ impl Listing {
         self.print_to_end(out, connection, source, columns, row).map(drop)
     }
 
-    /// Like [`Self::print`]. Returns the id of the list's block if the list was printed to its end.
+    /// Like [`Self::print`]. Returns whether the list was printed to its end.
     fn print_to_end<T: DeserializeOwned>(
         self,
         out: &mut dyn Write,
@@ -198,7 +198,7 @@ impl Listing {
         source: Source<'_>,
         columns: &'static [Column],
         row: impl Fn(&T) -> Row,
-    ) -> Result<Option<String>> {
+    ) -> Result<bool> {
         let format = self.style.format;
         let (mut list, window) = (List::new(out, format, columns), self.window.printed(format));
         let end = read_list(connection, source.path, source.query.as_slice(), &window, |items| {
@@ -206,8 +206,8 @@ impl Listing {
             let rows = Vec::from_iter(items.iter().map(&row));
             list.print(&named.fold(rows, |rows, at| names::in_column(connection, format, at, rows)))
         })?;
-        let head = end.head.clone().filter(|_| end.is_whole());
-        end.finish(list).map(|()| head)
+        let is_whole = end.is_whole();
+        end.finish(list).map(|()| is_whole)
     }
 }
 
@@ -261,28 +261,20 @@ fn history(
     token: Option<&TokenId>,
 ) -> Result<()> {
     let (node, format) = (&whose.connection, listing.style.format);
-    if let Some(token) = token {
-        require_protocol(node, Protocol::V6, "the history of a token needs")?;
-        // A released node stops at the vote, and would answer with the history of the coins.
-        node.ask(|node| node.token(token))?;
+    if token.is_some() {
+        require_rule(node, Rule::TokenHistory, "the history of a token needs")?;
     }
     let account = whose.id()?;
     let (path, name) = (format!("/dec/accounts/{account}/history"), token.map(TokenId::to_string));
     let source = Source { path: &path, query: name.as_deref().map(|name| ("token", name)), named: &["with"] };
     let oldest = RefCell::new(None);
-    let head = listing.print_to_end(out, node, source, columns, |entry: &BalanceChange| {
+    let is_whole = listing.print_to_end(out, node, source, columns, |entry: &BalanceChange| {
         oldest.replace(Some(entry.clone()));
         history_row(entry, format).into_iter().take(columns.len()).collect()
     })?;
-    let (Some(token), Some(head)) = (token, head) else { return Ok(()) };
-    let begins_with_tokens = match oldest.into_inner() {
-        Some(entry) => entry.change.trim_start_matches('+') != entry.balance,
-        // Only a node of 0.5.0 gets here for a holder. Later ones fail.
-        None => Lookup(&node.as_of(head.parse()?)?)
-            .record::<Holding>(&RecordName::Holding(account, token.clone()))?
-            .is_some_and(|holding| holding.units > 0),
-    };
-    if begins_with_tokens {
+    // If an account has tokens but no history, the node itself fails.
+    let (Some(token), Some(oldest)) = (token, oldest.into_inner()) else { return Ok(()) };
+    if is_whole && oldest.change.trim_start_matches('+') != oldest.balance {
         doubt(format_args!(
             "the history is incomplete: the account already held {token} before the network switched to protocol 6. \
              Earlier protocols did not record changes of token balances"

@@ -7,7 +7,6 @@ use std::collections::BTreeSet;
 
 use anyhow::Result;
 use dgt_client::api::PendingOrder;
-use ledger_types::Protocol;
 use txfamilies::dec::{AccountId, Label, Payer, RecordGroup, RecordName};
 
 use super::key_accounts::{LOOKED_AT, doubt_payer, own_and_role_accounts, personal_account};
@@ -23,10 +22,6 @@ const SEARCHED_ORDERS: u64 = 5_000;
 
 /// The pending runs that have a line with this id, in the other accounts for which the key or one of its roles signs.
 pub(super) fn runs_with_line(node: Lookup<'_>, key: &Signer, tid: &Label) -> Result<Vec<(AccountId, Label)>> {
-    // Payments must keep working behind a proxy that does not pass the list of pending orders.
-    if node.0.protocol()? < Protocol::V7 || !node.has_lists()? {
-        return Ok(Vec::new());
-    }
     let mut accounts = BTreeSet::new();
     for owner in own_and_role_accounts(node, key)? {
         let (owner, window) = (owner.to_string(), Window::first(SEARCHED_ORDERS));
@@ -54,18 +49,13 @@ pub(super) fn runs_with_line(node: Lookup<'_>, key: &Signer, tid: &Label) -> Res
 pub(super) fn other_accounts(node: Lookup<'_>, key: &Signer) -> Result<Vec<AccountId>> {
     let (coin, owners) = (node.coin()?, own_and_role_accounts(node, key)?);
     let mut records = Vec::from_iter(node.any_record(&RecordName::Account(coin.charter.consortium))?);
-    if record_lists::has_index(node.0)? {
-        for owner in &owners {
-            let (accounts, window) =
-                ((*owner, RecordGroup::Accounts.prefix()), Window::first(LOOKED_AT as u64));
-            let end = record_lists::naming(node.0, accounts, &window, |page| {
-                records.extend(page);
-                Ok(())
-            })?;
-            end.gap("accounts that name this key as an owner").map_or(Ok(()), doubt_payer)?;
-        }
-    } else {
-        doubt_payer("the node does not list the accounts of an owner")?;
+    for owner in &owners {
+        let (accounts, window) = ((*owner, RecordGroup::Accounts.prefix()), Window::first(LOOKED_AT as u64));
+        let end = record_lists::naming(node.0, accounts, &window, |page| {
+            records.extend(page);
+            Ok(())
+        })?;
+        end.gap("accounts that name this key as an owner").map_or(Ok(()), doubt_payer)?;
     }
     let mut accounts = BTreeSet::new();
     if let Some(personal) = personal_account(key)

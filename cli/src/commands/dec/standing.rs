@@ -1,7 +1,7 @@
 //! Words what has become of a transfer id.
 
 use dgt_client::Standing;
-use ledger_types::{Protocol, TransactionId};
+use ledger_types::{Rule, TransactionId};
 use txfamilies::dec::{
     AccountId, Command, Execution, Instruction, Label, Order, OrderRejection, Payer, Quantity, Reuse, Tally,
     Trade, TradeTerms, Transfer, TransferStatus,
@@ -38,12 +38,7 @@ pub(super) fn command_line(node: Lookup<'_>, verb: &str, payer: Payer, tid: &Lab
 
 /// Whether advice may name `dgt dec reject`. If the node does not respond, the advice names `cancel`, which always works.
 pub(super) fn can_reject(node: Lookup<'_>) -> bool {
-    node.0.protocol().is_ok_and(|protocol| protocol >= Protocol::V7)
-}
-
-/// The command that stops a payment on this network.
-pub(super) fn stop_verb(node: Lookup<'_>) -> &'static str {
-    if can_reject(node) { "reject" } else { "cancel" }
+    node.0.protocol().is_ok_and(|protocol| protocol.has(Rule::RejectedTransferIds))
 }
 
 /// Ends a sentence with the way to stop a pending order.

@@ -6,9 +6,7 @@ use anyhow::{Context as _, Result, ensure};
 use clap::{Args, Subcommand};
 use dgt_client::api::TokenHolder;
 use serde_json::{Value, json};
-use txfamilies::dec::{
-    DecRecord, Holding, Label, Order, Quantity, RecordGroup, RecordKind as _, RecordName, TokenId, TokenKind,
-};
+use txfamilies::dec::{DecRecord, Label, Order, Quantity, RecordGroup, RecordName, TokenId, TokenKind};
 
 use super::lookup::Lookup;
 use super::possessions::WantedItems;
@@ -244,27 +242,16 @@ fn holders(
     listing: Listing,
     columns: &'static [Column],
 ) -> Result<()> {
-    let row = |account: String, amount: String| {
+    let row = |holder: &TokenHolder| {
         let cell = |column: &Column| match column.key {
-            "holder" => Cell::shown(&account),
-            "amount" => Cell::shown(&amount),
+            "holder" => Cell::shown(&holder.account),
+            "amount" => Cell::shown(&holder.amount),
             _ => Cell::Json(Value::Null),
         };
         Vec::from_iter(columns.iter().map(cell))
     };
-    if node.has_lists()? {
-        let source =
-            Source { path: &format!("/dec/tokens/{token}/holders"), query: None, named: &["holder"] };
-        let row = |holder: &TokenHolder| row(holder.account.clone(), holder.amount.clone());
-        return listing.print(out, node.0, source, columns, row);
-    }
-    // A released node cannot search, so `--limit` counts the holdings of all tokens.
-    let mut list = List::new(out, listing.style.format, columns);
-    let end = node.scan(RecordGroup::Holdings.prefix(), &listing.window, |records| {
-        let holdings = records.iter().filter_map(Holding::of).filter(|holding| holding.token == *token);
-        list.print(&Vec::from_iter(holdings.map(|it| row(it.account.to_string(), it.amount().to_string()))))
-    })?;
-    end.finish(list)
+    let source = Source { path: &format!("/dec/tokens/{token}/holders"), query: None, named: &["holder"] };
+    listing.print(out, node.0, source, columns, row)
 }
 
 fn row(record: &DecRecord) -> Option<Row> {

@@ -5,7 +5,7 @@ use std::io::Write;
 use anyhow::{Result, bail, ensure};
 use clap::{Args, Subcommand};
 use dgt_client::api::Offer;
-use ledger_types::Protocol;
+use ledger_types::Rule;
 use txfamilies::dec::{AccountId, Instruction, Label, Reuse, Trade, TradeTerms, TransferStatus};
 
 use super::deadline::Deadline;
@@ -14,7 +14,7 @@ use super::reports::{Listing, Source, chosen_text};
 use super::token::Lot;
 use super::wallet::{AsOwner, Wallet};
 use crate::connection::client::Connection;
-use crate::families::{TypedAmount, require_protocol};
+use crate::families::{TypedAmount, require_rule};
 use crate::output::{Cell, Column, Format, Row};
 use dgt::clock::utc;
 
@@ -135,7 +135,7 @@ impl Trades {
                 wallet.send(out, Trade::Accept { seller, offer, terms })
             }
             Self::List { account, connection, listing } => {
-                require_trades(&connection)?;
+                require_rule(&connection, Rule::Trades, "a trade needs")?;
                 let account = Lookup(&connection).listed_account(account.as_deref())?;
                 let account = account.map(|id| id.to_string());
                 let source = Source {
@@ -150,14 +150,8 @@ impl Trades {
     }
 }
 
-fn require_trades(connection: &Connection) -> Result<()> {
-    require_protocol(connection, Protocol::V6, "a trade needs")
-}
-
 fn trading(owner: &AsOwner) -> Result<Wallet<'_>> {
-    let wallet = owner.wallet()?;
-    require_trades(wallet.node.0)?;
-    Ok(Wallet { reuse: Reuse::Never, ..wallet })
+    Ok(Wallet { reuse: Reuse::Never, ..owner.wallet()? })
 }
 
 /// The ledger gives one rejection for a mistyped id, an offer that is not approved yet, and a forgotten `--by`.

@@ -7,8 +7,8 @@ use std::time::Duration;
 use anyhow::{Result, anyhow, ensure};
 use clap::Args;
 use dgt_client::{Intent, Standing};
+use ledger_types::TransactionId;
 use ledger_types::proto::client as proto;
-use ledger_types::{Protocol, TransactionId};
 use txfamilies::BatchSigner as _;
 use txfamilies::dec::{
     Account, AccountId, BalanceChange, Command, ContractCall, Instruction, Label, Payer, Payload,
@@ -23,11 +23,9 @@ use super::guards::{check_own, check_twin};
 use super::lookup::Lookup;
 use super::namesakes::PendingNames;
 use super::outcome::{SignedCommand, has_price, is_payment};
-use super::payers::has_records;
 use super::standing::{self, acceptance_line, command_line};
 use super::status_fields::status;
 use crate::ask::{NoDoubt, confirm, warn};
-use crate::families::require_protocol;
 use crate::outcome::{self, Outcome};
 use crate::parties::acting::Signer;
 use crate::writing::attempt::{Attempt, Run, Token, done_by_last_run, post_unnoted};
@@ -37,8 +35,6 @@ use crate::writing::signing::Signing;
 
 /// How long a command keeps asking what its rejection means. That lets a balancer find a node that has the block.
 const LOOKUP_PATIENCE: Duration = Duration::from_secs(5);
-/// Before protocol 6, an account has 1,000 ids a week. This many are left to payments that name theirs.
-const RESERVED_IDS: usize = 900;
 const DO_RETRY: &str = "to learn the outcome, run the same command again on this machine within 15 minutes. Until \
      then, that command counts as a retry, and not as a second payment";
 const DO_NOT_RETRY: &str = "do not run the command again: the batch is committed, and dgt has no record of this run, so a \
@@ -49,8 +45,7 @@ const DO_NOT_RETRY: &str = "do not run the command again: the batch is committed
 pub(crate) struct AsKey {
     #[command(flatten)]
     signing: Signing,
-    /// How long the signed order stays valid. Before protocol 5, anyone can post a rejected order again during that
-    /// time.
+    /// How long the signed order stays valid.
     #[arg(long, default_value_t = 300, value_name = "SECONDS", value_parser = clap::value_parser!(u64).range(1..=86_400))]
     valid: u64,
 }
@@ -95,6 +90,12 @@ impl AsKey {
     pub(super) fn wallet(&self) -> Result<Wallet<'_>> {
         Ok(Wallet { valid: self.valid, ..Wallet::new(&self.signing)? })
     }
+
+    /// Works under any protocol: somebody who wants to stop a payment cannot wait for an upgrade.
+    pub(super) fn wallet_to_cancel(&self) -> Result<Wallet<'_>> {
+        let key = self.signing.signer_for_any_protocol()?;
+        Ok(Wallet { valid: self.valid, ..Wallet::with_key(&self.signing, key) })
+    }
 }
 
 impl AsSigner {
@@ -102,7 +103,6 @@ impl AsSigner {
         let mut reuse = Reuse::AfterAWeek;
         if let Some(tid) = self.tid.as_ref().filter(|_| self.once) {
             dgt_client::check_transfer_id(tid.as_str()).map_err(anyhow::Error::msg)?;
-            require_protocol(self.key.node().0, Protocol::V6, "--once needs")?;
             reuse = Reuse::Never;
         }
         self.tid.iter().try_for_each(check_spelling)?;
@@ -142,9 +142,13 @@ pub(super) struct Wallet<'a> {
 
 impl<'a> Wallet<'a> {
     pub(super) fn new(signing: &'a Signing) -> Result<Self> {
-        Ok(Self {
+        Ok(Self::with_key(signing, signing.signer()?))
+    }
+
+    fn with_key(signing: &'a Signing, key: Signer) -> Self {
+        Self {
             node: Lookup(&signing.connection),
-            key: signing.signer()?,
+            key,
             by: None,
             tid: None,
             reuse: Reuse::AfterAWeek,
@@ -157,7 +161,7 @@ impl<'a> Wallet<'a> {
             delivery: None,
             lasts: None,
             approves: None,
-        })
+        }
     }
 
     pub(super) fn acting_for(self, account: Option<&str>) -> Result<Self> {
@@ -194,9 +198,6 @@ impl<'a> Wallet<'a> {
             "--once cannot be used with this command, because the command is neither an account's order nor a \
              payout. Remove --once"
         );
-        if self.reuse == Reuse::Never && is_payout {
-            require_protocol(self.node.0, Protocol::V7, "a payout with --once needs")?;
-        }
         if let (Some(tid), None, Some(Payer::Account(_))) =
             (&self.tid, self.by, Payer::of(&command, self.account()))
         {
@@ -550,9 +551,7 @@ fn can_spare_id(node: Lookup<'_>, payer: Payer) -> Result<bool> {
     // Co-signers must agree on an id. If each got its own, they would begin one payment each.
     let Payer::Account(id) = payer else { return Ok(coin.issuers.needed == 1) };
     let account = node.record(&RecordName::Account(id))?.unwrap_or_else(|| Account::new(id, &coin, 0));
-    let signers = account.signers(|| anyhow::Ok(coin))?;
-    Ok(signers.needed == 1
-        && (has_records(node)? || account.approvals.tids_left(node.0.now_ms()?) > RESERVED_IDS))
+    Ok(account.signers(|| anyhow::Ok(coin))?.needed == 1)
 }
 
 /// Warns of an id that the libraries refuse. Scripts may already have such ids.

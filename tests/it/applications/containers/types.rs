@@ -1,6 +1,6 @@
 //! The types and names of columns.
 
-use tests::node::{Home, Start};
+use tests::node::Home;
 use tests::user::assert_says;
 
 use crate::applications::containers::common::with_container;
@@ -106,20 +106,4 @@ fn a_decimal_is_exact_wherever_it_is_read() {
     user.save("network.toml", std::fs::read(home.path().join("etc/network.toml")).unwrap());
     assert_says(&user.ok("dgt verify-proof row.json --network network.toml"), AMOUNT);
     user.fails("sed 's/99[.]90/99.91/' row.json | dgt verify-proof --network network.toml");
-}
-
-#[test]
-fn a_network_with_protocol_2_is_told_how_to_get_decimals() {
-    let home = Home::new();
-    home.on_folder("genesis new --out network.toml").ok();
-    let file = home.scratch("network.toml");
-    tests::network_file::begin_with(&file, 2);
-    let node = Start::new(&home).arg("--network").arg(&file).serve();
-    let user = node.user();
-    user.ok("dgt container create t 'id LONG PRIMARY KEY'");
-    let head = node.client().head();
-    for command in ["create u 'id LONG PRIMARY KEY, a DECIMAL(9,2)'", "alter t --add 'a NUMERIC(9)'"] {
-        user.refused(&format!("dgt container {command}"), "`dgt proposal create dgt.protocol=3");
-    }
-    assert_eq!(node.client().head(), head);
 }

@@ -1,4 +1,4 @@
-//! Workbooks whose formats version 0.2.0 ignored, imported into the containers that it filled.
+//! Workbooks with formatted cells, read as they are shown or plainly.
 
 use std::io::{Cursor, Write as _};
 
@@ -50,29 +50,20 @@ pub(super) fn workbook(lines: &[&str]) -> Vec<u8> {
 }
 
 #[test]
-fn a_row_is_not_stored_again_under_the_key_of_the_other_reading() {
+fn cells_are_read_as_shown_and_an_import_under_text_keys_says_so() {
     let (user, _node) = lone();
     user.save("t.xlsx", workbook(&["id,total", r#"1001@"INV-"0,100"#, r#"1002@"INV-"0,250"#]));
     user.ok("for name in old new; do dgt container create $name 'id STRING PRIMARY KEY, total LONG'; done");
     user.ok("dgt container put old id=1002 total=200");
-    let refusal = user.fails("dgt container import old t.xlsx");
-    assert_says_all(&refusal, &["line 3 would be stored twice", "--cells plain"]);
     user.ok("dgt container import old t.xlsx --cells plain");
     assert_eq!(user.ok("dgt container export old"), "id,total\n1001,100\n1002,250\n");
-    user.ok("dgt container delete old 1001; dgt container put old id=INV-1001 total=100");
-    user.refused("dgt container import old t.xlsx", "delete the rows whose keys use one of these two forms");
 
-    for _ in 0..2 {
-        let output = user.ok("dgt container import new t.xlsx 2>&1");
-        assert_says(&output, r#"warning: line 2, id: the cell's format displays "1001" as "INV-1001""#);
-    }
+    let output = user.ok("dgt container import new t.xlsx 2>&1");
+    assert_says_all(&output, &["If new has its keys without the formats", "--cells plain", "2 rows written"]);
     assert_eq!(
         user.ok("dgt container import new t.xlsx --cells shown 2>&1"),
         "new: 0 rows written, 2 unchanged\n"
     );
-    // Only the plain reading takes the second line.
-    user.save("t.xlsx", workbook(&["id,total", r#"1001@"INV-"0,100"#, r#"1003@"INV-"0,5@(0)"#]));
-    user.refused("dgt container import new t.xlsx", "line 2 would be stored twice");
     assert_eq!(user.ok("dgt container export new"), "id,total\nINV-1001,100\nINV-1002,250\n");
 }
 
@@ -91,7 +82,7 @@ fn amounts_in_several_currencies_are_imported() {
 }
 
 #[test]
-fn the_plain_reading_serves_where_only_it_can_be_imported() {
+fn the_plain_reading_is_suggested_where_only_it_can_be_imported() {
     let (user, _node) = lone();
     for (name, columns, flags, line, row) in [
         ("inferred", "id LONG PRIMARY KEY, v LONG", "--create", r#"1@"No. "0,5@0" €""#, "1,5"),
@@ -102,9 +93,9 @@ fn the_plain_reading_serves_where_only_it_can_be_imported() {
         user.ok(&format!("dgt container create {name} '{columns}' --insert-only"));
         user.ok(&format!("dgt container put {name} id=2 v=7"));
         user.save("t.xlsx", workbook(&["id,v", line]));
-        let output = user.ok(&format!("dgt container import {name} t.xlsx {flags} 2>&1"));
-        assert_says(&output, "warning: the cell formats are ignored");
-        user.fails(&format!("dgt container import {name} t.xlsx {flags} --cells shown"));
+        let import = format!("dgt container import {name} t.xlsx {flags}");
+        user.refused(&import, "add --cells plain");
+        user.ok(&format!("{import} --cells plain"));
         assert_says(&user.ok(&format!("dgt container export {name}")), &format!("\n{row}\n"));
     }
 }

@@ -14,7 +14,7 @@ use tests::notes::module;
 use tests::testnet::Testnet;
 use tests::user::{User, assert_says, assert_says_all, suggested};
 use tests::wait::PATIENCE;
-use tests::{network_file, wasm, workspace};
+use tests::{wasm, workspace};
 use txfamilies::dec::ContractCall;
 
 /// The role `treasury` has 250,000 coins, for which only a maker and a checker can sign.
@@ -38,11 +38,8 @@ $ end=$(date -u -d tomorrow +%FT%TZ)
 "#;
 
 /// `bounds` replace those of the examples' coin, which has none.
-fn company(protocol: u64, bounds: &str) -> (Testnet, User) {
-    let mut network = Testnet::create(1, 1);
-    network_file::begin_with(&network.home(0).path().join("etc/network.toml"), protocol);
-    network.start_all();
-    network.wait_ready();
+fn company(bounds: &str) -> (Testnet, User) {
+    let network = Testnet::start(1, 1);
     let user = network.user_of(0);
     let coin = include_str!("../../../../txfamilies/contracts/examples/spare-parts/coin.toml");
     user.save("coin.toml", coin.replace(NO_BOUNDS, bounds));
@@ -74,13 +71,12 @@ fn deploy_relay(user: &User, options: &str) -> String {
 #[test]
 #[ignore = "needs the WebAssembly target"]
 fn a_user_who_is_no_owner_cannot_choose_the_terms() {
-    for protocol in [5, 6] {
-        let (_network, user) = company(protocol, NO_BOUNDS);
-        deploy_letter_of_credit(&user);
-        let approved = user.follow(&format!("{WORDS}$ terms LC-2 1000 600 beta.pub $treasury\n"));
-        let payload = approved.last().unwrap().printed.trim().into();
-        let name = ContractCall { contract: "lc".into(), version: "1.0".into(), payload }.hold_name();
-        let attempts = r#"$ thief='--as treasury --key treasury.priv'
+    let (_network, user) = company(NO_BOUNDS);
+    deploy_letter_of_credit(&user);
+    let approved = user.follow(&format!("{WORDS}$ terms LC-2 1000 600 beta.pub $treasury\n"));
+    let payload = approved.last().unwrap().printed.trim().into();
+    let name = ContractCall { contract: "lc".into(), version: "1.0".into(), payload }.hold_name();
+    let attempts = r#"$ thief='--as treasury --key treasury.priv'
 $ hold LC-1 200000 T1
 $ dgt contract call lc "$(terms LC-1 200000 600 treasury.pub)" $thief
 error: ...The signer alone cannot spend from 0x...--by ACCOUNT --tid ID...
@@ -100,8 +96,7 @@ $ dgt contract call lc "$(terms LC-2 1000 600 beta.pub $treasury)" --key consort
 $ dgt query -F csv "SELECT id, amount FROM credits WHERE applicant = '$treasury'"
 LC-2,1000.00
 "#;
-        user.with("name", name.as_str()).follow(&format!("{WORDS}{attempts}"));
-    }
+    user.with("name", name.as_str()).follow(&format!("{WORDS}{attempts}"));
 }
 
 const MAKER_AND_CHECKER: &str = r#"$ open() { dgt contract call lc "$(terms $1 $2 1 beta.pub $treasury)" --by $treasury --tid $1 "${@:3}"; }
@@ -135,19 +130,17 @@ lc paid 7 from 0x...
 #[test]
 #[ignore = "needs the WebAssembly target"]
 fn maker_and_checker_open_a_credit_and_get_its_refund() {
-    for protocol in [5, 6] {
-        let (_network, user) = company(protocol, NO_BOUNDS);
-        deploy_letter_of_credit(&user);
-        user.follow(&format!("{WORDS}{MAKER_AND_CHECKER}"));
-        user.wait_for(r#"dgt contract call lc '{"refund":{"id":"LC-1"}}' --key beta.priv"#, "COMMITTED");
-        assert_eq!(user.ok("dgt dec balance $(cat account)"), "249500\n");
-    }
+    let (_network, user) = company(NO_BOUNDS);
+    deploy_letter_of_credit(&user);
+    user.follow(&format!("{WORDS}{MAKER_AND_CHECKER}"));
+    user.wait_for(r#"dgt contract call lc '{"refund":{"id":"LC-1"}}' --key beta.priv"#, "COMMITTED");
+    assert_eq!(user.ok("dgt dec balance $(cat account)"), "249500\n");
 }
 
 #[test]
 #[ignore = "needs the WebAssembly target"]
 fn a_credit_above_the_limit_of_the_contracts_account_is_not_opened() {
-    let (_network, user) = company(6, "limit = 10000\nspend_period = 0");
+    let (_network, user) = company("limit = 10000\nspend_period = 0");
     deploy_letter_of_credit(&user);
     let transcript = r#"$ dgt dec govern beta.pub --limit 1000000 --key bank.priv
 $ open() { dgt contract call lc "$(terms $1 $2 600 maker.pub)" --pay $2 --hold $1 --key beta.priv; }
@@ -166,7 +159,7 @@ $ dgt dec balance maker.pub
 
 #[test]
 fn deploy_warns_of_limits_and_of_roles_that_lose_their_escrow() {
-    let (_network, user) = company(6, "limit = 10000\nspend_period = 60");
+    let (_network, user) = company("limit = 10000\nspend_period = 60");
     let [limit, period, roles] =
         ["lc has a limit of 10000", "lc has a spend period of 60 s", "lc no longer takes calls for roles"];
     let told = |options| {
@@ -188,7 +181,7 @@ const CHECKER: &str = "--as checker --key checker.priv";
 
 #[test]
 fn a_shared_account_pays_a_call_only_with_by_and_tid() {
-    let (_network, user) = company(6, NO_BOUNDS);
+    let (_network, user) = company(NO_BOUNDS);
     deploy_relay(&user, "--calls dec --roles");
     let alone = "dgt contract call lc '{}' --pay 10 --hold H";
     let advice = format!("`--by {} --tid ID` in place of --hold", user.read("account"));
@@ -224,7 +217,7 @@ fn a_shared_account_pays_a_call_only_with_by_and_tid() {
 
 #[test]
 fn an_interrupted_approval_of_a_call_is_reported_and_pays_once() {
-    let (network, user) = company(6, NO_BOUNDS);
+    let (network, user) = company(NO_BOUNDS);
     deploy_relay(&user, "--calls dec");
     user.ok(&format!("{APPROVE} {MAKER}"));
 

@@ -9,7 +9,6 @@ use ledger_types::setting::{APPROVAL_THRESHOLD, AUTHORIZED_KEYS};
 use tests::binary::run;
 use tests::epochs::network_file;
 use tests::feed::feed_command;
-use tests::governance::{governed_under, keygen};
 use tests::node::Home;
 use tests::postgres::Postgres;
 use tests::testnet::Testnet;
@@ -40,20 +39,11 @@ fn an_outdated_sdk_is_replaced_and_kept() {
     user.refused("dgt contract update token", "from a later version");
 }
 
-#[test]
-fn deploy_says_that_tables_need_protocol_4() {
-    let home = Home::new();
-    let node = governed_under("3", &home, &[&keygen(&home, "admin", "ed25519")], "1");
-    let user = node.operator();
-    let module = r#"(module (import "dgt1" "open_table" (func (param i32 i32) (result i32))) (memory 1) (func (export "apply")))"#;
-    user.save("tables.wasm", tests::notes::module(module));
-    let deploy = "dgt contract deploy tables.wasm --name c --key keys/admin.priv";
-    assert_says_all(&user.fails(deploy), &["needs dgt.protocol 4", "dgt proposal create dgt.protocol=4"]);
-    user.ok(&format!("dgt proposal create dgt.protocol=4 --key keys/admin.priv; {deploy}"));
-}
-
 mod long {
     use super::*;
+
+    /// The commit of version 0.2.0. Ledgers store modules that were built with its SDK.
+    const SDK_WITHOUT_TABLES: &str = "2ccdc383";
 
     #[test]
     #[ignore = "needs the WebAssembly target"]
@@ -96,7 +86,7 @@ mod long {
             wasm::equip(network.user_of(0)).with("today", workspace::root().join("txfamilies/contracts"));
         let mut git = Command::new("git");
         git.current_dir(workspace::root()).args(["archive", "--output"]).arg(user.file("release.tar"));
-        run(git.args([released::THIRD.commit(), "txfamilies/contracts"])).ok();
+        run(git.args([SDK_WITHOUT_TABLES, "txfamilies/contracts"])).ok();
         user.ok(
             "tar -xmf release.tar; dgt contract build txfamilies/contracts/examples/spare-parts -o old.wasm",
         );

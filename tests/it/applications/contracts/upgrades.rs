@@ -12,10 +12,10 @@ const FIRST: &str = "--key keys/first.priv";
 const SECOND: &str = "--key keys/second.priv";
 
 /// A network with the voters `first` and `second`.
-fn network(protocol: &str, threshold: &str) -> (Node, User) {
+fn network(threshold: &str) -> (Node, User) {
     let home = Home::new();
     let keys = ["first", "second"].map(|name| keygen(&home, name, "ed25519"));
-    let node = governed_under(protocol, &home, &[&keys[0], &keys[1]], threshold);
+    let node = governed_under("7", &home, &[&keys[0], &keys[1]], threshold);
     let user = node.operator();
     (node, user)
 }
@@ -80,7 +80,7 @@ fn apply(host: &mut impl Host, add: u32) -> Result {
 #[test]
 #[ignore = "slow"]
 fn an_adoption_is_questioned_until_the_container_is_handed_over() {
-    let (_node, user) = network("5", "2");
+    let (_node, user) = network("2");
     for name in ["a", "b"] {
         save_module(&user, &format!("{name}.wasm"), &[name]);
         user.ok(&format!(
@@ -100,7 +100,7 @@ fn an_adoption_is_questioned_until_the_container_is_handed_over() {
 #[test]
 #[ignore = "slow"]
 fn a_table_that_is_no_longer_listed_is_told_and_can_be_adopted() {
-    let (_node, user) = network("5", "2");
+    let (_node, user) = network("2");
     for (file, tables) in [("both.wasm", &["a", "b"][..]), ("a.wasm", &["a"]), ("b.wasm", &["b"])] {
         save_module(&user, file, tables);
     }
@@ -116,7 +116,7 @@ fn a_table_that_is_no_longer_listed_is_told_and_can_be_adopted() {
 #[test]
 #[ignore = "slow"]
 fn a_contract_adopts_more_containers_than_one_definition_lists() {
-    let (node, user) = network("5", "1");
+    let (node, user) = network("1");
     let names = Vec::from_iter((0..17).map(|number| format!("t{number}")));
     node.client().commit(&tests::tables::batch(&Vec::from_iter(names.iter().map(|it| create(it, "k LONG")))));
     for (listed, adopted) in [(&names[..16], &names[..16]), (&names[..], &names[16..])] {
@@ -130,7 +130,7 @@ fn a_contract_adopts_more_containers_than_one_definition_lists() {
 #[test]
 #[ignore = "slow"]
 fn a_contract_whose_table_a_stranger_has_taken_is_not_called_healthy() {
-    let (node, user) = network("5", "2");
+    let (node, user) = network("2");
     save_module(&user, "c.wasm", &["t"]);
     user.ok(&format!("dgt contract deploy c.wasm --name c {FIRST}"));
     node.client().commit(&tests::tables::batch(&[create("t", "k LONG")]));
@@ -148,13 +148,11 @@ fn a_contract_whose_table_a_stranger_has_taken_is_not_called_healthy() {
 }
 
 #[test]
-fn roles_need_protocol_5_are_warned_of_and_outlast_an_upgrade() {
-    let (_node, user) = network("4", "1");
+fn roles_are_warned_of_and_outlast_an_upgrade() {
+    let (_node, user) = network("1");
     save_module(&user, "a.wasm", &["a"]);
     save_module(&user, "b.wasm", &["a", "b"]);
     let deploy = |arguments: &str| format!("dgt contract deploy {arguments} --name c {FIRST}");
-    user.refused(&deploy("a.wasm --roles"), "needs dgt.protocol 5");
-    user.ok(&format!("dgt proposal create dgt.protocol=5 {FIRST}"));
     assert_says(&user.run(&deploy("a.wasm --roles")).stderr, "can count as several signers");
     user.ok(&deploy("b.wasm"));
     assert_eq!(user.json("dgt contract show c")["definition"]["roles"], true);
@@ -163,14 +161,13 @@ fn roles_need_protocol_5_are_warned_of_and_outlast_an_upgrade() {
 
 #[test]
 fn a10_a_merge_keeps_a_value_that_is_older_than_its_index() {
-    let (_node, user) = network("4", "1");
+    let (_node, user) = network("1");
     let put = |values: &str| format!("dgt container put t k=1 {values} --merge {FIRST}");
     let [old, new] = ["a", "b"].map(|letter| put(&format!("s={}", letter.repeat(1_025))));
     user.ok(&format!("dgt container create t 'k LONG PRIMARY KEY, s STRING, n LONG' {FIRST}; {old}"));
     user.ok(&format!("dgt container alter t --index s {FIRST}"));
     let refusal = "s: an indexed value can have at most 1024 bytes";
-    user.refused(&put("n=2"), refusal);
-    user.ok(&format!("dgt proposal create dgt.protocol=5 {FIRST}; {}", put("n=3")));
+    user.ok(&put("n=3"));
     user.refused(&new, refusal);
     assert_eq!(
         user.ok("dgt query -F csv \"SELECT length(s) AS s, n FROM t WHERE s > 'a'\""),
@@ -184,7 +181,7 @@ mod long {
     #[test]
     #[ignore = "needs the WebAssembly target"]
     fn a_renamed_variant_and_a_narrowed_type_are_told() {
-        let (_node, user) = network("5", "2");
+        let (_node, user) = network("2");
         let user = wasm::equip(user);
         user.ok("dgt contract new vault");
         let build = |source: &str| {

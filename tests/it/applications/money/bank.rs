@@ -3,36 +3,58 @@
 use ledger_types::PrivateKey;
 use ledger_types::signature::Curve;
 use tests::binary::Ran;
+use tests::load::fresh;
+use tests::money::{Payer, emission, payout};
 use tests::testnet::Testnet;
-use txfamilies::dec::AccountId;
+use tests::wait::now_ms;
+use txfamilies::dec::{AccountId, Instruction, Ticket};
 
 use crate::applications::money::network::COIN;
+
+const KEYGEN: &str =
+    "for name in bank1 bank2 bank3 admin consortium alice bob; do dgt keygen $name --key-dir .; done";
+
+/// An order or a command with a transfer id.
+pub(super) fn ticket(tid: &str, instruction: impl Into<Instruction>) -> Ticket {
+    Ticket { tid: Some(tid.parse().unwrap()), ..Ticket::new(instruction, now_ms()) }
+}
 
 pub(super) struct Bank(pub(super) Testnet);
 
 impl Bank {
     /// Issues the coin of docs/build/coin.md, and gives alice 1,000.
     pub(super) fn new() -> Self {
-        Self::on(Testnet::start(1, 1))
+        let bank = Self(Testnet::start(1, 1));
+        bank.0.user().save("coin.toml", COIN);
+        bank.says(&format!(
+            "{KEYGEN}
+            dgt dec emission coin.toml --key net/keys/admin.priv
+            for bank in 1 2; do dgt dec payout sale 1000 --to alice.pub --tid first --key bank$bank.priv; done"
+        ));
+        bank
     }
 
+    /// A network on which the commands refuse to write. Its voter has issued a coin, and given alice 1,000.
     pub(super) fn under_protocol(number: u64) -> Self {
         let mut network = Testnet::create(1, 1);
         tests::network_file::begin_with(&network.home(0).path().join("etc/network.toml"), number);
         network.start_all();
         network.wait_ready();
-        Self::on(network)
+        let bank = Self(network);
+        bank.says(KEYGEN);
+        let voter = Payer::voter_of(&bank.0);
+        bank.commit_as(&voter, &Ticket::new(emission(voter.account), now_ms()));
+        bank.commit_as(&voter, &ticket("first", payout(bank.account("alice"), 1_000)));
+        bank
     }
 
-    fn on(network: Testnet) -> Self {
-        let bank = Self(network);
-        bank.0.user().save("coin.toml", COIN);
-        bank.says(
-            "for name in bank1 bank2 bank3 admin consortium alice bob; do dgt keygen $name --key-dir .; done
-            dgt dec emission coin.toml --key net/keys/admin.priv
-            for bank in 1 2; do dgt dec payout sale 1000 --to alice.pub --tid first --key bank$bank.priv; done",
-        );
-        bank
+    /// Signs and commits without the commands or the library, so this works under any protocol.
+    pub(super) fn commit(&self, signer: &str, ticket: &Ticket) {
+        self.commit_as(&Payer::of(self.private_key(signer)), ticket);
+    }
+
+    fn commit_as(&self, signer: &Payer, ticket: &Ticket) {
+        self.0.commit(0, &fresh(&signer.key, [ticket.transaction(signer.account)]));
     }
 
     /// Opens an account with 100 coins, for which two of the three banks sign.

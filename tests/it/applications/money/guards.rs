@@ -38,16 +38,11 @@ fn said(user: &User, script: &str) -> String {
     user.ok(&format!("exec 2>&1; {script}"))
 }
 
-/// A front like a released node: it lacks the route for an account's records, and these routes.
-fn released(network: &Testnet, missing: &'static [&str]) -> User {
+/// A user behind a proxy that does not pass the route for an account's records.
+fn without_records(network: &Testnet) -> User {
     let url = network.client(0).url().to_owned();
     let front = serve(move |request| {
-        if request.target().contains("/records?")
-            || missing.iter().any(|route| request.target().starts_with(route))
-        {
-            return response("404 Not Found");
-        }
-        request.pass_to(&url)
+        if request.target().contains("/records?") { response("404 Not Found") } else { request.pass_to(&url) }
     });
     network.user().with("DGT_API_URL", front)
 }
@@ -75,16 +70,11 @@ fn a_forgotten_by_is_noticed_behind_5000_other_accounts() {
     user.refused(&strict("pending"), "this key is a signer of a pending command");
     user.refused(&strict("paid"), "The other account has already executed this order");
 
-    let cut = "only the first 5000 accounts were searched";
-    let (fifth, fourth) = (released(&network, &[]), released(&network, &["/dec/pending", "/dec/tokens"]));
-    fifth.refused(&slip("pending"), "this key is a signer of a pending command");
-    fifth.refused(&strict("paid"), cut);
-    fourth.refused(&strict("pending"), cut);
+    without_records(&network).refused(&slip("paid"), "not found");
     assert_eq!(user.ok("dgt dec balance carol.pub"), "100\n");
 
     user.ok(&strict("own"));
-    assert_says(&said(&fourth, &slip("own-2")), cut);
-    assert_eq!(user.ok("dgt dec balance carol.pub"), "80\n");
+    assert_eq!(user.ok("dgt dec balance carol.pub"), "90\n");
 }
 
 #[test]

@@ -199,20 +199,6 @@ fn a_node_cannot_postdate_a_command_unnoticed() {
 
 #[test]
 #[ignore = "slow"]
-fn a_postdated_payment_keeps_its_id_through_rejections_that_are_not_final() {
-    let bank = Bank::under_protocol(4);
-    let send = "dgt dec send bob.pub 1001 --key alice.priv";
-    let errors = [format!("{send} --url {}", postdating(&bank)), send.to_owned(), send.to_owned()]
-        .map(|line| bank.fails(&line));
-    let tids = errors.each_ref().map(|error| error.split_once("--tid ").unwrap().1.lines().next());
-    assert_eq!(tids, [tids[0]; 3]);
-    assert_says(&errors[0], "may still be made");
-    let other = bank.fails("dgt dec send bob.pub 1002 --key alice.priv");
-    assert_says_all(&other, &["nothing is paid so far; to pay at most once", "stays valid until"]);
-}
-
-#[test]
-#[ignore = "slow"]
 fn nothing_was_paid_is_certain() {
     let bank = Bank::new();
     let (send, other) =

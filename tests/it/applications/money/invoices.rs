@@ -8,7 +8,7 @@ use tests::testnet::Testnet;
 use tests::user::{assert_says, assert_says_all};
 use txfamilies::dec::TransferRecord;
 
-use crate::applications::money::bank::Bank;
+use crate::applications::money::bank::{Bank, ticket};
 use crate::applications::money::network::{OTHER_COMMANDS, examples};
 
 #[test]
@@ -86,7 +86,7 @@ fn a_payment_that_a_policy_refuses_is_finished_and_its_id_is_still_looked_up() {
 
 #[test]
 #[ignore = "slow"]
-fn a_rejection_is_explained_by_the_node_or_by_a_search_or_not_at_all() {
+fn a_rejection_is_explained_by_the_node_or_not_at_all() {
     let bank = Bank::new();
     let failing =
         |status: &'static str| {
@@ -101,9 +101,11 @@ fn a_rejection_is_explained_by_the_node_or_by_a_search_or_not_at_all() {
         };
     let send = "dgt dec send bob.pub 1 --by alice.pub --tid R-1 --once --key alice.priv";
     bank.says(send);
-    assert_says(&bank.fails(&format!("{send} --url {}", failing("404 Not Found"))), "already paid");
-    let error = bank.fails(&format!("{send} --url {}", failing("400 Bad Request")));
-    assert!(error.contains("the outcome is unknown") && !error.contains("nothing was paid"), "{error}");
+    assert_says(&bank.fails(send), "already paid");
+    for status in ["404 Not Found", "400 Bad Request"] {
+        let error = bank.fails(&format!("{send} --url {}", failing(status)));
+        assert!(error.contains("the outcome is unknown") && !error.contains("nothing was paid"), "{error}");
+    }
     assert_says(&bank.refuses(&send.replace("R-1", "\u{feff}R-1")), "must be printable");
 }
 
@@ -125,7 +127,7 @@ fn a_node_that_can_neither_write_nor_confirm_its_head_calls_no_id_unpaid() {
 #[ignore = "slow"]
 fn a_payment_without_a_record_is_proven_by_its_transaction() {
     let bank = Bank::under_protocol(5);
-    bank.says("dgt dec send bob.pub 1 --tid R-1 --key alice.priv");
+    bank.commit("alice", &ticket("R-1", tests::money::pay(bank.account("bob"), 100)));
     let network = bank.0.status(0)["network_id"].take();
     for id in ["R-1 --key alice.priv", "first --payout"] {
         let claim = bank

@@ -14,6 +14,7 @@ mod interruptions;
 mod invoices;
 mod lists;
 mod network;
+mod old_protocols;
 mod other_orders;
 mod outcomes;
 mod payment_runs;

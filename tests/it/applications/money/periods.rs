@@ -1,12 +1,12 @@
 //! The days and instants that begin and end statements, reads and holds, and histories that begin late.
 
 use serde_json::{Value, json};
-use tests::released::PREVIOUS;
 use tests::user::{assert_says, assert_says_all};
 use tests::wait::until;
 use txfamilies::container::timestamp::format as instant;
+use txfamilies::dec::{Order, Quantity, TokenId, TokenKind};
 
-use crate::applications::money::bank::Bank;
+use crate::applications::money::bank::{Bank, ticket};
 
 /// Pays 1 to bob, and returns the time of the payment's block.
 fn pay(bank: &Bank) -> i64 {
@@ -152,11 +152,16 @@ fn a_hold_ends_at_a_day_or_an_instant_as_a_read_does() {
 /// Alice and bob get bonds before the vote for protocol 6. After it, alice gives some to bank2.
 fn with_older_holders() -> Bank {
     let bank = Bank::under_protocol(5);
+    let token: TokenId = "BOND".parse().unwrap();
+    let kind = TokenKind::Fungible { decimals: 0 };
+    bank.commit("bank1", &ticket("define", Order::TokenDefine { token: token.clone(), kind, cap: None }));
+    for holder in ["alice", "bob"] {
+        let (to, quantity) = (bank.account(holder), Quantity::Amount(100.into()));
+        bank.commit("bank1", &ticket(holder, Order::TokenMint { token: token.clone(), to, quantity }));
+    }
     bank.says(
         "set -e
-        dgt dec token define BOND --key bank1.priv
-        for holder in alice bob; do dgt dec token mint BOND 100 --to $holder.pub --key bank1.priv; done
-        dgt proposal create dgt.protocol=6 --key net/keys/admin.priv
+        for number in 6 7; do dgt proposal create dgt.protocol=$number --key net/keys/admin.priv; done
         dgt dec token transfer BOND 40 --to bank2.pub --key alice.priv",
     );
     bank
@@ -174,18 +179,4 @@ fn a_history_of_tokens_that_lacks_their_arrival_is_an_error_or_a_doubt() {
     let first = bank.0.client(0).head().height;
     let statement = bank.0.user().json(&format!("dgt dec statement bob.pub --token BOND --from {first}"));
     assert_eq!([&statement["opening_balance"], &statement["closing_balance"]], ["100", "100"]);
-}
-
-#[test]
-#[ignore = "needs the previous release"]
-fn an_empty_history_of_a_holder_at_a_released_node_is_refused_by_strict() {
-    let mut bank = with_older_holders();
-    bank.0.stop(0);
-    bank.0.run_under(0, PREVIOUS.instead());
-    bank.0.start_node(0);
-    bank.0.wait_ready();
-    assert_says(
-        &bank.fails("dgt dec history bob.pub --token BOND --strict"),
-        "before the network switched to protocol 6",
-    );
 }

@@ -5,11 +5,13 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use dgt_client::{Approval, Client, PaymentError, Wallet};
 use serde_json::{Value, json};
 use tests::front::{response, serve};
+use tests::money::pay;
 use tests::tools::at_another_time;
 use tests::user::{User, assert_says, assert_says_all, suggested};
-use txfamilies::dec::{CoinPool, Payer, RunLine, Transfer, TransferStatus};
+use tests::wait::now_ms;
+use txfamilies::dec::{CoinPool, Payer, RunLine, Ticket, Transfer, TransferStatus};
 
-use crate::applications::money::bank::Bank;
+use crate::applications::money::bank::{Bank, ticket};
 
 const VOTER: &str = "--key net/keys/admin.priv";
 
@@ -104,7 +106,9 @@ fn o1_a_payout_with_once_does_not_pay_again_on_day_8() {
 fn o1_a_sealed_id_from_before_protocol_6_neither_pays_again_nor_is_called_unpaid() {
     let mut bank = Bank::under_protocol(5);
     let nightly = "send bob.pub 100 --tid bob-2001 --by alice.pub --key alice.priv --strict";
-    bank.says(&format!("dgt dec {nightly}; dgt proposal create dgt.protocol=6 {VOTER}"));
+    let by = Some(bank.account("alice"));
+    bank.commit("alice", &Ticket { by, ..ticket("bob-2001", pay(bank.account("bob"), 10_000)) });
+    bank.says(&format!("dgt proposal create dgt.protocol=6 {VOTER}"));
     let too_early =
         ["reject bob-2001 --key alice.priv", "payout sale 1 --to bob.pub --tid p --once --key bank1.priv"]
             .map(|command| bank.run(&format!("dgt dec {command}")));
@@ -112,7 +116,8 @@ fn o1_a_sealed_id_from_before_protocol_6_neither_pays_again_nor_is_called_unpaid
 
     // The account's next order makes its list forget the id.
     let user = later(&mut bank, "+9d");
-    user.ok("dgt dec send bank1.pub 1 --key alice.priv");
+    let timestamp_ms = now_ms() + 9 * 86_400_000;
+    bank.commit("alice", &Ticket { timestamp_ms, ..ticket("next", pay(bank.account("bank1"), 100)) });
     user.run(&format!("dgt proposal create dgt.protocol=7 {VOTER}"));
     let ids = String::from_iter((2001..=2150).map(|number| format!("bob-{number}\r\n")));
     user.save("paid.txt", format!("\u{feff}{ids}\r\n"));
@@ -128,7 +133,7 @@ fn o1_a_sealed_id_from_before_protocol_6_neither_pays_again_nor_is_called_unpaid
     assert_eq!(outcome(&user, "reject bob-2001 --key alice.priv").0, "1 unknown used");
     assert_says_all(&too_early[0].stderr, &["the order can still pay", "dgt dec cancel"]);
     for refusal in too_early.map(|ran| ran.failed(1)).into_iter().chain([in_library]) {
-        assert_says_all(&refusal, &["needs dgt.protocol 7", "dgt proposal create dgt.protocol=7"]);
+        assert_says_all(&refusal, &["writes need dgt.protocol 7", "dgt proposal create dgt.protocol=7"]);
     }
 }
 
@@ -482,26 +487,9 @@ fn the_open_items_of_a_removed_user_show_runs_and_rejections() {
 }
 
 #[test]
-fn a_rejection_passes_an_old_proxy_and_is_unknown_if_its_result_cannot_be_read() {
+fn a_rejection_is_unknown_if_its_result_cannot_be_read() {
     let bank = Bank::new();
     let (user, node) = (bank.0.user(), bank.0.client(0).url().to_owned());
-    let behind_proxy = node.clone();
-    let without_runs = serve(move |request| {
-        if request.target().contains("/run?") {
-            response("403 Forbidden")
-        } else {
-            request.pass_to(&behind_proxy)
-        }
-    });
-    assert_eq!(
-        user.json(&format!("dgt dec transfer A --by alice.pub --url {without_runs}"))["status"],
-        "free"
-    );
-    assert_eq!(
-        outcome(&user, &format!("reject A --key alice.priv --url {without_runs}")).0,
-        "0 committed cancelled"
-    );
-
     let has_posted = AtomicBool::new(false);
     let failing_later = serve(move |request| {
         let is_later = has_posted.fetch_or(request.posts_batches(), Ordering::SeqCst);

@@ -164,10 +164,10 @@ fn a_co_signer_who_forgets_the_account_trades_nothing() {
 #[test]
 #[ignore = "needs script"]
 fn an_exchange_by_files_never_advises_to_approve_one_side() {
-    let bank = Bank::under_protocol(5).with_bonds();
+    let bank = Bank::new().with_bonds();
     let sale = "BOND 40 --to alice.pub --by joint.pub --tid X";
     let offer = format!("dgt dec exchange offer {sale} --price 90 --key bank2.priv");
-    let warning = ["<joint> needs 2 approvals", "`dgt dec trade`, which needs dgt.protocol 6"];
+    let warning = ["<joint> needs 2 approvals", "use `dgt dec trade`"];
     assert_says_all(&bank.asked(&offer, "true", "n").stdout, &warning);
     assert_says_all(&bank.says(&format!("{offer} > offer")), &warning);
     assert_says_all(
@@ -190,14 +190,4 @@ fn an_exchange_by_files_never_advises_to_approve_one_side() {
     let declined = bank.asked("dgt dec approve P --key bank2.priv", "true", "n");
     assert_says(&declined.stdout, "names a price of 90, but nobody has to pay that price");
     assert_eq!(bank.of_seller(), ["100", "100"]);
-
-    for command in
-        [format!("{OFFER} --until 1d --tid T --key alice.priv"), format!("{ACCEPT} --key bob.priv")]
-    {
-        assert_says(&bank.refuses(&command), "a trade needs dgt.protocol 6");
-    }
-    for command in ["trade list", "history bob.pub --token BOND", "account claim member:alpha --key bob.priv"]
-    {
-        assert_says(&bank.refuses(&format!("dgt dec {command}")), "needs dgt.protocol 6");
-    }
 }

@@ -3,7 +3,6 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use tests::front::{response, serve};
-use tests::released::PREVIOUS;
 use tests::user::{assert_says, assert_says_all, suggested};
 
 use crate::applications::money::bank::Bank;
@@ -111,17 +110,23 @@ fn a_retry_that_reports_only_exit_code_0_ends_the_attempt() {
     assert_eq!(bank.balance("bob"), "20");
 }
 
-#[test]
-#[ignore = "needs the previous release"]
-fn the_notes_of_the_previous_release_are_honoured() {
-    let bank = Bank::under_protocol(PREVIOUS.protocol());
-    let released = |command: &str| command.replacen("dgt", &PREVIOUS.dgt().display().to_string(), 1);
-    let node = bank.0.client(0).url().to_owned();
-    let holding_back =
-        serve(move |request| if request.posts_batches() { Vec::new() } else { request.pass_to(&node) });
-    bank.loses_response(&released(SEND));
-    let other = |amount: &str| format!("dgt dec send bob.pub {amount} --tid T --key alice.priv");
-    bank.fails(&released(&format!("{} --wait 1 --url {holding_back}", other("1"))));
-    bank.expect_outcomes(&[(SEND, "0 already_done"), (&other("5000"), "1 unknown insufficient_funds")]);
-    assert_eq!(bank.balance("bob"), "10");
+mod long {
+    use tests::released::PREVIOUS;
+
+    use super::*;
+
+    #[test]
+    #[ignore = "needs the previous release"]
+    fn the_notes_of_the_previous_release_are_honoured() {
+        let bank = Bank::new();
+        let released = |command: &str| command.replacen("dgt", &PREVIOUS.dgt().display().to_string(), 1);
+        let node = bank.0.client(0).url().to_owned();
+        let holding_back =
+            serve(move |request| if request.posts_batches() { Vec::new() } else { request.pass_to(&node) });
+        bank.loses_response(&released(SEND));
+        let other = |amount: &str| format!("dgt dec send bob.pub {amount} --tid T --key alice.priv");
+        bank.fails(&released(&format!("{} --wait 1 --url {holding_back}", other("1"))));
+        bank.expect_outcomes(&[(SEND, "0 already_done"), (&other("5000"), "1 unknown insufficient_funds")]);
+        assert_eq!(bank.balance("bob"), "10");
+    }
 }

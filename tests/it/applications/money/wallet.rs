@@ -7,11 +7,8 @@ use ledger_types::signature::Curve;
 use ledger_types::{PrivateKey, PublicKey};
 use tests::binary::Ran;
 use tests::load::key;
-use tests::money::{Payer, batches, commit_everywhere, pay};
 use tests::tools;
 use tests::user::{assert_says, assert_says_all, suggested};
-use tests::wait::now_ms;
-use txfamilies::dec::Payload;
 
 use crate::applications::money::bank::Bank;
 
@@ -285,28 +282,4 @@ fn what_cannot_be_anybodys_key_is_refused_in_every_role() {
     assert_says(&bank.says(&pay), "has no account yet; it would be <bob>");
     assert!(!bank.says(&pay).contains("warning"));
     assert_eq!(bank.balance("bob"), "2");
-}
-
-#[test]
-#[ignore = "slow"]
-fn random_transfer_ids_leave_room_for_chosen_ones_until_protocol_6() {
-    let bank = Bank::under_protocol(5);
-    let alice = Payer::of(dgt_client::parse_key(Curve::Ed25519, &bank.0.user().read("alice.priv")).unwrap());
-    let payments = (0..99).map(|tid| {
-        let tid = Some(tid.to_string().parse().unwrap());
-        (
-            &alice,
-            Payload { tid, ..Payload::new(pay(bank.account("bob"), 100), now_ms()) }
-                .transaction(alice.account),
-        )
-    });
-    commit_everywhere(&bank.0, &batches(payments));
-    let send = "dgt dec send bob.pub 1 --key alice.priv";
-    assert_says(&bank.says(send), "to <bob>, transfer id auto-");
-    assert_says(&bank.says(send), "\npaid 1 from <alice> to <bob>\n");
-    assert_says(&bank.fails(&format!("{send} --tid 7")), "already paid");
-    assert_says(&bank.refuses(&format!("{send} --tid new --once")), "--once needs dgt.protocol 6");
-    bank.says("dgt proposal create dgt.protocol=6 --key net/keys/admin.priv");
-    assert_says(&bank.says(send), "to <bob>, transfer id auto-");
-    assert_eq!(bank.balance("bob"), "102");
 }

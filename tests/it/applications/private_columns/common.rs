@@ -50,11 +50,7 @@ impl Members {
 
     /// The members also vote on settings, so their names stand for them.
     pub(super) fn voting(nodes: u16) -> Self {
-        Self::voting_on(Testnet::create(1, nodes))
-    }
-
-    pub(super) fn voting_on(network: Testnet) -> Self {
-        let members = Self::on(network);
+        let members = Self::on(Testnet::create(1, nodes));
         let keys = "sawtooth.settings.vote.authorized_keys=$(cat net/keys/admin.pub m?.pub | paste -sd,)";
         members.at(0).ok(&format!("dgt proposal create {keys} --key net/keys/admin.priv"));
         members

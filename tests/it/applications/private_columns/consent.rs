@@ -2,8 +2,6 @@
 
 use serde_json::{Value, json};
 use tests::faults::mount::Mount;
-use tests::released::PREVIOUS;
-use tests::testnet::Testnet;
 use tests::user::{assert_says, assert_says_all};
 
 use super::common::{MARKER, Members, PURGE, STORE};
@@ -32,7 +30,6 @@ fn declined_rows_are_visible_to_everybody_and_are_fetched_once_accepted() {
     assert_says(&put.stderr, "m1 (it declines to store the values)");
     assert_says(&put.ok(), "held by: m0\n");
     writer.refused("dgt container put deals id=D-2 note=x --key m0.priv --copies 2", "it declines");
-    // Without missing rows, the Python library of 0.5.0 would overwrite these rows without a warning.
     holder.wait_for("dgt status", "rows: 0 ok, 2 missing, 0 invalid; 2 of the missing rows are declined");
     let reports = writer.json("dgt private status deals");
     assert_eq!(
@@ -127,36 +124,4 @@ fn foreign_values_leave_room_for_the_holders_own_writes_and_a_purge() {
 
     holder.ok("mount -o remount,size=3g disk");
     members.wait_counts(1, [4, 0, 0]);
-}
-
-#[test]
-#[ignore = "needs the previous release"]
-fn the_previous_release_counts_no_declined_copy_and_runs_the_folder() {
-    let mut members = Members::voting_on(Testnet::create_by(&PREVIOUS.dgt(), 1, 2));
-    members.create("deals", 0, "--holder m1.pub");
-    members.create("dropped", 0, "--holder m1.pub");
-    let restart = |members: &mut Members, node: usize, program: Vec<_>| {
-        members.network.stop(node);
-        let member = format!("DGT_PRIVATE_MEMBER={}", members.at(0).read(&format!("m{node}.pub")));
-        members.network.run_under(node, vec!["env".into(), member.into()]);
-        members.network.also_run_under(node, program);
-        members.network.start_node(node);
-        members.network.wait_ready();
-        members.network.wait_linked();
-    };
-    accept(&mut members, "*=0");
-    restart(&mut members, 0, PREVIOUS.instead());
-    let writer = members.at(0).clone();
-    writer
-        .ok("for name in deals dropped; do dgt container put $name id=1 note=x --key m0.priv --wait 0; done");
-    members.at(1).wait_for("dgt private usage -F csv", ",0,0,0,0,2,setting");
-    assert_says(&writer.ok("dgt private status deals -F csv"), "m1,c1-2,0,1,0,");
-
-    restart(&mut members, 1, PREVIOUS.instead());
-    members.wait_counts(1, [2, 0, 0]);
-    writer.ok("dgt container drop dropped --force --key m0.priv");
-    members.wait_counts(1, [1, 0, 0]);
-    restart(&mut members, 1, Vec::new());
-    members.at(1).wait_for("dgt private usage -F csv", ",1,0,0,0,");
-    assert_eq!(usage(&members, "--containers", ["container", "stored"]), json!(["deals", 1]));
 }

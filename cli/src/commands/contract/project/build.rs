@@ -194,7 +194,7 @@ impl<'a> Builder<'a> {
         }
         let schema = (1..=limits::SCHEMA_BYTES).contains(&schema.len()).then_some(&schema[..]);
         let mut module = contracts::strip(module, schema)?;
-        // A project of 0.2.0 must give the module that it gave, since its reviewers may have either version.
+        // A project whose SDK has no tables must give the module that is stored in the ledger, which has no such section.
         if tables.is_some() || self.project.deadline.is_some() {
             let is_free = contracts::custom_section(&module, NEEDS_SECTION).is_none();
             ensure!(

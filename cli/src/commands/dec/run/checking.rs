@@ -8,7 +8,7 @@ use anyhow::{Result, bail, ensure};
 use clap::Args;
 use dgt_client::Wallet as Library;
 use dgt_client::api::{LineEffect, PaymentRun, RunStatus};
-use ledger_types::{Protocol, TransactionId};
+use ledger_types::TransactionId;
 use serde_json::Value;
 use txfamilies::dec::{AccountId, Label, Payer, RunLine, Tally};
 
@@ -56,7 +56,7 @@ pub(in crate::commands::dec) fn payer_of_run(
 ) -> Result<Option<AccountId>> {
     let own = found.iter().filter(|known| is_payer_named || known.has_signer(wallet.account()));
     let (pending, others): (Vec<_>, Vec<_>) = own.partition(|known| matches!(known.stage, Stage::Pending(_)));
-    if pending.len() > 1 || wallet.node.0.protocol()? < Protocol::V7 {
+    if pending.len() > 1 {
         return Ok(None);
     }
     let mut payers = Vec::new();

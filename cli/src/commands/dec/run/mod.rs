@@ -20,7 +20,6 @@ use std::path::PathBuf;
 use anyhow::Result;
 use clap::Args;
 use dgt_client::check_transfer_id;
-use ledger_types::Protocol;
 use txfamilies::dec::{Label, Reuse};
 
 pub(super) use self::checking::{Checking, payer_of_run};
@@ -28,7 +27,6 @@ use self::file::FileFlags;
 use self::review::Review;
 use super::guards::check_own;
 use super::wallet::{AsKey, Wallet};
-use crate::families::require_protocol;
 use crate::outcome;
 
 #[derive(Debug, Args)]
@@ -58,7 +56,6 @@ impl PayRun {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
         outcome::add("transfer_id", self.tid.as_str());
         let wallet = Wallet { now: self.now, ..self.key.wallet()?.acting_for(self.by.as_deref())? };
-        require_protocol(wallet.node.0, Protocol::V7, "a payment run needs")?;
         let list = self.reading.read(wallet.node, &self.file)?;
         let library = wallet.of_library()?;
         let review = Review::of(&wallet, &library, &self.tid, &list)?;

@@ -3,10 +3,9 @@
 use dgt_client::api::ErrorKind;
 use serde_json::{Value, json};
 use tests::money::{Payer, batches, commit_everywhere, emission, payout};
-use tests::released::{Released, SIXTH};
 use tests::schema;
 use tests::testnet::Testnet;
-use tests::user::{User, assert_says};
+use tests::user::User;
 use txfamilies::dec::{AccountId, Order, Quantity, Settlement, TokenKind};
 
 use super::{define, hold, item, list, order, person, through_the_index};
@@ -121,7 +120,6 @@ fn with_items(network: &Testnet, admin: &Payer) -> [Payer; 2] {
     [ann, ben]
 }
 
-/// The commands print the same at a node with an index and at a released node.
 fn check_commands(network: &Testnet, admin: &Payer, [ann, ben]: &[Payer; 2]) {
     let (user, ann, ben) = (network.user(), ann.account, ben.account);
     let [of_ann, of_ben] = [format!("VCU,LOT-1,{ann}"), format!("VCU,'=a&b ä,{ben}")];
@@ -176,38 +174,6 @@ fn o7_routes_name_the_holder_of_each_item() {
     };
     assert_eq!(["LOT-1", "LOT-3", "LOT-4"].map(holder), [Some(Some(ann)), Some(None), None]);
     check_commands(&network, &admin, &holders);
-}
-
-fn started_by(release: Released) -> Testnet {
-    let mut network = Testnet::create_by(&release.dgt(), 1, 1);
-    network.run_under(0, release.instead());
-    network.start_all();
-    network.wait_ready();
-    network
-}
-
-#[test]
-#[ignore = "needs the previous release"]
-fn the_commands_work_at_a_released_node_and_the_wallet_names_what_is_missing() {
-    let network = started_by(SIXTH);
-    let (admin, user) = (with_coin(&network), network.user());
-    let holders = with_items(&network, &admin);
-    check_commands(&network, &admin, &holders);
-    let error = wallet_of(&network, "ann").incoming_holds().next().unwrap().unwrap_err();
-    assert!(matches!(error, dgt_client::Error::Unsupported { .. }), "{error}");
-
-    user.ok("for name in firm maker checker; do dgt keygen $name --key-dir .; done
-        dgt dec account open --owners 2 maker.pub checker.pub --key firm.priv
-        dgt dec send firm.pub 10 --key net/keys/admin.priv
-        dgt dec send maker.pub 1 --tid T1 --once --by firm.pub --key maker.priv");
-    assert_says(&user.ok("dgt dec approvals --mine --key checker.priv"), "T1");
-    user.refused(
-        "dgt dec send maker.pub 1 --tid T1 --once --key checker.priv",
-        "a signer of a pending command",
-    );
-    user.refused("dgt dec approve T1 --key net/keys/admin.priv", "is not one of that payer's signers");
-    user.ok("dgt dec approve T1 --key checker.priv");
-    assert_eq!(user.ok("dgt dec balance maker.pub"), "1\n");
 }
 
 #[test]

@@ -121,13 +121,6 @@ fn a_maker_is_stopped_from_paying_out_of_the_wrong_account_or_without_a_checker(
 }
 
 #[test]
-fn a_network_before_protocol_7_is_named() {
-    let bank = Bank::under_protocol(6);
-    bank.0.user().save("list.csv", payroll(0..3));
-    assert_says(&bank.refuses("dgt dec run list.csv --tid may --key alice.priv"), "needs dgt.protocol 7");
-}
-
-#[test]
 #[ignore = "needs script"]
 fn a_person_sees_the_count_and_the_sum_and_can_decline() {
     let bank = Bank::new();
