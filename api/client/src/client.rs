@@ -120,8 +120,8 @@ impl Client {
         Self { is_fresh: true, ..self.clone() }
     }
 
-    /// A client whose reads see this batch: a node that has not committed it yet waits for it, for up to 10 s. Only
-    /// nodes of 0.3.0 and older need this for a batch that the client has seen committed.
+    /// A client whose reads see this batch: a node that has not committed it yet waits for it, for up to 10 s. A batch
+    /// that the client has seen committed does not need this, because the client's [position](Self::position) covers it.
     #[must_use]
     pub fn after(&self, batch: BatchId) -> Self {
         Self { after: Some(batch), ..self.clone() }
@@ -294,7 +294,6 @@ impl Client {
         self.after.iter().fold(request, |request, batch| request.query("after", batch))
     }
 
-    /// The client checks this itself, because a node of version 0.2.0 would not.
     pub(crate) fn check_complete(&self, unreadable_rows: u64) -> Result<()> {
         match self.needs_complete && unreadable_rows > 0 {
             true => Err(Error::Incomplete { unreadable_rows }),
@@ -334,7 +333,7 @@ impl fmt::Debug for Client {
 
 impl Builder {
     /// Adds a node to use when those before it fail. It must belong to the same network: once the client has had an
-    /// answer, a node of another refuses its requests, unless that has version 0.3.0 or older.
+    /// answer, a node of another refuses its requests.
     pub fn fallback(mut self, url: &str) -> Self {
         self.urls.push(url.to_owned());
         self

@@ -17,15 +17,14 @@ impl Client {
     /// [conflict](Error::is_conflict), which is final.
     ///
     /// # Errors
-    /// [`ErrorKind::FreshUnsupported`](dgt_api_types::ErrorKind::FreshUnsupported) before protocol 5. Such a batch would
-    /// be rejected, but anybody could post it again after the vote.
+    /// [`Error::Unsupported`] if the network's protocol is too old.
     pub fn sign_if(
         &self,
         key: &PrivateKey,
         condition: &Condition,
         write: UnsignedTransaction,
     ) -> Result<Batch> {
-        self.confirm()?;
+        self.require_write_protocol()?;
         let unsigned = |error: io::Error| Error::InvalidRequest {
             url: self.url().to_owned(),
             problem: error.to_string(),
@@ -37,7 +36,6 @@ impl Client {
 impl Signer {
     /// Like [`Client::sign_if`].
     pub fn sign_if(&self, condition: &Condition, write: UnsignedTransaction) -> Result<Batch> {
-        self.client.confirm()?;
         self.sign([condition.transaction(), write])
     }
 }

@@ -184,7 +184,7 @@ impl PlannedAlteration {
 
 impl Signer {
     /// Alters a container that the signer owns, and returns whether that has changed it. What is so already is left out,
-    /// so the call is safe to repeat. The network needs protocol 5.
+    /// so the call is safe to repeat.
     pub fn alter(&self, container: &str, changes: &ContainerChanges) -> Result<bool> {
         let client = self.patient_client();
         let refused = |problem: String| client.unsigned(&problem);

@@ -107,7 +107,7 @@ impl Client {
     }
 
     /// Signs a call, which expires in 15 minutes and whose rejection is final. It declares all addresses, and so needs
-    /// a simulation only once a minute. Where the node or the network does not allow that, it needs one each time.
+    /// a simulation only once a minute. Where the network does not allow that, it needs one each time.
     ///
     /// Unlike [`Client::prepare`], it gives an early error only then: otherwise a block rejects an invalid call.
     pub fn sign_call(
@@ -117,6 +117,7 @@ impl Client {
         version: &str,
         payload: impl Into<Vec<u8>>,
     ) -> Result<Batch> {
+        self.require_write_protocol()?;
         let request = SimulationRequest::new(contract, version, payload.into(), &key.public_key());
         sign_final(key, [self.unsimulated(None, request)?]).map_err(|error| self.unsigned(&error))
     }

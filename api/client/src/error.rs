@@ -10,6 +10,7 @@ use ledger_types::NetworkId;
 use ureq::http::StatusCode;
 
 use crate::proof::ProofError;
+use crate::write_protocol::upgrade_advice;
 
 /// The text that precedes the reason in an error message.
 const REASON: &str = "Reason: ";
@@ -54,9 +55,9 @@ pub enum Error {
     /// The response is not what the route promises.
     #[error("{url}: {problem}")]
     Unexpected { url: String, problem: String },
-    /// The node runs a version from before this feature.
-    #[error("{url} does not serve {feature}; that feature needs a later version of dgt on the node")]
-    Unsupported { url: String, feature: &'static str },
+    /// The network's protocol is older than [`WRITE_PROTOCOL`](crate::WRITE_PROTOCOL). Nothing was sent.
+    #[error("{}", upgrade_advice(*protocol))]
+    Unsupported { protocol: u64 },
     /// The network has decided that the batch is invalid. Nothing of it took effect. Its
     /// [status](crate::Client::statuses) has the code of the reason, and says whether that is final.
     #[error("rejected: {reason}")]
@@ -113,9 +114,7 @@ fn pin_advice(network: Option<NetworkId>) -> &'static str {
             "Check the URL. After a rollback or a relaunch, confirm the new id with the members, and check which \
              writes were undone, before you pin that id"
         }
-        None => {
-            "Check that the URL is a node of version 0.4.0 or later, and that no proxy drops the header dgt-position"
-        }
+        None => "Check that the URL is a node's, and that no proxy drops the header dgt-position",
     }
 }
 

@@ -124,13 +124,8 @@ impl EventSubscription {
                         return Ok(Some(block));
                     }
                 }
-                // Such a node ignores `select`.
-                "block-commit" => {
-                    return Err(Error::Unsupported {
-                        url: node.url().to_owned(),
-                        feature: "the events of receipts",
-                    });
-                }
+                // Skipping it would hide that `select` has not reached the node.
+                "block-commit" => return Err(stream.unexpected("expected events, but got blocks".to_owned())),
                 // An idle node cannot be told from one that is cut off, except by asking another.
                 "" if self.client.node_count() > 1 => break,
                 _ => {}
@@ -170,11 +165,9 @@ impl EventSubscription {
     }
 }
 
-/// Whether another node may keep more history, have the latest rollback, or be newer.
+/// Whether another node may keep more history, or have the latest rollback.
 fn is_about_the_node(error: &Error) -> bool {
-    error.is(ErrorKind::HistoryNotKept)
-        || error.is(ErrorKind::PositionForeign)
-        || matches!(error, Error::Unsupported { .. })
+    error.is(ErrorKind::HistoryNotKept) || error.is(ErrorKind::PositionForeign)
 }
 
 impl Iterator for EventSubscription {

@@ -6,7 +6,6 @@ use dgt_api_types::{ErrorKind, Paging, Query, U64};
 use ledger_types::BlockId;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
-use ureq::http::StatusCode;
 
 use crate::client::Client;
 use crate::error::{Error, Result};
@@ -37,8 +36,6 @@ pub struct Items<T> {
     is_snapshot: bool,
     unread: std::vec::IntoIter<T>,
     is_unreadable: fn(&T) -> bool,
-    /// What the list is called, if released nodes lack its route.
-    feature: Option<&'static str>,
 }
 
 /// One page of a list. It may be short or empty and still have a next one.
@@ -106,7 +103,6 @@ impl Client {
             is_snapshot: true,
             unread,
             is_unreadable: |_| false,
-            feature: None,
         }
     }
 }
@@ -115,10 +111,6 @@ impl<T> Items<T> {
     /// Says which items lack their private values, for [`Client::complete`].
     pub(crate) fn unreadable_if(self, is_unreadable: fn(&T) -> bool) -> Self {
         Self { is_unreadable, ..self }
-    }
-
-    pub(crate) fn unknown_to_older_nodes(self, feature: &'static str) -> Self {
-        Self { feature: Some(feature), ..self }
     }
 
     /// Reverses the order.
@@ -140,8 +132,6 @@ impl<T> Items<T> {
     /// [`ErrorKind::StateNotKept`]. An item that exists throughout still comes exactly once, but the list is then no
     /// [snapshot](Self::is_snapshot), and later rows have the columns that were added meanwhile. The first page
     /// still fails if the list names a block whose state is gone.
-    ///
-    /// A node of 0.4.0 or older may refuse with [`ErrorKind::PagingInvalid`] if the items at that place have changed.
     pub fn allow_newer(self) -> Self {
         Self { request: self.request.query("resumable", true), allows_newer: true, ..self }
     }
@@ -184,13 +174,7 @@ impl<T: DeserializeOwned> Items<T> {
     fn fetch(&mut self) -> Result<Page<T>> {
         let request = self.request.clone().query("limit", self.left.clamp(1, self.page_size));
         let AnyList { mut data, head, oldest_state, paging } =
-            self.client.on_any(|node| match (node.send(&request)?.json(), self.feature) {
-                // Without its status, it is no node at all.
-                (Err(Error::Http { status: StatusCode::NOT_FOUND, .. }), Some(feature)) => {
-                    node.status().and(Err(Error::Unsupported { url: node.url().to_owned(), feature }))
-                }
-                (answer, _) => answer,
-            })?;
+            self.client.on_any(|node| node.send(&request)?.json())?;
         // With a limit of 0, the caller wants only the head, so discard the items.
         data.truncate(usize::try_from(self.left).unwrap_or(usize::MAX));
         self.left -= data.len() as u64;

@@ -47,6 +47,7 @@ mod transport;
 mod usage;
 mod users;
 mod wallet;
+mod write_protocol;
 
 pub use bytes::Bytes;
 pub use ureq::http::{Method, StatusCode};
@@ -77,6 +78,7 @@ pub use submit::{Pipeline, Posted};
 pub use subscription::{BlockEvent, Subscription};
 pub use users::{Enrolment, EnrolmentRequest, Expiry, UserChange, UserError};
 pub use wallet::{Approval, ListedOrder, Payment, PaymentError, RunOutcome, RunPartOutcome, Wallet};
+pub use write_protocol::WRITE_PROTOCOL;
 
 // The rest is there for the other crates of dgt.
 #[doc(hidden)]

@@ -19,7 +19,7 @@ impl Client {
     /// `/names` is not served, that is the key itself, or for a [strict](Client::strict) client an error.
     pub fn id_of(&self, key: &PublicKey) -> Result<PublicKey> {
         let names = match self.names(&[*key]) {
-            // An old node, or a proxy that passes only some routes.
+            // A proxy may pass only some routes.
             Err(error @ Error::Http { .. })
                 if error.status().is_some_and(|it| it.is_client_error())
                     && !error.is_temporary()
@@ -66,7 +66,7 @@ impl Client {
 
     pub(crate) fn role_of(&self, member: &str, role: &str) -> Result<Actor> {
         check_role(role).map_err(|problem| self.unsigned(&problem))?;
-        // This fails before protocol 5, where an old node would simulate for the user, and nobody could spend for the role.
+        // This fails before protocol 5, where nobody could spend for the role.
         self.confirm()?;
         Ok(Actor::Role { member: self.member_id(member)?, role: role.to_owned() })
     }

@@ -4,7 +4,6 @@ use std::fmt::Display;
 
 use dgt_api_types::{ErrorKind, NamedBlock, StatementLine, StatementPage, Vertex, omits_end_of_day};
 use txfamilies::dec::{AccountId, TokenId};
-use ureq::http::StatusCode;
 
 use crate::client::Client;
 use crate::error::{Error, Refusal, Result};
@@ -48,13 +47,7 @@ impl Client {
     pub fn block_at(&self, moment: impl Display) -> Result<Vertex> {
         let moment = moment.to_string();
         let request = self.waiting(Request::get("/dag").query("head", &moment).query("limit", 1));
-        match self.data::<[Vertex; 1]>(&request) {
-            Ok([block]) => Ok(block),
-            Err(error) if error.is(ErrorKind::InvalidResourceId) && !self.knows_heights() => {
-                Err(Error::Unsupported { url: self.url().to_owned(), feature: "reads at a height or a date" })
-            }
-            Err(error) => Err(error),
-        }
+        self.data(&request).map(|[block]: [Vertex; 1]| block)
     }
 
     /// A client that reads [as of](Self::as_of) the block that [`Client::block_at`] finds.
@@ -66,11 +59,6 @@ impl Client {
     pub fn statement(&self, account: &AccountId) -> StatementRequest {
         let request = self.reading(format!("/dec/accounts/{account}/statement")).query("limit", PAGE);
         StatementRequest { client: self.clone(), request }
-    }
-
-    fn knows_heights(&self) -> bool {
-        let probe = self.data::<Vec<Vertex>>(&Request::get("/dag").query("head", 0).query("limit", 1));
-        !probe.is_err_and(|error| error.is(ErrorKind::InvalidResourceId))
     }
 }
 
@@ -195,12 +183,6 @@ impl StatementRequest {
     }
 
     fn page(&self) -> Result<StatementPage> {
-        self.client.on_any(|node| match node.send(&self.request)?.json() {
-            // Without its status, it is no node at all.
-            Err(Error::Http { status: StatusCode::NOT_FOUND, .. }) => node
-                .status()
-                .and(Err(Error::Unsupported { url: node.url().to_owned(), feature: "statements" })),
-            answer => answer,
-        })
+        self.client.on_any(|node| node.send(&self.request)?.json())
     }
 }

@@ -161,7 +161,7 @@ impl Client {
         self.about_rows("/private/reports", container, rows)
     }
 
-    /// What each member's private values take on the node. Needs a node newer than 0.5.0.
+    /// What each member's private values take on the node.
     pub fn private_usage(&self) -> Result<Vec<PrivateUsage>> {
         self.call::<Data<_>>(&Request::get("/private/usage")).map(|answer| answer.data)
     }

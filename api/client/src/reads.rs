@@ -12,7 +12,7 @@ use serde_json::Value;
 use txfamilies::dec::AccountId;
 
 use crate::client::Client;
-use crate::error::{Refusal, Result};
+use crate::error::Result;
 use crate::items::Items;
 use crate::proof::{NetworkHistory, ProofError, TransactionProof, ensure};
 use crate::request::{Request, encoded};
@@ -172,7 +172,7 @@ impl Client {
     /// pruned lacks older changes, which [`Page`](crate::Page) tells.
     pub fn row_history(&self, container: &str, key: &str) -> Items<RowChange> {
         let request = self.reading(format!("/containers/{}/history", encoded(container)));
-        self.list(request.query("key", key)).unknown_to_older_nodes("the history of rows")
+        self.list(request.query("key", key))
     }
 
     /// Runs a SELECT on the node's copy of the containers, with one parameter for each `?`. That copy has only the
@@ -183,13 +183,7 @@ impl Client {
     }
 
     pub(crate) fn select(&self, request: Request) -> Result<ResultSet> {
-        let result: ResultSet = self.call(&self.pinned(request))?;
-        // Nodes of 0.4.0 and older ignore the block.
-        if self.head.is_some_and(|chosen| chosen != result.head) {
-            let advice = "For SQL on the past, use ledger.rows_at in the mirror.";
-            return Err(Refusal::of(ErrorKind::PastNotServed, advice).into());
-        }
-        Ok(result)
+        self.call(&self.pinned(request))
     }
 
     /// The coin, with its supply and pools.

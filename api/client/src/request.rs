@@ -6,7 +6,7 @@ use std::ops::Range;
 use std::time::Duration;
 
 use bytes::Bytes;
-use dgt_api_types::{BODIES_FIELD, ErrorAnswer, ErrorCause, ErrorDetail};
+use dgt_api_types::{BODIES_FIELD, ErrorAnswer, ErrorDetail};
 use ledger_types::proto::client::{Batch, BatchList};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, PercentEncode, utf8_percent_encode};
 use prost::Message as _;
@@ -230,7 +230,6 @@ impl Response {
             Ok(ErrorAnswer { error: ErrorDetail { cause, code, message, over_budget, title } })
                 if NODE_CODES.contains(&code) && code != status.as_u16() =>
             {
-                let cause = cause.or_else(|| ErrorCause::of_text(&message));
                 Error::Refused(Refusal { status, code, title, message, cause, over_budget })
             }
             _ => Error::Http { url, status, text: String::from_utf8_lossy(&body).trim().to_owned() },

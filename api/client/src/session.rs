@@ -132,8 +132,8 @@ impl Client {
             return self.exchange(request);
         }
         if is_demanded && is_ignored {
-            let reason = "the node has version 0.3.0 or older, or a proxy drops the header dgt-position. Once all \
-                          nodes are upgraded, the members vote: `dgt proposal create dgt.protocol=5`";
+            let reason = "the response lacks the header dgt-position that confirms a fresh read. Check that no proxy \
+                          drops that header";
             return Err(Refusal::of(ErrorKind::FreshUnsupported, reason).into());
         }
         Ok((response, position))

@@ -15,7 +15,7 @@ use crate::client::Client;
 use crate::error::{Error, Result};
 use crate::signing::new_nonce;
 
-/// Before protocol 5, anybody can post a rejected order again until it expires.
+/// An order whose outcome is unknown can commit until it expires.
 pub(crate) const VALID_SECONDS: u64 = 300;
 /// Long enough for a network to replace a leader that has failed.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(60);
@@ -114,6 +114,10 @@ impl Signer {
     }
 
     /// Signs transactions as one batch. Those without a nonce get a random one.
+    ///
+    /// # Errors
+    /// [`Error::Unsupported`] if the network's protocol is too old, unless each transaction is a vote, a `cancel` or the
+    /// removal of a user.
     pub fn sign(&self, transactions: impl IntoIterator<Item = UnsignedTransaction>) -> Result<Batch> {
         let signed = transactions.into_iter().map(|transaction| self.sign_transaction(transaction));
         self.batch_of(signed.collect::<Result<_>>()?)
@@ -135,6 +139,7 @@ impl Signer {
     /// Commits a transaction that soon expires, so that it cannot surprise anybody long after a crash.
     pub(crate) fn commit_briefly(&self, transaction: UnsignedTransaction) -> Result<()> {
         let client = self.patient_client();
+        client.require_protocol_for(&transaction)?;
         let until_ms = end_ms(client.now_ms()?, Duration::from_secs(VALID_SECONDS));
         let nonce = nonce::expiring(client.network_id()?, until_ms, self.new_nonce()?);
         client.commit(&self.sign([transaction.with_nonce(nonce)])?, self.patience).map(drop)
@@ -149,6 +154,7 @@ impl Signer {
     }
 
     pub(crate) fn sign_transaction(&self, mut transaction: UnsignedTransaction) -> Result<Transaction> {
+        self.client.require_protocol_for(&transaction)?;
         if transaction.nonce.is_empty() {
             transaction.nonce = self.new_nonce()?;
         }

@@ -14,7 +14,7 @@ use crate::request::Request;
 use crate::stopper::Stopper;
 
 pub(crate) const PATH: &str = "/events";
-/// An idle node sends a comment within 10 s, or before 0.5.0 within 20 s. A stream that is silent for this long is broken.
+/// An idle node sends a comment within 10 s. A stream that is silent for this long is broken.
 pub(crate) const SILENCE: Duration = Duration::from_secs(50);
 /// Size limit of an event. A block's writes stay below it.
 const LINE_BYTES: u64 = 256 << 20;

@@ -1,59 +1,29 @@
 //! Asks what has become of a transfer id.
 
-use bytes::Bytes;
-use dgt_api_types::{self as shape, ErrorKind, Vertex};
-use ledger_types::receipt::{Receipt, StateChange};
-use ledger_types::{Address, TransactionId};
+use dgt_api_types as shape;
 use txfamilies::dec::{
     AccountId, ApprovalSigner, Cancellation, ContractCall, Execution, Instruction, Label, OrderRejection,
-    Payer, PendingTransfer, Reuse, Ticket, Transfer, TransferSource, Violation,
+    Payer, PendingTransfer, Reuse, Transfer, Violation,
 };
-use ureq::http::StatusCode;
 
 use crate::client::Client;
-use crate::error::{Error, Result};
-
-/// How many revisions of a payer's record a client reads to reach the one that used an id. That is 50 requests.
-const SEARCHED_REVISIONS: u64 = 5_000;
-/// Proxies limit the length of a URL.
-const RECEIPTS_PER_REQUEST: usize = 20;
+use crate::error::Result;
 
 impl Client {
     /// What has become of a transfer id of an account, or of the pools.
-    ///
-    /// At a node of 0.4.0 or older, the client searches instead. For a busy account, it may then only find that the id
-    /// is [used](txfamilies::dec::TransferStatus::Used).
     pub fn transfer(&self, payer: impl Into<Payer>, transfer_id: &Label) -> Result<Transfer> {
-        let payer = payer.into();
-        if let Payer::Account(account) = payer {
-            let path = format!("/dec/accounts/{account}/transfer");
-            match self.data(&self.reading(path.as_str()).query("id", transfer_id.as_str())) {
-                // An old node, or a proxy that passes only the routes of one.
-                Err(Error::Http { status: StatusCode::NOT_FOUND | StatusCode::FORBIDDEN, .. }) => {}
-                answer => {
-                    let transfer = typed(answer?, account, transfer_id);
-                    return transfer
-                        .ok_or_else(|| self.unexpected(&path, "expected a known state of this transfer id"));
-                }
-            }
-        }
-        let head = self.head()?;
-        Transfer::find(&RemoteLedger { client: self.as_of(head.id), head }, payer, transfer_id)
+        let account = payer.into().account();
+        let path = format!("/dec/accounts/{account}/transfer");
+        let answer = self.data(&self.reading(path.as_str()).query("id", transfer_id.as_str()))?;
+        typed(answer, account, transfer_id)
+            .ok_or_else(|| self.unexpected(&path, "expected a known state of this transfer id"))
     }
 
     /// The status of all parts of the payment run to which a transfer id belongs. `None` if the id is not that of a run.
     pub fn payment_run(&self, account: &AccountId, transfer_id: &Label) -> Result<Option<shape::PaymentRun>> {
         let request = self.reading(format!("/dec/accounts/{account}/run")).query("id", transfer_id.as_str());
-        match self.data::<shape::PaymentRun>(&request) {
-            // An old node, or a proxy that passes only the routes of one. Other orders must keep working there.
-            Err(error @ Error::Http { status: StatusCode::NOT_FOUND | StatusCode::FORBIDDEN, .. }) => {
-                let Transfer { pending, execution, rejected, .. } = self.transfer(*account, transfer_id)?;
-                let pending = pending.and_then(|pending| pending.instruction);
-                let order = pending.or(execution.map(|execution| execution.instruction)).or(rejected);
-                if order.is_some_and(|order| order.run().is_some()) { Err(error) } else { Ok(None) }
-            }
-            response => Ok(Some(response?).filter(|run| !run.parts.is_empty())),
-        }
+        let run: shape::PaymentRun = self.data(&request)?;
+        Ok(if run.parts.is_empty() { None } else { Some(run) })
     }
 }
 
@@ -100,7 +70,7 @@ pub(crate) fn typed_pending(pending: &shape::PendingOrder) -> Result<PendingTran
     });
     let order = instruction.as_ref().and_then(Instruction::order);
     Ok(PendingTransfer {
-        payer: Payer::Account(pending.account.parse()?),
+        payer: pending.account.parse::<AccountId>()?.into(),
         tid: pending.id.parse()?,
         // The owner reads the call, but signs only the hold.
         call: call.filter(|call| order.is_some_and(|order| call.is_for(order))),
@@ -124,7 +94,7 @@ fn typed_execution(execution: &shape::Execution) -> Result<Execution, Violation>
     })
 }
 
-/// A run's execution has a field of its own, because released clients fail on an order that they do not know.
+/// A run's execution has a field of its own in the response.
 fn typed_run_payment(run: &shape::RunSummary) -> Result<Option<Execution>, Violation> {
     let Some(payment) = &run.payment else { return Ok(None) };
     Ok(Some(Execution {
@@ -163,72 +133,4 @@ pub fn typed_signers(signers: &[shape::OrderSigner]) -> Option<Vec<ApprovalSigne
 
 fn accounts(texts: &[String]) -> Result<Vec<AccountId>, Violation> {
     texts.iter().map(|text| text.parse()).collect()
-}
-
-/// A node's ledger as of one block, through routes that released nodes have.
-struct RemoteLedger {
-    client: Client,
-    head: Vertex,
-}
-
-impl RemoteLedger {
-    /// The transactions that wrote to an address in the block of this time.
-    fn writers(&self, address: &Address, time_ms: u64) -> Result<Vec<TransactionId>> {
-        for revision in self.client.revisions(address).at_most(SEARCHED_REVISIONS) {
-            let revision = revision?;
-            if revision.time_ms.0 == time_ms {
-                return Ok(revision.transactions);
-            }
-        }
-        Ok(Vec::new())
-    }
-}
-
-impl TransferSource for RemoteLedger {
-    type Error = Error;
-
-    fn height(&self) -> u64 {
-        self.head.block_num.0
-    }
-
-    fn time_ms(&self) -> Result<u64> {
-        Ok(self.head.time_ms.0)
-    }
-
-    fn state(&self, address: &Address) -> Result<Option<Bytes>> {
-        self.client.state(address)
-    }
-
-    fn first_write(
-        &self,
-        time_ms: u64,
-        address: &Address,
-        is_wanted: impl Fn(&[u8]) -> bool,
-    ) -> Result<Option<Receipt>> {
-        let is_meant = |change: &StateChange| {
-            change.address == *address && change.value.as_deref().is_some_and(&is_wanted)
-        };
-        for some in self.writers(address, time_ms)?.chunks(RECEIPTS_PER_REQUEST) {
-            let ids = Vec::from_iter(some.iter().map(TransactionId::to_string)).join(",");
-            let receipts: Vec<shape::Receipt> =
-                self.client.data(&self.client.reading("/receipts").query("id", ids))?;
-            let mut receipts = receipts.into_iter().map(Receipt::from);
-            if let Some(found) = receipts.find(|receipt| receipt.state_changes.iter().any(is_meant)) {
-                return Ok(Some(found));
-            }
-        }
-        Ok(None)
-    }
-
-    fn ticket(&self, id: TransactionId) -> Result<Option<Ticket>> {
-        let shape::Transaction { header, payload, .. } = match self.client.transaction(&id) {
-            Err(error) if error.is(ErrorKind::HistoryNotKept) => return Ok(None),
-            found => found?,
-        };
-        Ok(Ticket::decode(&header.family_name, &header.family_version, &payload.0))
-    }
-
-    fn unreadable(&self, violation: Violation) -> Error {
-        self.client.unexpected("/state", &violation.to_string())
-    }
 }

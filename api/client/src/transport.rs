@@ -50,7 +50,7 @@ pub(crate) fn config(url: &str) -> ConfigBuilder<AgentScope> {
             if let Some(header) = &authorization {
                 request.headers_mut().entry(AUTHORIZATION).or_insert_with(|| header.clone());
             }
-            // Nodes of 0.4.0 and older do not forbid caches to keep their answers.
+            // A proxy may be configured to cache responses although the node forbids it.
             request.headers_mut().entry(CACHE_CONTROL).or_insert(HeaderValue::from_static("no-cache"));
             next.handle(request)
         })

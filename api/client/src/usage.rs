@@ -10,7 +10,7 @@ impl Client {
     /// One node's report for a period of at most 366 days. `from` and `to` are days in UTC, such as `2027-01-31`, and
     /// both belong to the period. By default `to` is today, and `from` the first day of that month.
     ///
-    /// Check [`Usage::coverage`] before you rely on the sums. Nodes of version 0.5.0 and earlier return status 404.
+    /// Check [`Usage::coverage`] before you rely on the sums.
     pub fn usage(&self, from: Option<&str>, to: Option<&str>) -> Result<Usage> {
         let mut request = Request::get("/usage");
         for (name, day) in [("from", from), ("to", to)] {

@@ -75,7 +75,7 @@ pub struct CreatedBackup<M = Value> {
     /// Whether the node has rotated its vote key, and no key bundle has been exported since.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_bundle_outdated: bool,
-    /// Whether the set continues an earlier one. Older nodes do not say.
+    /// Whether the set continues an earlier one.
     #[serde(default)]
     pub is_incremental: bool,
     /// If the node may lack private values: when a backup first found that.
@@ -90,7 +90,7 @@ pub struct CreatedBackup<M = Value> {
     /// What the set lacks of the node's configuration and private values, and why.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub omitted: Vec<String>,
-    /// The bytes of each file of the set, with its manifest. Older nodes do not say.
+    /// The bytes of each file of the set, with its manifest.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub sizes: BTreeMap<String, u64>,
     /// The `.lmdb` files in the data folder that are not the node's, and so are not in the set.

@@ -112,26 +112,27 @@ pub struct BatchStatus {
     /// longer has them, or if those of all batches are too large for one answer.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub receipts: Option<Vec<Receipt>>,
-    /// Why the batch is INVALID. Nodes of 0.4.0 and older leave it out.
+    /// Why the batch is INVALID.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rejection_code: Option<RejectionCode>,
     pub status: BatchState,
-    /// The code of `reason`. Nodes of 0.4.0 and older leave it out.
+    /// The code of `reason`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub waiting_code: Option<WaitingCode>,
 }
 
 impl BatchStatus {
-    /// Why the batch is INVALID, also if its node sends no code.
+    /// Why the batch is INVALID. `None` for any other status.
     pub fn rejected_for(&self) -> Option<RejectionCode> {
-        let message = self.invalid_transactions.first().map_or("", |culprit| &culprit.message);
-        let code = || self.rejection_code.unwrap_or_else(|| RejectionCode::of_text(message));
-        (self.status == BatchState::Invalid).then(code)
+        if self.status != BatchState::Invalid {
+            return None;
+        }
+        Some(self.rejection_code.unwrap_or(RejectionCode::Other))
     }
 
     /// Why the batch is not decided, if its node knows.
     pub fn waits_for(&self) -> Option<WaitingCode> {
-        self.waiting_code.or_else(|| self.reason.as_deref().map(WaitingCode::of_text))
+        self.waiting_code
     }
 }
 
@@ -163,7 +164,7 @@ pub struct Rejection {
     pub batch_id: BatchId,
     pub message: String,
     pub reason: u16,
-    /// Nodes of 0.4.0 and older leave it out.
+    /// The code of `message`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rejection_code: Option<RejectionCode>,
     #[schemars(with = "Hex<128>")]

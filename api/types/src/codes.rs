@@ -1,11 +1,10 @@
 //! The codes that stand beside the texts of rejections, of waiting batches and of refusals, for programs to branch on.
 //!
 //! A rejection's text is hashed into its block, so the block cannot gain a code. But for the same reason the text never
-//! changes, and the node derives the code from it. Clients do so only for nodes of 0.4.0 and older, which send none.
+//! changes, and the node derives the code from it.
 
 use ledger_types::block::RejectionReason;
 
-use crate::error::{LINKS_FULL, NOT_FORWARDED};
 use crate::scalars::words;
 
 words! {
@@ -171,13 +170,6 @@ words! {
     } else Other
 }
 
-impl WaitingCode {
-    /// Of the texts, clients of 0.4.0 know only this one.
-    pub(crate) fn of_text(reason: &str) -> Self {
-        if reason.contains("on its way to the other validators") { Self::Unsent } else { Self::Other }
-    }
-}
-
 words! {
     /// What lies behind an error whose number has several causes.
     ErrorCause {
@@ -192,16 +184,4 @@ words! {
         /// Error 31: the validators' disks are nearly full, so only governance is admitted.
         DiskReserve = "disk_reserve" as 5,
     } else Other as 3
-}
-
-impl ErrorCause {
-    /// For the errors of nodes that send no cause.
-    #[doc(hidden)]
-    pub fn of_text(message: &str) -> Option<Self> {
-        match message {
-            _ if message.contains(NOT_FORWARDED) => Some(Self::NotForwarded),
-            _ if message.ends_with(LINKS_FULL) => Some(Self::LinksFull),
-            _ => None,
-        }
-    }
 }

@@ -79,7 +79,7 @@ pub struct Account {
     pub address: Address,
     #[schemars(with = "Amount")]
     pub balance: String,
-    /// A claim of its member to give it other owners. Nodes before version 0.5.0 leave it out.
+    /// A claim of its member to give it other owners.
     #[serde(default)]
     pub claim: Option<Claim>,
     pub frozen: bool,
@@ -88,7 +88,7 @@ pub struct Account {
     pub limit: String,
     pub on: bool,
     pub owners: Signers,
-    /// The orders that await approval. Nodes before version 0.5.0 leave them out.
+    /// The orders that await approval.
     #[serde(default)]
     pub pending: Vec<PendingSummary>,
     pub spend_period: u64,

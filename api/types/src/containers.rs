@@ -32,7 +32,7 @@ pub struct Container {
     pub owner: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub private: Option<PrivateColumns>,
-    /// Only in a list with `usage=true`. Nodes of 0.5.0 and older leave it out.
+    /// Only in a list with `usage=true`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub usage: Option<ContainerUsage>,
     /// Public keys, groups such as `member:KEY:ROLE`, or `*` for anyone.
@@ -105,7 +105,7 @@ pub struct Row {
     pub row: Option<BTreeMap<String, Value>>,
     #[schemars(with = "Vec<Cell>")]
     pub values: Vec<Value>,
-    /// The SHA-256 of the row's value in the state, for a conditional write. Nodes of 0.3.0 and older leave it out.
+    /// The SHA-256 of the row's value in the state, for a conditional write.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Option<Hex<64>>")]
     pub version: Option<Hash>,
@@ -139,7 +139,7 @@ pub struct RowChange {
     pub time_ms: U64,
     #[schemars(with = "Hex<128>")]
     pub transaction_id: TransactionId,
-    /// The version that the row got, unless it was deleted. Nodes of 0.5.0 and older leave it out.
+    /// The version that the row got, unless it was deleted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Option<Hex<64>>")]
     pub version: Option<Hash>,
@@ -209,8 +209,7 @@ pub struct ResultSet {
     /// With `private=true`: in how many of the rows that the query read the private values are missing or invalid.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub unreadable_rows: Option<u64>,
-    /// The type of each column, such as `DECIMAL` or `TIMESTAMP`, or null if the query leaves it open. Nodes of 0.4.0
-    /// and older leave the list out.
+    /// The type of each column, such as `DECIMAL` or `TIMESTAMP`, or null if the query leaves it open.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub types: Vec<Option<String>>,
 }

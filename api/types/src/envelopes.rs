@@ -67,7 +67,7 @@ pub struct Paging {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "Link")]
 pub struct Accepted {
-    /// The statuses of the batches, if the request had `verdict`. Nodes before version 0.3.0 leave them out.
+    /// The statuses of the batches, if the request had `verdict`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub data: Option<Vec<BatchStatus>>,
     /// A link to the statuses of the batches.

@@ -67,7 +67,7 @@ pub struct ErrorAnswer {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(inline)]
 pub struct ErrorDetail {
-    /// For some causes of errors 15, 30 and 31. Nodes of 0.4.0 and older leave it out.
+    /// For some causes of errors 15, 30 and 31.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cause: Option<ErrorCause>,
     pub code: u16,

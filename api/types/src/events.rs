@@ -104,7 +104,7 @@ impl Position {
     pub const HEADER: &str = "dgt-position";
     /// The header that marks the answer to a fresh read.
     pub const FRESH_HEADER: &str = "dgt-fresh";
-    /// The header in which a request names the only network that may serve it. Nodes of 0.5.0 and older ignore it.
+    /// The header in which a request names the only network that may serve it.
     pub const NETWORK_HEADER: &str = "dgt-network";
 }
 

@@ -40,7 +40,7 @@ pub struct PrivateState {
     /// Whether the member's record fails to list this node, which then refuses private writes. Left out if it does not.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_unlisted: bool,
-    /// The missing rows whose values the node stored before, or may have. Left out by version 0.5.0 and older.
+    /// The missing rows whose values the node stored before, or may have.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lost: Option<u64>,
     /// The member for whom the node holds values. Unknown until the store is open.

@@ -44,8 +44,7 @@ pub struct Simulation {
     /// The block on whose state it ran.
     #[schemars(with = "Hex<128>")]
     pub head: BlockId,
-    /// The fields of a `dec` payload that have no effect, such as `val.Value.tid` for a misplaced transfer id. Nodes of
-    /// 0.5.0 and older leave the list out.
+    /// The fields of a `dec` payload that have no effect, such as `val.Value.tid` for a misplaced transfer id.
     #[serde(default)]
     pub ignored_fields: Vec<String>,
     /// The prefixes to declare as inputs: the namespaces read, and the outputs.
@@ -81,7 +80,7 @@ pub struct SimulatedRejection {
     /// As a block would have it.
     pub message: String,
     pub reason: u16,
-    /// Nodes of 0.4.0 and older leave it out.
+    /// The code of `message`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rejection_code: Option<crate::RejectionCode>,
 }

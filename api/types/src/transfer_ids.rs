@@ -46,8 +46,7 @@ pub struct Transfer {
     /// The order that was pending when rejections closed the id. Null for a payment run, which is in `run`.
     #[serde(default)]
     pub rejected: Option<Order>,
-    /// The rejections that count for the pending order, or that have closed the id. Nodes up to version 0.5.0 leave
-    /// them out.
+    /// The rejections that count for the pending order, or that have closed the id.
     #[serde(default)]
     pub rejections: Vec<OrderRejection>,
     /// The part of a payment run that has this id. `execution` is then null, and `status` is that of this part alone.

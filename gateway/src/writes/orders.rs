@@ -31,12 +31,7 @@ pub(crate) fn put_order(caller: &Caller, id: &str, body: &[u8]) -> Reply {
             None => return problem.into(),
         },
     };
-    match result {
-        Ok(Approval::Pending(tally)) if tally.approvals == 1 && order.approves.is_some() => {
-            reply_to_only_approval(&wallet, &order, id, tally)
-        }
-        result => reply_to_approval(&order, result),
-    }
+    reply_to_approval(&order, result)
 }
 
 pub(crate) fn get_order(caller: &Caller, id: &str) -> Reply {
@@ -123,20 +118,6 @@ fn check_rights(caller: &Caller, order: &ListedOrder) -> Result<(), Problem> {
         check_contract(caller, &call.contract)?;
     }
     check_owners(caller)
-}
-
-/// Before protocol 7, the ledger cannot bind an approval that is not the last one to a pending order. If the maker has
-/// withdrawn meanwhile, the approval has therefore begun a new order.
-fn reply_to_only_approval(wallet: &Wallet, order: &ListedOrder, id: &str, tally: Tally) -> Reply {
-    let reply = awaiting_approval().with_tally(tally);
-    match wallet.fresh().transfer(id) {
-        Ok(transfer) if transfer.pending.is_none() || order.pending_in(&transfer).is_some() => reply,
-        Ok(_) => reply.with_code("entered_anew").with_message(
-            "the order was withdrawn before this approval arrived, so the approval has entered the order anew. Use \
-             DELETE unless you want that",
-        ),
-        Err(error) => Reply::undecided(format_args!("the approval counts, but its order cannot be read: {error}")),
-    }
 }
 
 fn reply_to_approval(order: &ListedOrder, result: Result<Approval, PaymentError>) -> Reply {

@@ -53,6 +53,7 @@ fn not_sent(error: &Error) -> Reply {
         Error::InvalidRequest { problem, .. } => {
             Reply::refused(StatusCode::UNPROCESSABLE_ENTITY, "invalid", problem)
         }
+        Error::Unsupported { .. } => Reply::refused(StatusCode::UNPROCESSABLE_ENTITY, "invalid", error),
         Error::Refused(refusal) => match refusal.status {
             StatusCode::TOO_MANY_REQUESTS => Reply::refused(refusal.status, "node_busy", error),
             StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN => Reply::refused(

@@ -41,7 +41,7 @@ pub fn check_idempotency_key(text: &str) -> Result<Label, InvalidKey> {
 }
 
 impl Signer {
-    /// Executes the steps atomically, and at most once for this key. The network needs protocol 7.
+    /// Executes the steps atomically, and at most once for this key.
     ///
     /// Take the key from your own records, such as an order's number, and retry the call after [`WriteError::Unknown`] or
     /// a crash. If an earlier attempt has succeeded, the retry returns that attempt's results. A key is public, and belongs
@@ -92,7 +92,7 @@ impl Signer {
         steps: impl FnOnce() -> Result<Vec<Step>, WriteError<E>>,
     ) -> Result<Option<Written>, WriteError<E>> {
         let attempt = Attempt::begin(self, key)?;
-        attempt.client().require_keys()?;
+        attempt.require_protocol()?;
         match attempt.record().map_err(unreadable)? {
             Record::Unused => Ok(None),
             Record::Cancelled => Err(WriteError::KeyCancelled),
@@ -145,6 +145,13 @@ impl<'a> Attempt<'a> {
         self.signer.client.retrying_for(self.time_left()).seeking_holder()
     }
 
+    fn require_protocol<E>(&self) -> Result<(), WriteError<E>> {
+        self.client().require_write_protocol().map_err(|error| match error {
+            Error::Unsupported { protocol } => WriteError::Unsupported { protocol },
+            other => WriteError::NotSent(other),
+        })
+    }
+
     fn record(&self) -> Result<Record, Error> {
         let (client, id) = (self.client(), self.signer.id());
         let record = Record::read(&client, id, &self.key)?;
@@ -162,7 +169,7 @@ impl<'a> Attempt<'a> {
         post: impl FnOnce(&SignedWrite) -> Delivered<E>,
     ) -> Result<Written, WriteError<E>> {
         let mut make_plan = || Plan::new(&self.client(), self.signer, steps(&self.client())?);
-        let plan = match self.client().require_keys().and_then(|()| make_plan()) {
+        let plan = match self.require_protocol().and_then(|()| make_plan()) {
             Ok(plan) => plan,
             Err(failure) => return self.compare(&self.usage_after(failure)?, make_plan()),
         };
@@ -189,8 +196,7 @@ impl<'a> Attempt<'a> {
         post: impl FnOnce(&SignedWrite) -> Delivered<E>,
     ) -> Result<Cancellation, WriteError<E>> {
         let posted = self
-            .client()
-            .require_keys()
+            .require_protocol()
             .and_then(|()| post(&SignedWrite::cancelling(&self.client(), self.signer, &self.key)?));
         let Err(failure) = posted else { return Ok(Cancellation { is_repeat: false }) };
         match self.usage_after(failure) {

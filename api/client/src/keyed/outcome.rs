@@ -5,9 +5,9 @@ use std::convert::Infallible;
 use dgt_api_types::{Receipt, RejectionCode};
 use ledger_types::{BatchId, TransactionId};
 use txfamilies::container::RowError;
-use txfamilies::request::SINCE;
 
 use crate::error::{Error, escaped};
+use crate::write_protocol::upgrade_advice;
 
 /// A request has taken effect.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -73,12 +73,8 @@ pub struct InvalidKey;
 pub enum WriteError<E = Infallible> {
     #[error(transparent)]
     InvalidKey(#[from] InvalidKey),
-    /// The network runs a protocol without idempotency keys. Nothing was sent.
-    #[error(
-        "idempotency keys need dgt.protocol {SINCE}, but the network runs {protocol}. Upgrade all nodes, then vote \
-         with {}",
-        votes_after(*protocol)
-    )]
+    /// The network's protocol is older than [`WRITE_PROTOCOL`](crate::WRITE_PROTOCOL). Nothing was sent.
+    #[error("{}", upgrade_advice(*protocol))]
     Unsupported { protocol: u64 },
     /// `step` counts from 0.
     #[error("steps[{step}]: {problem}")]
@@ -132,11 +128,6 @@ impl<E> WriteError<E> {
             _ => None,
         }
     }
-}
-
-fn votes_after(protocol: u64) -> String {
-    let vote = |number| format!("`dgt proposal create dgt.protocol={number}`");
-    Vec::from_iter((protocol.saturating_add(1)..=SINCE.number()).map(vote)).join(" and then ")
 }
 
 /// What is wrong with a step. `row` counts from 0, and no text quotes a private value.

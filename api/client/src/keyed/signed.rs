@@ -197,9 +197,7 @@ impl<'a> Draft<'a> {
             None => {
                 let request = self.signer.request(contract, &version, payload.clone());
                 self.client.declared_call(self.signer.actor.as_ref(), request)?.map_err(|rejection| {
-                    let code = rejection
-                        .rejection_code
-                        .unwrap_or_else(|| RejectionCode::of_text(&rejection.message));
+                    let code = rejection.rejection_code.unwrap_or(RejectionCode::Other);
                     WriteError::Rejected { code, reason: rejection.message, batch: None }
                 })?
             }

@@ -5,7 +5,7 @@ mod plan;
 mod request;
 
 use ledger_types::user::{self, Members, UserRecord, check_label, check_role};
-use ledger_types::{Protocol, PublicKey};
+use ledger_types::{PublicKey, Rule};
 use txfamilies::user::{Terms, Verb};
 
 pub use self::plan::{Enrolment, Expiry, UserPlan};
@@ -94,7 +94,7 @@ impl Client {
     }
 }
 
-/// The signer is the member's admin key, and the network needs protocol 5.
+/// The signer is the member's admin key.
 impl Signer {
     /// Enrols the key that has signed a request. Make sure that it is the applicant's: anybody can write a request under
     /// any label. A repeat changes nothing, and fails if the user has other terms by now.
@@ -120,7 +120,7 @@ impl Signer {
     }
 
     /// Removes a user, who loses the member's rights from the next block on. It takes no label, since that may be
-    /// somebody else's when the call is repeated.
+    /// somebody else's when the call is repeated. It works from protocol 5 on.
     pub fn remove_user(&self, key: &PublicKey) -> Result<UserChange, UserError> {
         self.change_user(key, |plan, old| match old.filter(|old| old.member == plan.member) {
             None => Err(UserError::NoUser(*key)),
@@ -147,7 +147,7 @@ impl Signer {
                 return Ok(UserChange { user: old.ok_or(UserError::NoUser(*key))?, is_repeat: true });
             };
             // The fresh read has shown that the network has this protocol.
-            self.commit_briefly(payload.transaction_under(Protocol::V5))?;
+            self.commit_briefly(payload.transaction_under(Rule::FreshReads.since()))?;
             Ok(UserChange { user, is_repeat: false })
         };
         match attempt() {

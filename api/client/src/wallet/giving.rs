@@ -14,9 +14,6 @@ use crate::error::{Error, Result};
 use crate::signer::Signer;
 use crate::submit::rejection_in;
 
-/// How an older protocol rejects an order with `once`, and a trade.
-const UNKNOWN_FAMILIES: [(&str, &str); 2] = [("family dec 1.1", "once"), ("family dgt_trade 1.0", "a trade")];
-
 impl Wallet {
     pub(super) fn give_now(
         &self,
@@ -47,6 +44,7 @@ impl Wallet {
             return Err(self.signer.client.unsigned(&"the payee is the payer").into());
         }
         let tid = ticket.tid.as_ref().ok_or_else(|| self.signer.client.unsigned(&Violation::NoTid))?;
+        self.require_protocol()?;
         let id = QualifiedId { network: ticket.network, payer: self.payer_of(ticket), tid: tid.clone() };
         let attempt = Attempt::begin(id, ticket.expires_ms(), ticket.timestamp_ms);
         let batch = self.sign_order(&intent, calls).inspect_err(|_| attempt.end())?;
@@ -66,7 +64,7 @@ impl Wallet {
     }
 
     fn sign_order(&self, intent: &Intent, calls: Vec<(&Signer, UnsignedTransaction)>) -> Result<Batch> {
-        let order = (&self.signer, self.unsigned_order(&intent.ticket, intent.approves)?);
+        let order = (&self.signer, self.unsigned_order(&intent.ticket, intent.approves));
         let companions = self.companions.iter().map(|companion| (&self.signer, companion.clone()));
         let unsigned = std::iter::once(order).chain(calls).chain(companions);
         let signed = unsigned.map(|(signer, transaction)| signer.sign_transaction(transaction));
@@ -125,9 +123,9 @@ impl Wallet {
             Standing::Approved(_) | Standing::Blocked { .. } | Standing::Pending(_) => {
                 Err(PaymentError::StillPending { reason: reason.to_owned(), transfer: transfer.into() })
             }
-            Standing::Contested => Err(doubt(
-                &"an earlier call may still pay; to be certain, reject the transfer id, or before protocol 7 cancel it",
-            )),
+            Standing::Contested => {
+                Err(doubt(&"an earlier call may still pay; to be certain, reject the transfer id"))
+            }
             Standing::Unused
                 if intent.approves.is_some()
                     && status.rejected_for() == Some(RejectionCode::ApprovalVoid) =>
@@ -135,14 +133,8 @@ impl Wallet {
                 Err(PaymentError::NotPending(transfer.into()))
             }
             Standing::Unused => {
-                let hint = UNKNOWN_FAMILIES.iter().find(|(text, _)| reason.contains(text));
-                let hint = hint.map(|(_, what)| format!("; {what} needs dgt.protocol 6")).unwrap_or_default();
                 let code = status.rejected_for().unwrap_or(RejectionCode::Rule);
-                Err(PaymentError::Rejected {
-                    code,
-                    reason: format!("{reason}{hint}"),
-                    is_final: status.is_final,
-                })
+                Err(PaymentError::Rejected { code, reason: reason.to_owned(), is_final: status.is_final })
             }
             _ => Err(used_for_unknown(&transfer)),
         }

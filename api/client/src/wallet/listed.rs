@@ -108,8 +108,6 @@ impl Wallet {
         if let Some(listed) = order.instruction.run() {
             ticket.instruction = self.run_with_lines(&transfer.tid, listed)?.into();
         }
-        // The maker may withdraw meanwhile. Before protocol 7, only `now` makes the ledger reject this approval then.
-        ticket.now = order.approves.is_some() && self.is_last_approval(pending)?;
         let intent = Intent { approves: order.approves, ..ticket.into() };
         match self.give_with_call(intent, order.call.as_ref(), pending) {
             Err(PaymentError::StillPending { transfer, .. }) if order.is_gone_from(&transfer) => {

@@ -25,8 +25,8 @@ mod transfer_id;
 use std::time::{Duration, Instant};
 
 use dgt_api_types::{BalanceChange, ErrorKind, RejectionCode};
+use ledger_types::TransactionId;
 use ledger_types::proto::client::Transaction;
-use ledger_types::{Protocol, TransactionId, setting};
 use txfamilies::UnsignedTransaction;
 use txfamilies::dec::{
     AccountId, Command, Decimal, Instruction, Label, Order, Reuse, Ticket, Trade, TradeTerms, Transfer,
@@ -83,7 +83,7 @@ impl Wallet {
         Self { account: Some(account), ..self.clone() }
     }
 
-    /// A wallet whose transfer ids never pay a second time, instead of not for 7 days. The network needs protocol 6.
+    /// A wallet whose transfer ids never pay a second time, instead of not for 7 days.
     #[must_use]
     pub fn once(&self) -> Self {
         Self { reuse: Reuse::Never, ..self.clone() }
@@ -170,7 +170,7 @@ impl Wallet {
     }
 
     /// Approves an offer of tokens to one buyer, which the last approval opens for the time `lasts`. It reserves nothing,
-    /// and any one owner can [reject](Wallet::reject) it until it is accepted. The network needs protocol 6.
+    /// and any one owner can [reject](Wallet::reject) it until it is accepted.
     ///
     /// The transfer id names the offer, and is used for ever. A repeat says how the offer stands.
     pub fn offer(
@@ -198,8 +198,8 @@ impl Wallet {
     }
 
     /// Makes certain that a transfer id has not paid, and that no earlier call of this signer will. It succeeds only
-    /// then, and is safe to repeat. From protocol 7 on, use [`Wallet::reject`], which lasts for ever and can stop an order
-    /// that other owners have approved, or a line of a pending run.
+    /// then, and is safe to repeat. It works under any protocol. Prefer [`Wallet::reject`], which lasts for ever and can
+    /// stop an order that other owners have approved, or a line of a pending run.
     ///
     /// If the account needs one approval, the id is void for 7 days. Otherwise this withdraws the signer's approval,
     /// and voids all that it has signed with an earlier time and that are not counted yet, whatever their id. An open
@@ -267,30 +267,21 @@ impl Wallet {
         approves: Option<TransactionId>,
         nonce: String,
     ) -> Result<Transaction> {
-        self.signer.sign_transaction(self.unsigned_order(ticket, approves)?.with_nonce(nonce))
+        self.signer.sign_transaction(self.unsigned_order(ticket, approves).with_nonce(nonce))
     }
 }
 
 impl Wallet {
-    fn unsigned_order(
-        &self,
-        ticket: &Ticket,
-        approves: Option<TransactionId>,
-    ) -> Result<UnsignedTransaction> {
-        // Protocol 6 ignores an unknown field of a command, but rejects one of a trade.
-        let is_trade = matches!(ticket.instruction, Instruction::Trade(_));
-        Ok(match approves {
-            Some(first) if !is_trade || self.protocol()? >= Protocol::V7 => {
-                ticket.approval_of(first, self.account())
-            }
-            _ => ticket.transaction(self.account()),
-        })
+    fn unsigned_order(&self, ticket: &Ticket, approves: Option<TransactionId>) -> UnsignedTransaction {
+        match approves {
+            Some(first) => ticket.approval_of(first, self.account()),
+            None => ticket.transaction(self.account()),
+        }
     }
 
-    /// A protocol that this library does not know counts as the newest that it knows.
-    fn protocol(&self) -> Result<Protocol> {
-        let value = self.client().state(&setting::address(setting::PROTOCOL))?;
-        Ok(Protocol::read(value.as_deref()).unwrap_or(Protocol::NEWEST))
+    /// Signing checks this too, but without the wallet's retries.
+    fn require_protocol(&self) -> Result<()> {
+        self.client().require_write_protocol()
     }
 
     fn client(&self) -> Client {

@@ -53,8 +53,8 @@ pub enum PaymentError {
     #[error("the run is void, except for the parts that had already paid: {}", paid_ids(parts))]
     PartlyPaid { parts: Vec<Transfer> },
     /// A hold for a call was made, but the contract has not taken it. That happens if two owners approve at the same time,
-    /// and the late call is rejected or cannot be signed, or if the last one's program is too old. Anybody can make the
-    /// call, and the account can refund the hold after its end.
+    /// and the late call is rejected or cannot be signed, or if the last approval came without the call. Anybody can make
+    /// the call, and the account can refund the hold after its end.
     #[error("the coins are held, but not paid: {}", escaped(reason))]
     HeldWithoutCall { reason: String },
     /// The node's plan of a payment run has bad lines or problems, so this call has signed nothing more.

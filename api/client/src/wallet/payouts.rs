@@ -1,12 +1,12 @@
 //! Pays coins out of the coin's pools.
 
-use txfamilies::dec::{AccountId, CoinPool, Command, Decimal, Reuse};
+use txfamilies::dec::{AccountId, CoinPool, Command, Decimal};
 
 use super::{Approval, PaymentError, Wallet};
 
 impl Wallet {
     /// Approves a payout as one of the coin's issuers. The last approval that is needed pays, and a repeat returns the
-    /// first payment. The pools have their own transfer ids. With [`Wallet::once`], the network needs protocol 7.
+    /// first payment. The pools have their own transfer ids.
     pub fn approve_payout(
         &self,
         pool: CoinPool,
@@ -14,9 +14,6 @@ impl Wallet {
         amount: Decimal,
         transfer_id: &str,
     ) -> Result<Approval, PaymentError> {
-        if self.reuse == Reuse::Never {
-            self.require_protocol_7("a payout with once")?;
-        }
         let issuer = self.of_issuer();
         issuer.give(issuer.order(Command::Payout { pool, to, amount }, transfer_id)?, Vec::new())
     }

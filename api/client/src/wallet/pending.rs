@@ -35,8 +35,7 @@ impl Wallet {
     /// [`PaymentError::StillPending`]. The last approval of a hold for a call also signs and makes that call, so
     /// check its payload.
     ///
-    /// If the order was withdrawn or has lapsed, that is [`PaymentError::NotPending`]. Before protocol 7, the approval
-    /// then enters the order again.
+    /// If the order was withdrawn or has lapsed, that is [`PaymentError::NotPending`].
     pub fn approve_pending(&self, pending: &PendingTransfer) -> Result<Approval, PaymentError> {
         self.give_as_pending(pending, Some(pending.transaction))
     }

@@ -4,7 +4,6 @@
 //! therefore follows from the id's state after that block, which [`Closure`] decides.
 
 use dgt_api_types::{BatchStatus, PartState, RejectionCode, RunPart};
-use ledger_types::{Protocol, setting};
 use txfamilies::dec::{Label, Payer, RecordName, Reject, Transfer, TransferStatus};
 
 use super::giving::{unknown, used_for_unknown};
@@ -12,12 +11,9 @@ use super::{Closure, PaymentError, Wallet};
 use crate::error::Result;
 use crate::submit::rejection_in;
 
-const BEFORE_PROTOCOL_7: &str =
-    ". Until then, use `cancel`: a pending order can still pay unless each owner who has approved it cancels";
-
 impl Wallet {
     /// Rejects a transfer id as one of the account's owners, and succeeds only if the id is then void: it has not paid,
-    /// and never will. The call is safe to repeat. The network needs protocol 7.
+    /// and never will. The call is safe to repeat.
     ///
     /// If enough other owners remain to approve a pending order, the rejection counts, but the result is
     /// [`PaymentError::StillPending`]. The id of a split payment run stands for all its parts. `reason` is public, and has
@@ -48,7 +44,7 @@ impl Wallet {
     fn close(&self, reject: &Reject, transfer_id: &str) -> Result<Transfer, PaymentError> {
         let tid = self.checked(transfer_id)?;
         let payer = if reject.of_payout { Payer::Pools } else { self.account().into() };
-        self.require_protocol_7_or("a rejection", if reject.is_used { "" } else { BEFORE_PROTOCOL_7 })?;
+        self.require_protocol()?;
         if !reject.of_payout && !reject.is_used {
             self.refuse_name_of_hold(&tid)?;
         }
@@ -102,23 +98,6 @@ impl Wallet {
             "{tid} is the name of an open hold, not the transfer id of an order. A rejection would not stop the hold; \
              use `refund`"
         )))
-    }
-
-    /// An older protocol's own rejection would not name the cause.
-    pub(super) fn require_protocol_7(&self, feature: &str) -> Result<()> {
-        self.require_protocol_7_or(feature, "")
-    }
-
-    fn require_protocol_7_or(&self, feature: &str, alternative: &str) -> Result<()> {
-        let key = setting::PROTOCOL;
-        match self.protocol()? {
-            protocol if protocol < Protocol::V7 => Err(self.signer.client.unsigned(&format_args!(
-                "{feature} needs {key} 7, but the network runs {protocol}. Upgrade all nodes, then vote with `dgt \
-                 proposal create {key}={}`{alternative}",
-                protocol.number() + 1
-            ))),
-            _ => Ok(()),
-        }
     }
 }
 

@@ -2,16 +2,14 @@
 
 use dgt_api_types::{self as shape, LineEffect, PartState, PaymentRun, RunPlan, RunPlanRequest, RunStatus};
 use ledger_types::TransactionId;
-use serde::de::DeserializeOwned;
 use serde_json::json;
 use txfamilies::dec::{Decimal, Instruction, Label, PendingTransfer, Run, RunLine, Tally};
-use ureq::http::StatusCode;
 
 use super::giving::unknown;
 use super::run_steps::{Recovery, RunStep, RunSteps};
 use super::{Approval, Intent, PaymentError, Wallet};
 use crate::client::Client;
-use crate::error::{Error, Result, escaped};
+use crate::error::{Result, escaped};
 use crate::request::Request;
 
 /// How often a call continues with other parts, because other orders have paid some of its lines meanwhile.
@@ -63,8 +61,7 @@ impl Wallet {
         self.plan_at(&self.reader(), &self.checked(id)?, lines)
     }
 
-    /// Pays a list, and succeeds only if every line is paid. If more approvals are needed, it is rejected. The network
-    /// needs protocol 7.
+    /// Pays a list, and succeeds only if every line is paid. If more approvals are needed, it is rejected.
     ///
     /// The run's id and the id of each line pay only once, for ever. So repeat the call after any failure or a crash.
     /// Lines that another order has paid with the same payee and amount are left out. More than 500 lines become several
@@ -127,7 +124,7 @@ impl Wallet {
     pub(super) fn run_at(&self, client: &Client, id: &Label, part: Option<u8>) -> Result<PaymentRun> {
         let request =
             client.reading(format!("/dec/accounts/{}/run", self.account())).query("id", id.as_str());
-        about_runs(client, &part.into_iter().fold(request, |request, part| request.query("part", part)))
+        client.data(&part.into_iter().fold(request, |request, part| request.query("part", part)))
     }
 
     pub(super) fn plan_at(&self, client: &Client, id: &Label, lines: &[RunLine]) -> Result<RunPlan> {
@@ -142,7 +139,7 @@ impl Wallet {
             signer: Some(self.signer.account().to_string()),
         };
         let request = Request::post(format!("/dec/accounts/{}/run-plan", self.account()), &json!(body));
-        about_runs(client, &client.waiting(request))
+        client.data(&client.waiting(request))
     }
 
     /// Approves the one part that was listed.
@@ -202,6 +199,7 @@ impl Wallet {
     }
 
     fn give_run(&self, id: &Label, lines: &[RunLine], purpose: Purpose) -> Result<RunOutcome, PaymentError> {
+        self.require_protocol()?;
         let must_pay = purpose == Purpose::Pay;
         let plan = self.plan_at(&self.reader().retrying_for(self.time_left()), id, lines)?;
         let (mut steps, mut changes) = (RunSteps::new(self, (id, lines), &plan, must_pay)?, 0);
@@ -254,17 +252,6 @@ impl Wallet {
         let mut ticket = self.ticket(run.into(), Some(id.clone()), self.client().signing_time_ms()?)?;
         ticket.now = must_pay;
         self.give(Intent { approves, ..ticket.into() }, Vec::new())
-    }
-}
-
-/// Reads a route that released nodes do not have.
-fn about_runs<T: DeserializeOwned>(client: &Client, request: &Request) -> Result<T> {
-    match client.data(request) {
-        // Without its status, it is no node at all.
-        Err(Error::Http { status: StatusCode::NOT_FOUND, .. }) => client
-            .status()
-            .and(Err(Error::Unsupported { url: client.url().to_owned(), feature: "payment runs" })),
-        response => response,
     }
 }
 
