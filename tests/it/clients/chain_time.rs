@@ -8,22 +8,21 @@ use tests::client::Outcome;
 use tests::load::{inc, set, signed_by};
 use tests::membership::{ADMIN, grow};
 use tests::notes::module;
-use tests::released::THIRD;
 use tests::testnet::Testnet;
 use tests::tools::at_another_time;
 use tests::user::{User, assert_says, assert_says_all};
 use tests::wait::now_ms;
 
 /// Running nodes with correct clocks, whose newest block is `offset` ahead.
-fn ahead(mut network: Testnet, offset: &str, wrapper: &[std::ffi::OsString]) -> Testnet {
+fn ahead(mut network: Testnet, offset: &str) -> Testnet {
     let all = 0..network.len();
-    all.clone().for_each(|index| network.run_under(index, [&at_another_time(offset), wrapper].concat()));
+    all.clone().for_each(|index| network.run_under(index, at_another_time(offset)));
     network.start_all();
     network.wait_ready();
     network.commit(0, &signed_by("fast", &[set("fast", 1)]));
     for index in all.clone() {
         network.stop(index);
-        network.run_under(index, wrapper.to_vec());
+        network.run_under(index, Vec::new());
     }
     network.start_all();
     network.wait_ready();
@@ -59,7 +58,7 @@ fn write_all_that_expires(user: &User) {
 #[test]
 #[ignore = "needs faketime"]
 fn commands_count_their_deadlines_from_the_newest_block() {
-    let network = ahead(Testnet::create(1, 1), "+2h", &[]);
+    let network = ahead(Testnet::create(1, 1), "+2h");
     write_all_that_expires(&network.user());
 }
 
@@ -69,7 +68,7 @@ fn private_rows_and_changes_of_the_committee_do_not_wait_for_the_clock() {
     let network = Testnet::create(1, 1);
     network.user().ok("dgt keygen member --key-dir .");
     network.home(0).configure("private.member", format!("{:?}", network.user().read("member.pub").trim()));
-    let network = ahead(network, "+2h", &[]);
+    let network = ahead(network, "+2h");
     let user = network.user().with("DGT_HOME", network.home(0).path());
     user.ok("dgt member set one --node c1-1 --key member.priv");
     user.ok("dgt container create deals 'id LONG PRIMARY KEY, note STRING PRIVATE' --key member.priv");
@@ -80,7 +79,7 @@ fn private_rows_and_changes_of_the_committee_do_not_wait_for_the_clock() {
 #[test]
 #[ignore = "needs faketime"]
 fn status_doctor_and_rejections_say_that_the_chain_is_ahead() {
-    let mut network = ahead(Testnet::create(1, 1), "+2h", &[]);
+    let mut network = ahead(Testnet::create(1, 1), "+2h");
     let user = network.user().with("DGT_HOME", network.home(0).path());
     let ahead_ms: u64 = network.status(0)["time_ahead_ms"].as_str().unwrap().parse().unwrap();
     assert!((6_600_000..=7_200_000).contains(&ahead_ms), "{ahead_ms}");
@@ -100,7 +99,7 @@ fn status_doctor_and_rejections_say_that_the_chain_is_ahead() {
 #[test]
 #[ignore = "needs faketime"]
 fn a_time_far_ahead_is_signed_only_on_request() {
-    let network = ahead(Testnet::create(1, 1), "+30d", &[]);
+    let network = ahead(Testnet::create(1, 1), "+30d");
     let client = dgt_client::Client::new(network.client(0).url()).unwrap();
     assert!(matches!(client.now_ms(), Err(Error::TimeAhead { .. })));
     let vote = format!("dgt proposal create a.b=c {ADMIN}");
@@ -113,18 +112,11 @@ fn a_time_far_ahead_is_signed_only_on_request() {
 mod long {
     use super::*;
 
-    #[test]
-    #[ignore = "needs faketime and the third release"]
-    fn a_released_node_tells_the_time_too() {
-        let network = ahead(Testnet::create_by(&THIRD.dgt(), 1, 1), "+2h", &THIRD.instead());
-        write_all_that_expires(&network.user());
-    }
-
     /// Peers ignore the copies of a batch that a block has just rejected.
     #[test]
     #[ignore = "needs faketime"]
     fn a_rejected_batch_can_be_posted_again() {
-        let network = ahead(Testnet::create(1, 4), "+2h", &[]);
+        let network = ahead(Testnet::create(1, 4), "+2h");
         let batch = signed_by("early", &[inc("n", 1)]);
         network.client(0).rejection(&batch);
         network.commit(0, &signed_by("early", &[set("n", 1)]));

@@ -7,11 +7,9 @@ use std::time::{Duration, Instant};
 use tests::load::{set, signed};
 use tests::login::Closed;
 use tests::node::Home;
-use tests::released::FIFTH;
 use tests::replicas::follow;
 use tests::testnet::Testnet;
 use tests::wait::until;
-use tests::{tools, workspace};
 
 /// The routes whose items never change, and which a client may therefore revalidate.
 const BY_ID: [&str; 3] = ["/batches/{id}", "/blocks/{id}", "/transactions/{id}"];
@@ -70,14 +68,29 @@ fn no_cache_may_keep_an_answer_unless_its_route_allows_that() {
         assert!(status == 200 && directives.starts_with("private, "), "{file}: {status} {directives}");
     }
 
-    let promised =
-        std::fs::read_to_string(workspace::root().join("tests/vectors/promise/routes.txt")).unwrap();
-    let routes =
-        Vec::from_iter(promised.lines().filter_map(|line| line.strip_prefix("admin ")?.split_once(' ')));
-    assert!(routes.len() > 20, "{routes:?}");
-    for (path, method) in routes.into_iter().chain([("/nothing", "GET")]) {
-        let route = format!("{method} {}", path.replace(['{', '}'], ""));
-        assert_eq!(header(&node.site.admin, &route, &[], "cache-control").1, "no-store", "{route}");
+    let admin_routes = [
+        "GET /backup_progress",
+        "GET /backups",
+        "POST /backups",
+        "DELETE /backups/name",
+        "GET /backups/name/file",
+        "GET /healthz",
+        "GET /log",
+        "PUT /log",
+        "GET /metrics",
+        "GET /operators",
+        "POST /operators",
+        "DELETE /operators/name",
+        "PUT /private/accepted",
+        "POST /private/purge",
+        "POST /query/reindex",
+        "GET /readyz",
+        "GET /spare",
+        "HEAD /healthz",
+        "GET /nothing",
+    ];
+    for route in admin_routes {
+        assert_eq!(header(&node.site.admin, route, &[], "cache-control").1, "no-store", "{route}");
     }
 }
 
@@ -116,24 +129,4 @@ fn a_quiet_stream_begins_at_once_and_has_a_comment_within_ten_seconds() {
         assert_eq!(body.next().unwrap(), line.as_bytes());
         assert!(begun.elapsed() < Duration::from_secs(seconds), "{line:?} after {:?}", begun.elapsed());
     }
-}
-
-/// The clients of 0.4.0 leave a node at each comment, so a stream must not begin with one.
-#[test]
-#[ignore = "needs Python and the git history"]
-fn a_released_client_with_several_urls_gets_its_events() {
-    let home = Home::new();
-    let node = home.start();
-    node.client().commit(&signed(&[set("a", 1)]));
-    FIFTH.unpack("api/python/src", &home.scratch("released"));
-    let user = node.user().with_programs(tools::installed("python-client/bin"));
-    user.save(
-        "follow.py",
-        "import dgt, sys
-client = dgt.Client([sys.argv[1], sys.argv[1].replace('127.0.0.1', 'localhost')])
-print(next(client.events()).height, next(client.events(after=0)).height)",
-    );
-    let line =
-        format!("PYTHONPATH=released/api/python/src timeout 30 python follow.py {}", node.client().url());
-    assert_eq!(user.ok(&line).trim(), "1 1");
 }

@@ -5,6 +5,7 @@ mod external_keys;
 mod keyed;
 mod pinning;
 mod vanishing;
+mod write_protocol;
 
 use std::io::Write as _;
 use std::sync::atomic::{AtomicUsize, Ordering};

@@ -1,11 +1,8 @@
 //! When an idle network reads at an instant after its newest block, although some clocks are wrong.
 
-use std::ffi::OsString;
-
 use tests::client::Client;
 use tests::epochs::network_file;
 use tests::node::{Home, Node, Start};
-use tests::released::PREVIOUS;
 use tests::testnet::Testnet;
 use tests::tools::at_another_time;
 use tests::wait::{now_ms, until};
@@ -15,10 +12,11 @@ use txfamilies::container::timestamp;
 const CORRECT: &str = "+1h";
 const FAST: &str = "+3h";
 
-/// Starts four validators, of which the last has a fast clock and runs under `wrapper`.
-fn start_with_a_fast_clock(mut network: Testnet, wrapper: &[OsString]) -> Testnet {
+/// Starts four validators, of which the last has a fast clock.
+fn start_with_a_fast_clock() -> Testnet {
+    let mut network = Testnet::create(1, 4);
     (0..3).for_each(|index| network.run_under(index, at_another_time(CORRECT)));
-    network.run_under(3, [&at_another_time(FAST), wrapper].concat());
+    network.run_under(3, at_another_time(FAST));
     network.start_all();
     network.wait_ready();
     network
@@ -50,20 +48,13 @@ fn assert_goes_by_the_quorum(node: &Client) {
 #[test]
 #[ignore = "needs faketime"]
 fn a_fast_clock_of_a_validator_or_a_replica_closes_no_period() {
-    let network = start_with_a_fast_clock(Testnet::create(1, 4), &[]);
+    let network = start_with_a_fast_clock();
     let replica = fast_replica(&network, network.client(3));
     let second_replica = fast_replica(&network, replica.client());
     for node in [network.client(3), replica.client(), second_replica.client()] {
         assert_goes_by_the_quorum(node);
     }
     network.client(0).get(&path_of_block_in(10));
-}
-
-#[test]
-#[ignore = "needs faketime and the previous release"]
-fn a_replica_does_not_trust_the_fast_clock_of_a_released_source() {
-    let network = start_with_a_fast_clock(Testnet::create_by(&PREVIOUS.dgt(), 1, 4), &PREVIOUS.instead());
-    assert_goes_by_the_quorum(fast_replica(&network, network.client(3)).client());
 }
 
 #[test]

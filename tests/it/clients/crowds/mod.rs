@@ -4,7 +4,6 @@ use std::process::Command;
 
 use serde_json::Value;
 use tests::binary::run;
-use tests::released::{PREVIOUS, Released};
 use tests::testnet::Testnet;
 use tests::{tools, workspace};
 
@@ -32,14 +31,6 @@ fn promises_are_served(network: &Testnet, count: u64) {
     assert!(report["mostConnections"].as_u64().unwrap() < 512, "the port was full: {report}");
 }
 
-fn released_node(release: Released) -> Testnet {
-    let mut network = Testnet::create_by(&release.dgt(), 1, 1);
-    network.run_under(0, release.instead());
-    network.start_all();
-    network.wait_ready();
-    network
-}
-
 #[test]
 #[ignore = "needs the Python client's dependencies"]
 fn forty_python_workers_are_served_after_their_bursts() {
@@ -47,14 +38,12 @@ fn forty_python_workers_are_served_after_their_bursts() {
 }
 
 #[test]
-#[ignore = "needs Node.js and the previous release; timed"]
-fn a_released_node_serves_more_promises_at_once_than_it_has_connections() {
-    promises_are_served(&released_node(PREVIOUS), 600);
+#[ignore = "needs Node.js; timed"]
+fn a_node_serves_more_promises_at_once_than_it_has_connections() {
+    promises_are_served(&Testnet::start(1, 1), 600);
 }
 
 mod long {
-    use tests::released::FIFTH;
-
     use super::*;
 
     #[test]
@@ -64,16 +53,8 @@ mod long {
     }
 
     #[test]
-    #[ignore = "needs Node.js and the previous release; timed"]
+    #[ignore = "needs Node.js; timed"]
     fn five_thousand_promises_at_once_are_served() {
         promises_are_served(&Testnet::start(1, 1), 5_000);
-        promises_are_served(&released_node(PREVIOUS), 5_000);
-    }
-
-    /// Its idle connections do not give way, so only the library's bound helps.
-    #[test]
-    #[ignore = "needs Node.js and the fifth release; timed"]
-    fn the_fifth_release_serves_five_thousand_promises_at_once() {
-        promises_are_served(&released_node(FIFTH), 5_000);
     }
 }

@@ -2,10 +2,9 @@
 //! block was pruned or undone.
 
 use dgt_client::api::{ErrorKind, EventSelector, Position};
-use dgt_client::{Client, Error, EventSubscription};
+use dgt_client::{Client, EventSubscription};
 use tests::node::Home;
 use tests::pruning::{add_blocks, installed};
-use tests::released::THIRD;
 use tests::replicas::follow;
 use tests::testnet::{Testnet, free_ports};
 use tests::user::assert_says;
@@ -106,24 +105,4 @@ fn a_node_that_is_pruned_behind_or_down_is_left_for_one_that_has_the_blocks() {
     refusal(subscribe(&[pruned, pruned]).starting_at(0), ErrorKind::HistoryNotKept);
     assert!(subscribe(&[pruned, down]).after(old).next().unwrap().unwrap_err().is_temporary());
     assert_eq!(texts(subscribe(&[pruned, behind, down, full]).after(old), &network), "bc");
-}
-
-mod long {
-    use super::*;
-
-    #[test]
-    #[ignore = "needs the third release"]
-    fn a_released_node_is_named_as_too_old() {
-        let mut network = Testnet::create_by(&THIRD.dgt(), 1, 1);
-        network.run_under(0, THIRD.instead());
-        network.start_all();
-        let url = network.client(0).url();
-        let error = subscribe(&[url]).starting_at(0).next().unwrap().unwrap_err();
-        assert!(matches!(error, Error::Unsupported { .. }), "{error}");
-        network.wait_ready();
-        network.user().ok("dgt container create t 'k LONG PRIMARY KEY'");
-        network
-            .user()
-            .refused("dgt container history t 1", "the history of rows; that feature needs a later version");
-    }
 }

@@ -8,7 +8,6 @@ use dgt_client::api::EventBlock;
 use tests::client::Client;
 use tests::page::Page;
 use tests::processors::Processor;
-use tests::released::{PREVIOUS, Released};
 use tests::testnet::Testnet;
 use tests::tools;
 use tests::user::{User, assert_says};
@@ -177,26 +176,6 @@ fn strict_refuses_to_go_on_where_events_may_be_missing() {
 }
 
 #[test]
-#[ignore = "needs the previous release"]
-fn the_previous_release_and_this_one_continue_each_others_file() {
-    continue_each_others_file(PREVIOUS);
-}
-
-fn continue_each_others_file(release: Released) {
-    let subscriber = Subscriber::start();
-    let then = subscriber.user.clone().using(&release.dgt());
-    for _ in 0..2 {
-        subscriber.emit();
-        then.ok(&format!("{APPEND} --from 0 --once"));
-        assert_eq!(subscriber.once(""), "");
-    }
-    subscriber.user.ok("mv log kept");
-    subscriber.emit();
-    subscriber.once("");
-    assert_eq!(subscriber.stored(), subscriber.all());
-}
-
-#[test]
 #[ignore = "needs logrotate"]
 fn logrotate_and_kills_under_load_skip_no_event() {
     tools::require("logrotate");
@@ -238,12 +217,23 @@ fn logrotate_and_kills_under_load_skip_no_event() {
 }
 
 mod long {
-    use tests::released::FOURTH;
+    use tests::released::PREVIOUS;
 
-    /// That release keeps no position beside the file.
+    use super::{APPEND, Subscriber};
+
     #[test]
-    #[ignore = "needs the fourth release"]
-    fn the_fourth_release_and_this_one_continue_each_others_file() {
-        super::continue_each_others_file(FOURTH);
+    #[ignore = "needs the previous release"]
+    fn the_previous_release_and_this_one_continue_each_others_file() {
+        let subscriber = Subscriber::start();
+        let then = subscriber.user.clone().using(&PREVIOUS.dgt());
+        for _ in 0..2 {
+            subscriber.emit();
+            then.ok(&format!("{APPEND} --from 0 --once"));
+            assert_eq!(subscriber.once(""), "");
+        }
+        subscriber.user.ok("mv log kept");
+        subscriber.emit();
+        subscriber.once("");
+        assert_eq!(subscriber.stored(), subscriber.all());
     }
 }

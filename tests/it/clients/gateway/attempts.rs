@@ -7,6 +7,7 @@ use tests::epochs::network_file;
 use tests::gateway::Gateway;
 use tests::load::{fresh, key_in};
 use tests::membership::ADMIN;
+use tests::money::{Payer, batches, commit_everywhere, emission, payout};
 use tests::network_file::begin_with;
 use tests::notes::{self, NOTES};
 use tests::pairs::close_at_every_mib;
@@ -195,28 +196,17 @@ fn an_approval_after_the_maker_has_withdrawn_enters_no_order() {
 }
 
 #[test]
-fn an_earlier_approval_enters_a_withdrawn_order_anew_only_before_protocol_7() {
-    let network = Testnet::create(1, 1);
-    begin_with(&network_file(network.home(0)), 6);
-    let bank = Bank::of(network).with_coin();
+fn an_earlier_approval_does_not_enter_a_withdrawn_order_anew() {
+    let bank = Bank::new().with_coin();
     let joint = bank.open_joint("joint", 3, "alice.pub bob.pub carol.pub");
-    let approve_while_withdrawing = |id: &str| {
-        let tap = Tap::new(bank.url(), Fate::Stalled);
-        let checker = bank.gateway_at(&tap.url, &format!("--key bob.priv --account {joint} --order send"));
-        bank.user.ok(&format!("dgt dec send carol.pub 1 --tid {id} --once --by {joint} --key alice.priv"));
-        let approval = approval_of(&bank.pending(&joint)[0]);
-        let request = put_meanwhile(&checker.app(), &format!("/orders?id={id}"), &approval);
-        tap.await_post();
-        bank.user.ok(&format!("dgt dec cancel {id} --by {joint} --key alice.priv"));
-        tap.set(Fate::Passed);
-        request.join().unwrap().unwrap()
-    };
-    expect(approve_while_withdrawing("a"), "202 awaiting_approval entered_anew");
-    bank.user.ok(&format!(
-        "dgt dec cancel a --by {joint} --key bob.priv
-        dgt proposal create dgt.protocol=7 {ADMIN}"
-    ));
-    expect(approve_while_withdrawing("b"), "409 refused not_pending");
+    let tap = Tap::new(bank.url(), Fate::Stalled);
+    let checker = bank.gateway_at(&tap.url, &format!("--key bob.priv --account {joint} --order send"));
+    bank.user.ok(&format!("dgt dec send carol.pub 1 --tid a --once --by {joint} --key alice.priv"));
+    let request = put_meanwhile(&checker.app(), "/orders?id=a", &approval_of(&bank.pending(&joint)[0]));
+    tap.await_post();
+    bank.user.ok(&format!("dgt dec cancel a --by {joint} --key alice.priv"));
+    tap.set(Fate::Passed);
+    expect(request.join().unwrap().unwrap(), "409 refused not_pending");
     assert!(bank.pending(&joint).is_empty());
 }
 
@@ -379,20 +369,25 @@ fn nobody_else_can_use_up_a_signers_key() {
 }
 
 #[test]
-fn under_protocol_6_only_orders_work_until_the_vote() {
+fn under_protocol_6_nothing_is_signed_until_the_vote() {
     let network = Testnet::create(1, 1);
     begin_with(&network_file(network.home(0)), 6);
-    let bank = Bank::of(network).with_coin().with_prices_and_echo();
+    let bank = Bank::of(network);
+    let admin = Payer::voter_of(&bank.network);
+    let funding = [emission(admin.account), payout(bank.account("alice").parse().unwrap(), 100)];
+    commit_everywhere(&bank.network, &batches(funding.map(|command| admin.gives(command))));
     let gateway = bank.gateway(WRITER);
     let (app, vote) = (gateway.app(), "dgt proposal create dgt.protocol=7");
+    let (payment, height) = (send(&bank.account("carol"), "1"), bank.node().head().height);
     expect_saying(app.put("/writes?key=a", &row_and_call(1)), "422 refused invalid", vote);
+    expect_saying(app.put("/orders?id=a", &payment), "422 refused invalid", vote);
     for path in ["/writes?key=a", "/orders?id=a"] {
         expect_saying(app.delete(path), "422 refused invalid", vote);
     }
-    for expected in ["200 committed", "200 already_done"] {
-        expect(app.put("/orders?id=a", &send(&bank.account("carol"), "1")), expected);
-    }
+    assert_eq!(bank.node().head().height, height);
 
     bank.user.ok(&format!("{vote} {ADMIN}"));
+    let _bank = bank.with_prices_and_echo();
     expect(app.put("/writes?key=a", &row_and_call(1)), "200 committed");
+    expect(app.put("/orders?id=a", &payment), "200 committed");
 }

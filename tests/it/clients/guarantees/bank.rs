@@ -13,9 +13,10 @@ use tests::node::{Node, Start};
 use tests::notes::{NOTES, define, definition, module, store};
 use tests::pairs::close_at_every_mib;
 use tests::pruning::{KEPT_BLOCKS, PRUNE_ALL, add_blocks, base_of, close_pair};
-use tests::released::{FIFTH, Released};
+use tests::released::PREVIOUS;
 use tests::testnet::Testnet;
-use txfamilies::dec::{AccountId, Command, Order};
+use tests::wait::now_ms;
+use txfamilies::dec::{AccountId, Command, Order, Payload};
 
 use super::customer::Customer;
 use super::stage::stale_replica;
@@ -27,40 +28,30 @@ pub(super) struct Bank {
     network: Testnet,
     /// A replica that was cut off before any account had coins.
     stale: Node,
-    /// It has paid 10 with the id `old rent` under protocol 5, and 10 with `rent` after any vote.
+    /// It has paid 10 with the id `old rent` under protocol 5, and 10 with `rent` after the votes.
     pub(super) shop: Customer,
 }
 
 impl Bank {
-    pub(super) fn under_protocol_5() -> Self {
-        let bank = Self::open(network_of_protocol_5(), &[]);
-        bank.pay_for_shop("rent");
-        bank
-    }
-
     pub(super) fn under_protocol_6() -> Self {
-        Self::after_votes_for(&[6])
+        Self::after_votes_for(&[6], &[])
     }
 
     pub(super) fn under_protocol_7() -> Self {
-        Self::after_votes_for(&[6, 7])
+        Self::after_votes_for(&[6, 7], &[])
     }
 
-    fn after_votes_for(protocols: &[u64]) -> Self {
-        let bank = Self::open(network_of_protocol_5(), &[]);
+    /// Its nodes run the previous release, under protocol 7.
+    pub(super) fn released() -> Self {
+        Self::after_votes_for(&[6, 7], &PREVIOUS.instead())
+    }
+
+    fn after_votes_for(protocols: &[u64], wrapper: &[OsString]) -> Self {
+        let bank = Self::open(network_of_protocol_5(), wrapper);
         for protocol in protocols {
             bank.network.user().ok(&format!("dgt proposal create dgt.protocol={protocol} {ADMIN}"));
         }
         bank.pay_for_shop("rent");
-        bank
-    }
-
-    /// Its nodes run a release, under protocol 5. Version 0.4.0 has no route for transfers.
-    pub(super) fn released(release: Released) -> Self {
-        let bank = Self::open(network_of_protocol_5(), &release.instead());
-        bank.pay_for_shop("rent");
-        let route = format!("/dec/accounts/{}/transfer?id=rent", bank.shop.payer.account);
-        assert_eq!(bank.client().try_get(&route).unwrap().status, if release == FIFTH { 404 } else { 200 });
         bank
     }
 
@@ -78,8 +69,11 @@ impl Bank {
         bank
     }
 
+    /// The commands do not pay under an old protocol, so this signs the batch itself.
     fn pay_for_shop(&self, id: &str) {
-        self.shop.user.ok(&format!("dgt dec send {} 10 --tid '{id}' --key m0.priv", payee()));
+        let (shop, order) = (&self.shop.payer, Order::Pay { to: payee(), amount: 10.into(), purchase: None });
+        let payment = Payload { tid: Some(id.parse().unwrap()), ..Payload::new(order, now_ms()) };
+        commit_everywhere(&self.network, &batches([(shop, payment.transaction(shop.account))]));
     }
 
     fn as_admin(&self, commands: impl IntoIterator<Item = Command>) {

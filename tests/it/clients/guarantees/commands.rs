@@ -143,18 +143,18 @@ fn an_answer_that_reads_no_block_hides_no_rollback() {
 }
 
 #[test]
-fn under_protocol_4_commands_work_as_before_and_the_rest_names_the_vote() {
+fn under_protocol_4_commands_read_and_vote_and_the_rest_names_the_vote() {
     let home = Home::new();
     let node = governed_under("4", &home, &[&keygen(&home, "voter", "ed25519")], "1");
     let user = node.user();
-    user.ok(&format!("{CREATE} && dgt container put t id=1 a=1 && dgt container put t id=1 b=2 --merge"));
-    let rows = user.run("dgt container rows t -F csv");
-    assert_eq!((rows.stdout.lines().last(), rows.stderr.as_str()), (Some("1,1,2"), ""));
-    let asks = ["dgt container put t id=2 --if-absent", "dgt container rows t --fresh"];
+    user.ok("dgt keygen");
+    let blocks = user.run("dgt block list");
+    assert_eq!((blocks.code, blocks.stderr.as_str()), (Some(0), ""));
+    let asks = ["dgt container create t 'id LONG PRIMARY KEY'", "dgt container rows t --fresh"];
     asks.iter().for_each(|command| user.refused(command, "`dgt proposal create dgt.protocol=5`"));
-    user.ok(&format!(
-        "dgt proposal create dgt.protocol=5 --key {}",
-        tests::governance::key_file(&home, "voter")
-    ));
+    let voter = tests::governance::key_file(&home, "voter");
+    for protocol in 5..=7 {
+        user.ok(&format!("dgt proposal create dgt.protocol={protocol} --key {voter}"));
+    }
     asks.iter().for_each(|command| drop(user.ok(command)));
 }

@@ -29,7 +29,7 @@ use std::net::TcpStream;
 use std::thread::sleep;
 use std::time::Duration;
 
-use dgt_client::api::{ErrorKind, NOT_FORWARDED, READY_HEADER};
+use dgt_client::api::{ErrorCause, ErrorKind, NOT_FORWARDED, READY_HEADER};
 use ledger_types::BatchId;
 use parking_lot::{Condvar, Mutex};
 use serde_json::{Value, json};
@@ -90,7 +90,7 @@ impl Gateway {
             "awaits a crowd" if is_batch || target.starts_with("/state") => {
                 if self.joins_crowd_of(detail.parse().unwrap()) { refusal("30") } else { own_error("403") }
             }
-            "cannot forward" if is_batch => nodes_error(ErrorKind::ValidatorNotReady, NOT_FORWARDED),
+            "cannot forward" if is_batch => not_forwarded(),
             "limits sizes" if is_large => own_error("413"),
             "limits sizes" if is_long => own_error("414"),
             "resets large requests" if is_large || is_long => Vec::new(),
@@ -108,7 +108,7 @@ impl Gateway {
                 return Some(trickle(&request.pass_to(url("current")), 10 << 10, client));
             }
             "drips" if reads_rows => return Some(trickle(&request.pass_to(url("current")), 1, client)),
-            "unready" if target.starts_with("/readyz") => unready(&nodes_error(ErrorKind::NodeNotReady, "")),
+            "unready" if target.starts_with("/readyz") => unready(&nodes_error(ErrorKind::NodeNotReady)),
             "unready" => unready(&request.pass_to(url("stale"))),
             "ends idle streams" => return Some(pass_until_idle(request, url("restored"), client)),
             "never decides unknown batches" if is_batch => {
@@ -153,15 +153,19 @@ fn own_error(status: &str) -> Vec<u8> {
 
 /// A node's error with this code.
 pub(super) fn refusal(code: &str) -> Vec<u8> {
-    nodes_error(*ErrorKind::ALL.iter().find(|kind| kind.code().to_string() == code).unwrap(), "")
+    nodes_error(*ErrorKind::ALL.iter().find(|kind| kind.code().to_string() == code).unwrap())
 }
 
-fn nodes_error(kind: ErrorKind, reason: &str) -> Vec<u8> {
+fn nodes_error(kind: ErrorKind) -> Vec<u8> {
     let (code, status, title, message) = kind.row();
-    json_response(
-        &status.to_string(),
-        &json!({"code": code, "title": title, "message": format!("{message}{reason}")}),
-    )
+    json_response(&status.to_string(), &json!({"code": code, "title": title, "message": message}))
+}
+
+fn not_forwarded() -> Vec<u8> {
+    let (code, status, title, _) = ErrorKind::ValidatorNotReady.row();
+    let error =
+        json!({"cause": ErrorCause::NotForwarded, "code": code, "title": title, "message": NOT_FORWARDED});
+    json_response(&status.to_string(), &error)
 }
 
 fn json_response(status: &str, error: &Value) -> Vec<u8> {

@@ -1,7 +1,6 @@
-//! Records what clients see under kills, pauses and cuts, across the vote for protocol 6, and behind a bank's
-//! [`surroundings`]. `tests/judge` checks that the history of [`rows`] is linearizable, and [`audit`] that all which
-//! payers were told is true. [`four_eyes`] does the same for rejections and runs, across the vote for protocol 7,
-//! and [`keys`] for idempotency keys and `dgt gateway`.
+//! Records what clients see under kills, pauses and cuts, and behind a bank's [`surroundings`]. `tests/judge` checks that
+//! the history of [`rows`] is linearizable, and [`audit`] that all which payers were told is true. [`four_eyes`] does the
+//! same for rejections and runs, and [`keys`] for idempotency keys and `dgt gateway`.
 //!
 //! `DGT_JUDGE_SECONDS` is how long the faults last. `DGT_SEED` repeats their order.
 
@@ -21,11 +20,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
-use tests::epochs::network_file;
 use tests::measure::number_from_env;
-use tests::membership::ADMIN;
 use tests::namespaces::{End, Firewall, Namespaces};
-use tests::network_file::begin_with;
 use tests::random::Random;
 use tests::replicas::follow;
 use tests::testnet::Testnet;
@@ -41,8 +37,6 @@ use super::customer::Customer;
 use super::drivers::{self, CLIENTS, Kind, LIBRARIES, Options};
 
 const NODES: usize = 4;
-/// Before protocol 6, an account has only 1,000 transfer ids.
-const LATEST_VOTE: Duration = Duration::from_secs(120);
 /// Longer than any fault.
 const PATIENT_MS: u64 = 6_000;
 /// Shorter than most faults, so that payers leave attempts behind.
@@ -59,13 +53,6 @@ fn cut_off(namespaces: &Namespaces, nodes: &[usize]) {
     let others = (0..NODES).filter(|it| !nodes.contains(it));
     let pairs = others.flat_map(|other| nodes.iter().flat_map(move |node| [(*node, other), (other, *node)]));
     namespaces.silence(&Vec::from_iter(pairs), End::Sender);
-}
-
-fn vote_for_protocol_6(network: &Testnet, payers: &Payers) {
-    payers.await_outcomes(&[Told::Paid], 0);
-    network.wait_node_ready(0);
-    network.user().ok(&format!("dgt proposal create dgt.protocol=6 {ADMIN} --wait {}", PATIENCE.as_secs()));
-    payers.note_vote();
 }
 
 /// Causes one fault of the nodes, and repairs it. The kinds of fault take turns by `number`.
@@ -95,7 +82,7 @@ fn cause_fault(
     std::thread::sleep(lasts / 2);
 }
 
-/// Returns the number of faults, once the clients have had every outcome and trouble. Meanwhile the members vote, and up to three
+/// Returns the number of faults, once the clients have had every outcome and trouble. Meanwhile up to three
 /// nodes change their keys, which ends an epoch each.
 fn cause_faults(
     network: &mut Testnet,
@@ -106,12 +93,8 @@ fn cause_faults(
     span: Duration,
 ) -> u32 {
     let (began, mut faults, mut rotated) = (Instant::now(), 0, 0);
-    while began.elapsed() < span || faults < 4 || !payers.has_protocol_6() || payers.count(Told::Unknown) == 0
-    {
+    while began.elapsed() < span || faults < 4 || payers.count(Told::Unknown) == 0 {
         assert!(began.elapsed() < span + 2 * PATIENCE, "no fault has left a payer in doubt");
-        if !payers.has_protocol_6() && began.elapsed() >= LATEST_VOTE.min(span / 2) {
-            vote_for_protocol_6(network, payers);
-        }
         if began.elapsed() >= span / 3 * rotated + span / 6
             && rotated < 3
             && (rotated == 0 || span.as_secs() > 60)
@@ -123,9 +106,8 @@ fn cause_faults(
         faults += 1;
     }
     assert!(network.epoch(0) > 0 || network.epoch(1) > 0, "the committee should have changed");
-    payers.await_outcomes(&[Told::Paid], payers.voted_ms());
     surroundings.await_troubles();
-    payers.await_outcomes(&CERTAIN, 0);
+    payers.await_outcomes(&CERTAIN);
     faults
 }
 
@@ -148,7 +130,6 @@ fn rows_are_linearizable_and_payers_are_told_the_truth() {
 fn judge(clocks: Clocks) {
     let span = Duration::from_secs(number_from_env("DGT_JUDGE_SECONDS", 20));
     let (mut network, mut random) = (Testnet::create(1, NODES as u16), Random::from_env());
-    (0..NODES).for_each(|node| begin_with(&network_file(network.home(node)), 5));
     let namespaces = Namespaces::house(&mut network);
     if clocks == Clocks::OneIsAhead {
         set_clock_ahead(&mut network);

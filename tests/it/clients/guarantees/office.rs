@@ -39,10 +39,15 @@ pub(super) fn with_values(step: &Value, user: &User) -> Value {
 }
 
 pub(super) fn all_play(bank: &Bank, file: &str) {
+    all_play_after(bank, file, Bank::become_member);
+}
+
+/// `prepare` runs once the customers have their coins.
+pub(super) fn all_play_after(bank: &Bank, file: &str, prepare: impl FnOnce(&Bank)) {
     let scenarios = scenarios_in(file);
     assert!(!scenarios.is_empty(), "DGT_SCENARIO selects nothing in {file}");
     let (names, customers) = (&bank.names(), bank.new_customers(scenarios.len() * LIBRARIES.len()));
-    bank.become_member();
+    prepare(bank);
     let turns = scenarios.iter().flat_map(|scenario| LIBRARIES.map(|kind| (scenario, kind))).zip(&customers);
     let failures = std::thread::scope(|scope| {
         let players = Vec::from_iter(turns.map(|((scenario, kind), customer)| {
@@ -60,5 +65,5 @@ pub(super) fn all_play(bank: &Bank, file: &str) {
 #[test]
 #[ignore = "needs the libraries' tools"]
 fn the_libraries_do_a_back_offices_work() {
-    all_play(&Bank::under_protocol_6(), "office/scenarios.json");
+    all_play(&Bank::under_protocol_7(), "office/scenarios.json");
 }

@@ -6,24 +6,21 @@
 use parking_lot::Mutex;
 use serde_json::Value;
 use tests::client::Client;
-use tests::released::PREVIOUS;
 
 use super::bank::Bank;
 use super::customer::Customer;
 use super::drivers::CLIENTS;
+use super::office;
 use super::suite::{run, scenarios_in};
 
 const OUTCOMES: &str = "payments/outcomes.json";
 const LOOKUPS: &str = "payments/lookups.json";
 const ATTEMPTS: &str = "payments/attempts.json";
 const STATES: &str = "payments/states.json";
-/// Stands in for [`STATES`] where only the history can be searched, as Python and JavaScript do at a node of 0.4.0.
-const RELEASED: &str = "payments/released.json";
 const GATEWAYS: &str = "payments/gateways.json";
 const BUSY: &str = "payments/busy.json";
 const PRUNED: &str = "payments/pruned.json";
-const PROTOCOL_5: &str = "payments/protocol-5.json";
-const PROTOCOL_6: &str = "payments/protocol-6.json";
+const ONCE: &str = "payments/once.json";
 const BEFORE_PROTOCOL_7: &str = "payments/before-protocol-7.json";
 const REJECTIONS: &str = "payments/rejections.json";
 const RUNS: &str = "payments/runs.json";
@@ -87,9 +84,9 @@ fn check_history(
 #[test]
 #[ignore = "needs the libraries' tools"]
 fn all_clients_report_the_payments_outcome() {
-    let bank = Bank::under_protocol_6();
+    let bank = Bank::under_protocol_7();
     bank.freeze_shop_after(SOME_PAYMENTS);
-    all_play(&bank, &[LOOKUPS, ATTEMPTS, OUTCOMES, STATES, BUSY, PROTOCOL_6, BEFORE_PROTOCOL_7]);
+    all_play(&bank, &[LOOKUPS, ATTEMPTS, OUTCOMES, STATES, BUSY, ONCE]);
 }
 
 #[test]
@@ -101,50 +98,31 @@ fn all_clients_report_rejections_and_runs_alike() {
 #[test]
 #[ignore = "needs the libraries' tools"]
 fn all_clients_report_it_behind_gateways() {
-    all_play(&Bank::under_protocol_6(), &[GATEWAYS]);
+    all_play(&Bank::under_protocol_7(), &[GATEWAYS]);
 }
 
 #[test]
-#[ignore = "needs the libraries' tools and the previous release"]
-fn all_clients_report_it_at_a_released_node() {
-    let bank = Bank::released(PREVIOUS);
-    bank.freeze_shop_after(SOME_PAYMENTS);
-    all_play(&bank, &[LOOKUPS, OUTCOMES, STATES, PROTOCOL_5, BEFORE_PROTOCOL_7]);
+#[ignore = "needs the libraries' tools"]
+fn under_protocol_6_all_clients_refuse_writes_but_cancel_and_read() {
+    let bank = Bank::under_protocol_6();
+    all_play(&bank, &[BEFORE_PROTOCOL_7]);
+    office::all_play_after(&bank, "office/before-protocol-7.json", |_| ());
 }
 
 mod long {
-    use tests::released::FIFTH;
-
     use super::{
-        ATTEMPTS, BUSY, Bank, COSTLY_PROTOCOL_7, LOOKUPS, OUTCOMES, PROTOCOL_5, PROTOCOL_6, PRUNED, RELEASED,
-        SOME_PAYMENTS, STATES, all_play,
+        BUSY, Bank, COSTLY_PROTOCOL_7, LOOKUPS, ONCE, OUTCOMES, PRUNED, REJECTIONS, RUNS, SOME_PAYMENTS,
+        STATES, all_play,
     };
 
-    /// More than the 10,000 changes that the libraries of 0.4.0 search.
     const MANY_PAYMENTS: usize = 10_100;
 
     #[test]
     #[ignore = "needs the libraries' tools; timed"]
     fn a_very_busy_account_still_finds_its_payments() {
-        let bank = Bank::under_protocol_6();
+        let bank = Bank::under_protocol_7();
         bank.freeze_shop_after(MANY_PAYMENTS);
         all_play(&bank, &[BUSY]);
-    }
-
-    #[test]
-    #[ignore = "needs the libraries' tools; timed"]
-    fn all_clients_report_the_outcome_before_the_vote() {
-        let bank = Bank::under_protocol_5();
-        bank.freeze_shop_after(SOME_PAYMENTS);
-        all_play(&bank, &[LOOKUPS, ATTEMPTS, OUTCOMES, STATES, BUSY, PROTOCOL_5]);
-    }
-
-    #[test]
-    #[ignore = "needs the libraries' tools; timed"]
-    fn all_clients_report_the_same_outcomes_under_protocol_7() {
-        let bank = Bank::under_protocol_7();
-        bank.freeze_shop_after(SOME_PAYMENTS);
-        all_play(&bank, &[LOOKUPS, ATTEMPTS, OUTCOMES, STATES, BUSY, PROTOCOL_6]);
     }
 
     #[test]
@@ -154,27 +132,17 @@ mod long {
     }
 
     #[test]
-    #[ignore = "needs the libraries' tools and the fifth release"]
-    fn all_clients_report_it_at_a_node_of_the_fifth_release() {
-        let bank = Bank::released(FIFTH);
+    #[ignore = "needs the libraries' tools and the previous release"]
+    fn all_clients_report_it_at_a_released_node() {
+        let bank = Bank::released();
         bank.freeze_shop_after(SOME_PAYMENTS);
-        all_play(&bank, &[LOOKUPS, OUTCOMES, RELEASED, PROTOCOL_5]);
-    }
-
-    #[test]
-    #[ignore = "needs the libraries' tools and the fifth release; timed"]
-    fn no_client_denies_a_payment_at_a_released_node_that_is_busy_or_pruned() {
-        let mut bank = Bank::released(FIFTH);
-        bank.freeze_shop_after(MANY_PAYMENTS);
-        all_play(&bank, &[ATTEMPTS, PROTOCOL_5]);
-        bank.prune();
-        all_play(&bank, &[PROTOCOL_5]);
+        all_play(&bank, &[LOOKUPS, OUTCOMES, STATES, BUSY, ONCE, REJECTIONS, RUNS]);
     }
 
     #[test]
     #[ignore = "needs the libraries' tools; timed"]
     fn all_clients_report_it_at_a_pruned_node() {
-        let mut bank = Bank::under_protocol_6();
+        let mut bank = Bank::under_protocol_7();
         bank.freeze_shop_after(1);
         bank.prune();
         all_play(&bank, &[PRUNED]);

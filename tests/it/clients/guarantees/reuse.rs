@@ -4,15 +4,13 @@
 //! [outcome](outcome_of) in `is`, by default `done`. A step with `changes` then gives the order again with each of them:
 //! that must be `id used`, and at last the unchanged order must be `repeated`. A change to null removes the argument.
 //!
-//! A step or a change may be for `only` the `libraries` or the `commands`. With `hides_transfers`, a proxy hides the
-//! route that nodes before 0.5.0 lack. `HOLD_OF_N` is the name of the hold for the call with the payload N.
+//! A step or a change may be for `only` the `libraries` or the `commands`. `HOLD_OF_N` is the name of the hold for the
+//! call with the payload N.
 
 mod commands;
 mod coverage;
 
 use std::path::Path;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 
 use ledger_types::contract::{self, Callee, Contract};
 use serde_json::Value;
@@ -20,7 +18,7 @@ use tests::money::{Payer, batches, commit_everywhere, emission, payout};
 use tests::notes::{define, definition, module, store};
 use tests::testnet::Testnet;
 use tests::wait::now_ms;
-use tests::{front, workspace};
+use tests::workspace;
 use txfamilies::dec::{AccountId, Command, ContractCall, Label, Order, Payload, Settlement};
 
 use super::customer::Customer;
@@ -127,19 +125,11 @@ fn outcome_of(answer: &Value) -> &str {
 
 /// Returns the orders that had another outcome than they should.
 fn play(kind: Kind, customer: &Customer, node: &str, keys: &Path) -> Vec<String> {
-    let (node, hides_transfers) = (node.to_owned(), Arc::new(AtomicBool::new(false)));
-    let is_hidden = hides_transfers.clone();
-    let proxy = front::serve(move |request| {
-        if is_hidden.load(Ordering::SeqCst) && request.target().contains("/transfer?") {
-            return front::response("404 Not Found");
-        }
-        request.pass_to(&node)
-    });
     let user = customer.user.clone().with("KEYS", keys);
     let mut driver: Driver = if kind == Kind::Commands {
-        commands::start(user.clone().with("DGT_API_URL", proxy))
+        commands::start(user.clone().with("DGT_API_URL", node))
     } else {
-        drivers::start(kind, &user, &Options { urls: vec![proxy], ..Options::default() })
+        drivers::start(kind, &user, &Options { urls: vec![node.to_owned()], ..Options::default() })
     };
     let mut failures = Vec::new();
     let mut expect = |order: &Value, outcome: &str| {
@@ -153,7 +143,6 @@ fn play(kind: Kind, customer: &Customer, node: &str, keys: &Path) -> Vec<String>
             user.ok(script);
             continue;
         }
-        hides_transfers.store(step["hides_transfers"] == true, Ordering::SeqCst);
         let order = with_values(&step["order"], &user);
         expect(&order, step["is"].as_str().unwrap_or("done"));
         let Some(changes) = step["changes"].as_array() else { continue };

@@ -101,7 +101,7 @@ pub(super) fn play(
         return played;
     }
     let hidden = match backend {
-        "released" => "\r\ndgt-".to_owned(),
+        "drops the headers of dgt" => "\r\ndgt-".to_owned(),
         // When it notices that it is cut off must not decide a scenario.
         "stale" if !request.target().starts_with("/events") => format!("\r\n{READY_HEADER}"),
         _ => return request.pipe(url, client),

@@ -28,7 +28,7 @@ fn with_go(user: User) -> User {
 
 /// The contract of the tutorial, which is committed so that no test has to build it.
 fn token_module() -> PathBuf {
-    workspace::root().join("tests/vectors/promise/token-0.5.0.wasm")
+    workspace::root().join("tests/vectors/modules/token-0.6.0.wasm")
 }
 
 /// The path of a file in this folder.

@@ -1,6 +1,6 @@
-//! All kinds of client approve, reject and seal the same invoices and overlapping payment runs at the same time, across
-//! the vote for protocol 7. Each works at its own node, behind a gateway that loses responses. Eight days later they
-//! give every order again, and the [`audit`] compares all that they were told with the chain.
+//! All kinds of client approve, reject and seal the same invoices and overlapping payment runs at the same time. Each
+//! works at its own node, behind a gateway that loses responses. Eight days later they give every order again, and the
+//! [`audit`] compares all that they were told with the chain.
 //!
 //! `DGT_SEED` repeats the choice of orders.
 
@@ -11,11 +11,8 @@ use std::net::TcpListener;
 
 use dgt_client::Client;
 use serde_json::{Value, json};
-use tests::epochs::network_file;
 use tests::load::{set, signed_by};
-use tests::membership::ADMIN;
 use tests::money::{Payer, batches, commit_everywhere, emission, payout};
-use tests::network_file::begin_with;
 use tests::random::Random;
 use tests::testnet::Testnet;
 use tests::tools::at_another_time;
@@ -157,9 +154,8 @@ struct Firm {
 }
 
 impl Firm {
-    fn under_protocol_6(random: &mut Random) -> Self {
+    fn open(random: &mut Random) -> Self {
         let mut network = Testnet::create(1, NODES as u16);
-        (0..NODES).for_each(|node| begin_with(&network_file(network.home(node)), 6));
         network.start_all();
         network.wait_linked();
         let customers = CLIENTS.map(|_| Customer::at(network.client(0)));
@@ -314,14 +310,11 @@ impl PlantedFaults {
     }
 }
 
-/// `disturb` runs during each round after the vote.
+/// `disturb` runs during each round.
 fn judge(rounds: usize, mut disturb: impl FnMut(&mut Testnet, &mut Random)) {
     let mut random = Random::from_env();
-    let mut firm = Firm::under_protocol_6(&mut random);
-    (0..rounds / 4).for_each(|_| firm.round(|_| ()));
-    let vote = format!("dgt proposal create dgt.protocol=7 {ADMIN} --wait {}", PATIENCE.as_secs());
-    firm.round(|network| drop(network.user().ok(&vote)));
-    (rounds / 4 + 1..rounds).for_each(|_| firm.round(|network| disturb(network, &mut random)));
+    let mut firm = Firm::open(&mut random);
+    (0..rounds).for_each(|_| firm.round(|network| disturb(network, &mut random)));
     firm.network.wait_linked();
     firm.drill();
     let planted = PlantedFaults::plant(&mut firm);

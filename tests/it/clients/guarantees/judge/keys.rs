@@ -99,7 +99,7 @@ fn await_cases(writers: &Writers, payers: &Payers) {
     while let missing @ 1.. = writers.owed().len() {
         until("the writers meet one of these cases", || writers.owed(), |owed| owed.len() < missing);
     }
-    payers.await_outcomes_of(&[Party::Gateway], &PAYMENT_OUTCOMES, 0);
+    payers.await_outcomes_of(&[Party::Gateway], &PAYMENT_OUTCOMES);
     payers.await_mutual_repeats(Party::Gateway);
 }
 

@@ -39,8 +39,6 @@ pub(super) struct Payers {
     poor: AccountId,
     /// The number of invoices so far. Those with even numbers are the rich account's.
     invoices: AtomicU64,
-    /// 0 until the network has protocol 6. From then on, some payments use `once`.
-    voted_ms: AtomicU64,
     calls: Mutex<Vec<Call>>,
 }
 
@@ -61,7 +59,6 @@ impl Payers {
             rich: rich.account,
             poor: poor.account,
             invoices: AtomicU64::new(RECENT),
-            voted_ms: AtomicU64::new(0),
             calls: Mutex::default(),
         }
     }
@@ -96,7 +93,7 @@ impl Payers {
             }
             let invoice =
                 unsettled.filter(|_| random.once_in(2)).unwrap_or_else(|| self.pick_invoice(&mut random));
-            let order = match self.was_told(party, Told::Paid, self.voted_ms()) {
+            let order = match self.was_told(party, Told::Paid) {
                 true => self.order(invoice, &mut random),
                 false => self.uncontested_order(&mut random),
             };
@@ -107,7 +104,7 @@ impl Payers {
             if matches!(told, Told::Paid | Told::PaidBefore) {
                 // Chance alone would take long to give a slow client every outcome.
                 for (outcome, sequel) in sequels(&order) {
-                    if !self.was_told(party, outcome, 0) {
+                    if !self.was_told(party, outcome) {
                         call(&sequel);
                     }
                 }
@@ -123,7 +120,6 @@ impl Payers {
         match random.below(0..5) {
             0 | 1 => self.invoices.fetch_add(1, Ordering::Relaxed),
             2 | 3 => random.below(count - RECENT..count),
-            // It may be from before the vote.
             _ => random.below(0..count),
         }
     }
@@ -138,7 +134,7 @@ impl Payers {
             return json!({"op": "cancel", "account": account, "id": id});
         }
         let amount = price + u64::from(random.once_in(10));
-        let once = self.has_protocol_6() && random.once_in(2);
+        let once = random.once_in(2);
         json!({"op": "pay", "account": account, "id": id, "to": to.to_string(), "amount": amount, "once": once})
     }
 
@@ -149,39 +145,24 @@ impl Payers {
         json!({"op": "pay", "account": account, "id": id, "to": to, "amount": RICH_PRICE})
     }
 
-    pub(super) fn note_vote(&self) {
-        self.voted_ms.store(now_ms(), Ordering::Relaxed);
-    }
-
-    pub(super) fn voted_ms(&self) -> u64 {
-        self.voted_ms.load(Ordering::Relaxed)
-    }
-
-    pub(super) fn has_protocol_6(&self) -> bool {
-        self.voted_ms() > 0
-    }
-
     pub(super) fn count(&self, told: Told) -> usize {
         self.calls.lock().iter().filter(|call| call.told == told).count()
     }
 
-    fn was_told(&self, party: Party, told: Told, since_ms: u64) -> bool {
-        self.calls
-            .lock()
-            .iter()
-            .any(|call| call.party == party && call.told == told && call.begun_ms >= since_ms)
+    fn was_told(&self, party: Party, told: Told) -> bool {
+        self.calls.lock().iter().any(|call| call.party == party && call.told == told)
     }
 
-    /// Waits until each kind of client has been told each of these since that time. A slow machine thus makes the run
+    /// Waits until each kind of client has been told each of these. A slow machine thus makes the run
     /// longer, and not poorer.
-    pub(super) fn await_outcomes(&self, outcomes: &[Told], since_ms: u64) {
-        self.await_outcomes_of(&CLIENTS.map(Party::Client), outcomes, since_ms);
+    pub(super) fn await_outcomes(&self, outcomes: &[Told]) {
+        self.await_outcomes_of(&CLIENTS.map(Party::Client), outcomes);
     }
 
-    pub(super) fn await_outcomes_of(&self, parties: &[Party], outcomes: &[Told], since_ms: u64) {
+    pub(super) fn await_outcomes_of(&self, parties: &[Party], outcomes: &[Told]) {
         let missing = || {
             let wanted = outcomes.iter().flat_map(|told| parties.iter().map(|party| (*party, *told)));
-            Vec::from_iter(wanted.filter(|(party, told)| !self.was_told(*party, *told, since_ms)))
+            Vec::from_iter(wanted.filter(|(party, told)| !self.was_told(*party, *told)))
         };
         until("the clients have had these outcomes", missing, Vec::is_empty);
     }

@@ -214,7 +214,6 @@ fn protocol_6_refuses_keys_and_names_the_vote() {
     let admin = tests::governance::keygen(&home, "admin", "ed25519");
     let node = governed_under("6", &home, &[&admin], "1");
     let (user, signer) = (node.user(), Client::new(node.client().url()).unwrap().signer(&alice()).unwrap());
-    user.ok("dgt container create orders 'id LONG PRIMARY KEY, item STRING'");
     let height = node.client().head().height;
     let put = "dgt container put orders id=1 --idempotency-key k";
     let refusals = [
@@ -227,6 +226,7 @@ fn protocol_6_refuses_keys_and_names_the_vote() {
     assert_eq!(node.client().head().height, height);
 
     user.ok("dgt proposal create dgt.protocol=7 --key keys/admin.priv");
+    user.ok("dgt container create orders 'id LONG PRIMARY KEY, item STRING'");
     user.ok(put);
     assert!(!signer.cancel_write("k").unwrap().is_repeat);
 }
