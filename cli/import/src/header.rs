@@ -55,9 +55,12 @@ impl CsvHeader {
         let mut starts = FileStart::read_all(file, options)?;
         if !options.headings.is_empty() {
             let fits = |_: &FileStart, record: &CsvRecord| record.cells.len() == options.headings.len();
-            let separator = by_shape(file, starts, |starts| best(starts, fits).0)?.separator;
+            let (start, ambiguity) = by_shape(file, starts, |starts| best(starts, fits).0);
+            if let Some(ambiguity) = ambiguity {
+                return Err(ambiguity.into());
+            }
             return Ok(Self {
-                separator,
+                separator: start.separator,
                 record: None,
                 headings: options.headings.clone(),
                 above: Vec::new(),
@@ -74,9 +77,14 @@ impl CsvHeader {
                 let most_regular = |starts: &[FileStart]| {
                     (0..starts.len()).rev().max_by_key(|at| starts[*at].regularity()).unwrap_or(0)
                 };
-                let start = by_shape(file, starts, most_regular)?;
-                let at = if is_first { 0 } else { start.only_header()? };
-                (start, at)
+                let (start, ambiguity) = by_shape(file, starts, most_regular);
+                let header = if is_first { Ok(0) } else { start.only_header() };
+                match (header, ambiguity) {
+                    (Ok(at), None) => (start, at),
+                    (Err(reason), None) | (Ok(_), Some(reason)) => return Err(reason.into()),
+                    // Either may be the cause of the other.
+                    (Err(reason), Some(ambiguity)) => return Err(format!("{reason}\n{ambiguity}").into()),
+                }
             }
         };
         let FileStart { separator, records: mut above, .. } = start;
@@ -229,13 +237,12 @@ impl FileStart {
 
 /// Chooses among the separators that the shape of the file does not rule out, and settles the file on it.
 ///
-/// Released versions took the one that `prefer` returns. Scripts rely on that, so it stays if it is plausible, and a
-/// rival only causes a warning.
+/// If another separator fits too, the file is left as it is, and the second value is the reason to refuse it.
 fn by_shape(
     file: &mut TableFile<'_>,
     mut starts: Vec<FileStart>,
     prefer: impl Fn(&[FileStart]) -> usize,
-) -> Result<FileStart, String> {
+) -> (FileStart, Option<String>) {
     let preferred = starts[prefer(&starts)].separator;
     let is_plausible = |it: &&FileStart| {
         (it.shape.is_sound || it.separator == preferred)
@@ -250,35 +257,34 @@ fn by_shape(
     starts.dedup_by(|one, other| one.shape.is_single_column && other.shape.is_single_column);
     let rivals = starts.iter().filter(|it| it.shape.rivals(&chosen.shape));
     let (others, other_flags): (Vec<_>, Vec<_>) = rivals.map(FileStart::reading).unzip();
-    let doubt = (!others.is_empty()).then(|| {
+    if !others.is_empty() {
         let (others, other_flags) = (others.join(" or "), other_flags.join(", or "));
-        format!(
+        let ambiguity = format!(
             "the file seems to have {reading}, but may have {others} instead. To choose, add {flags}, or \
              {other_flags}"
-        )
-    });
-    let is_preferred = chosen.separator == preferred;
-    if !is_preferred && let Some(doubt) = doubt {
-        return Err(doubt);
+        );
+        return (chosen, Some(ambiguity));
     }
     let is_in_every_line = |sign: &&str| {
         let counts = Vec::from_iter(chosen.records.iter().map(|it| it.text.matches(sign).count()));
         counts.len() > 1 && counts.iter().all(|count| *count > 0 && *count == counts[0])
     };
-    let doubt = doubt.or_else(|| {
-        let sign = RARE.into_iter().find(is_in_every_line).filter(|_| chosen.shape.is_single_column)?;
-        Some(format!(
+    let mut doubt = None;
+    if chosen.shape.is_single_column
+        && let Some(sign) = RARE.into_iter().find(is_in_every_line)
+    {
+        doubt = Some(format!(
             "the file seems to have one column; if {sign} separates its cells, add --separator '{sign}'"
-        ))
-    });
-    let note = (!is_preferred).then(|| {
+        ));
+    }
+    let note = (chosen.separator != preferred).then(|| {
         format!(
             "the file has {reading}. If the file uses another separator, add --separator \
              SIGN"
         )
     });
     file.settle(SeparatorChoice { separator: chosen.separator, note, doubt });
-    Ok(chosen)
+    (chosen, None)
 }
 
 /// The positions of the file start and of the record with the highest score. On a tie, the earliest record wins.

@@ -5,7 +5,7 @@ use std::str::FromStr;
 
 /// The separators that are detected.
 pub(crate) const USUAL: &[u8] = b",;\t|";
-/// These are only suggested, because releases have read such files as one column.
+/// These are only suggested, because a file of one column may have them in its values.
 pub(crate) const RARE: [&str; 3] = ["~", "^", "#"];
 const NAMES: [(u8, &str); 4] = [(b',', "comma"), (b';', "semicolon"), (b'\t', "tab"), (b'|', "bar")];
 
@@ -17,7 +17,7 @@ pub struct Separator(pub(crate) u8);
 pub(crate) struct SeparatorChoice {
     pub(crate) separator: u8,
     pub(crate) note: Option<String>,
-    /// Names another separator that is plausible, too.
+    /// Names a rare separator that the file may have instead.
     pub(crate) doubt: Option<String>,
 }
 

@@ -30,7 +30,7 @@ pub enum CellReading {
     /// What the sheet shows, such as `INV-1001`.
     #[default]
     Shown,
-    /// What version 0.2.0 read, such as `1001`.
+    /// What the cell holds, such as `1001`.
     Plain,
 }
 

@@ -1,5 +1,5 @@
-//! The cells as version 0.2.0 read them, for the containers that it filled. It heeded only the first section of a
-//! format, and words only around two or more zeros. Nothing here may change: keys depend on it.
+//! The reading of `--cells plain`. It heeds only the first section of a format, and words only around two or more zeros.
+//! Nothing here may change: stored keys depend on it.
 
 /// What that reading takes from a number format.
 #[derive(Default)]

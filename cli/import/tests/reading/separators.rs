@@ -174,7 +174,7 @@ fn a_file_of_one_column_is_not_split() {
     assert_says(&create("alpha~beta\nRent~850.00\nPay~10.00\n").warnings, "add --separator '~'");
     let names = "alpha\nSmith, John\nDoe, Jane\n";
     assert_says(
-        &create(names).warnings,
+        &create(names).errors,
         "may have one column instead. To choose, add --separator comma, or --separator semicolon",
     );
     assert_eq!(import(names, None, &separated_by("semicolon")).rows, ["1|Smith, John", "2|Doe, Jane"]);
@@ -182,11 +182,11 @@ fn a_file_of_one_column_is_not_split() {
 }
 
 #[test]
-fn two_plausible_separators_are_refused_unless_a_release_took_one_of_them() {
+fn two_plausible_separators_are_refused() {
     let options = CsvOptions { headings: vec!["alpha".into(), "beta".into()], ..CsvOptions::default() };
     let outcome = import("a,b;c\nd,e;f\n", None, &options);
-    assert_eq!(outcome.rows, ["1|a|b;c", "2|d|e;f"]);
-    assert_says(&outcome.warnings, "add --separator comma, or --separator semicolon");
+    assert!(outcome.rows.is_empty(), "{outcome:?}");
+    assert_says(&outcome.errors, "add --separator comma, or --separator semicolon");
     assert_says(
         &import("a;b|1,5\nd;e|f\n", None, &options).errors,
         "add --separator semicolon, or --separator bar",
