@@ -1,14 +1,52 @@
 //! The thread that posts the member's batches.
 
+use std::time::Duration;
+
 use anyhow::{Context as _, Result};
 use dgt_client::StatusCode;
 use dgt_client::api::OverBudget;
 use ledger_types::{Batch, BatchId};
 use tokio::sync::mpsc;
 
-use crate::connection::{credentials, network_pin};
+use crate::connection::{Connection, credentials, network_pin};
+use crate::output::printable;
+use crate::writing::signing::require_write_protocol;
 use dgt::runs::{ChainSource, RemoteNode, SourceFailure};
 use dgt::thread;
+
+/// How long a node may take to tell its protocol.
+const PROTOCOL_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// A source that takes batches.
+struct PostTarget {
+    name: String,
+    url: String,
+    node: RemoteNode,
+    /// A protocol only rises, so the node is asked until it has the one that writes need.
+    has_write_protocol: bool,
+}
+
+impl PostTarget {
+    fn of(source: &ChainSource) -> Option<Self> {
+        let ChainSource::Node(url) = source else { return None };
+        Some(Self {
+            name: source.to_string(),
+            url: url.clone(),
+            node: node_at(url),
+            has_write_protocol: false,
+        })
+    }
+
+    fn check_protocol(&mut self) -> Result<()> {
+        if !self.has_write_protocol {
+            let client = Connection::new(self.url.clone())
+                .client_with(|builder| builder.timeout(PROTOCOL_TIMEOUT).no_redirects())?;
+            require_write_protocol(&Connection::of(&client))?;
+            self.has_write_protocol = true;
+        }
+        Ok(())
+    }
+}
 
 struct PostRequest {
     batch: Batch,
@@ -38,15 +76,12 @@ pub(super) struct Poster {
 
 impl Poster {
     pub(super) fn start(sources: &[ChainSource]) -> Result<Self> {
-        let nodes = Vec::from_iter(sources.iter().map(|source| match source {
-            ChainSource::Node(url) => Some((source.to_string(), node_at(url))),
-            ChainSource::Folder(_) => None,
-        }));
+        let mut targets: Vec<_> = sources.iter().map(PostTarget::of).collect();
         let (requests, mut queue) = mpsc::channel(1);
         let (answers, results) = mpsc::channel(1);
         let serve = move || {
             while let Some(PostRequest { batch, sources }) = queue.blocking_recv() {
-                let result = post(sources.iter().flat_map(|index| &nodes[*index]), &batch);
+                let result = post(&mut targets, &sources, &batch);
                 // Sending fails if the feed has reconnected in the meantime. The feed then posts the rows again.
                 let _ = answers.blocking_send((batch.id, result));
             }
@@ -78,18 +113,24 @@ fn node_at(url: &str) -> RemoteNode {
     }
 }
 
-/// Tries the nodes in order until one accepts or refuses the batch.
-fn post<'a>(nodes: impl Iterator<Item = &'a (String, RemoteNode)>, batch: &Batch) -> PostResult {
+/// Tries the `sources` among the targets in order until one accepts or refuses the batch.
+fn post(targets: &mut [Option<PostTarget>], sources: &[usize], batch: &Batch) -> PostResult {
     let mut trouble = "no working node is available".to_owned();
     let mut is_too_large = false;
-    for (name, node) in nodes {
-        trouble = match node.submit(std::slice::from_ref(batch), None) {
+    for index in sources {
+        let Some(target) = &mut targets[*index] else { continue };
+        // This is no verdict on the rows. They wait in the outbox until the members have voted.
+        if let Err(error) = target.check_protocol() {
+            trouble = format!("{}: {}", target.name, printable(&format!("{error:#}")));
+            continue;
+        }
+        trouble = match target.node.submit(std::slice::from_ref(batch), None) {
             Ok(()) => return PostResult::Accepted,
             Err(failure) if failure.is_final() => return PostResult::Refused(failure.message),
             Err(SourceFailure { over_budget: Some(refusal), .. }) => return PostResult::OverBudget(refusal),
             Err(failure) => {
                 is_too_large |= failure.status == Some(StatusCode::PAYLOAD_TOO_LARGE);
-                format!("{name}: {}", failure.message)
+                format!("{}: {}", target.name, failure.message)
             }
         };
     }

@@ -3,8 +3,11 @@
 use tests::binary::run;
 use tests::feed::{Feed, MIRROR, Mirrored, feed_command};
 use tests::front::delaying_first_post;
+use tests::governance::{governed_under, keygen};
+use tests::node::Home;
+use tests::postgres::Postgres;
 use tests::tables::{batch, create, create_publishable, put};
-use tests::user::assert_says;
+use tests::user::{assert_says, assert_says_all};
 
 /// A site that publishes the table `stage` to the container `t`. The table `reference` receives the rows of `t`.
 fn publishing(columns: &str) -> Mirrored {
@@ -56,6 +59,41 @@ fn values_arrive_unchanged_whatever_the_clerks_settings() {
     ] {
         site.assert_refuses(script, words);
     }
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn under_an_old_protocol_the_feed_mirrors_and_its_outbox_waits_for_the_vote() {
+    let (home, postgres) = (Home::new(), Postgres::start());
+    let node = governed_under("6", &home, &[&keygen(&home, "admin", "secp256k1")], "1");
+    keygen(&home, "member", "ed25519");
+    postgres.create_database(MIRROR);
+    let feed =
+        |flags: &[&str]| run(feed_command(&home, node.client().url(), &postgres.url(MIRROR)).args(flags));
+    node.client().commit(&batch(&[create_publishable("t", "k LONG"), put("t", &[&[1]])]));
+    feed(&["--once"]).ok();
+    assert_eq!(postgres.psql(MIRROR, "SELECT k FROM containers.t"), "1");
+
+    postgres.psql(
+        MIRROR,
+        "CREATE TABLE stage (k int); SELECT ledger.publish('stage', 't'); INSERT INTO stage VALUES (2)",
+    );
+    let head = node.client().head();
+    let refusal = feed(&["--once", "--key", "keys/member.priv"]).failed(1);
+    assert_says_all(&refusal, &["cannot publish", "dgt proposal create dgt.protocol=7"]);
+    assert_eq!(
+        postgres.psql(MIRROR, "SELECT count(*), count(height), count(refusal) FROM ledger.outbox"),
+        "1|0|0"
+    );
+    assert_eq!(node.client().head(), head);
+
+    let mut running = Feed::start(
+        feed_command(&home, node.client().url(), &postgres.url(MIRROR)).args(["--key", "keys/member.priv"]),
+    );
+    running.await_output("cannot publish");
+    node.user().ok("dgt proposal create dgt.protocol=7 --key keys/admin.priv");
+    postgres.await_answer(MIRROR, "SELECT count(*) FROM containers.t", "2");
+    running.stop();
 }
 
 #[test]
