@@ -121,7 +121,7 @@ impl NetworkFile {
         let initial =
             self.settings.on_ledger().into_iter().map(|(setting, value)| proposal(&setting, &value));
         let (late, early): (Vec<_>, Vec<_>) =
-            initial.partition(|it| self.settings.waits_for_protocol_3(&it.setting));
+            initial.partition(|it| self.settings.waits_for_checked_definitions(&it.setting));
         batch.extend(early);
         batch.push(proposal(TOPOLOGY, &topology));
         for protocol in self.settings.protocols().skip(1) {

@@ -195,7 +195,7 @@ impl NetworkFile {
         Ok(Self { addresses, ..self })
     }
 
-    /// Only what the network's id vouches for. Earlier versions can read that, too.
+    /// Only what the network's id vouches for.
     #[must_use]
     pub fn without_addresses(&self) -> Self {
         Self { addresses: BTreeMap::new(), ..self.clone() }

@@ -128,8 +128,8 @@ impl NetworkSettings {
         self.other.clone().into_iter().chain(named).collect()
     }
 
-    /// Whether block 0 stores the setting only after it has reached protocol 3, because no earlier one checks it.
-    pub(crate) fn waits_for_protocol_3(&self, key: &str) -> bool {
+    /// Whether block 0 stores the setting only once [`Rule::CheckedDefinitions`] holds, so that its value is checked.
+    pub(crate) fn waits_for_checked_definitions(&self, key: &str) -> bool {
         self.protocols().contains(&Rule::CheckedDefinitions.since().number())
             && ([setting::PROCESSOR_MS, setting::ROUTING].contains(&key)
                 || external::name_in(key).or(contract::name_in(key)).is_some())
@@ -139,7 +139,7 @@ impl NetworkSettings {
     /// no earlier state in which another version could be set.
     pub fn protocol_of(&self, key: &str) -> Protocol {
         let last = self.protocol.and_then(Protocol::with_number);
-        last.filter(|_| self.waits_for_protocol_3(key)).unwrap_or(Protocol::V1)
+        last.filter(|_| self.waits_for_checked_definitions(key)).unwrap_or(Protocol::V1)
     }
 
     pub(crate) fn authorized_keys_value(&self) -> String {

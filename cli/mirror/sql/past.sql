@@ -132,7 +132,7 @@ CREATE OR REPLACE FUNCTION ledger.height_at(moment date) RETURNS bigint LANGUAGE
     SELECT ledger.height_at(to_char(moment::timestamp, 'YYYY-MM-DD'))
 $$;
 
--- The integer under a key of a CBOR map, or NULL. Older feeds store a container's expiry nowhere else.
+-- The integer under a key of a CBOR map, or NULL. An older mirror has a container's expiry nowhere else.
 CREATE OR REPLACE FUNCTION ledger.cbor_integer(map bytea, wanted text) RETURNS numeric LANGUAGE plpgsql IMMUTABLE AS $$
 DECLARE
     at integer := 0;

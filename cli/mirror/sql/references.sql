@@ -1,5 +1,5 @@
 -- The hold or the invoice of a row of ledger.payments. Events do not contain them, so the feed derives them from
--- ledger.changes. The foreign key removes the rows in a rollback, also in one by an older feed.
+-- ledger.changes. The foreign key removes the rows in a rollback.
 CREATE TABLE ledger.payment_references (
     height bigint,
     position integer,

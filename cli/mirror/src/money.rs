@@ -1,7 +1,4 @@
 //! The views `ledger.payments` and `ledger.token_moves`.
-//!
-//! They read only tables that older feeds fill or ignore, so those feeds can go on with a mirror that has the
-//! views, and the schema keeps its version.
 
 use tokio_postgres::Transaction;
 
@@ -53,7 +50,7 @@ pub(crate) async fn add_views(database: &Transaction<'_>) -> Result<Option<Schem
     }))
 }
 
-/// Replaces the views of 0.5.0, which lack the references. Returns a line for the operator if the mirror had those views.
+/// Replaces an older mirror's views, which lack the references. Returns a line for the operator if it had such views.
 pub(crate) async fn extend_views(database: &Transaction<'_>) -> Result<Option<SchemaRemark>> {
     const COLUMNS: &str = "the columns hold, invoice and run";
     let is_old = "SELECT bool_or(attname = 'other_party') AND NOT bool_or(attname = 'run') \

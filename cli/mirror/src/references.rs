@@ -1,7 +1,7 @@
 //! The table `ledger.payment_references`, from which `ledger.payments` takes the hold and the invoice of a row.
 //!
 //! The rows are derived from what the mirror already contains. So the same code serves new blocks, the blocks of an older
-//! mirror, and those that an older feed has stored since. Older feeds ignore the table, so the schema keeps its version.
+//! mirror, and those that were stored while the feed's role could not write to the table.
 
 use bytes::Bytes;
 use ledger_types::receipt::Event;
@@ -60,7 +60,7 @@ pub(crate) async fn add_table(database: &Transaction<'_>) -> Result<Option<Schem
     Ok(Some(SchemaRemark::Updated(text)))
 }
 
-/// Adds the rows for the blocks that older feeds have stored. Returns `false` if this feed cannot maintain the table.
+/// Adds the rows for the blocks that were stored without them. Returns `false` if this feed cannot maintain the table.
 pub(crate) async fn catch_up(database: &Transaction<'_>) -> Result<bool> {
     if !has_table(database).await? || !may_write(database).await? {
         return Ok(false);

@@ -27,9 +27,9 @@ const ROUTINES: [&str; 10] = [
     include_str!("../sql/rollback.sql"),
     include_str!("../sql/protection.sql"),
 ];
-/// Older feeds call these functions as they call the slower ones of 0.4.0, so they need no version of their own.
+/// An older mirror has slower functions with the same effect, so these need no version of their own.
 const BACKLOG: &str = include_str!("../sql/backlog.sql");
-/// Older feeds can use a mirror with or without it, so it needs no version of its own.
+/// A feed can use a mirror with or without it, so it needs no version of its own.
 const REPLICA_IDENTITY: &str = include_str!("../sql/replica_identity.sql");
 /// The same holds for these functions. They come after the routines, which take all rights from the public.
 const PAST: &str = include_str!("../sql/past.sql");
@@ -118,7 +118,7 @@ pub(crate) async fn update(database: &Transaction<'_>) -> Result<Vec<SchemaRemar
     database.batch_execute(REPLICA_IDENTITY).await?;
     if version == 1 {
         migrate(database, &routines()).await?;
-        let text = "the schema ledger has been updated; feeds of 0.1.0 can no longer use it";
+        let text = "the schema ledger has been updated";
         remarks.push(SchemaRemark::Updated(text.to_owned()));
     }
     // If the old functions stay, they fill the tables with the same rows.

@@ -1,5 +1,5 @@
 -- Additions to catalog.sql for the members' shares. They are made when a file without them is opened. The file keeps its
--- layout number, because 0.5.0 ignores them, and neither an upgrade nor the way back should copy all rows again.
+-- layout number, because an upgrade should not copy all rows again.
 
 -- The id of the member to which the container counts, '' for keys without a member, or NULL if it is not known yet.
 ALTER TABLE _containers ADD member TEXT;

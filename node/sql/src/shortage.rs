@@ -28,7 +28,7 @@ impl UsedShare {
     /// Each used share in this SQL file, with the number of containers that wait because of it.
     pub fn all_in(file: &Path) -> Result<Vec<(Self, u32)>, SelectError> {
         let db = connect(file, OpenFlags::SQLITE_OPEN_READ_ONLY)?;
-        // A node of 0.5.0 may be running on this file.
+        // An older file lacks the table until a node has opened it.
         if !db.table_exists(None, "_used_shares")? {
             return Ok(Vec::new());
         }

@@ -106,7 +106,7 @@ pub struct Transfer {
     /// The rejections that count against the pending order, or that have closed the id. The oldest comes first.
     pub rejections: Vec<OrderRejection>,
     /// The keys that signed the approvals of the pending order, or else of the offer or the execution. Only a node's
-    /// route knows them, so the list is empty for the pools and at a node of 0.5.0.
+    /// route knows them, so the list is empty for the pools.
     pub signers: Vec<ApprovalSigner>,
 }
 

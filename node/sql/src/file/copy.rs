@@ -54,7 +54,7 @@ impl FileUpdate<'_> {
         if !self.is_new_file {
             return table.create_indexes();
         }
-        // If 0.4.0 continues the copy, only `altered` tells it that indexes are missing.
+        // This marks a bulk load, whose indexes are built after its rows.
         self.db.execute("UPDATE _tables SET altered = 2 WHERE number = ?", [table.number]).map(drop)
     }
 

@@ -43,7 +43,7 @@ pub(super) struct Shares {
     membership: Membership,
     /// The `rowid` after which the running review continues.
     review_after: Option<i64>,
-    /// The block time at which the next review begins. The first one corrects what 0.5.0 may have changed.
+    /// The block time at which the next review begins. The first is due at once.
     review_due_ms: u64,
 }
 

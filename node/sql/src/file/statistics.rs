@@ -24,7 +24,7 @@ pub(super) struct Statistics {
 }
 
 impl Statistics {
-    /// Removes the statistics of the file's own tables, which 0.5.0 gathers.
+    /// Removes the statistics of the file's own tables, which a file written by 0.5.0 contains.
     pub(super) fn forget_catalog(db: &Connection) -> Result<()> {
         if db.table_exists(None, "sqlite_stat1")?
             && db.execute("DELETE FROM sqlite_stat1 WHERE tbl NOT GLOB '_[0-9]*'", [])? > 0

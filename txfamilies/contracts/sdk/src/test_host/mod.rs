@@ -302,7 +302,6 @@ pub fn write_schema<P: schemars::JsonSchema>(
     rust_types: &[(&str, serde_json::Value)],
 ) {
     let mut schema = schemars::schema_for!(P);
-    // Earlier versions of dgt pass the schema on unread, so they build and deploy the same module.
     if !rust_types.is_empty() {
         schema.insert("x-dgt-tables".into(), rust_types.iter().cloned().collect());
     }
