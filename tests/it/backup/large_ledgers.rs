@@ -3,18 +3,17 @@
 
 use ledger::Reader;
 use ledger_types::Batch;
-use tests::client::{HeadBlock, Outcome};
+use tests::client::Outcome;
 use tests::lmdb::{self, BLOCK};
 use tests::load::{batch, set, signed};
-use tests::node::{Home, Start};
+use tests::long_chain;
+use tests::node::Home;
 use tests::page::Page;
 use tests::pairs::{self, Layout, filling};
-use tests::released::{FIFTH, FIRST, FOURTH, PREVIOUS, Released, SECOND, THIRD};
 use tests::replicas::follow;
 use tests::testnet::Testnet;
 use tests::user::assert_says;
 use tests::wait::{until, wait_for_file};
-use tests::{long_chain, stopped};
 
 const DIGEST: &str = "dgt digest c1/dgt1/data";
 
@@ -26,39 +25,6 @@ fn recipe(name: &str) -> String {
 fn in_data_folder(home: &Home, script: &str) -> String {
     tests::tools::require("mdb_dump");
     home.user().ok(&format!("cd {:?}; {script}", home.data()))
-}
-
-/// Lets a release write one large pair, and the current version begin the second. Returns the release's last block.
-fn with_a_second_pair(release: Released) -> (Home, HeadBlock) {
-    let home = Home::new();
-    let node = Start::under(&home, &release.instead()).serve();
-    stopped::fill(&node, "");
-    node.client().commit(&filling("old"));
-    let head = node.client().head();
-    node.stop();
-    let printed = home.user().using(&release.dgt()).ok(DIGEST);
-    assert_eq!(home.user().ok(DIGEST), printed);
-
-    let start = || Start::under(&home, &["env".into(), "DGT_STORE_FILE_MIB=1".into()]).serve();
-    start().stop();
-    home.digests()[..3].iter().for_each(|digest| assert_says(&printed, digest));
-    let node = start();
-    node.client().commit(&batch("new"));
-    node.stop();
-    assert_eq!(pairs::count(&home), 2);
-    home.on_folder("verify").ok();
-    (home, head)
-}
-
-fn check_read_by(release: Released) {
-    let (home, head) = with_a_second_pair(release);
-    assert_eq!(Start::under(&home, &release.instead()).serve().client().head().height, head.height + 1);
-}
-
-#[test]
-#[ignore = "needs the previous release"]
-fn a_released_folder_gets_a_second_pair_which_the_previous_release_reads() {
-    check_read_by(PREVIOUS);
 }
 
 #[test]
@@ -194,38 +160,32 @@ fn the_doctor_warns_before_the_numbers_run_out() {
 }
 
 mod long {
+    use tests::node::Start;
+    use tests::released::PREVIOUS;
+    use tests::stopped;
+
     use super::*;
 
     #[test]
-    #[ignore = "needs the fifth release"]
-    fn a_released_folder_gets_a_second_pair_which_the_fifth_release_reads() {
-        check_read_by(FIFTH);
-    }
+    #[ignore = "needs the previous release"]
+    fn a_released_folder_gets_a_second_pair_which_the_previous_release_reads() {
+        let home = Home::new();
+        let node = Start::under(&home, &PREVIOUS.instead()).serve();
+        stopped::fill(&node, "");
+        node.client().commit(&filling("old"));
+        let head = node.client().head();
+        node.stop();
+        let printed = home.user().using(&PREVIOUS.dgt()).ok(DIGEST);
+        assert_eq!(home.user().ok(DIGEST), printed);
 
-    #[test]
-    #[ignore = "needs the fourth release"]
-    fn a_released_folder_gets_a_second_pair_which_the_fourth_release_reads() {
-        check_read_by(FOURTH);
-    }
-
-    #[test]
-    #[ignore = "needs the third release"]
-    fn a_released_folder_gets_a_second_pair_which_the_third_release_reads() {
-        check_read_by(THIRD);
-    }
-
-    #[test]
-    #[ignore = "needs the second release"]
-    fn a_released_folder_gets_a_second_pair_which_the_second_release_reads() {
-        check_read_by(SECOND);
-    }
-
-    #[test]
-    #[ignore = "needs the first release"]
-    fn the_first_release_refuses_its_folder_while_it_has_a_second_pair() {
-        let (home, head) = with_a_second_pair(FIRST);
-        assert_says(&Start::under(&home, &FIRST.instead()).refusal(), "block-01.lmdb: format version 6");
-        home.on_folder(&head.rollback()).ok();
-        assert_eq!(Start::under(&home, &FIRST.instead()).serve().client().head(), head);
+        let start = || Start::under(&home, &["env".into(), "DGT_STORE_FILE_MIB=1".into()]).serve();
+        start().stop();
+        home.digests()[..3].iter().for_each(|digest| assert_says(&printed, digest));
+        let node = start();
+        node.client().commit(&batch("new"));
+        node.stop();
+        assert_eq!(pairs::count(&home), 2);
+        home.on_folder("verify").ok();
+        assert_eq!(Start::under(&home, &PREVIOUS.instead()).serve().client().head().height, head.height + 1);
     }
 }

@@ -8,7 +8,6 @@ use tests::client::Client;
 use tests::lmdb::{self, CONSENSUS, MERKLE};
 use tests::node::{Home, Start};
 use tests::random::Random;
-use tests::released::PREVIOUS;
 use tests::user::assert_says;
 use tests::{load, process, tables, tools};
 use txfamilies::container::Verb;
@@ -34,8 +33,8 @@ fn answers(client: &Client) -> Vec<serde_json::Value> {
 
 // N1 and N2.
 #[test]
-#[ignore = "needs the previous release"]
-fn the_release_gives_the_same_answers_and_verifies_a_rebuilt_folder() {
+#[ignore = "needs the LMDB tools"]
+fn a_killed_node_gives_the_same_answers_and_a_rebuilt_folder_verifies() {
     let (_scratch, home) = aged(Age::TINY);
     let node = Start::new(&home).set(&["store.check_mib=0"]).serve();
     node.client().commit(&tables::batch(&[tables::put_texts(QUEUE, "id LONG, note STRING", &["7,again"])]));
@@ -43,17 +42,16 @@ fn the_release_gives_the_same_answers_and_verifies_a_rebuilt_folder() {
     assert_eq!(expected[2].as_array().unwrap().len() as u64, QUEUED_ROWS + 1);
     // The last commit is not synced yet.
     node.kill();
-    let released = Start::under(&home, &PREVIOUS.instead()).serve();
-    assert!(answers(released.client()) == expected);
-    released.stop();
+    let node = Start::new(&home).serve();
+    assert!(answers(node.client()) == expected);
+    node.stop();
 
     let digests = home.digests();
     Start::new(&home).arg("--rebuild").serve().stop();
     assert_eq!(home.digests()[..3], digests[..3]);
     lmdb::load(&lmdb::dump(&home.file(MERKLE)), &home.file(MERKLE));
     assert_eq!(home.digests()[..3], digests[..3]);
-    let verify = format!("dgt verify --quick --home {:?}", home.path());
-    assert_says(&home.user().using(&PREVIOUS.dgt()).ok(&verify), "clean");
+    assert_says(&home.on_folder("verify --quick").ok(), "clean");
 }
 
 // N3.

@@ -8,7 +8,6 @@ use tests::load::{inc, set};
 use tests::money::{Payer, emission, pay, payout};
 use tests::node::Home;
 use tests::postgres::{Postgres, SUPERUSER};
-use tests::released::{PREVIOUS, Released};
 use tests::tables::{batch, create, put};
 use tests::testnet::Testnet;
 use tests::user::assert_says;
@@ -149,34 +148,18 @@ fn an_approval_is_not_listed_as_a_payment() {
     assert_eq!(list("outcome"), "approval 1 of 2, nothing paid\npaid");
 }
 
-fn upgrade_the_feed_of(release: Released) {
-    let (mut net, postgres) = (Testnet::create_by(&release.dgt(), 1, 1), Postgres::start());
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn the_mirror_and_an_export_describe_a_payment_with_once() {
+    let (mut net, postgres) = (Testnet::create(1, 1), Postgres::start());
     net.start_all();
     let (admin, shop) = (Payer::voter_of(&net), Payer::numbered(1));
     for command in [emission(admin.account), payout(shop.account, 300)] {
         net.commit(0, &sign_batch(&admin.key, &[admin.gives(command).1]));
     }
-    let feed = format!("dgt feed '{}' --from {} --once", postgres.url(SUPERUSER), net.client(0).url());
-    let upgraded = net.user().with("DGT_HOME", net.home(0).path());
-    let released = upgraded.clone().using(&release.dgt());
-    released.ok(&feed);
-
-    let vote = release.next_protocol();
-    if let Some(next) = vote {
-        net.user().ok(&format!("dgt proposal create dgt.protocol={next} --key net/keys/admin.priv"));
-    }
     let invoice = Payload { tid: "R-1".parse().ok(), ..Payload::new(pay(admin.account, 725), now_ms()) };
     net.commit(0, &sign_batch(&shop.key, &[invoice.recorded_transaction(shop.account, Reuse::Never)]));
-    if let Some(next) = vote {
-        assert_says(&released.run(&feed).failed(1), &format!("dgt.protocol is {next}"));
-    }
-    upgraded.ok(&feed);
-    if vote.is_none() {
-        // The way back stays open.
-        net.commit(0, &sign_batch(&shop.key, &[set("back", 1)]));
-        released.ok(&feed);
-    }
-    assert_eq!(postgres.psql(SUPERUSER, "SELECT block FROM ledger.cursor"), net.client(0).head().id);
+    run(feed_command(net.home(0), net.client(0).url(), &postgres.url(SUPERUSER)).arg("--once")).ok();
 
     let record = TransferRecord::address(shop.account, &invoice.tid.unwrap());
     let of_its_writer = |column: &str| {
@@ -193,20 +176,23 @@ fn upgrade_the_feed_of(release: Released) {
     assert_says(&net.user().ok("dgt export state --format csv"), &executed);
 }
 
-#[test]
-#[ignore = "needs PostgreSQL and the previous release"]
-fn a_released_feed_is_upgraded_and_mirrors_a_payment_with_once() {
-    upgrade_the_feed_of(PREVIOUS);
-}
-
 mod long {
-    use tests::released::FIFTH;
+    use tests::released::PREVIOUS;
 
     use super::*;
 
     #[test]
-    #[ignore = "needs PostgreSQL and the fifth release"]
-    fn a_feed_that_stopped_at_protocol_6_is_upgraded_and_mirrors_a_payment_with_once() {
-        upgrade_the_feed_of(FIFTH);
+    #[ignore = "needs PostgreSQL and the previous release"]
+    fn the_feeds_of_both_releases_continue_each_others_mirror() {
+        let site = Mirrored::start();
+        let run_previous =
+            || run(site.home.at_home(PREVIOUS.dgt()).args(site.feed(MIRROR).get_args()).arg("--once")).ok();
+        site.client.commit(&batch(&[create("t", "k LONG"), put("t", &[&[1]])]));
+        run_previous();
+        site.commit(&[put("t", &[&[2]])]);
+        site.client.commit(&batch(&[put("t", &[&[3]])]));
+        run_previous();
+        assert_eq!(site.sql("SELECT k FROM containers.t ORDER BY k"), "1\n2\n3");
+        site.assert_equals_fresh("fresh", "SELECT");
     }
 }

@@ -4,38 +4,49 @@ use std::process::Command;
 
 use tests::binary::run;
 use tests::feed::{MIRROR, feed_command};
-use tests::governance::{governed_under, keygen};
+use tests::governance::governed_under;
+use tests::load::fresh;
+use tests::money::{Payer, emission};
 use tests::node::Home;
 use tests::postgres::{Postgres, SUPERUSER};
-use tests::released::PREVIOUS;
 use tests::user::assert_says;
-
-const UNDER_PROTOCOL_5: &str = "
-    for name in bank1 bank2 bank3 consortium fund insurer dealer leaver buyer; do dgt keygen $name --key-dir .; done
-    cp keys/admin.* .
-    dgt dec emission coin.toml --key admin.priv
-    token() { dgt dec token \"$@\" --key admin.priv; }
-    token define BOND --decimals 2; token define ARTWORK12345 --unique
-    token mint BOND 90000000000000.01 --to fund.pub; token mint BOND 300 --to insurer.pub
-    token mint BOND 100 --to dealer.pub; token mint BOND 0.5 --to leaver.pub
-    token mint ARTWORK12345 --item sunrise --to fund.pub
-    dgt dec token transfer BOND 0.5 --to insurer.pub --key leaver.priv";
-
-const UNDER_PROTOCOL_6: &str = "
-    dgt proposal create dgt.protocol=6 --key admin.priv
-    dgt dec token transfer BOND 40 --to buyer.pub --key dealer.priv
-    dgt dec token transfer BOND 60 --to buyer.pub --key dealer.priv";
+use txfamilies::dec::{self, Order, Quantity, TokenKind};
+use txfamilies::settings::propose;
 
 #[test]
-#[ignore = "needs PostgreSQL and the previous release"]
-fn a_released_mirror_gets_the_holders_who_have_not_moved_tokens_since_the_vote() {
+#[ignore = "needs PostgreSQL"]
+fn an_older_mirror_gets_the_holders_who_have_not_moved_tokens_since_the_vote() {
     let (home, postgres) = (Home::new(), Postgres::start());
-    let node = governed_under("5", &home, &[&keygen(&home, "admin", "secp256k1")], "1");
-    let user = node.user();
-    user.save("coin.toml", include_str!("../../../../cli/src/commands/dec/coin.toml"));
-    user.ok(UNDER_PROTOCOL_5);
+    let [admin, fund, insurer, dealer, leaver, buyer] = std::array::from_fn(Payer::numbered);
+    let node = governed_under("5", &home, &[&admin.key.public_key().to_string()], "1");
+    let give = |signer: &Payer, command: dec::Command| {
+        node.client().commit(&fresh(&signer.key, [signer.gives(command).1]));
+    };
+    let [bond, artwork] = ["BOND", "ARTWORK12345"].map(|name| move || name.parse().unwrap());
+    let amount = |text: &str| Quantity::Amount(text.parse().unwrap());
+    let transfer = |from: &Payer, to: &Payer, bonds: &str| {
+        let order =
+            Order::TokenTransfer { token: bond(), to: to.account, quantity: amount(bonds), price: None };
+        give(from, order.into());
+    };
+    give(&admin, emission(admin.account));
+    for (token, kind) in [(bond(), TokenKind::Fungible { decimals: 2 }), (artwork(), TokenKind::Unique)] {
+        give(&admin, Order::TokenDefine { token, kind, cap: None }.into());
+    }
+    for (token, holder, quantity) in [
+        (bond(), &fund, amount("90000000000000.01")),
+        (bond(), &insurer, amount("300")),
+        (bond(), &dealer, amount("100")),
+        (bond(), &leaver, amount("0.5")),
+        (artwork(), &fund, Quantity::Item("sunrise".parse().unwrap())),
+    ] {
+        give(&admin, Order::TokenMint { token, to: holder.account, quantity }.into());
+    }
+    transfer(&leaver, &insurer, "0.5");
     let before_vote = node.client().head().height;
-    user.ok(UNDER_PROTOCOL_6);
+    node.client().commit(&fresh(&admin.key, [propose("dgt.protocol", "6", "")]));
+    transfer(&dealer, &buyer, "40");
+    transfer(&dealer, &buyer, "60");
     let newest = node.client().head().height;
 
     postgres.psql(
@@ -48,8 +59,9 @@ fn a_released_mirror_gets_the_holders_who_have_not_moved_tokens_since_the_vote()
         feed.arg("--once");
         feed
     };
-    let run_released = || run(home.at_home(PREVIOUS.dgt()).args(feed_as("feed").get_args())).ok();
-    run_released();
+    run(&mut feed_as("feed")).ok();
+    // A feed recognizes the old functions by the lack of this one.
+    postgres.psql(MIRROR, "DROP FUNCTION ledger.decode_holding");
     postgres.psql(
         MIRROR,
         "GRANT USAGE ON SCHEMA ledger TO analyst, guest;
@@ -63,15 +75,14 @@ fn a_released_mirror_gets_the_holders_who_have_not_moved_tokens_since_the_vote()
     let by_owner = run(feed_as("postgres").arg("--strict"));
     assert_eq!(by_owner.code, Some(0), "{by_owner:?}");
     assert!(by_owner.stderr.lines().all(|line| line.starts_with("note: ")), "{by_owner:?}");
-    // The way back stays open, and does not bring the old functions back.
-    run_released();
 
     let holdings = |height: u64| {
         let query = format!(
             "SET ROLE analyst; SELECT account, token, balance FROM holdings WHERE height = {height} ORDER BY token, balance"
         );
-        ["fund", "insurer", "dealer", "buyer"].iter().fold(postgres.psql(MIRROR, &query), |rows, name| {
-            rows.replace(user.ok(&format!("dgt dec account id {name}.pub")).trim(), name)
+        let holders = [("fund", &fund), ("insurer", &insurer), ("dealer", &dealer), ("buyer", &buyer)];
+        holders.iter().fold(postgres.psql(MIRROR, &query), |rows, (name, holder)| {
+            rows.replace(&holder.account.to_string(), name)
         })
     };
     let (item, unmoved) = ("fund|ARTWORK12345|1", "insurer|BOND|300.5\nfund|BOND|90000000000000.01");

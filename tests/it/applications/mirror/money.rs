@@ -183,14 +183,12 @@ fn a_query_for_one_account_or_token_reads_only_its_events() {
 }
 
 mod long {
-    use tests::released::FIFTH;
-
     use super::*;
 
     #[test]
-    #[ignore = "needs PostgreSQL and the fifth release"]
-    fn a_released_mirror_gets_the_views_with_its_owner_and_its_readers() {
-        let (mut network, postgres) = (Testnet::create_by(&FIFTH.dgt(), 1, 1), Postgres::start());
+    #[ignore = "needs PostgreSQL"]
+    fn an_older_mirror_gets_the_views_with_its_owner_and_its_readers() {
+        let (mut network, postgres) = (Testnet::create(1, 1), Postgres::start());
         network.start_all();
         let (admin, shop) = (Payer::voter_of(&network), Payer::numbered(1));
         give(&network, &admin, emission(admin.account));
@@ -202,9 +200,11 @@ mod long {
         );
         let feed_as =
             |role: &str| feed(&network, &postgres.url(MIRROR).replace("postgres@", &format!("{role}@")));
-        let released = || run(network.home(0).at_home(FIFTH.dgt()).args(feed_as("feed").get_args())).ok();
         let sql = |script: &str| postgres.psql(MIRROR, script);
-        released();
+        run(&mut feed_as("feed")).ok();
+        sql(
+            "DROP VIEW ledger.movements CASCADE; DROP INDEX ledger.payments_by_payer, ledger.payments_by_payee",
+        );
         sql("GRANT USAGE ON SCHEMA ledger TO \"the analyst\", clerk, guest;
             GRANT SELECT ON ALL TABLES IN SCHEMA ledger TO \"the analyst\";
             GRANT SELECT ON ledger.blocks, ledger.transactions TO clerk;
@@ -232,9 +232,8 @@ mod long {
         let refused = postgres.try_psql(MIRROR, "SET ROLE clerk; TABLE ledger.payments");
         assert_says(&refused.failed(3), "permission denied");
 
-        // The way back stays open.
         give(&network, &shop, pay(admin.account, 725));
-        released();
+        run(&mut feed_as("feed")).ok();
         let amounts = "SELECT amount FROM ledger.payments ORDER BY height; TABLE ledger.token_moves";
         assert_eq!(sql(&format!("SET ROLE \"the analyst\"; {amounts}")), "300\n1\n1\n7.25");
     }

@@ -1,7 +1,7 @@
 //! A mirror under PostgreSQL's logical replication.
 
 use tests::binary::run;
-use tests::feed::{MIRROR, Mirrored, digest, feed_command};
+use tests::feed::{MIRROR, Mirrored, digest};
 use tests::postgres::{Postgres, SUPERUSER};
 use tests::tables::{batch, create, delete, put, put_texts};
 use tests::wait::until;
@@ -50,34 +50,26 @@ fn a_subscriber_to_all_tables_follows_the_mirror_through_a_rollback() {
 }
 
 mod long {
-    use tests::released::FIFTH;
-
     use super::*;
 
     #[test]
-    #[ignore = "needs PostgreSQL and the fifth release"]
-    fn a_released_mirror_gets_its_identities_and_the_release_continues_it() {
-        let mut site = Mirrored::start();
-        site.node.take().unwrap().stop();
-        site.home = site.home.beside("released");
-        let node = tests::node::Start::under(&site.home, &FIFTH.instead()).serve();
-        let feed = || feed_command(&site.home, node.client().url(), &site.postgres.url(MIRROR));
-        let released = || run(site.home.at_home(FIFTH.dgt()).args(feed().get_args()).arg("--once"));
-        released().ok();
+    #[ignore = "needs PostgreSQL"]
+    fn an_older_mirror_gets_its_identities() {
+        let site = Mirrored::start();
+        site.sync();
+        for table in ["changes", "cursor", "refused", "rejections"] {
+            site.sql(&format!("ALTER TABLE ledger.{table} REPLICA IDENTITY DEFAULT"));
+        }
         site.sql("CREATE PUBLICATION everything FOR ALL TABLES");
-        node.client().commit(&tests::load::batch("first"));
-        released().failed(1);
+        site.assert_refuses("UPDATE ledger.cursor SET height = height", "replica identity");
+        site.client.commit(&tests::load::batch("first"));
 
         // A long report does not hold the feed up.
         let report = site.postgres.hold(MIRROR, "SELECT FROM ledger.rejections");
-        run(feed().arg("--once")).ok();
+        site.sync();
         assert_eq!(site.sql(WITHOUT_IDENTITY), "ledger.rejections");
         drop(report);
-        run(feed().arg("--once")).ok();
+        site.sync();
         assert_eq!(site.sql(WITHOUT_IDENTITY), "");
-
-        node.client().commit(&tests::load::batch("second"));
-        released().ok();
-        assert_eq!(site.sql("SELECT block FROM ledger.cursor"), node.client().head().id);
     }
 }

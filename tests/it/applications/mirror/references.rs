@@ -155,15 +155,25 @@ fn o6_node_and_mirror_name_the_holds_invoices_and_runs_also_of_a_contract() {
 
 mod long {
     use tests::feed::MIRROR;
-    use tests::released::PREVIOUS;
     use tests::user::{assert_says, assert_says_all};
 
     use super::*;
 
+    /// Removes the references. The views keep only the columns that they had without them, and have no rows.
+    const WITHOUT_REFERENCES: &str = "
+        SET ROLE feed;
+        CREATE TABLE ledger.old_movements AS TABLE ledger.movements WITH NO DATA;
+        CREATE TABLE ledger.old_payments AS TABLE ledger.payments WITH NO DATA;
+        ALTER TABLE ledger.old_movements DROP hold, DROP invoice, DROP run;
+        ALTER TABLE ledger.old_payments DROP hold, DROP invoice, DROP run;
+        DROP TABLE ledger.payment_references CASCADE;
+        CREATE VIEW ledger.movements AS TABLE ledger.old_movements;
+        CREATE VIEW ledger.payments AS TABLE ledger.old_payments";
+
     #[test]
-    #[ignore = "needs PostgreSQL and the previous release"]
-    fn o6_a_released_mirror_gets_the_references_of_its_past_and_of_what_a_released_feed_adds() {
-        let (mut network, postgres) = (Testnet::create_by(&PREVIOUS.dgt(), 1, 1), Postgres::start());
+    #[ignore = "needs PostgreSQL"]
+    fn o6_an_older_mirror_gets_the_references_of_its_past_and_of_blocks_that_were_stored_without_them() {
+        let (mut network, postgres) = (Testnet::create(1, 1), Postgres::start());
         network.start_all();
         network.wait_ready();
         let shop = Shop::on(network);
@@ -172,8 +182,6 @@ mod long {
             "CREATE ROLE feed LOGIN; CREATE ROLE guest LOGIN; CREATE ROLE analyst; CREATE DATABASE mirror OWNER feed",
         );
         let feed_as = |role: &str| shop.feed(&postgres.url(MIRROR).replace("postgres@", &format!("{role}@")));
-        let released =
-            || run(shop.network.home(0).at_home(PREVIOUS.dgt()).args(feed_as("feed").get_args())).ok();
         let sql = |script: &str| postgres.psql(MIRROR, script);
         let assert_complete = |trades: usize| {
             let history = shop.history(shop.seller.account);
@@ -181,7 +189,8 @@ mod long {
             assert_eq!(sql(&format!("SET ROLE analyst; {}", payments_of(shop.seller.account))), history);
         };
         shop.trade("order-1");
-        released();
+        run(&mut feed_as("feed")).ok();
+        sql(WITHOUT_REFERENCES);
         sql("GRANT USAGE ON SCHEMA ledger TO analyst, guest;
             GRANT SELECT ON ledger.payments TO analyst;
             GRANT ALL ON ALL TABLES IN SCHEMA ledger TO guest;
@@ -203,17 +212,14 @@ mod long {
         assert_complete(2);
         assert_eq!(sql("SELECT count(*), to_regclass('ledger.token_moves_by_token') FROM income"), "7|");
 
-        // The way back stays open.
         shop.trade("order-3");
-        released();
-        shop.trade("order-4");
         assert_eq!(run(&mut feed_as("guest")).stderr, "");
-        assert_complete(4);
+        assert_complete(3);
 
         sql("REVOKE INSERT ON ledger.payment_references FROM guest");
-        shop.trade("order-5");
+        shop.trade("order-4");
         assert_says(&run(&mut feed_as("guest")).stderr, "new payments get no hold or invoice");
         assert_eq!(run(&mut feed_as("feed")).stderr, "");
-        assert_complete(5);
+        assert_complete(4);
     }
 }

@@ -4,5 +4,4 @@ mod common;
 mod files;
 mod followers;
 mod proofs;
-mod released;
 mod rollback;

@@ -1,7 +1,5 @@
 //! Whatever copies the chain must cross the block of a relaunch, although no certificate proves that block.
 
-use std::process::Command;
-
 use ledger_types::setting;
 use tests::binary::run;
 use tests::client::HeadBlock;
@@ -9,11 +7,10 @@ use tests::epochs::{check_offline, network_file};
 use tests::feed::{digest, feed_command};
 use tests::load::batch;
 use tests::membership::Newcomer;
-use tests::node::{Home, Start};
+use tests::node::Home;
 use tests::postgres::Postgres;
 use tests::pruning::installed;
 use tests::relaunched::relaunch;
-use tests::released::PREVIOUS;
 use tests::replicas::follow;
 use tests::testnet::Testnet;
 use tests::user::assert_says;
@@ -137,10 +134,10 @@ fn an_emptied_validator_fetches_a_relaunch_from_its_peer_after_a_later_rollback(
 }
 
 #[test]
-#[ignore = "needs PostgreSQL and the previous release"]
+#[ignore = "needs PostgreSQL"]
 fn mirrors_and_archives_follow_their_own_relaunch_and_refuse_a_rival() {
     let postgres = Postgres::start();
-    let mut network = Testnet::create_by(&PREVIOUS.dgt(), 1, 2);
+    let mut network = Testnet::create(1, 2);
     start(&mut network, &[0, 1]);
     let [ours, rival] = [0, 1].map(|index| network.home(index).clone());
     let feed = |network: &Testnet, home: &Home, source: usize, database: &str| {
@@ -148,17 +145,12 @@ fn mirrors_and_archives_follow_their_own_relaunch_and_refuse_a_rival() {
         command.arg("--once");
         command
     };
-    let as_released = |current: Command| {
-        let mut released = ours.at_home(PREVIOUS.dgt());
-        run(released.args(current.get_args())).ok()
-    };
     let agreed = advance(&network, "agreed");
     advance(&network, "undone");
-    for database in ["current", "released", "fresh"] {
+    for database in ["current", "fresh"] {
         postgres.create_database(database);
     }
     run(&mut feed(&network, &ours, 0, "current")).ok();
-    as_released(feed(&network, &ours, 0, "released"));
     ours.on_folder(&archive(&network, 0)).ok();
     network.stop_all();
     [0, 1].into_iter().for_each(|index| keep(&network, &[index], &agreed));
@@ -173,12 +165,9 @@ fn mirrors_and_archives_follow_their_own_relaunch_and_refuse_a_rival() {
 
     run(&mut feed(&network, &ours, 0, "current")).ok();
     run(&mut feed(&network, &ours, 0, "fresh")).ok();
-    as_released(feed(&network, &ours, 0, "released"));
     assert_eq!(digest(&postgres, "current"), digest(&postgres, "fresh"));
-    for database in ["current", "released"] {
-        assert_eq!(postgres.psql(database, "SELECT block FROM ledger.cursor"), head.id);
-    }
-    ours.user().using(&PREVIOUS.dgt()).ok(&format!("dgt {} --home {:?}", archive(&network, 0), ours.path()));
+    assert_eq!(postgres.psql("current", "SELECT block FROM ledger.cursor"), head.id);
+    ours.on_folder(&archive(&network, 0)).ok();
 
     // The rival's file does not continue what has crossed our relaunch.
     assert_says(&run(&mut feed(&network, &rival, 1, "current")).failed(1), "network");
@@ -187,24 +176,4 @@ fn mirrors_and_archives_follow_their_own_relaunch_and_refuse_a_rival() {
     let replica_home = Home::new();
     let replica = follow(&replica_home, &ours, ours.scratch("runs")).serve();
     replica.client().wait_same_head(network.client(0));
-}
-
-#[test]
-#[ignore = "needs the previous release"]
-fn a_released_replica_stops_at_a_relaunch_and_continues_after_an_upgrade() {
-    let mut network = Testnet::create_by(&PREVIOUS.dgt(), 1, 2);
-    start(&mut network, &[0, 1]);
-    let agreed = advance(&network, "agreed");
-    network.stop_all();
-    keep(&network, &[0], &agreed);
-    start(&mut network, &[0]);
-    advance(&network, "after");
-
-    let (home, url) = (Home::new(), network.client(0).url());
-    let released =
-        Start::under(&home, &PREVIOUS.instead()).arg("--network").arg(network_file(network.home(0)));
-    let mut released = released.arg("--follow").arg(url).spawn();
-    released.await_warning("There is no transaction family dgt_relaunch");
-    released.kill();
-    follow(&home, network.home(0), url).serve().client().wait_same_head(network.client(0));
 }

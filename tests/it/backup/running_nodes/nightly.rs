@@ -12,7 +12,6 @@ use tests::admin::{Administered, set_in};
 use tests::faults::mount::Mount;
 use tests::load::batch;
 use tests::node::{Home, Start, names};
-use tests::released::{FIFTH, PREVIOUS, Released};
 use tests::testnet::free_ports;
 use tests::user::assert_says;
 use tests::wait::wait;
@@ -346,37 +345,6 @@ fn only_a_requested_purge_deletes_a_continuation_that_may_be_in_use() {
     assert!(set_in(&site.home, "whole/private-01.lmdb.dump").exists());
 }
 
-fn continue_the_sets_of(release: Released) {
-    let (home, admin) = (Home::new(), format!("127.0.0.1:{}", free_ports(1)));
-    let node = Start::under(&home, &release.instead()).arg("--admin").arg(&admin).serve();
-    let site = Administered { node, home, admin: format!("http://{admin}") };
-    fetch(&site, "monday");
-    stopped::fill(&site.node, "a");
-    let ran = site.dgt("", &format!("backup create tuesday --fetch sets {NIGHTLY}"));
-    let is_too_old = release == FIFTH;
-    assert_eq!(ran.stderr.contains("too old for --incremental"), is_too_old, "{ran:?}");
-    assert_eq!(ran.ok().contains(INCREMENTAL), !is_too_old);
-    site.node.stop();
-
-    let site = Administered::start_in(site.home, &[]);
-    for name in ["wednesday", "thursday"] {
-        stopped::fill(&site.node, name);
-        assert_says(&fetch(&site, name), INCREMENTAL);
-    }
-    let released = site.home.user().using(&release.dgt());
-    released.ok(&format!("dgt backup create by-the-release --fetch far --url {}", site.admin));
-    site.node.stop();
-    let other = elsewhere(&site.home);
-    released.ok(&format!("dgt backup restore sets/thursday --home {}", other.path().display()));
-    assert_eq!(digests(&other), digests(&site.home));
-}
-
-#[test]
-#[ignore = "needs the previous release"]
-fn the_previous_release_makes_and_restores_incremental_sets() {
-    continue_the_sets_of(PREVIOUS);
-}
-
 #[test]
 fn the_largest_open_file_is_dumped_last() {
     let site = Administered::start();
@@ -391,11 +359,31 @@ fn the_largest_open_file_is_dumped_last() {
 }
 
 mod long {
+    use tests::released::PREVIOUS;
+
     use super::*;
 
     #[test]
-    #[ignore = "needs the fifth release"]
-    fn the_fifth_release_makes_full_sets_instead_and_restores_incremental_ones() {
-        continue_the_sets_of(FIFTH);
+    #[ignore = "needs the previous release"]
+    fn the_previous_release_makes_and_restores_incremental_sets() {
+        let (home, admin) = (Home::new(), format!("127.0.0.1:{}", free_ports(1)));
+        let node = Start::under(&home, &PREVIOUS.instead()).arg("--admin").arg(&admin).serve();
+        let site = Administered { node, home, admin: format!("http://{admin}") };
+        fetch(&site, "monday");
+        stopped::fill(&site.node, "a");
+        assert_says(&fetch(&site, "tuesday"), INCREMENTAL);
+        site.node.stop();
+
+        let site = Administered::start_in(site.home, &[]);
+        for name in ["wednesday", "thursday"] {
+            stopped::fill(&site.node, name);
+            assert_says(&fetch(&site, name), INCREMENTAL);
+        }
+        let released = site.home.user().using(&PREVIOUS.dgt());
+        released.ok(&format!("dgt backup create by-the-release --fetch far --url {}", site.admin));
+        site.node.stop();
+        let other = elsewhere(&site.home);
+        released.ok(&format!("dgt backup restore sets/thursday --home {}", other.path().display()));
+        assert_eq!(digests(&other), digests(&site.home));
     }
 }

@@ -6,7 +6,6 @@ use tests::client::Client;
 use tests::lmdb::{self, IDS};
 use tests::load::{alice, batch, fresh, inc};
 use tests::node::Home;
-use tests::released::THIRD;
 
 /// Commits so many hundred transactions, which enlarge the id store but not the state.
 fn add_ids(client: &Client, hundreds: usize) {
@@ -35,20 +34,27 @@ fn a_file_that_was_loaded_into_a_tight_map_goes_through_the_stock_tools() {
 }
 
 mod long {
+    use std::os::unix::fs::FileExt as _;
+
     use super::*;
 
     #[test]
-    #[ignore = "needs the LMDB tools and the third release"]
-    fn a_start_enlarges_a_map_that_the_third_release_left_too_small() {
+    #[ignore = "needs the LMDB tools"]
+    fn a_start_enlarges_a_map_that_was_left_too_small() {
         let home = Home::new();
         let node = home.start();
         add_ids(node.client(), 30);
         node.stop();
         let ids = home.file(IDS);
-        let release = home.user().using(&THIRD.dgt());
-        release.ok(&format!("dgt dump {ids:?} | sed 's/^mapsize=.*/mapsize=32768/' > dump"));
-        release.ok(&format!("dgt load -f dump {ids:?} --replace"));
-        release.refused(&format!("mdb_dump -n {ids:?} > dump; mdb_load -n -f dump copy"), "MDB_MAP_FULL");
+        home.user().ok(&format!("dgt dump {ids:?} > dump; dgt load -f dump {ids:?} --replace"));
+        // Each of the two meta pages has the map's size at byte 32. The first has the page size at byte 40.
+        let file = std::fs::File::options().read(true).write(true).open(&ids).unwrap();
+        let mut page_size = [0; 4];
+        file.read_exact_at(&mut page_size, 40).unwrap();
+        for page in [0, u32::from_ne_bytes(page_size)] {
+            file.write_all_at(&32_768_u64.to_ne_bytes(), u64::from(page) + 32).unwrap();
+        }
+        home.user().refused(&format!("mdb_dump -n {ids:?} > dump; mdb_load -n -f dump copy"), "MDB_MAP_FULL");
         home.start().stop();
         lmdb::load(&lmdb::dump(&ids), &ids);
         home.on_folder("verify --quick").ok();

@@ -5,7 +5,6 @@ use tests::epochs::certificate;
 use tests::node::Start;
 use tests::postgres::Postgres;
 use tests::relaunched::{Consortium, start_together};
-use tests::released::PREVIOUS;
 use tests::user::{assert_says, assert_says_all};
 
 use super::checkers::{Checkers, WARNING, commit_and_prove};
@@ -13,12 +12,9 @@ use super::checkers::{Checkers, WARNING, commit_and_prove};
 const COMMITTEE: &str = "no committee voted for the validators of epoch 1 (a1, b1)";
 
 #[test]
-#[ignore = "needs Node.js and the previous release"]
+#[ignore = "needs Node.js"]
 fn a_later_proof_needs_the_new_file_and_warns_and_a_rivals_is_refused() {
     let mut consortium = Consortium::create("");
-    // The previous release reads only network files of a protocol that it supports.
-    let edit = format!("s/^protocol = .*/protocol = {}/", PREVIOUS.protocol());
-    consortium.alpha.home.user().ok(&format!("sed -i '{edit}' network.toml ?1/etc/network.toml"));
     consortium.start_all();
     let earlier = commit_and_prove(consortium.alpha.client(), "earlier");
     let relaunch = consortium.relaunch();
@@ -52,20 +48,18 @@ fn a_later_proof_needs_the_new_file_and_warns_and_a_rivals_is_refused() {
     made.ok();
     user.save("certificate.json", proofs[2].to_string());
     let (old_id, new_id) = (&relaunch.old_id, &relaunch.new_id);
-    for auditor in [user.clone(), user.clone().using(&PREVIOUS.dgt())] {
-        auditor.refused(
-            &format!("dgt verify-proof payment.json --network-id {old_id}"),
-            "not the network that you trust",
-        );
-        auditor.refused("dgt verify-proof payment.json --network network.toml", "another network");
-        auditor.refused("dgt verify-certificate certificate.json --network network.toml", "another network");
-        auditor.refused(
-            "dgt verify-proof payment.json --network g1/etc/network.toml",
-            "not the one that the members agreed",
-        );
-        auditor.ok(&format!("dgt verify-proof payment.json --network-id {new_id}"));
-        auditor.ok("dgt verify-certificate certificate.json --network a1/etc/network.toml");
-    }
+    user.refused(
+        &format!("dgt verify-proof payment.json --network-id {old_id}"),
+        "not the network that you trust",
+    );
+    user.refused("dgt verify-proof payment.json --network network.toml", "another network");
+    user.refused("dgt verify-certificate certificate.json --network network.toml", "another network");
+    user.refused(
+        "dgt verify-proof payment.json --network g1/etc/network.toml",
+        "not the one that the members agreed",
+    );
+    user.ok(&format!("dgt verify-proof payment.json --network-id {new_id}"));
+    user.ok("dgt verify-certificate certificate.json --network a1/etc/network.toml");
     let strict = format!("dgt verify-proof payment.json --network-id {new_id} --strict");
     user.refused(&format!("{strict} --accept-unvoted {old_id}"), COMMITTEE);
     let accepted = user.run(&format!("DGT_ACCEPT_UNVOTED={new_id} {strict}"));

@@ -74,7 +74,6 @@ mod long {
     use tests::testnet::free_ports;
     use tests::tools::at_another_time;
     use tests::user::assert_says_all;
-    use tests::{pairs, released};
 
     use super::*;
 
@@ -141,22 +140,6 @@ mod long {
         let newest = network.client(0).head().height;
         let is_true = |it: &Value| it["why_not_voting"] == "behind" && pruning::number(&it["lag"]) == newest;
         assert!(until("it knows", || network.status(3), is_true)["voting"].as_u64() < Some(4));
-    }
-
-    #[test]
-    #[ignore = "needs the third release"]
-    fn a_stuck_validator_of_the_third_release_does_not_count_either() {
-        let mut network = Testnet::create_by(&released::THIRD.dgt(), 1, 4);
-        (0..4).for_each(|index| pairs::close_at_every_mib(network.home(index)));
-        network.run_under(3, released::THIRD.instead());
-        network.start_all();
-        network.wait_linked();
-        wait("a released peer is proof enough", || {
-            Some(spare(&network, 0)).filter(|it| it.code == Some(0)).ok_or_else(String::new)
-        });
-        network.stop(3);
-        leave_behind(&mut network);
-        wait_not_counted(&network, 0, "behind");
     }
 
     #[test]

@@ -5,10 +5,8 @@ use ledger_types::signature::Curve;
 use ledger_types::{NetworkId, PrivateKey};
 use tests::client::Client;
 use tests::load::key_in;
-use tests::network_file;
 use tests::node::{Home, Node, Start};
 use tests::page::Page;
-use tests::released::Released;
 use tests::testnet::free_ports;
 use tests::user::User;
 use tests::wait::until;
@@ -26,12 +24,11 @@ pub(super) struct Companies {
 
 impl Companies {
     pub(super) fn found() -> Self {
-        Self::found_with(&[], None)
+        Self::found_with(&[])
     }
 
-    /// All nodes get `settings`, and beta's node runs `beta_release`, with whose protocol the network then begins.
-    pub(super) fn found_with(settings: &[&str], beta_release: Option<Released>) -> Self {
-        let beta_wrapper = beta_release.map(Released::instead).unwrap_or_default();
+    /// All nodes get `settings`.
+    pub(super) fn found_with(settings: &[&str]) -> Self {
         let (folder, page) = (Home::new(), Page::read("docs/operate/four-companies.md"));
         let (user, first_port) = (folder.user(), free_ports(4));
         let nodes = Vec::from_iter(NAMES.iter().zip(first_port..).map(|(name, port)| {
@@ -42,12 +39,9 @@ impl Companies {
             ));
             let home = folder.beside(&node);
             home.configure("network.address", format!("{address:?}"));
-            Start::under(&home, if *name == "beta" { &beta_wrapper } else { &[] }).set(settings)
+            Start::new(&home).set(settings)
         }));
         user.ok(&page.block("genesis"));
-        if let Some(release) = beta_release {
-            network_file::begin_with(&user.file("network.toml"), release.protocol());
-        }
         user.save("coin.toml", page.block("terms"));
         let mut nodes = nodes.into_iter().map(|start| start.arg("--network").arg("network.toml").serve());
         let [alpha, beta, gamma, delta] = std::array::from_fn(|_| nodes.next().unwrap());

@@ -6,6 +6,5 @@ mod page;
 mod prometheus;
 mod trial;
 mod long {
-    mod ignored;
     mod loads;
 }

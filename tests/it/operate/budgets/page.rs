@@ -10,12 +10,12 @@ use tests::wait::until;
 use super::companies::{Companies, accept_proposals};
 use super::job::{Job, Load};
 
-pub(super) const PAGE: &str = "docs/operate/budgets.md";
+const PAGE: &str = "docs/operate/budgets.md";
 
 #[test]
 #[ignore = "slow"]
 fn the_committee_follows_the_page_from_top_to_bottom() {
-    let mut companies = Companies::found_with(&["store.file_mib=1"], None);
+    let mut companies = Companies::found_with(&["store.file_mib=1"]);
     let job = Job::prepare(&companies, Load::LargeRows);
     (0..2).for_each(|number| companies.beta.client().commit(&job.list(number)[0]));
     companies.alpha.client().wait_same_head(companies.beta.client());

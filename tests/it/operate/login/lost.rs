@@ -4,7 +4,6 @@ use tests::admin::Administered;
 use tests::front::serve;
 use tests::login::Closed;
 use tests::node::{Home, Start};
-use tests::released::PREVIOUS;
 use tests::user::{User, assert_says, assert_says_all};
 
 const LOST: &str = "previously required a login, but api.login is not set";
@@ -128,15 +127,21 @@ fn a_restore_records_the_login_in_keys_if_it_cannot_write_to_etc() {
     assert_says(&new.refusal(), LOST);
 }
 
-#[test]
-#[ignore = "needs the previous release"]
-fn the_previous_release_runs_the_folder_and_restores_its_backup() {
-    // The release founds the network, so that it supports the protocol.
-    let home = Home::new();
-    Start::under(&home, &PREVIOUS.instead()).serve().stop();
-    let home = backed_up_in(home, &[]);
-    Start::under(&home, &PREVIOUS.instead()).set(&["api.login=true"]).serve().stop();
-    let new = home.beside("new");
-    user_in(&new).using(&PREVIOUS.dgt()).ok(RESTORE);
-    assert_says(&new.refusal(), LOST);
+mod long {
+    use tests::released::PREVIOUS;
+
+    use super::*;
+
+    #[test]
+    #[ignore = "needs the previous release"]
+    fn the_previous_release_runs_the_folder_and_restores_its_backup() {
+        // The release founds the network, so that it supports the protocol.
+        let home = Home::new();
+        Start::under(&home, &PREVIOUS.instead()).serve().stop();
+        let home = backed_up_in(home, &[]);
+        Start::under(&home, &PREVIOUS.instead()).set(&["api.login=true"]).serve().stop();
+        let new = home.beside("new");
+        user_in(&new).using(&PREVIOUS.dgt()).ok(RESTORE);
+        assert_says(&new.refusal(), LOST);
+    }
 }

@@ -128,7 +128,7 @@ fn a_list_that_is_too_large_for_a_gateway_is_forwarded_in_parts() {
     until("all parts are committed", committed, |count| *count >= 20.0);
 }
 
-/// This cache keeps answers whatever their headers say, as any cache may with those of 0.4.0.
+/// This cache keeps answers whatever their headers say.
 #[test]
 fn a_cache_does_not_make_a_fresh_read_stale() {
     let [home, replica_home] = std::array::from_fn(|_| Home::new());

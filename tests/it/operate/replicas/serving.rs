@@ -69,7 +69,7 @@ fn a_replica_of_a_replica_serves_reads_and_forwards_writes() {
     let doctor = || far_home.on_folder(&format!("doctor --admin=127.0.0.1:0 {api} {sources}")).ok();
     doctor();
     let mistaken = far_home.user().with("DGT_ADMIN_ADDRESS", node.client().url().replace("http://", ""));
-    // Without this file, as of release 0.2.0, a command has only the settings.
+    // Without this file, a command has only the settings.
     std::fs::remove_file(far_home.path().join("keys/ports")).unwrap();
     mistaken.refused("dgt healthcheck --home=c1/dgt1", "belongs to another process");
     [far, near, node].into_iter().for_each(|node| _ = node.stop());
@@ -85,7 +85,7 @@ fn useless_sources_are_named_and_the_next_one_is_asked() {
     foreign.client().commit(&batch("foreign"));
     let node = home.start();
     node.client().commit(&batch("first"));
-    // Like the first release, this source answers requests for runs with 404.
+    // This source answers requests for runs with 404.
     let without_runs = format!("{}/elsewhere", foreign.client().url());
     let sources = [&without_runs, foreign.client().url(), "nowhere", node.client().url()];
     let replica = follow(&replica_home, &home, sources.join(",")).serve();

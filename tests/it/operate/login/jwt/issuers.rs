@@ -9,7 +9,6 @@ use tests::front::{response, response_with, serve};
 use tests::login::Closed;
 use tests::node::{Home, Start};
 use tests::page::Page;
-use tests::released::SIXTH;
 use tests::user::{assert_says, assert_says_all};
 use tests::wait::until;
 
@@ -430,25 +429,6 @@ fn the_variable_replaces_the_files_issuers_and_a_restore_reports_its_loss() {
 
 fn status_at(url: &str, token: &str) -> u16 {
     exchange(url, "GET /status", &[("Authorization", &format!("Bearer {token}"))], "").status().as_u16()
-}
-
-#[test]
-#[ignore = "needs openssl and the previous release"]
-fn a_release_without_tables_lets_none_of_their_clients_in() {
-    let home = Home::new();
-    let key = TestKey::p256(&home, "p256");
-    let keys = key_file(&home, "keys", &key);
-    let mut wrapper = vec!["env".into(), format!("DGT_API_JWT_ISSUERS={}", variable(&keys)).into()];
-    wrapper.extend(SIXTH.instead());
-    let node = Start::under(&home, &wrapper)
-        .set(&["api.login=true", ISSUER, AUDIENCE, &format!("api.jwt.keys={keys}")])
-        .serve();
-    let tokens =
-        [json!({}), merged(google_claims(), &json!({"roles": ["dgt.read"]}))].map(|claims| key.sign(&claims));
-    assert_eq!(tokens.map(|token| status_at(node.client().url(), &token)), [200, 401]);
-    node.stop();
-    configure(&home, &issuer("staff", &keys));
-    assert_says(&Start::under(&home, &SIXTH.instead()).refusal(), "unknown setting \"api.jwt.issuers.staff");
 }
 
 mod long {

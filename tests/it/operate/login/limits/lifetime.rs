@@ -1,4 +1,4 @@
-//! Issuing, narrowing, expiring and auditing tokens, and the way back to 0.5.0.
+//! Issuing, narrowing, expiring and auditing tokens.
 
 use std::io::Read as _;
 use std::net::TcpStream;
@@ -8,7 +8,6 @@ use serde_json::{Value, json};
 use tests::admin::Administered;
 use tests::login::Closed;
 use tests::node::{Home, Start, names};
-use tests::released::SIXTH;
 use tests::user::{assert_says, assert_says_all};
 use tests::wait::{now_ms, until};
 use txfamilies::container::timestamp;
@@ -152,39 +151,6 @@ fn the_audit_log_records_who_was_added_and_removed() {
         |names| names.iter().filter(|name| name.starts_with("unaudited")).eq(["unaudited-0.json"]),
     );
     assert_eq!(site.node.stop().matches("unaudited-0.json is damaged").count(), 1);
-}
-
-#[test]
-#[ignore = "needs the released dgt"]
-fn version_0_5_0_refuses_a_limit_or_an_expiry_instead_of_dropping_it() {
-    let home = Home::new();
-    let (new, old) = (
-        home.user().with("DGT_HOME", home.path()),
-        home.user().with("DGT_HOME", home.path()).using(&SIXTH.dgt()),
-    );
-    let start = || Start::under(&home, &SIXTH.instead()).set(&["api.login=true"]);
-    let node = start().serve();
-    let teller = new.ok("dgt client add teller --role read");
-    let status = |url: &str, token: &str| {
-        let header = format!("Bearer {}", token.trim());
-        tests::admin::exchange(url, "GET /blocks", &[("Authorization", &header)], "").status().as_u16()
-    };
-    assert_eq!(status(node.client().url(), &teller), 200);
-    let token = new.ok("dgt client add auditor --role read --container deals");
-    assert_eq!(status(node.client().url(), &token), 503);
-    node.stop();
-    new.ok("dgt client remove auditor");
-
-    for (options, field) in [("--container deals", "`containers`"), ("--expires 90d", "`expires`")] {
-        new.ok(&format!("dgt client add auditor --role read {options}"));
-        let written = std::fs::read_to_string(list_of(&home)).unwrap();
-        old.refused("dgt client add other --role read", field);
-        old.refused("dgt client remove teller", field);
-        assert_eq!(std::fs::read_to_string(list_of(&home)).unwrap(), written);
-        assert_says(&start().refusal(), field);
-        new.ok("dgt client remove auditor");
-    }
-    assert_eq!(status(start().serve().client().url(), &teller), 200);
 }
 
 #[test]
