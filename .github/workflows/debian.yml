@@ -20,14 +20,14 @@ jobs:
       # Docker cannot keep its layers on the container's own overlay.
       options: --privileged --init --shm-size 2g --volume /var/lib/docker
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
-          # The releases are built from the history.
+          # The previous release is built from the history.
           fetch-depth: 0
           persist-credentials: false
       # Only checks need micromamba, and no third party's action should be able to change an artifact.
       - if: inputs.artifact == ''
-        uses: mamba-org/setup-micromamba@v2
+        uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
       - name: Set up git, Rust and Docker

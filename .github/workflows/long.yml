@@ -22,7 +22,7 @@ jobs:
           - optimized
           - packages
           - targets
-          - semver
+          - advisories
     uses: ./.github/workflows/debian.yml
     with:
       command: .ci/long ${{ matrix.part }}

@@ -138,7 +138,7 @@ services:
 
   prometheus:
     profiles: [monitoring]
-    image: ${PROMETHEUS_IMAGE:-prom/prometheus:v2.55.1}
+    image: ${PROMETHEUS_IMAGE:-prom/prometheus:v3.16.0}
     restart: unless-stopped
     depends_on: {c1-1: {condition: service_healthy}}
     ports: ["127.0.0.1:9090:9090"]
@@ -150,7 +150,7 @@ services:
 
   grafana:
     profiles: [monitoring]
-    image: ${GRAFANA_IMAGE:-grafana/grafana:11.3.1}
+    image: ${GRAFANA_IMAGE:-grafana/grafana:13.3.1}
     restart: unless-stopped
     depends_on: [prometheus]
     ports: ["127.0.0.1:3000:3000"]

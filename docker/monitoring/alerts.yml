@@ -93,7 +93,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "{{ or $labels.name $labels.member }} exceeds its budget by {{ $value | humanize }}B"
-          description: "Some node probably ignores budgets, or runs version 0.5.0 or older; see docs/operate/budgets.md."
+          description: "Some node probably ignores budgets; see docs/operate/budgets.md."
 
       - alert: DgtPrivateWritesStopped
         expr: dgt_private_trouble == 1 unless on (namespace, instance) dgt_disk_free_bytes < 268435456
@@ -103,9 +103,8 @@ groups:
           summary: "{{ $labels.instance }} cannot accept or exchange some private values"
           description: "`dgt status` shows the reason. The node accepts no private values below 1 GiB of free disk, and withholds a member's values until that member's new admin key is accepted."
 
-      # Nodes up to 0.5.0 do not distinguish lost values from those that they never received.
       - alert: DgtPrivateValuesMissing
-        expr: min_over_time(dgt_private_rows_lost[15m]) > 0 or (min_over_time(dgt_private_rows{status="missing"}[15m]) > 0 unless on (namespace, instance) dgt_private_rows_lost)
+        expr: min_over_time(dgt_private_rows_lost[15m]) > 0
         for: 15m
         labels: {severity: page}
         annotations:

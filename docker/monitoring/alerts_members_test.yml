@@ -111,7 +111,7 @@ tests:
           - exp_labels: {severity: page, member: 02c}
             exp_annotations:
               summary: "02c exceeds its budget by 500MB"
-              description: "Some node probably ignores budgets, or runs version 0.5.0 or older; see docs/operate/budgets.md."
+              description: "Some node probably ignores budgets; see docs/operate/budgets.md."
 
   - name: Private values that a member never delivered page nobody, but lost ones do
     interval: 1m

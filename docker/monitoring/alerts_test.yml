@@ -317,9 +317,9 @@ tests:
       - series: dgt_private_trouble{instance="a"}
         values: "0x9 1x30"
       # The values of `busy` are only on their way.
-      - series: dgt_private_rows{instance="busy", status="missing"}
+      - series: dgt_private_rows_lost{instance="busy"}
         values: "3x5 0 3x9 0 3x9 0 3x9 0 3x9"
-      - series: dgt_private_rows{instance="lost", status="missing"}
+      - series: dgt_private_rows_lost{instance="lost"}
         values: "7x60"
       - series: dgt_users_expiring{instance="a", member="02aa"}
         values: "40x60"
@@ -338,7 +338,7 @@ tests:
       - eval_time: 40m
         alertname: DgtPrivateValuesMissing
         exp_alerts:
-          - exp_labels: {severity: page, instance: lost, status: missing}
+          - exp_labels: {severity: page, instance: lost}
             exp_annotations:
               summary: "lost is missing the private values of 7 rows"
               description: "Keep the older backups, because new ones do not contain these values. `dgt private usage --containers` names the containers and members. See When values are missing in docs/build/private.md."

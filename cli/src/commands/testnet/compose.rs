@@ -33,7 +33,7 @@ const BACKBONE: &str = "backbone";
 const MONITORING: &str = "
   prometheus:
     profiles: [monitoring]
-    image: ${PROMETHEUS_IMAGE:-prom/prometheus:v2.55.1}
+    image: ${PROMETHEUS_IMAGE:-prom/prometheus:v3.16.0}
     restart: unless-stopped
     depends_on: {c1-1: {condition: service_healthy}}
     ports: [\"127.0.0.1:9090:9090\"]
@@ -45,7 +45,7 @@ const MONITORING: &str = "
 
   grafana:
     profiles: [monitoring]
-    image: ${GRAFANA_IMAGE:-grafana/grafana:11.3.1}
+    image: ${GRAFANA_IMAGE:-grafana/grafana:13.3.1}
     restart: unless-stopped
     depends_on: [prometheus]
     ports: [\"127.0.0.1:3000:3000\"]
@@ -217,7 +217,7 @@ fn node_service(plan: Plan, own: ValidatorId, reach: Reach) -> String {
     if !is_alone {
         let host = match reach {
             Reach::Host => own.to_string(),
-            // The variable is optional, because earlier versions did not ask for it.
+            // Without the variable, the node advertises the name of its service.
             Reach::World => format!("${{{}:-{own}}}", Share::of(plan, own).host_variable()),
         };
         _ = writeln!(
