@@ -189,7 +189,7 @@ impl WorkMeter {
         let Self { protocol, limit, done, .. } = self;
         if done.changes > limit.changes {
             Some(format!("The batch makes more than {} state changes", limit.changes))
-        } else if done.written_bytes > limit.written_bytes && *protocol.has(Rule::WritesLimitedBySize) {
+        } else if done.written_bytes > limit.written_bytes && protocol.has(Rule::WritesLimitedBySize) {
             Some(format!("The batch writes more than the {} bytes that its size allows", limit.written_bytes))
         } else if done.written_bytes > limit.written_bytes {
             Some(format!("The batch writes more than {} bytes of state", limit.written_bytes))
