@@ -168,7 +168,6 @@ fn judge(span: Duration, disturb: impl FnOnce(&mut Testnet, &Namespaces, &Firewa
     let customers = Vec::from_iter((0..CLIENTS.len() + GATEWAYS).map(|_| Customer::at(network.client(0))));
     let payers =
         &Payers::new(&network, &Vec::from_iter(customers.iter().map(|customer| customer.payer.account)));
-    payers.note_vote();
     let urls = Vec::from_iter((0..NODES).map(|node| network.client(node).url().to_owned()));
     let surroundings = &Surroundings::new(Firewall::new(&namespaces), network.home(0), &urls);
 
