@@ -70,7 +70,7 @@ impl Config {
                 List::new(out, style.format, COLUMNS).print_all(&KEYS.iter().map(row).collect::<Vec<_>>())
             }
             Command::Validate { node } => {
-                let (home, settings) = (Home::new(&node.home)?, read(&node)?.settings);
+                let (home, settings) = (Home::new(&node.folder.home)?, read(&node)?.settings);
                 check_peers(&home, &settings)?;
                 // The node's service may have flags and variables that this command does not see.
                 if let Err(refusal) = LastSettings::check_login(&home, &settings) {

@@ -14,14 +14,14 @@ use ledger_types::proto::families::policy::EntryType;
 use ledger_types::proto::families::{PolicyList, RoleList};
 use ledger_types::transfer::permitted_as;
 use ledger_types::user::Group;
-use ledger_types::{Protocol, PublicKey, setting};
+use ledger_types::{Protocol, PublicKey, Rule};
 use prost::Message;
 use txfamilies::identity::Payload;
 
 use crate::ask::{NoDoubt, confirm, warn};
 use crate::connection::client::{Connection, UrlFlag};
 use crate::connection::pages::{Window, read_values};
-use crate::families::Families;
+use crate::families::{Families, require_rule};
 use crate::local::local_node::HomeFlag;
 use crate::output::{Cell, Column, List, ListStyle, Row, printable};
 use crate::parties::admin_key::AdminKey;
@@ -171,7 +171,8 @@ fn check_admin_keys(connection: &Connection, keys: &[&str]) -> Result<()> {
     if !groups.is_empty()
         && let Some(member) = users::members(connection)?.0.into_iter().find(is_locked_out)
     {
-        let verbs = if connection.protocol()? >= Protocol::V5 { "enrol or change" } else { "remove" };
+        let verbs =
+            if connection.protocol()?.has(Rule::UnblockedRemovals) { "enrol or change" } else { "remove" };
         warn(
             NoDoubt::Asked,
             format_args!(
@@ -261,24 +262,11 @@ impl Identity {
 
 impl Signing {
     fn submit(&self, out: &mut dyn Write, connection: &Connection, payload: &Payload) -> Result<()> {
-        require_protocol(connection)?;
+        require_rule(connection, Rule::Permissions, "policies and roles need")?;
         let key = self.key.among(connection, &allowed_keys(connection)?, "change policies and roles")?;
         let batch = governance::sign(connection, &key, [payload.transaction()])?;
         submit::send(out, connection, batch, &[], Duration::from_secs(self.wait))
     }
-}
-
-/// Fails with upgrade instructions if the network's protocol is too old. Without this check, the user would only see
-/// the ledger's error about an unknown family.
-fn require_protocol(connection: &Connection) -> Result<()> {
-    let key = setting::PROTOCOL;
-    let needed = Protocol::V2;
-    ensure!(
-        connection.protocol()? >= needed,
-        "policies and roles need {key} {needed}; once all nodes are upgraded, vote for it with \
-         `dgt proposal create {key}={needed}`"
-    );
-    Ok(())
 }
 
 fn allowed_keys(connection: &Connection) -> Result<Vec<String>> {

@@ -7,7 +7,7 @@ use clap::{Args, Subcommand};
 
 use crate::connection::client::Connection;
 use crate::output::{DocumentFormat, Format, ListStyle, print_document};
-use crate::reading::node_status::{named_status, print_links};
+use crate::reading::node_status::{print_links, with_names};
 
 #[derive(Debug, Args)]
 pub(super) struct Peer {
@@ -30,7 +30,8 @@ impl Peer {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
         let Command::List { style } = self.command;
         if style.format == Format::Default {
-            return print_links(out, &named_status(&self.connection)?.status.node.links);
+            let status = with_names(&self.connection, self.connection.data("/status", &[])?)?;
+            return print_links(out, &status.node.links);
         }
         // The machine-readable formats match the output of the `sawtooth` command.
         let mut peers: Vec<String> = self.connection.data("/peers", &[])?;

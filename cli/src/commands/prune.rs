@@ -13,7 +13,7 @@ use ledger_types::setting;
 
 use crate::ask::{NoDoubt, confirm_routine, doubt, warn};
 use crate::local::local_node::existing_home;
-use crate::local::node_flags::NodeFlags;
+use crate::local::node_flags::FolderFlags;
 use crate::local::place::read_network;
 use crate::local::snapshots::KEEP_IDS;
 use crate::output::progress::Progress;
@@ -44,7 +44,7 @@ pub(super) struct Prune {
     #[arg(long)]
     dry_run: bool,
     #[command(flatten)]
-    node: NodeFlags,
+    node: FolderFlags,
 }
 
 impl Prune {

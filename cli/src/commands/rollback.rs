@@ -10,7 +10,7 @@ use ledger_types::{BlockId, Lineage, NetworkId};
 
 use crate::ask::{NoDoubt, warn};
 use crate::local::moves::Moves;
-use crate::local::node_flags::NodeFlags;
+use crate::local::node_flags::FolderFlags;
 use crate::local::rolling_back::{
     append_to_network_file, check_undone_relaunch, confirm_unfetched_relaunch, open_files, report_committee,
 };
@@ -23,7 +23,7 @@ use dgt::home::network_file::read_network;
 #[derive(Debug, Args)]
 pub(super) struct Rollback {
     #[command(flatten)]
-    node: NodeFlags,
+    node: FolderFlags,
     /// Height of the last block to keep.
     #[arg(long, value_name = "HEIGHT")]
     to_height: u64,

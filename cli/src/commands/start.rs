@@ -54,7 +54,7 @@ pub(super) struct Start {
 impl Start {
     pub(super) fn run(self) -> Result<()> {
         let own = self.node.resolve()?.settings;
-        let home = Home::new(&self.node.home)?;
+        let home = Home::new(&self.node.folder.home)?;
         if self.network.is_none() && own.peers.is_empty() && own.follow.is_empty() && own.join.is_empty() {
             doubt_founding(&home)?;
         }
@@ -92,7 +92,7 @@ impl Start {
         };
         ignore_hangups()?;
         raise_limit_of_open_files();
-        let mut node = Node::builder(self.node.home)
+        let mut node = Node::builder(self.node.folder.home)
             .settings(own)
             .rebuild(self.rebuild)
             .operator(operator)

@@ -17,13 +17,11 @@ use ledger_types::identity::{
 use ledger_types::proto::families::policy::EntryType;
 use ledger_types::user::Group;
 
-use crate::connection::client::{Connection, typed};
+use crate::connection::client::Connection;
 use crate::local::local_node::Port;
 use crate::output::{DocumentFormat, DocumentStyle, Format, print_document, printable};
 use crate::parties::openings::is_open;
-use crate::reading::node_status::{
-    NamedStatus, network_state, print_links, print_processors, time_ahead, with_names,
-};
+use crate::reading::node_status::{network_state, print_links, print_processors, time_ahead, with_names};
 use dgt::home::Home;
 
 #[derive(Debug, Args)]
@@ -38,15 +36,11 @@ impl Status {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
         match self.style.format {
             DocumentFormat::Default => {
-                let document = self.connection.data("/status", &[])?;
-                match typed::<dgt_client::api::Status>(&document)?.node {
-                    node if node.is_limited => print_limited(out, &node),
-                    _ => print_status(
-                        out,
-                        &with_names(&self.connection, &document)?,
-                        rule_lines(&self.connection),
-                    ),
+                let status: dgt_client::api::Status = self.connection.data("/status", &[])?;
+                if status.node.is_limited {
+                    return print_limited(out, &status.node);
                 }
+                print_status(out, &with_names(&self.connection, status)?, rule_lines(&self.connection))
             }
             format => print_document(out, format, &self.connection.data("/status", &[])?),
         }
@@ -71,7 +65,7 @@ fn print_limited(out: &mut dyn Write, node: &NodeState) -> Result<()> {
 /// Prints a node's status as text: one line per field, followed by tables of its links and its processors.
 fn print_status(
     out: &mut dyn Write,
-    NamedStatus { status, has_epochs }: &NamedStatus,
+    status: &dgt_client::api::Status,
     rules: Vec<(&'static str, String)>,
 ) -> Result<()> {
     let node = &status.node;
@@ -89,13 +83,13 @@ fn print_status(
         None => vec![
             ("quorum", quorum(node)),
             ("pool", format!("{} batches", node.pool_batches)),
-            ("offenders", offenders(node, *has_epochs)),
+            ("offenders", offenders(node)),
         ],
     };
     for (name, line) in lines
         .into_iter()
         .chain(history_lines(node))
-        .chain(has_epochs.then(|| ("epoch", node.epoch.to_string())))
+        .chain([("epoch", node.epoch.to_string())])
         .chain(rules)
         .chain(membership_lines(node))
         .chain(network_state(node))
@@ -179,7 +173,7 @@ fn quorum(node: &NodeState) -> String {
     format!("{reached}: {heard} of {all} heard{voting}, {must_vote} must vote{clusters}")
 }
 
-/// Status lines that say whether a write can be committed, and if not, why. Older releases report only the fault.
+/// Status lines that say whether a write can be committed, and if not, why.
 fn readiness(node: &NodeState) -> impl Iterator<Item = (&'static str, String)> {
     let ready = node.is_ready.map(|is_ready| ("ready", if is_ready { "yes" } else { "no" }));
     let fault = node.fault.as_deref().map(|fault| ("fault", fault));
@@ -187,7 +181,7 @@ fn readiness(node: &NodeState) -> impl Iterator<Item = (&'static str, String)> {
     ready.into_iter().chain(why).map(|(name, line)| (name, line.to_owned()))
 }
 
-/// Status lines for the base and the id log. Older releases have neither.
+/// Status lines for the base and the id log.
 fn history_lines(node: &NodeState) -> impl Iterator<Item = (&'static str, String)> {
     let base =
         node.base.map(|base| ("base", format!("{base}: this node has only the blocks above this height")));
@@ -275,11 +269,9 @@ fn going(node: &NodeState) -> String {
 }
 
 /// The validators proven to have equivocated.
-fn offenders(node: &NodeState, has_epochs: bool) -> String {
-    let shown = |Offender { epoch, name, validator, view, .. }: &Offender| match has_epochs {
-        true => format!("{name} in view {view} of epoch {epoch}"),
-        false => format!("{validator} in view {view}"),
-    };
+fn offenders(node: &NodeState) -> String {
+    let shown =
+        |Offender { epoch, name, view, .. }: &Offender| format!("{name} in view {view} of epoch {epoch}");
     let shown = Vec::from_iter(node.offenders.iter().map(shown));
     if shown.is_empty() { "none".to_owned() } else { shown.join(", ") }
 }
@@ -331,7 +323,7 @@ fn check_spare(out: &mut dyn Write, connection: &Connection, patience: Duration)
     let response = connection.probe(patience, |node| node.send(&Request::get("/spare")))?;
     ensure!(
         ![StatusCode::NOT_FOUND, StatusCode::UNAUTHORIZED].contains(&response.status),
-        "{}: {}; --spare needs the admin port of a node with dgt 0.2.0 or later",
+        "{}: {}; --spare needs a node's admin port",
         response.url,
         response.status
     );
@@ -350,17 +342,12 @@ fn local_admin(home: Option<PathBuf>) -> Result<Connection> {
 mod tests {
     use serde_json::{Value, json};
 
-    use super::{NamedStatus, print_status};
+    use super::print_status;
     use crate::connection::client::typed;
 
     fn printed(status: &Value) -> String {
         let mut out = Vec::new();
-        print_status(
-            &mut out,
-            &NamedStatus { status: typed(status).unwrap(), has_epochs: false },
-            Vec::new(),
-        )
-        .unwrap();
+        print_status(&mut out, &typed(status).unwrap(), Vec::new()).unwrap();
         String::from_utf8(out).unwrap()
     }
 
@@ -368,10 +355,10 @@ mod tests {
         json!({
             "endpoint": "tcp://127.0.0.1:8101",
             "node": {
-                "duty": "votes", "final_height": "9", "head": "beef".repeat(32), "heard": 1, "height": "7", "is_quorum_heard": false,
+                "duty": "votes", "epoch": "0", "final_height": "9", "head": "beef".repeat(32), "heard": 1, "height": "7", "is_quorum_heard": false,
                 "lag": "2", "leader": "c1-2", "links": [{"endpoint": "tcp://127.0.0.1:8102", "is_up": false, "validator": "c1-2"}],
-                "name": "c1-1", "network_id": "cafe".repeat(16), "offenders": [{"validator": "c1-2", "view": "3"}], "pool_batches": 4,
-                "quorum": 2, "role": "validator", "time_ms": "1", "validators": 2, "version": "0.1.0", "view": "11",
+                "name": "c1-1", "network_id": "cafe".repeat(16), "offenders": [{"epoch": "0", "evidence": "", "name": "c1-2", "validator": "c1-2", "view": "3"}], "pool_batches": 4,
+                "quorum": 2, "role": "validator", "time_ms": "1", "validators": 2, "version": "0.6.0", "view": "11",
             },
             "peers": [],
         })
@@ -381,15 +368,16 @@ mod tests {
     fn text_has_a_line_for_each_field() {
         let expected = "\
 node       c1-1 at tcp://127.0.0.1:8101
-version    0.1.0
+version    0.6.0
 network    cafe
 height     7, 2 behind the newest final block
 head       beef
 view       11, led by c1-2
 role       validator, votes
+epoch      0
 quorum     not reached: 1 of 2 heard, 2 must vote
 pool       4 batches
-offenders  c1-2 in view 3
+offenders  c1-2 in view 3 of epoch 0
 
 VALIDATOR  ENDPOINT              VERSION  STATE  WHY
 c1-2       tcp://127.0.0.1:8102  unknown  down

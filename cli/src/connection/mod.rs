@@ -4,7 +4,6 @@ pub(super) mod admin_client;
 pub(super) mod client;
 pub(super) mod credentials;
 pub(super) mod decodable;
-pub(super) mod default_node;
 pub(super) mod freshness;
 pub(super) mod network_pin;
 pub(super) mod pages;

@@ -223,8 +223,7 @@ impl Outliving {
             "the state of the block being listed was deleted before the list ended. To continue at a newer \
              block, add --allow-newer; the result then mixes several blocks"
         } else if is(ErrorKind::PagingInvalid) && !is_snapshot {
-            "the list cannot continue at a newer block: its container was replaced, or the node has version 0.4.0 or \
-             older"
+            "the list cannot continue at a newer block: its container was replaced"
         } else {
             return error;
         };

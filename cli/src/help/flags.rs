@@ -35,9 +35,8 @@ const HEADINGS: [(&str, &[&str]); 8] = [
 ];
 const CONNECTION: &str = "Connection and login";
 
-/// Commands, and the flags that they accept but that have no effect there. Released flags are never removed.
-pub(super) const WITHOUT_EFFECT: [(&[&str], &[&str]); 5] = [
-    (&["prune", "rollback", "relaunch"], &["api", "admin", "component", "follow", "log-format", "log-level"]),
+/// Commands, and the flags that they share with other commands but that have no effect there.
+pub(super) const WITHOUT_EFFECT: [(&[&str], &[&str]); 4] = [
     (&["dec exchange offer"], &["wait", "now"]),
     (&["dec exchange accept"], &["wait"]),
     (&["query reindex"], &["fresh"]),

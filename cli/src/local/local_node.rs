@@ -10,7 +10,6 @@ use clap::{Arg, ArgMatches, Args, Command, FromArgMatches, value_parser};
 use dgt_client::url::masked;
 
 use crate::ask::{NoDoubt, confirm, doubt, warn};
-use crate::connection::default_node::{has_other_admin_port, has_other_ledger};
 use crate::local::node_flags::settings_of;
 use crate::local::own_node::{Naming, OwnNode, open_ports};
 use crate::local::ports::{addresses_of, is_of_another_process};
@@ -100,10 +99,7 @@ impl Port {
         let default = self.default_url();
         let named = OwnNode::noted().filter(|own| own.naming != Naming::Nothing);
         let url = match named.map(|own| (self.url_in(&own.home, true), &own.home)) {
-            Some((Ok(url), home)) => {
-                self.warn_of_default_node(home, &url);
-                url
-            }
+            Some((Ok(url), _)) => url,
             // A folder without a ledger only holds keys or a network file.
             Some((Err(error), home)) if has_ledger(&home.data()) => {
                 let fallback = format!("{error:#}. This command goes to {default} instead");
@@ -120,23 +116,7 @@ impl Port {
         Ok(chosen.get_or_init(|| url).clone())
     }
 
-    fn warn_of_default_node(self, home: &Home, url: &str) {
-        let (default, folder) = (self.default_url(), home.path().display());
-        let variable = match self {
-            Self::Rest if has_other_ledger(home, url, default) => "DGT_API_URL",
-            Self::Admin if has_other_admin_port(url, default) => "DGT_ADMIN_URL",
-            _ => return,
-        };
-        warn(
-            NoDoubt::Certain,
-            format_args!(
-                "this command goes to the node in {folder}, at {url}, and not to the one at {default}. To choose the \
-                 node explicitly, pass --url or set {variable}"
-            ),
-        );
-    }
-
-    /// For a node that has not published its ports, such as one of release 0.2.0: its settings, if this port can be its
+    /// For a node that has not published its ports, such as one that is starting: its settings, if this port can be its
     /// own. Otherwise, a response could come from another node that uses the same port.
     fn owned_by(self, home: &Home, must_exist: bool) -> Result<Settings> {
         let settings = settings_of(home)?;

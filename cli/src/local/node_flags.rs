@@ -12,15 +12,58 @@ use dgt::config::{Flag, ResolvedSettings, Settings, resolve};
 use dgt::home::Home;
 use dgt::home::last_settings::LastSettings;
 
-/// A node's folder, and flags that override its settings file.
+/// A node's folder, and the flags that matter to a command that only opens its files.
 #[derive(Clone, Debug, Args)]
-pub(crate) struct NodeFlags {
+pub(crate) struct FolderFlags {
     /// The node's folder, which contains the subfolders etc, keys, data, logs and backup.
     #[arg(long, env = "DGT_HOME", default_value = "dgt_clust/c1/dgt1", value_name = "DIR")]
     pub(crate) home: PathBuf,
     /// The settings file [default: etc/dgt.toml in the node's folder, if it exists].
     #[arg(long, env = "DGT_CONFIG", value_name = "FILE")]
     config: Option<PathBuf>,
+    /// Size limit of each LMDB file in GiB; by default, disk space is the only limit [setting: store.map_gib].
+    #[arg(long, value_parser = clap::value_parser!(u16).range(1..=4096))]
+    map_gib: Option<u16>,
+    /// Override any setting by its name. Can be repeated.
+    #[arg(long, value_name = "KEY=VALUE")]
+    set: Vec<String>,
+}
+
+impl FolderFlags {
+    /// Merges the settings file, the environment and the flags.
+    pub(crate) fn resolve(&self) -> Result<ResolvedSettings> {
+        self.resolve_with(self.flags()?)
+    }
+
+    fn resolve_with(&self, flags: Vec<Flag>) -> Result<ResolvedSettings> {
+        let file = match &self.config {
+            Some(file) => Some(file.clone()),
+            None => Home::new(&self.home)?.existing_settings_file(),
+        };
+        Ok(resolve(file.as_deref(), environment(), flags)?)
+    }
+
+    fn flags(&self) -> Result<Vec<Flag>> {
+        let mut flags = Vec::new();
+        for text in &self.set {
+            let Some((key, value)) = text.split_once('=') else {
+                bail!("--set {}: expected KEY=VALUE", masked(text))
+            };
+            flags.push(Flag { flag: "--set", key: key.to_owned(), value: value.to_owned() });
+        }
+        // Dedicated flags come last, so that they override --set.
+        if let Some(gib) = self.map_gib {
+            flags.push(Flag { flag: "--map-gib", key: "store.map_gib".to_owned(), value: gib.to_string() });
+        }
+        Ok(flags)
+    }
+}
+
+/// A node's folder, and flags that override its settings file.
+#[derive(Clone, Debug, Args)]
+pub(crate) struct NodeFlags {
+    #[command(flatten)]
+    pub(crate) folder: FolderFlags,
     /// Address of the REST interface [setting: api.address].
     #[arg(long, value_name = "ADDRESS")]
     pub(crate) api: Option<SocketAddr>,
@@ -35,9 +78,6 @@ pub(crate) struct NodeFlags {
     /// network.follow].
     #[arg(long, value_name = "SOURCE", value_parser = clap::builder::NonEmptyStringValueParser::new())]
     follow: Vec<String>,
-    /// Size limit of each LMDB file in GiB; by default, disk space is the only limit [setting: store.map_gib].
-    #[arg(long, value_parser = clap::value_parser!(u16).range(1..=4096))]
-    map_gib: Option<u16>,
     /// Format of the log [setting: log.format].
     #[arg(long, value_name = "FORMAT", value_parser = [
         PossibleValue::new("text").help("Human-readable lines"),
@@ -47,19 +87,12 @@ pub(crate) struct NodeFlags {
     /// Log level, or levels by target such as info,consensus=debug [setting: log.level].
     #[arg(long, value_name = "LEVEL")]
     log_level: Option<String>,
-    /// Override any setting by its name. Can be repeated.
-    #[arg(long, value_name = "KEY=VALUE")]
-    set: Vec<String>,
 }
 
 impl NodeFlags {
     /// Merges the settings file, the environment and the flags.
     pub(crate) fn resolve(&self) -> Result<ResolvedSettings> {
-        let file = match &self.config {
-            Some(file) => Some(file.clone()),
-            None => Home::new(&self.home)?.existing_settings_file(),
-        };
-        Ok(resolve(file.as_deref(), environment(), self.flags()?)?)
+        self.folder.resolve_with(self.flags()?)
     }
 
     /// If the node last ran as a replica only through a flag, repeats that flag and the addresses of its ports.
@@ -77,7 +110,9 @@ impl NodeFlags {
             ["api.address", "admin.address"].into_iter().zip(is_unset).filter(|(_, is_unset)| *is_unset)
         {
             // Not as `--api`, which would also override the port that a running node has recorded. A later `--set` wins.
-            self.set.splice(..0, LastSettings::value(home, name).map(|address| format!("{name}={address}")));
+            self.folder
+                .set
+                .splice(..0, LastSettings::value(home, name).map(|address| format!("{name}={address}")));
         }
     }
 
@@ -85,7 +120,7 @@ impl NodeFlags {
     pub(crate) fn arguments(&self) -> Vec<String> {
         let is_variable =
             |file: &&PathBuf| std::env::var_os("DGT_CONFIG").is_some_and(|value| value == file.as_os_str());
-        let config = self.config.as_ref().filter(|file| !is_variable(file));
+        let config = self.folder.config.as_ref().filter(|file| !is_variable(file));
         let config = config.map(|file| ["--config".to_owned(), file.to_string_lossy().into_owned()]);
         let set = |Flag { key, value, .. }: Flag| ["--set".to_owned(), format!("{key}={}", masked(&value))];
         // Invalid flags are reported by `resolve`.
@@ -101,18 +136,10 @@ impl NodeFlags {
             flag("--admin", "admin.address", self.admin.map(|admin| admin.to_string())),
             flag("--component", "component.address", self.component.clone()),
             flag("--follow", "network.follow", (!self.follow.is_empty()).then(|| self.follow.join(","))),
-            flag("--map-gib", "store.map_gib", self.map_gib.map(|gib| gib.to_string())),
             flag("--log-format", "log.format", self.log_format.clone()),
             flag("--log-level", "log.level", self.log_level.clone()),
         ];
-        let mut flags = Vec::new();
-        for text in &self.set {
-            let Some((key, value)) = text.split_once('=') else {
-                bail!("--set {}: expected KEY=VALUE", masked(text))
-            };
-            flags.push(Flag { flag: "--set", key: key.to_owned(), value: value.to_owned() });
-        }
-        // Dedicated flags come last, so that they override --set.
+        let mut flags = self.folder.flags()?;
         flags.extend(named.into_iter().flatten());
         Ok(flags)
     }

@@ -8,7 +8,7 @@ pub(super) mod signer;
 pub(super) mod words;
 
 use anyhow::{Context as _, Result, ensure};
-use ledger_types::{Protocol, setting};
+use ledger_types::{Rule, setting};
 use txfamilies::topology::{Membership, TopologyChange, endpoint_since};
 
 use super::output::printable;
@@ -22,7 +22,7 @@ pub(super) fn read_membership(connection: &Connection) -> Result<Membership> {
 /// Like [`read_membership`], but fails if the network's protocol version does not allow committee changes.
 pub(super) fn read_changeable(connection: &Connection) -> Result<Membership> {
     ensure!(
-        connection.protocol()? >= Protocol::V2,
+        connection.protocol()?.has(Rule::CommitteeChanges),
         "the committee is fixed while dgt.protocol is 1. Upgrade all nodes to this version, then vote for the new \
          rules: dgt proposal create dgt.protocol=2{}",
         connection.flag()
@@ -34,7 +34,7 @@ pub(super) fn read_changeable(connection: &Connection) -> Result<Membership> {
 pub(super) fn check_address(connection: &Connection, address: &str) -> Result<()> {
     let needed = endpoint_since(address);
     ensure!(
-        needed == Protocol::V1 || connection.protocol()? >= needed,
+        needed < Rule::FinalDotInHosts.since() || connection.protocol()? >= needed,
         "{}: the ledger accepts a host name with a final dot only in dgt.protocol {needed} or later. Remove the \
          final dot",
         printable(address)

@@ -134,7 +134,7 @@ pub(crate) fn events_of(receipt: Receipt) -> Vec<Event> {
     receipt::Receipt::from(receipt).events
 }
 
-/// A block's time in UTC, or `None` if the node runs an older version that does not report the time.
+/// A block's time in UTC, or `None` for any other document.
 pub(crate) fn time_of(block: &Value) -> Option<String> {
     typed(block.get("time_ms")?).ok().map(|U64(ms)| utc(ms))
 }

@@ -42,7 +42,7 @@ pub(crate) fn false_label_of_certificate(document: &Value, block: &Final) -> Opt
     })
 }
 
-/// Warns of a false label. Release 0.5.0 ignored labels, so only `--strict` refuses the file.
+/// Warns of a false label. The proof itself is valid, so only `--strict` refuses the file.
 pub(crate) fn doubt_label(false_label: Option<String>) -> Result<()> {
     false_label.map_or(Ok(()), |label| {
         doubt(format_args!("the file was altered: {label}. Rely only on the values that dgt prints"))

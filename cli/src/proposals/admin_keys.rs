@@ -9,7 +9,7 @@ use ledger_types::identity::{ALLOWED_KEYS, POLICY_PREFIX};
 use ledger_types::proto::families::PolicyList;
 use ledger_types::setting::CONTAINER_ADMINS;
 use ledger_types::user::Group;
-use ledger_types::{Protocol, PublicKey};
+use ledger_types::{PublicKey, Rule};
 use prost::Message as _;
 
 use super::voter::{Voters, split};
@@ -46,7 +46,7 @@ pub(super) fn describe(connection: &Connection, value: &str) -> Result<bool> {
     let names = Names::of(connection, added.iter().chain(&removed));
     let mut counts =
         BTreeMap::from_iter(added.iter().chain(&removed).map(|key| (key.clone(), Dependents::default())));
-    let has_users = connection.protocol()? >= Protocol::V4;
+    let has_users = connection.protocol()?.has(Rule::Users);
     let mut has_warned = false;
     if has_users && !counts.is_empty() {
         // The member that is to go can make this slow, and must not be able to stop the vote that way.

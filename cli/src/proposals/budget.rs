@@ -9,7 +9,6 @@ use anyhow::Result;
 use ledger_types::PublicKey;
 use ledger_types::budget::{self, Budget, DEFAULT_KEY, KEY_PREFIX};
 
-use super::versions;
 use crate::ask::doubt;
 use crate::connection::client::Connection;
 use crate::families::Review;
@@ -104,15 +103,13 @@ pub(super) fn review(node: &Connection, key: &str, value: &str) -> Result<Review
     let mut review = Review::default();
     review.facts.extend(summary(node, key, value).map(|summary| ("sets", summary)));
     review.facts.push(("budget", format!("from {} to {}", shown(before), shown(after))));
-    if Budget::read(Some(value)).is_some_and(|budget| budget != Budget::Unlimited) {
-        if let Some(id) = member_in(key)
-            && !users::members(node)?.0.contains(&id)
-        {
-            review.warnings.push(format!(
-                "{id} is no member's id, so this budget applies to nobody; `dgt member budget` lists the ids"
-            ));
-        }
-        review.warnings.extend(versions::without_budgets(node)?);
+    if Budget::read(Some(value)).is_some_and(|budget| budget != Budget::Unlimited)
+        && let Some(id) = member_in(key)
+        && !users::members(node)?.0.contains(&id)
+    {
+        review.warnings.push(format!(
+            "{id} is no member's id, so this budget applies to nobody; `dgt member budget` lists the ids"
+        ));
     }
     Ok(review)
 }

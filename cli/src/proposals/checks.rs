@@ -4,7 +4,7 @@ use std::io::Write;
 
 use anyhow::{Result, ensure};
 use clap::Args;
-use ledger_types::{Protocol, contract, setting};
+use ledger_types::{Protocol, Rule, contract, setting};
 use txfamilies::settings::{OPEN_PROPOSALS, check_value};
 
 use super::open::{self, OpenProposal};
@@ -40,7 +40,6 @@ impl VoteChecks {
         proposal: &OpenProposal,
     ) -> Result<()> {
         if let Some(doubt) = proposal.doubt().filter(|_| !self.force) {
-            // Scripts for the released version can still vote on the settings that it knew.
             let is_code = contract::name_in(proposal.key()).is_some();
             ensure!(
                 !is_code,
@@ -114,7 +113,7 @@ impl VoteChecks {
             "this version of dgt supports {key} up to {newest}, so nodes that run this version would stop at the \
              next block. Upgrade all nodes to a version that supports {number}{otherwise}"
         );
-        if number <= Protocol::V2.number() {
+        if number <= Rule::CheckedProtocolVotes.since().number() {
             return Ok(());
         }
         let version = connection.node_state()?.version;
@@ -124,7 +123,7 @@ impl VoteChecks {
              block. Upgrade all nodes first{otherwise}"
         );
         ensure!(
-            connection.protocol()? >= Protocol::V2,
+            connection.protocol()?.has(Rule::CheckedProtocolVotes),
             "the network runs protocol 1, where {key}={number} would have no effect. Vote for protocol 2 first: dgt \
              proposal create {key}=2{}",
             connection.flag()
@@ -203,7 +202,7 @@ fn describe(out: &mut dyn Write, connection: &Connection, key: &str, value: &str
 
 /// Warns before new proposals take the last room that protocols 1 and 2 have for them.
 pub(super) fn check_room(connection: &Connection, voters: &Voters, new: usize) -> Result<()> {
-    if voters.threshold == 1 || connection.protocol()? >= Protocol::V3 {
+    if voters.threshold == 1 || connection.protocol()?.has(Rule::RoomPerProposer) {
         return Ok(());
     }
     let open = open::read(connection)?.len() + new;

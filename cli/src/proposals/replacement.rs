@@ -2,7 +2,7 @@
 
 use anyhow::Result;
 use ledger_types::admin_keys::Step;
-use ledger_types::{Protocol, PublicKey, identity, setting};
+use ledger_types::{PublicKey, Rule, identity, setting};
 
 use super::voter::Voters;
 use crate::ask::{NoDoubt, tell, warn};
@@ -17,7 +17,7 @@ const CLAIMS: &str =
 /// If the protocol cannot be read, a step counts as one, so that no warning is lost.
 fn step_in(node: &Connection, key: &str, value: &str) -> Option<Step> {
     let step = value.parse().ok().filter(|_| key == setting::ADMIN_KEYS);
-    step.filter(|_| !node.protocol().is_ok_and(|protocol| protocol < Protocol::V5))
+    step.filter(|_| !node.protocol().is_ok_and(|protocol| !protocol.has(Rule::ReplacedAdminKeys)))
 }
 
 pub(crate) fn name_of(node: &Connection, id: &PublicKey) -> String {

@@ -1,7 +1,7 @@
 //! Finds settings that a network would store although they do not do what their author expects.
 
 use genesis::NetworkSettings;
-use ledger_types::{Protocol, block_info, contract, external, identity, setting};
+use ledger_types::{Protocol, Rule, block_info, contract, external, identity, setting};
 use txfamilies::settings::{ALGORITHM_NAME, ALGORITHM_VERSION, check_value};
 
 use super::budget;
@@ -23,7 +23,7 @@ pub(crate) fn without_effect(key: &str, value: &str, protocol: Protocol) -> Opti
                 block_info::NAME
             ));
         }
-        block_info::SETTING if protocol < Protocol::V4 => "there is no block_info before protocol 4",
+        block_info::SETTING if !protocol.has(Rule::BlockInfo) => "there is no block_info before protocol 4",
         _ => return None,
     };
     Some(format!("{key} has no effect: {consequence}"))
@@ -50,25 +50,25 @@ pub(crate) fn slip(key: &str, value: &str, protocol: Protocol) -> Option<String>
         return Some(format!("{key} is empty, so no key could change policies and roles"));
     }
     if key == setting::ADMIN_KEYS {
-        return (protocol < Protocol::V5).then(|| {
+        return (!protocol.has(Rule::ReplacedAdminKeys)).then(|| {
             format!("{key} has no effect if it is set before protocol 5. A later upgrade does not put the value into \
                  effect")
         });
     }
     if key == setting::PROTOCOL {
-        let is_ignored = protocol == Protocol::V1 && value != "2";
+        let is_ignored = !protocol.has(Rule::CheckedProtocolVotes) && value != "2";
         return is_ignored.then(|| format!("under protocol 1, {key} has an effect only with the value 2"));
     }
     match check_value(key, value, Protocol::NEWEST) {
         Err(reason) => Some(format!("{}, but protocol {protocol} does not check that", printable(&reason))),
-        Ok(()) if external::name_in(key).or(contract::name_in(key)).is_some() => (protocol < Protocol::V3).then(|| {
+        Ok(()) if external::name_in(key).or(contract::name_in(key)).is_some() => (!protocol.has(Rule::DefinedFamilies)).then(|| {
             format!(
                 "{key} never takes effect if it is set before protocol 3, even after a later upgrade. Vote for \
                  protocol 3 first. For a new network, write `protocol = {}` in the network file",
                 Protocol::NEWEST
             )
         }),
-        Ok(()) if key == setting::ROUTING && value == "relay" && protocol < Protocol::V3 => {
+        Ok(()) if key == setting::ROUTING && value == "relay" && !protocol.has(Rule::CheckedDefinitions) => {
             Some(format!("{key} has no effect until the members vote for protocol 3"))
         }
         Ok(()) => ignored(key),

@@ -10,25 +10,20 @@ use dgt::home::names;
 
 const RELEASES: &str = include_str!("../../releases.txt");
 const OWN: &str = env!("CARGO_PKG_VERSION");
-/// The first [`series`] whose nodes apply budgets.
-const WITH_BUDGETS: (u64, u64) = (0, 6);
 
-/// The version that each release reports, and the newest protocol that it supports. The oldest release comes first.
-fn releases() -> impl DoubleEndedIterator<Item = (&'static str, u64)> {
-    RELEASES.lines().filter(|line| !line.starts_with('#')).map(|line| {
-        let mut columns = line.split_whitespace().skip(1);
-        let version = columns.next();
-        let protocol = columns.next().and_then(|number| number.parse::<u64>().ok());
-        version.zip(protocol).expect("invariant: each release has a version and a protocol")
-    })
+/// The version of the previous release, and the newest protocol that it supports. Nodes link with no older release.
+fn previous_release() -> (&'static str, u64) {
+    let mut columns = RELEASES.lines().next_back().unwrap_or_default().split_whitespace().skip(1);
+    let version = columns.next();
+    let protocol = columns.next().and_then(|number| number.parse::<u64>().ok());
+    version.zip(protocol).expect("invariant: the last line has a version and a protocol")
 }
 
 /// Whether a version of dgt supports the protocol with this number. `None` if this version cannot tell.
 pub(super) fn supports(version: &str, number: u64) -> Option<bool> {
     let asked = series(version)?;
-    // Two releases report 0.1.0 and cannot be told apart, so the later one counts.
-    let mut known = releases().rev().chain([(OWN, Protocol::NEWEST.number())]);
-    match known.find(|(release, _)| series(release) == Some(asked)) {
+    let known = [previous_release(), (OWN, Protocol::NEWEST.number())];
+    match known.into_iter().find(|(release, _)| series(release) == Some(asked)) {
         Some((_, newest)) => Some(number <= newest),
         // Old rules stay in later versions.
         None => (asked > series(OWN)? && number <= Protocol::NEWEST.number()).then_some(true),
@@ -45,9 +40,7 @@ fn series(version: &str) -> Option<(u64, u64)> {
 pub(super) fn stopping_programs(number: u64) -> String {
     format!(
         "upgrade the programs that do not support {}={number} before it takes effect. Nodes, replicas and feeds that \
-         do not support the protocol stop. In versions up to 0.5.0, most commands that write fail too, including \
-         payments. In those versions, `dgt verify-proof`, `dgt archive` and the Rust `Anchor` refuse a network file \
-         that names the protocol",
+         do not support the protocol stop",
         setting::PROTOCOL
     )
 }
@@ -58,31 +51,6 @@ fn version_of(node: &NodeState, id: ValidatorId) -> Option<&str> {
         Some(link) => link.version.as_deref(),
         None => (node.name == id.to_string()).then_some(node.version.as_str()),
     }
-}
-
-/// Warns of the validators that ignore budgets, or might.
-pub(super) fn without_budgets(connection: &Connection) -> Result<Vec<String>> {
-    let committee = read_membership(connection)?.committee;
-    let node = connection.node_state()?;
-    let (mut old, mut unknown) = (Vec::new(), Vec::new());
-    for (id, _) in committee.validators() {
-        match version_of(&node, id).and_then(series) {
-            Some(series) if series >= WITH_BUDGETS => {}
-            Some(_) => old.push(id),
-            None => unknown.push(id),
-        }
-    }
-    let list = |ids: Vec<ValidatorId>| (!ids.is_empty()).then(|| names::list(&committee, ids.into_iter()));
-    let old = list(old).map(|names| {
-        format!("these validators run 0.5.0 or older, and ignore budgets until they are upgraded: {names}")
-    });
-    let unknown = list(unknown).map(|names| {
-        format!(
-            "this node does not know the versions of these validators, which ignore budgets if they run 0.5.0 or \
-             older: {names}"
-        )
-    });
-    Ok(old.into_iter().chain(unknown).collect())
 }
 
 /// Warns of the validators that would or might stop if the network raised its protocol to `number`.
@@ -122,14 +90,20 @@ pub(super) fn warnings(connection: &Connection, number: u64) -> Result<Vec<Strin
 
 #[cfg(test)]
 mod tests {
-    use super::{OWN, Protocol, releases, supports};
+    use super::{OWN, Protocol, previous_release, supports};
 
     #[test]
     fn a_version_supports_the_protocols_up_to_its_newest() {
-        // The first release shares its version with the second.
-        for (version, newest) in releases().skip(1).chain([("0.3.7", 4), (OWN, Protocol::NEWEST.number())]) {
+        for (version, newest) in [previous_release(), (OWN, Protocol::NEWEST.number())] {
             assert_eq!(supports(version, newest), Some(true), "{version}");
             assert_eq!(supports(version, newest + 1), Some(false), "{version}");
         }
+    }
+
+    #[test]
+    fn a_later_version_supports_the_known_protocols_and_an_earlier_one_is_unknown() {
+        let newest = Protocol::NEWEST.number();
+        assert_eq!([supports("99.0.0", newest), supports("99.0.0", newest + 1)], [Some(true), None]);
+        assert_eq!(supports("0.0.1", newest), None);
     }
 }

@@ -1,7 +1,7 @@
 //! The keys that can vote on the network's settings.
 
 use anyhow::Result;
-use ledger_types::{Protocol, setting};
+use ledger_types::{Rule, setting};
 use txfamilies::settings::{authorized_keys, needs_a_majority, votes_to_replace};
 
 use crate::connection::client::Connection;
@@ -20,7 +20,7 @@ impl Voters {
     pub(crate) fn read(connection: &Connection) -> Result<Self> {
         let keys = read_setting(connection, setting::AUTHORIZED_KEYS)?.unwrap_or_default();
         let threshold = read_setting(connection, setting::APPROVAL_THRESHOLD)?;
-        let has_steps = connection.protocol()? >= Protocol::V5;
+        let has_steps = connection.protocol()?.has(Rule::ReplacedAdminKeys);
         Ok(Self {
             keys: split(&keys),
             has_steps,

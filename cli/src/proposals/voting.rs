@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use anyhow::{Error, Result, anyhow, bail, ensure};
 use clap::Args;
-use ledger_types::{Protocol, setting};
+use ledger_types::{Rule, setting};
 use txfamilies::settings::{CHANGED_VOTE, proposal_id, propose, proposer_nonce, vote};
 use txfamilies::topology::TopologyChange;
 
@@ -139,7 +139,7 @@ impl Voting {
             outcome::add("proposal_id", proposal.id());
         }
         if proposal.has_voted(&public, !accept) {
-            require_protocol_3(connection, "this key has already voted, and changing a vote", &voters)?;
+            require_changed_votes(connection, "this key has already voted, and changing a vote", &voters)?;
         }
         let act = match accept {
             true => Act::Accept,
@@ -156,7 +156,7 @@ impl Voting {
         proposal: &OpenProposal,
     ) -> Result<()> {
         let voters = Voters::read(connection)?;
-        require_protocol_3(connection, "withdrawing a proposal", &voters)?;
+        require_changed_votes(connection, "withdrawing a proposal", &voters)?;
         let signer =
             self.by.among(connection, &[proposal.proposer().to_owned()], "withdraw this proposal")?;
         self.cast(out, connection, &signer, proposal, Act::Withdraw, &voters)
@@ -213,10 +213,10 @@ fn print_next_vote(out: &mut dyn Write, proposal: &OpenProposal, threshold: u64)
     Ok(writeln!(out, "  dgt proposal vote {} accept", printable(proposal.id()))?)
 }
 
-fn require_protocol_3(connection: &Connection, action: &str, voters: &Voters) -> Result<()> {
+fn require_changed_votes(connection: &Connection, action: &str, voters: &Voters) -> Result<()> {
     let protocol = connection.protocol()?;
     ensure!(
-        protocol >= Protocol::V3,
+        protocol.has(Rule::ChangedVotes),
         "{action} needs dgt.protocol 3, but the network runs {protocol}. Until the members raise the protocol, a \
          proposal is closed only by votes. Either {} keys must reject the proposal, or all keys must vote",
         voters.threshold

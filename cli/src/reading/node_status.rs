@@ -9,9 +9,8 @@ use dgt_client::Client;
 use dgt_client::api::{
     Abstention, LastFailure, Network, NodeState, PeerLink, ProcessorFamily, Saturation, Status,
 };
-use serde_json::Value;
 
-use crate::connection::client::{Connection, typed};
+use crate::connection::client::Connection;
 use crate::output::{Cell, Column, Format, List, Row, printable};
 use dgt::home::names::with_place;
 
@@ -34,20 +33,8 @@ const PROCESSOR_COLUMNS: &[Column] = &[
     Column { key: "failure", heading: "LAST_FAILURE" },
 ];
 
-/// A node's status, with each validator's name added to its place.
-pub(crate) struct NamedStatus {
-    pub(crate) status: Status,
-    /// Whether the node reports epochs. The first release does not.
-    pub(crate) has_epochs: bool,
-}
-
-pub(crate) fn named_status(connection: &Connection) -> Result<NamedStatus> {
-    with_names(connection, &connection.data("/status", &[])?)
-}
-
-/// Like [`named_status`], for a status that was already requested.
-pub(crate) fn with_names(connection: &Connection, document: &Value) -> Result<NamedStatus> {
-    let mut status: Status = typed(document)?;
+/// Adds each validator's name to its place in a node's status.
+pub(crate) fn with_names(connection: &Connection, mut status: Status) -> Result<Status> {
     let names = names(connection.ask(Client::topology)?);
     let NodeState { links, name, leader, .. } = &mut status.node;
     links
@@ -55,7 +42,7 @@ pub(crate) fn with_names(connection: &Connection, document: &Value) -> Result<Na
         .map(|link| &mut link.validator)
         .chain([name, leader])
         .for_each(|place| add_name(place, &names));
-    Ok(NamedStatus { status, has_epochs: document["node"].get("epoch").is_some() })
+    Ok(status)
 }
 
 /// Prints the links in a node's status as a table, with one row per peer.
@@ -100,7 +87,7 @@ pub(crate) fn last_failure(node: &NodeState, failure: &LastFailure) -> String {
 }
 
 /// The status line that shows the network's state and how many more node failures the network can tolerate. Replicas
-/// and older versions of dgt do not report this state.
+/// do not report this state.
 pub(crate) fn network_state(node: &NodeState) -> Option<(&'static str, String)> {
     let may_fail = node.may_fail.map(|count| format!(", {count} more may fail"));
     Some(("state", format!("{}{}", node.network_state?, may_fail.unwrap_or_default())))
@@ -117,7 +104,7 @@ pub(crate) fn time_ahead(ahead_ms: u64) -> String {
     )
 }
 
-/// Why a validator does not vote. Older releases give no reason.
+/// Why a validator does not vote.
 pub(crate) fn why_not_voting(abstention: Option<Abstention>) -> &'static str {
     match abstention {
         Some(Abstention::Behind) => "it is behind",
@@ -163,8 +150,10 @@ fn row(link: &PeerLink) -> Row {
 
 /// The state of a node whose component port is open, with families that differ from an idle one in the given fields.
 #[cfg(test)]
-pub(crate) fn with_families(families: &[Value]) -> NodeState {
-    use serde_json::json;
+pub(crate) fn with_families(families: &[serde_json::Value]) -> NodeState {
+    use serde_json::{Value, json};
+
+    use crate::connection::client::typed;
     let family = |fields: &Value| {
         let mut family = json!({
             "dropped_batches": "0", "is_resting": false, "name": "jar", "registered": [], "state": "not_enabled",
@@ -187,7 +176,8 @@ pub(crate) fn with_families(families: &[Value]) -> NodeState {
 mod tests {
     use serde_json::json;
 
-    use super::{Format, PeerLink, add_name, print_links, print_processors, typed, with_families};
+    use super::{Format, PeerLink, add_name, print_links, print_processors, with_families};
+    use crate::connection::client::typed;
 
     #[test]
     fn each_family_has_a_line_in_which_control_characters_are_escaped() {
@@ -216,7 +206,7 @@ xo,built_in,,,1\n (2 connections),0,0,
         };
         let mut links =
             [link("c1-2", "tcp://127.0.0.1:8102", true), link("c2-1", "tcp://node.example:8201", false)];
-        links[0].version = Some("0.2.0".into());
+        links[0].version = Some("0.6.0".into());
         links[1].trouble = Some("connection refused".into());
         let names =
             [("c1-2", "c1-2"), ("c2-1", "b1")].map(|(place, name)| (place.to_owned(), name.to_owned()));
@@ -225,7 +215,7 @@ xo,built_in,,,1\n (2 connections),0,0,
         print_links(&mut out, &links).unwrap();
         let expected = "\
 VALIDATOR        ENDPOINT                 VERSION  STATE  WHY
-c1-2             tcp://127.0.0.1:8102     0.2.0    up
+c1-2             tcp://127.0.0.1:8102     0.6.0    up
 b1 (place c2-1)  tcp://node.example:8201  unknown  down   connection refused
 ";
         assert_eq!(String::from_utf8(out).unwrap(), expected);

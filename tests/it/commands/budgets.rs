@@ -148,7 +148,7 @@ fn usage_has_exact_sums_and_marks_a_period_that_has_not_ended() {
 }
 
 #[test]
-fn a_report_with_a_gap_is_doubted_and_an_old_node_is_named() {
+fn a_report_with_a_gap_is_doubted_and_a_missing_one_is_an_error() {
     let (node, user) = two_members("1");
     let mut report = node.client().get("/usage");
     let day = report["data"]["to"].clone();
@@ -168,8 +168,8 @@ fn a_report_with_a_gap_is_doubted_and_an_old_node_is_named() {
     user.refused(&format!("dgt --strict member usage --url {partial}"), "has not counted some blocks");
     let csv = user.ok(&format!("dgt member usage -F csv --url {partial}"));
     assert!(csv.contains(",'=1+1,") && csv.lines().skip(1).all(|line| line.ends_with(",partial")), "{csv}");
-    let old = serving(response_with("404 Not Found", ""));
-    user.refused(&format!("dgt member usage --url {old}"), "version 0.6.0 or later");
+    let missing = serving(response_with("404 Not Found", ""));
+    user.refused(&format!("dgt member usage --url {missing}"), "not found");
 }
 
 #[test]

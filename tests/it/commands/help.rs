@@ -88,7 +88,7 @@ fn shared_flags_follow_a_commands_own_under_their_headings() {
 }
 
 #[test]
-fn a_flag_without_effect_is_hidden_but_still_checked() {
+fn a_command_that_only_opens_files_has_no_flags_for_ports() {
     let home = Home::new();
     assert_says(
         &outline(&home, "prune"),
@@ -96,10 +96,10 @@ fn a_flag_without_effect_is_hidden_but_still_checked() {
     );
     assert_says(&outline(&home, "start"), "Node settings: --api --admin --component --follow");
     assert_says(
-        &usage_error(&home, "dgt prune --before 1 --no-archive --api nonsense"),
-        "invalid socket address",
+        &usage_error(&home, "dgt prune --before 1 --no-archive --api 127.0.0.1:1"),
+        "unexpected argument '--api'",
     );
-    home.user().refused("dgt prune --before 1 --no-archive --api 127.0.0.1:1", "is not a node's folder");
+    home.user().refused("dgt prune --before 1 --no-archive --map-gib 1", "is not a node's folder");
 }
 
 #[test]

@@ -52,7 +52,7 @@ fn a_node_that_cannot_be_found_is_reported_before_any_batch() {
     let node = home.start();
     let closed = format!("127.0.0.1:{}", free_ports(1));
     home.on_folder("status").ok();
-    // Release 0.2.0 does not write this file.
+    // A node goes on if it cannot write this file.
     std::fs::remove_file(home.path().join("keys/ports")).unwrap();
     std::fs::write(home.path().join("etc/dgt.toml"), format!("api.address = \"{closed}\"")).unwrap();
     refusal("--home c1/dgt1", "the node was started with another");

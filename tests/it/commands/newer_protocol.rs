@@ -313,17 +313,7 @@ fn a_vote_for_a_protocol_warns_which_programs_stop_and_passes_strict() {
     let voted = user.run(&format!("{} --key keys/b.priv", suggested(&created.stdout, "dgt proposal vote")));
     let warning = format!("warning: upgrade the programs that do not support dgt.protocol={newest}");
     for printed in [&created.stderr, &voted.stderr] {
-        assert_says_all(
-            printed,
-            &[
-                &warning,
-                "feeds that do not support the protocol stop",
-                "0.5.0",
-                "verify-proof",
-                "archive",
-                "Anchor",
-            ],
-        );
+        assert_says_all(printed, &[&warning, "feeds that do not support the protocol stop"]);
     }
     assert_eq!(voted.ok(), format!("applied dgt.protocol = {newest}\n"));
 }

@@ -162,30 +162,3 @@ fn the_default_address_is_the_last_resort_and_is_named() {
     let asked = user.at_terminal(&format!("nsenter {inside} dgt log warn"), "n\n");
     assert_says(&asked.stdout, "cancelled");
 }
-
-#[test]
-#[ignore = "needs root and ip"]
-fn a_command_warns_if_its_folder_leads_it_past_another_node_at_the_default_address() {
-    let home = Home::new();
-    let first = Start::as_settled(&home, &alone()).serve();
-    let inside = words(&["nsenter", &format!("--net=/proc/{}/ns/net", first.pid())]);
-    let [other, replica] = ["other", "replica"].map(|name| home.beside(name));
-    let _other = Start::under(&other, &inside).serve();
-    let network = home.path().join("etc/network.toml");
-    let following = Start::under(&replica, &inside).arg("--network").arg(network);
-    let _replica = following.arg("--follow").arg("http://127.0.0.1:8108").serve();
-    let warning = |folder: &Home, line: &str| {
-        let ran = home.user().under(inside.clone()).with("DGT_HOME", folder.path()).run(line);
-        assert_eq!(ran.code, Some(0), "{line}: {ran:?}");
-        ran.stderr.lines().filter(|line| line.starts_with("warning")).collect::<String>()
-    };
-
-    for line in ["dgt bgt set alice 1", "dgt proposal create a.b=c --home $DGT_HOME", "dgt status"] {
-        assert_says(&warning(&other, line), "not to the one at http://127.0.0.1:8108");
-    }
-    assert_says(&warning(&replica, "dgt log"), "not to the one at http://127.0.0.1:8115");
-    // The ledger is the same, or the node was named.
-    assert_eq!(warning(&replica, "dgt status"), "");
-    assert_eq!(warning(&home, "dgt status; dgt log"), "");
-    assert_eq!(warning(&other, "dgt status --home $DGT_HOME; DGT_API_URL=127.0.0.1:8108 dgt status"), "");
-}

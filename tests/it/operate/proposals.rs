@@ -6,6 +6,7 @@ use std::process::Command;
 use serde_json::{Value, json};
 use tests::binary::{Ran, run};
 use tests::governance::{governed_under, key_file, keygen};
+use tests::load::batch;
 use tests::node::{Home, Node};
 use tests::testnet::Testnet;
 use tests::user::{assert_says, assert_says_all, suggested};
@@ -239,6 +240,30 @@ fn a_network_with_protocol_1_is_told_to_vote_for_2_before_3() {
     dgt("proposal create dgt.protocol=3").ok();
     let refusal = dgt("proposal create dgt.protocol=3").failed(1);
     assert_says(&refusal, "dgt.protocol is 3 and can only be raised to 4");
+}
+
+#[test]
+fn after_a_rollback_a_network_with_protocol_1_votes_its_way_up_and_then_takes_writes() {
+    let mut network = Testnet::create(1, 1);
+    tests::network_file::begin_with(&network.home(0).path().join("etc/network.toml"), 1);
+    network.start_all();
+    network.commit(0, &batch("kept"));
+    let kept = network.client(0).head();
+    network.commit(0, &batch("undone"));
+    network.stop(0);
+    network.home(0).on_folder(&kept.rollback()).ok();
+    network.start_node(0);
+    network.wait_ready();
+
+    let user = network.user();
+    let write = "dgt member set alpha --no-nodes --key net/keys/admin.priv";
+    for next in 2..=7 {
+        let vote = format!("dgt proposal create dgt.protocol={next}");
+        assert_says_all(&user.fails(write), &["nothing was sent", &vote]);
+        let printed = user.ok(&format!("{vote} --key net/keys/admin.priv"));
+        assert_eq!(printed, format!("applied dgt.protocol = {next}\n"));
+    }
+    user.ok(write);
 }
 
 #[test]

@@ -243,9 +243,6 @@ impl Create {
             let warning = unexported_key::WARNING;
             warn(NoDoubt::Certain, format_args!("{warning}. Save a new bundle with `dgt keys export FILE`"));
         }
-        if self.incremental && remote::is_from_older_node(created) {
-            warn(NoDoubt::Certain, "this is a full backup, because the node is too old for --incremental");
-        }
         writeln!(out, "{}: created", printable(&created.folder))?;
         if let Some(reason) = &created.why_full {
             writeln!(out, "  full     {}", printable(reason))?;

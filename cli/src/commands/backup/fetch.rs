@@ -163,12 +163,7 @@ impl Fetch<'_> {
         created: &CreatedBackup,
         progress: &mut OnProgress<'_>,
     ) -> Result<Vec<SetFile>> {
-        let sharing = match self.full_every {
-            None => self.sharing,
-            // Such a node makes a full set every night. Each would take the whole ledger's space if it shared nothing.
-            Some(_) if remote::is_from_older_node(created) => Sharing::Checked,
-            Some(_) => self.sharing.for_new_series(),
-        };
+        let sharing = if self.full_every.is_some() { self.sharing.for_new_series() } else { self.sharing };
         let earlier = if sharing == Sharing::Nothing { Vec::new() } else { StoredSet::all_in(self.folder)? };
         let mut others = Vec::new();
         for file in &created.manifest.files {

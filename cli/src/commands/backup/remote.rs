@@ -52,11 +52,6 @@ pub(super) fn release(client: &AdminClient, name: &SafeName, has_arrived: bool) 
     }
 }
 
-/// Whether the node made a full set because it does not know the request for an incremental one.
-pub(super) fn is_from_older_node(created: &CreatedBackup) -> bool {
-    !created.is_incremental && created.why_full.is_none()
-}
-
 fn show_progress(client: &AdminClient, finished: &Receiver<()>) {
     let mut bar = Progress::default();
     while finished.recv_timeout(POLL) == Err(RecvTimeoutError::Timeout) {

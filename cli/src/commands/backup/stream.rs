@@ -47,11 +47,6 @@ pub(super) fn from_folder(folder: &Path, created: &CreatedBackup) -> Result<()> 
 }
 
 fn write<R: Read>(created: &CreatedBackup, open: impl Fn(&str) -> io::Result<R>) -> Result<()> {
-    ensure!(
-        !created.sizes.is_empty(),
-        "the node is too old to stream a backup; use --fetch to copy the backup into a folder, and pack that folder \
-         with tar"
-    );
     let configuration = created.has_configuration.then_some(StoredSet::CONFIGURATION);
     let names = created.manifest.names().map(String::as_str).chain(configuration).chain([MANIFEST]);
     // Other commands succeed if nobody reads their output. This one must not.

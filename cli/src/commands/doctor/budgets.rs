@@ -86,12 +86,11 @@ fn of_payer(payer: &PayerUsage, network_cost: u64) -> Option<Finding> {
         if budget.overdraft > 0 {
             return Some(Finding::warning(
                 format!(
-                    "{name} exceeds its budget of {} by {}: some node probably ignores budgets, or runs version \
-                     0.5.0 or older",
+                    "{name} exceeds its budget of {} by {}: some node probably ignores budgets",
                     budget.text,
                     megabytes(budget.overdraft)
                 ),
-                format!("contact that member, and compare the versions in `dgt peer list`; {PAGE}"),
+                format!("contact that member; {PAGE}"),
             ));
         }
         // Suspending the keys without a member is a lasting policy, not an incident.

@@ -99,7 +99,7 @@ pub(super) struct Doctor {
 impl Doctor {
     /// Fails if there are errors, but not for warnings alone.
     pub(super) fn run(mut self, out: &mut dyn Write) -> Result<()> {
-        let home = Home::new(&self.node.home)?;
+        let home = Home::new(&self.node.folder.home)?;
         if self.fix_owners {
             return folder::fix_owners(out, &home);
         }

@@ -9,7 +9,7 @@ use dgt_client::api::{
 };
 use dgt_client::url::without_password;
 use genesis::Genesis;
-use ledger_types::{Protocol, Topology, setting};
+use ledger_types::{Protocol, Rule, Topology, setting};
 use txfamilies::settings::check_value;
 use txfamilies::topology::Membership;
 
@@ -48,11 +48,7 @@ pub(super) fn own(url: &str, genesis: &Genesis) -> Vec<Finding> {
     }
     findings.extend(node.following.as_ref().map(sources).unwrap_or_default());
     findings.extend(transitions(&node));
-    findings.extend(match node.is_ready {
-        Some(_) => node.obstacle.as_ref().map(obstacle),
-        // An older release gives its reason only at `/readyz`.
-        None => not_ready(&Connection::new(url.to_owned())),
-    });
+    findings.extend(node.obstacle.as_ref().map(obstacle));
     let lag = node.lag.0;
     if lag > LAG {
         let fix = "wait: `dgt status` shows the remaining time; if the lag grows, the machine is too slow";
@@ -110,7 +106,7 @@ fn obstacle(obstacle: &Obstacle) -> Finding {
     }
 }
 
-/// Asks `/readyz`, for a node whose status cannot tell.
+/// Asks `/readyz`, for a node whose status cannot be read.
 pub(super) fn not_ready(node: &Connection) -> Option<Finding> {
     let error = node.probe(PATIENCE, Client::ready).err()?;
     Some(Finding::error(reason(&error), "see docs/operate/troubleshooting.md, Obstacles"))
@@ -150,7 +146,7 @@ pub(super) fn closed_lines(node: &Connection) -> Result<Option<Finding>> {
     let node = &node.probe(PATIENCE, |client| Ok(Connection::of(client)))?;
     let (voters, lines) = (Voters::read(node)?, admin_keys(node)?);
     let closed = voters.keys.iter().filter_map(|key| key.parse().ok()).filter(|id| lines.line(id).is_none());
-    let is_advised = node.protocol()? >= Protocol::V5 && voters.needs_a_majority();
+    let is_advised = node.protocol()?.has(Rule::ReplacedAdminKeys) && voters.needs_a_majority();
     let names = Vec::from_iter(closed.filter(|_| is_advised).map(|id| name_of(node, &id))).join(", ");
     Ok((!names.is_empty()).then(|| {
         Finding::warning(
@@ -334,7 +330,7 @@ fn offset(ms: i64) -> String {
     }
 }
 
-/// The validator at the other end of a link. Older releases report only its place.
+/// The validator at the other end of a link.
 fn validator(link: &PeerLink) -> String {
     with_place(link.name.as_deref().unwrap_or(&link.validator), &link.validator)
 }

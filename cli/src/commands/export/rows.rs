@@ -58,8 +58,7 @@ pub(super) fn block(item: &Value) -> Result<Row> {
     ])
 }
 
-/// Reads a text field that the export has added. It may be missing: older nodes do not report times, and not every
-/// payload has a summary.
+/// Reads a text field that the export has added. It may be missing, because not every payload has a summary.
 fn text_of(item: &Value, name: &str) -> Cell {
     Cell::Text(item[name].as_str().unwrap_or_default().to_owned())
 }

@@ -7,7 +7,7 @@ use anyhow::{Context as _, Result};
 use clap::Args;
 use genesis::NetworkFile;
 use ledger_types::budget::{Budget, DEFAULT_KEY};
-use ledger_types::{Lineage, Protocol, contract};
+use ledger_types::{Lineage, Rule, contract};
 
 use crate::ask::{NoDoubt, warn};
 use crate::connection::client::Connection;
@@ -157,7 +157,7 @@ fn print_control(out: &mut dyn Write, network: &NetworkFile) -> Result<()> {
     let defined = settings
         .other
         .iter()
-        .filter(|(key, value)| settings.protocol_of(key) >= Protocol::V3 && !value.is_empty());
+        .filter(|(key, value)| settings.protocol_of(key).has(Rule::Contracts) && !value.is_empty());
     for name in defined.filter_map(|(key, _)| contract::name_in(key)) {
         eprintln!(
             "note: block 0 has no code, so {name} rejects all calls until `dgt contract deploy` stores its module"

@@ -7,12 +7,12 @@ use anyhow::{Context as _, Error, Result, anyhow, bail, ensure};
 use clap::Args;
 use dgt_client::{Client, Enrolment, Expiry, UserError, UserPlan, check_user_label};
 use ledger_types::user::{ROLES, UserRecord, check_role};
-use ledger_types::{Protocol, PublicKey};
+use ledger_types::{Protocol, PublicKey, Rule};
 use txfamilies::user::{self, Payload, Terms, Verb};
 
 use crate::ask::{NoDoubt, confirm, tell, warn};
 use crate::connection::client::{Connection, UrlFlag};
-use crate::families::{require_protocol, unpermitted};
+use crate::families::{require_rule, unpermitted};
 use crate::local::local_node::HomeFlag;
 use crate::parties::admin_key::AdminKey;
 use crate::parties::expiry::expiry;
@@ -20,6 +20,7 @@ use crate::parties::member_ids::id_of;
 use crate::parties::names::Names;
 use crate::parties::sole_control::{self, SoleControl};
 use crate::parties::users;
+use crate::writing::signing::require_write_protocol;
 use crate::writing::{governance, submit};
 use dgt::home::signing_key::SigningKey;
 
@@ -86,11 +87,15 @@ pub(super) struct Admin {
 impl Admin {
     pub(super) fn connect(flags: &AdminFlags, only_removes: bool) -> Result<Self> {
         let node = flags.url.or(HomeFlag::default());
-        require_protocol(&node, Protocol::V4, "users need")?;
+        if only_removes {
+            require_rule(&node, Rule::Users, "users need")?;
+        } else {
+            require_write_protocol(&node)?;
+        }
         // A node that is behind could call a user removed who is not.
         node.ask(Client::ready)?;
         let protocol = node.protocol()?;
-        let is_exempt = only_removes && protocol >= Protocol::V5;
+        let is_exempt = only_removes && protocol.has(Rule::UnblockedRemovals);
         if let Some(obstacle) =
             unpermitted(&node, user::FAMILY, &[user::VERSION.to_owned()])?.filter(|_| !is_exempt)
         {

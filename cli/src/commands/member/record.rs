@@ -8,8 +8,8 @@ use std::time::Duration;
 use anyhow::{Context as _, Error, Result, bail, ensure};
 use clap::Args;
 use dgt_client::Client;
+use ledger_types::nonce;
 use ledger_types::topology::NetKey;
-use ledger_types::{Protocol, nonce};
 use txfamilies::BatchSigner as _;
 use txfamilies::member::{self, MemberRecord};
 
@@ -20,6 +20,7 @@ use crate::output::{Cell, Column, List, ListStyle, printable};
 use crate::parties::holders::record_of;
 use crate::parties::member_ids::{admin_keys, id_of};
 use crate::parties::users;
+use crate::writing::signing::require_write_protocol;
 use crate::writing::submit;
 use dgt::home::company::Company;
 use dgt::home::keys::{ADMIN, read_if_public, read_private};
@@ -58,8 +59,7 @@ pub(crate) struct SetMember {
 impl SetMember {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
         let (node, key) = (&self.connection, read_private(&self.key, ADMIN)?);
-        let protocol = node.protocol()?;
-        ensure!(protocol >= Protocol::V3, "members need dgt.protocol 3, but the network runs {protocol}");
+        require_write_protocol(node)?;
         let validators = validators(node)?;
         let mut nodes = BTreeSet::new();
         for text in &self.nodes {

@@ -7,12 +7,12 @@ use anyhow::{Context as _, Result, ensure};
 use clap::Args;
 use dgt_client::Client;
 use ledger_types::admin_keys::{Step, consent, consent_to_vote};
-use ledger_types::{Protocol, PublicKey, setting};
+use ledger_types::{PublicKey, Rule, setting};
 use txfamilies::BatchSigner as _;
 
 use crate::ask::{confirm, tell};
 use crate::connection::client::{Connection, UrlFlag};
-use crate::families::require_protocol;
+use crate::families::require_rule;
 use crate::local::local_node::HomeFlag;
 use crate::parties::member_ids::{admin_keys, id_of};
 use crate::parties::{names, users};
@@ -42,7 +42,7 @@ pub(crate) struct ReplaceKey {
 impl ReplaceKey {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
         let node = &self.url.or(HomeFlag::default());
-        require_protocol(node, Protocol::V5, "replacing an admin key in one step needs")?;
+        require_rule(node, Rule::ReplacedAdminKeys, "replacing an admin key in one step needs")?;
         // A node that is behind could take a retired key for the present one.
         node.ask(Client::ready)?;
         let all = admin_keys(node)?;

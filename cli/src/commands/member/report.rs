@@ -1,12 +1,12 @@
 //! Requests a node's report of usage, and shows its values. `dgt member usage` and `dgt member budget` share it.
 
-use anyhow::{Result, bail};
+use anyhow::Result;
+use dgt_client::Client;
 use dgt_client::api::{PayerUsage, Usage};
-use dgt_client::{Client, Error, StatusCode};
 
 use crate::ask::doubt;
 use crate::connection::client::Connection;
-use crate::output::{Cell, Column, printable};
+use crate::output::{Cell, Column};
 
 pub(super) const fn column(key: &'static str, heading: &'static str) -> Column {
     Column { key, heading }
@@ -14,17 +14,7 @@ pub(super) const fn column(key: &'static str, heading: &'static str) -> Column {
 
 /// The report for these days. By default, that is the current month.
 pub(super) fn read(node: &Connection, from: Option<&str>, to: Option<&str>) -> Result<Usage> {
-    let found = node.ask(|client| match client.usage(from, to) {
-        Err(Error::Http { status: StatusCode::NOT_FOUND, .. }) => Ok(None),
-        usage => usage.map(Some),
-    })?;
-    let Some(usage) = found else {
-        bail!(
-            "the node runs version {}, which reports neither usage nor budgets; query a node of version 0.6.0 or \
-             later with --url",
-            printable(&node.node_state()?.version)
-        );
-    };
+    let usage = node.ask(|client| client.usage(from, to))?;
     if node.ask(Client::ready).is_err() {
         doubt("the node is not ready, so it may be missing the newest blocks")?;
     }

@@ -6,16 +6,14 @@ use std::path::PathBuf;
 use anyhow::{Result, bail, ensure};
 use clap::Args;
 use dgt_client::{Client, EnrolmentRequest};
-use ledger_types::Protocol;
 
 use super::admin::label;
 use crate::ask::{NoDoubt, tell, warn};
 use crate::connection::client::Connection;
-use crate::families::require_protocol;
 use crate::parties::member_ids::admin_keys;
 use crate::parties::names::{self, Names};
 use crate::parties::users;
-use crate::writing::signing::client_key;
+use crate::writing::signing::{client_key, require_write_protocol};
 
 #[derive(Debug, Args)]
 pub(crate) struct RequestEnrolment {
@@ -34,7 +32,7 @@ pub(crate) struct RequestEnrolment {
 impl RequestEnrolment {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
         let node = &self.connection;
-        require_protocol(node, Protocol::V4, "users need")?;
+        require_write_protocol(node)?;
         node.ask(Client::ready)?;
         let (member, members) = (names::member(node, &self.member)?, users::members(node)?);
         let signer = client_key(self.key.as_deref())?;

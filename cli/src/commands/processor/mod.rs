@@ -6,13 +6,13 @@ use std::io::Write;
 
 use anyhow::{Context as _, Result};
 use clap::{Args, Subcommand};
-use ledger_types::Protocol;
+use ledger_types::Rule;
 use ledger_types::external::{ExternalFamily, check_name};
 use serde_json::json;
 
 use self::enable::Addition;
 use crate::connection::client::{Connection, UrlFlag};
-use crate::families::{Definition, Families, require_protocol, suggestion};
+use crate::families::{Definition, Families, require_rule, suggestion};
 use crate::local::local_node::HomeFlag;
 use crate::output::{DocumentFormat, Format, ListStyle, print_document};
 use crate::proposals::Voting;
@@ -67,7 +67,11 @@ impl Processor {
                 let families = Families::with_processors(connection)?;
                 let new = what.definition(&connection.node_state()?, &families)?;
                 if check_name(&what.name).is_err() {
-                    require_protocol(connection, Protocol::V4, "capital letters in a family's name need")?;
+                    require_rule(
+                        connection,
+                        Rule::CapitalsInFamilyNames,
+                        "capital letters in a family's name need",
+                    )?;
                 }
                 if new.paused {
                     let resume = format!("dgt processor resume {}{}", what.name, connection.flag());

@@ -23,7 +23,7 @@ use self::flags::Survivors;
 use self::members::Members;
 use crate::ask::{NoDoubt, warn};
 use crate::local::local_node::existing_home;
-use crate::local::node_flags::NodeFlags;
+use crate::local::node_flags::FolderFlags;
 use crate::local::place::read_network;
 use crate::local::rolling_back::{append_to_network_file, open_files};
 use crate::local::void_votes::VoidVotes;
@@ -52,7 +52,7 @@ pub(super) struct Relaunch {
     #[arg(long)]
     dry_run: bool,
     #[command(flatten)]
-    node: NodeFlags,
+    node: FolderFlags,
 }
 
 /// The stopped node on which the command runs.
@@ -173,7 +173,7 @@ impl Relaunch {
 }
 
 impl Folder {
-    fn read(flags: &NodeFlags) -> Result<Self> {
+    fn read(flags: &FolderFlags) -> Result<Self> {
         let home = existing_home(&flags.home)?;
         // Opening would create a ledger.
         ensure!(

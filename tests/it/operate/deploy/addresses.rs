@@ -3,7 +3,6 @@
 use tests::load::batch;
 use tests::node::{Home, Node, Start};
 use tests::page::Page;
-use tests::released;
 use tests::sites::{network_id, texts_in};
 use tests::testnet::free_ports;
 use tests::user::assert_says;
@@ -104,25 +103,4 @@ fn a_host_may_end_with_a_dot_but_on_the_ledger_only_from_protocol_4_on() {
     user.ok("dgt proposal create dgt.protocol=4 --key alpha/admin.priv");
     user.ok(declare);
     assert_eq!(node.client().get("/network")["data"]["addresses"]["a1"], "b.example.:8101");
-}
-
-mod long {
-    use super::*;
-
-    #[test]
-    #[ignore = "needs the second release"]
-    fn the_previous_release_reads_the_same_network_once_the_table_is_removed() {
-        let home = Home::new();
-        pair(&home, [1, 2]);
-        let file = home.scratch("network.toml");
-        tests::network_file::begin_with(&file, 2);
-        let with_table = text(&home, "network.toml");
-        let id = network_id(&home.user().ok("dgt genesis show network.toml"));
-        let show = || home.user().using(&released::SECOND.dgt()).run("dgt genesis show network.toml");
-        assert_says(&show().failed(1), "unknown field `addresses`");
-        let mut table: toml::Table = with_table.parse().unwrap();
-        table.remove("addresses").unwrap();
-        std::fs::write(&file, table.to_string()).unwrap();
-        assert_eq!(network_id(&show().ok()), id);
-    }
 }

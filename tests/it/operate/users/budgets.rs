@@ -4,31 +4,22 @@ use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
 
 use ledger_types::proto::client::{Batch, BatchList};
-use ledger_types::signature::Curve;
-use ledger_types::{PrivateKey, Protocol, budget};
+use ledger_types::{PrivateKey, budget};
 use prost::Message as _;
 use serde_json::{Value, json};
 use tests::client::Client;
 use tests::node::Home;
-use tests::released::PREVIOUS;
 use tests::replicas::follow;
 use tests::testnet::Testnet;
 use tests::user::{User, assert_says};
 use tests::{load, wait};
 use txfamilies::settings::propose;
 
-use super::common::{ALPHA, closed, closed_under, closed_with_holders, issue_coin};
+use super::common::{ALPHA, closed, closed_with_holders, issue_coin, key_of};
 
 /// One batch of [`heavy`] exceeds the burst, and the debt outlasts every test.
 const SMALL: &str = "100kB/day 50kB";
 const BETA: &str = "--key beta/admin.priv";
-
-fn key_of(user: &User, file: &str) -> PrivateKey {
-    let public = user.read(&format!("{file}.pub"));
-    let keys = [Curve::Ed25519, Curve::Secp256k1]
-        .map(|curve| load::key_in(curve, &user.file(&format!("{file}.priv"))));
-    keys.into_iter().find(|key| key.public_key().to_string() == public.trim()).unwrap()
-}
 
 fn setting_of(user: &User, member: &str) -> String {
     budget::key_of(Some(&user.read(&format!("{member}/admin.pub")).trim().parse().unwrap()))
@@ -200,36 +191,4 @@ fn a_suspended_members_private_values_are_not_stored() {
     set(&network, &user, &setting_of(&user, "beta"), "0");
     user.refused(&format!("dgt container put deals id=2 note=after-the-vote {BETA}"), "beta is suspended");
     assert_eq!((is_stored("before-the-vote"), is_stored("after-the-vote")), (true, false));
-}
-
-#[test]
-#[ignore = "needs the previous release"]
-fn the_previous_release_admits_without_limit_and_its_client_retries() {
-    let (mut network, user) = closed_under(Protocol::with_number(PREVIOUS.protocol()).unwrap(), 4);
-    user.ok(&format!("dgt container create tills 'id STRING PRIMARY KEY' {BETA}"));
-    set(&network, &user, &setting_of(&user, "beta"), SMALL);
-    let beta = key_of(&user, "beta/admin");
-    network.commit(3, &heavy(&beta, "a"));
-    network.stop(3);
-    network.run_under(3, PREVIOUS.instead());
-    network.start_node(3);
-    network.wait_ready();
-    let debt = debt_at(network.client(0));
-    refusal(network.client(0), &light(&beta, "b"));
-    network.commit(3, &heavy(&beta, "c"));
-    wait::until("a higher debt", || debt_at(network.client(0)), |now| *now > debt + 50_000);
-
-    // The released client retries as it does when the pool is full, until a vote ends the debt.
-    let id = user.read("beta/admin.pub");
-    let refusals = format!(r#"dgt_budget_refusals_total{{member="{}",name="beta"}}"#, id.trim());
-    let released = network.user().using(&PREVIOUS.dgt());
-    std::thread::scope(|scope| {
-        let written = scope.spawn(|| released.ok(&format!("dgt container put tills id=1 --wait 100 {BETA}")));
-        wait::until("the client's refusal", || network.client(0).metric(&refusals), |count| *count > 1.0);
-        set(&network, &user, &setting_of(&user, "beta"), "1GB/day 1GB");
-        written.join().unwrap();
-    });
-    network.wait_same_head();
-    network.stop_all();
-    network.check_same_files();
 }

@@ -1,5 +1,7 @@
 use genesis::{Founder, NetworkFile, NetworkSettings};
-use ledger_types::Protocol;
+use ledger_types::signature::Curve;
+use ledger_types::{PrivateKey, Protocol};
+use tests::load;
 use tests::testnet::Testnet;
 use tests::user::User;
 
@@ -50,6 +52,14 @@ fn start(protocol: Protocol, nodes: u16, holders: &[&str]) -> (Testnet, User) {
     network.wait_ready();
     let user = network.user();
     (network, user)
+}
+
+/// The key in `FILE.priv`, on the curve that `FILE.pub` shows.
+pub(super) fn key_of(user: &User, file: &str) -> PrivateKey {
+    let public = user.read(&format!("{file}.pub"));
+    let keys = [Curve::Ed25519, Curve::Secp256k1]
+        .map(|curve| load::key_in(curve, &user.file(&format!("{file}.priv"))));
+    keys.into_iter().find(|key| key.public_key().to_string() == public.trim()).unwrap()
 }
 
 /// Beta and gamma accept the open proposal that has these words.

@@ -1,11 +1,10 @@
 //! Follows docs/operate/users.md.
 
-use ledger_types::Protocol;
 use tests::node::Home;
 use tests::page::Page;
 use tests::user::{assert_says, assert_says_all};
 
-use super::common::{closed, closed_under};
+use super::common::closed;
 
 const PROPOSAL: &str = "$(dgt proposal list -F csv | tail -n 1 | cut -d, -f1)";
 
@@ -21,11 +20,10 @@ fn the_page_works_word_for_word_on_four_nodes() {
 
 #[test]
 #[ignore = "slow"]
-fn under_protocol_4_a_new_admin_key_becomes_a_new_member() {
-    let (_network, user) = closed_under(Protocol::V4, 1);
+fn a_new_admin_key_can_become_a_new_member() {
+    let (_network, user) = closed(1);
     let transcript = Page::read("docs/operate/users.md").all("console");
     user.follow(transcript.split_once("$ dgt container create cheques").unwrap().0);
-    user.refused("dgt member replace-key new.priv --key alpha/admin.priv", "protocol 5");
     user.follow(&Page::read("docs/reference/protocol-4.md").all("console").replace("PROPOSAL", PROPOSAL));
 }
 

@@ -1,8 +1,11 @@
 //! Nothing blocks `dgt member remove`, and it names what the key keeps.
 
+use ledger_types::Rule;
+use tests::load;
 use tests::user::{User, assert_says, assert_says_all};
+use tests::users::{enrolment, terms};
 
-use super::common::{ALPHA, accept, closed, issue_coin};
+use super::common::{ALPHA, accept, closed, closed_under, issue_coin, key_of};
 
 fn enrol(user: &User, names: &str) {
     user.ok(&format!(
@@ -65,4 +68,25 @@ fn a_list_of_families_blocks_no_removal() {
     accept(&user, "transaction_families");
     user.ok(&format!("dgt bgt set a 1 --key ann.priv; dgt member remove ann {ALPHA}"));
     user.refused("dgt bgt set b 1 --key ann.priv", "its member has removed it");
+}
+
+#[test]
+fn under_an_old_protocol_a_user_can_be_removed_but_not_enrolled_or_changed() {
+    for protocol in [Rule::Users.since(), Rule::UnblockedRemovals.since()] {
+        let (network, user) = closed_under(protocol, 1);
+        user.ok("dgt keygen ann --key-dir .; dgt keygen bob --key-dir .");
+        let (alpha, ann) = (key_of(&user, "alpha/admin"), key_of(&user, "ann"));
+        let network_id = network.status(0)["network_id"].as_str().unwrap().parse().unwrap();
+        let payload = enrolment((network_id, alpha.public_key()), &ann, 1, terms("ann", &[], None));
+        network.commit(0, &load::fresh(&alpha, [payload.transaction()]));
+
+        let next_vote = format!("dgt proposal create dgt.protocol={}", protocol.number() + 1);
+        for write in ["enrol bob.priv", "change ann --role teller"] {
+            let refusal = user.fails(&format!("dgt member {write} {ALPHA}"));
+            assert_says_all(&refusal, &["nothing was sent", &next_vote]);
+        }
+        assert_says(&user.ok(&format!("dgt member remove ann {ALPHA}")), "removed alpha/ann");
+        let refusal = network.client(0).try_submit(&[load::fresh(&ann, [load::set("a", 1)])]).unwrap().json();
+        assert_says(refusal["error"]["message"].as_str().unwrap(), "removed it");
+    }
 }

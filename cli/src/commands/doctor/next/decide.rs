@@ -87,7 +87,7 @@ fn may_trust(node: &Situation, answers: &Answers) -> Result<bool, Topic> {
         return Ok(false);
     }
     // An incremental backup has the vote store of its base. Its restore marks that store as outdated, unless the
-    // backup adds no blocks, or 0.5.0 restored it.
+    // backup adds no blocks, or the folder was restored before that mark existed.
     Ok(node.votes == OwnVotes::Moved || !answers.is_yes(Topic::Incremental)?)
 }
 
