@@ -103,7 +103,7 @@ impl<'a> List<'a> {
                 }
                 if self.has_head {
                     let head = Map::from_iter([("head".to_owned(), Value::from(head))]);
-                    write!(self.out, "{}", yaml::to_text(&head.into()))?;
+                    write!(self.out, "{}", yaml::to_text(&head.into())?)?;
                 }
             }
         }
@@ -165,7 +165,7 @@ impl<'a> List<'a> {
         if self.count == 0 && self.has_head {
             writeln!(self.out, "data:")?;
         }
-        write!(self.out, "{}", yaml::item(&self.object(row)))?;
+        write!(self.out, "{}", yaml::to_text(&Value::Array(vec![self.object(row)]))?)?;
         self.count += 1;
         Ok(())
     }

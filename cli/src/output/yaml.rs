@@ -1,117 +1,59 @@
-//! Prints JSON values as YAML, in the block style of PyYAML.
+//! Prints JSON values as YAML, in block style.
+//!
+//! The library quotes the text that a reader of YAML 1.1 or 1.2 would take for another type. But it leaves invisible
+//! characters and bidirectional overrides as they are, and it cannot be told to quote a key. So text that must be in
+//! double quotes gets a [suffix](FORCE_QUOTES), which is removed from the output.
 
+use anyhow::Result;
 use serde_json::Value;
 
 use super::text::is_printable;
 
-/// Words that YAML parses as booleans or null unless they are quoted.
-const WORDS: [&str; 9] = ["true", "false", "yes", "no", "on", "off", "null", "y", "n"];
+/// The library can write NUL only in double quotes.
+const FORCE_QUOTES: &str = "\0\u{200b}";
+/// That suffix in the output, with the closing quote. A user's text cannot imitate it, because text that contains
+/// U+200B gets the suffix too, and quotes within the text are escaped.
+const WRITTEN_SUFFIX: &str = "\\0\u{200b}\"";
 
-/// Formats a value as a YAML document that ends with a newline.
-pub(super) fn to_text(value: &Value) -> String {
-    let mut text = String::new();
-    match is_nested(value) {
-        true => block(&mut text, value, 0),
-        false => text = format!("{}\n", inline(value)),
-    }
-    text
-}
-
-/// Formats a value as one item of a YAML sequence.
-pub(super) fn item(value: &Value) -> String {
-    let mut text = String::new();
-    block(&mut text, &Value::Array(vec![value.clone()]), 0);
-    text
-}
-
-fn is_nested(value: &Value) -> bool {
-    match value {
-        Value::Array(items) => !items.is_empty(),
-        Value::Object(members) => !members.is_empty(),
-        _ => false,
-    }
-}
-
-/// Appends the lines of a non-empty list or map.
-fn block(text: &mut String, value: &Value, indent: usize) {
-    let margin = " ".repeat(indent);
-    match value {
-        Value::Array(items) => {
-            for item in items {
-                let start = text.len();
-                match is_nested(item) {
-                    // The item's first line begins after the dash.
-                    true => {
-                        block(text, item, indent + 2);
-                        text.replace_range(start..start + indent + 2, &format!("{margin}- "));
-                    }
-                    false => *text += &format!("{margin}- {}\n", inline(item)),
-                }
-            }
+/// Formats a value as a YAML document that ends with a newline. Each scalar stays on one line.
+pub(super) fn to_text(value: &Value) -> Result<String> {
+    let options = serde_saphyr::ser_options! { prefer_block_scalars: false };
+    let yaml = serde_saphyr::to_string_with_options(&with_suffixes(value), options)?;
+    let mut escaped = String::with_capacity(yaml.len());
+    for character in yaml.replace(WRITTEN_SUFFIX, "\"").chars() {
+        if character == '\n' || is_printable(character) {
+            escaped.push(character);
+        } else {
+            escaped += &format!("\\U{:08x}", u32::from(character));
         }
+    }
+    Ok(escaped)
+}
+
+fn with_suffixes(value: &Value) -> Value {
+    match value {
+        Value::String(text) => with_suffix(text).into(),
+        Value::Array(items) => items.iter().map(with_suffixes).collect(),
         Value::Object(members) => {
-            for (key, value) in members {
-                *text += &format!("{margin}{}:", scalar(key));
-                match is_nested(value) {
-                    true => {
-                        text.push('\n');
-                        // A list has the same indentation as its key.
-                        block(text, value, if value.is_array() { indent } else { indent + 2 });
-                    }
-                    false => *text += &format!(" {}\n", inline(value)),
-                }
-            }
+            members.iter().map(|(key, value)| (with_suffix(key), with_suffixes(value))).collect()
         }
-        _ => *text += &format!("{margin}{}\n", inline(value)),
+        other => other.clone(),
     }
 }
 
-fn inline(value: &Value) -> String {
-    match value {
-        Value::String(string) => scalar(string),
-        // Null, booleans, numbers and empty collections are written the same way as in JSON.
-        other => other.to_string(),
-    }
-}
-
-/// Formats a string, adding double quotes if it would be ambiguous without them.
-fn scalar(string: &str) -> String {
-    if is_plain(string) {
-        return string.to_owned();
-    }
-    let mut text = String::from("\"");
-    for character in string.chars() {
-        match character {
-            '"' => text += "\\\"",
-            '\\' => text += "\\\\",
-            '\n' => text += "\\n",
-            '\r' => text += "\\r",
-            '\t' => text += "\\t",
-            _ if is_printable(character) => text.push(character),
-            _ => text += &format!("\\U{:08x}", u32::from(character)),
-        }
-    }
-    text.push('"');
-    text
-}
-
-/// Whether YAML parses this text as a string even if it is unquoted.
-fn is_plain(string: &str) -> bool {
-    // Hex ids and keys need no quotes if they contain `a`, `c`, `d` or `f`. Other hex strings could be parsed as
-    // numbers, such as `1e5` and `0b11`.
-    let is_hex = string.bytes().all(|byte| byte.is_ascii_hexdigit()) && string.contains(['a', 'c', 'd', 'f']);
-    let begins_well =
-        string.starts_with(|first: char| first.is_ascii_alphabetic() || first == '_' || first == '/');
-    let is_safe = |character: char| character.is_ascii_alphanumeric() || "_./@+=-".contains(character);
-    let is_word = WORDS.iter().any(|word| string.eq_ignore_ascii_case(word));
-    is_hex || begins_well && string.chars().all(is_safe) && !is_word
+/// Only a single word may be written without quotes.
+fn with_suffix(text: &str) -> String {
+    let is_word = text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_./@+=-".contains(&byte));
+    if is_word { text.to_owned() } else { format!("{text}{FORCE_QUOTES}") }
 }
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
+    use serde_json::{Value, json};
 
-    use super::to_text;
+    fn to_text(value: &Value) -> String {
+        super::to_text(value).unwrap()
+    }
 
     #[test]
     fn the_layout_matches_pyyaml() {
@@ -136,15 +78,51 @@ mod tests {
             ("0b11", r#""0b11""#),
             ("00e1d5", "00e1d5"),
             ("0xab", r#""0xab""#),
+            ("0x1F", r#""0x1F""#),
+            ("1_000", r#""1_000""#),
+            ("100.25", r#""100.25""#),
+            ("2027-01-09", r#""2027-01-09""#),
+            ("1:30", r#""1:30""#),
+            ("y", r#""y""#),
+            ("null", r#""null""#),
+            ("=", r#""=""#),
+            ("two words", r#""two words""#),
             ("No", r#""No""#),
             ("~", r#""~""#),
             ("- x", r#""- x""#),
             ("a: b", r#""a: b""#),
             ("tcp://127.0.0.1:1", r#""tcp://127.0.0.1:1""#),
-            ("q\"\\\n\u{1b}\u{2028}ä", r#""q\"\\\n\U0000001b\U00002028ä""#),
         ] {
             assert_eq!(to_text(&json!(text)), format!("{expected}\n"));
+            assert_eq!(to_text(&json!({text: [text]})), format!("{expected}:\n- {expected}\n"));
         }
-        assert_eq!(to_text(&json!({"": "", "2": 2})), "\"\": \"\"\n\"2\": 2\n");
+    }
+
+    #[test]
+    fn long_text_stays_on_one_line() {
+        for text in ["1".repeat(128), "word ".repeat(40)] {
+            assert_eq!(to_text(&json!({"id": text})), format!("id: \"{text}\"\n"));
+        }
+    }
+
+    #[test]
+    fn control_and_invisible_characters_are_escaped_in_keys_and_values() {
+        for (text, expected) in [
+            ("q\"\\\n\u{1b}\u{2028}ä", r#""q\"\\\n\e\Lä""#),
+            ("a\u{202e}b", r#""a\U0000202eb""#),
+            // Text that resembles the suffix.
+            ("\0\u{200b}", r#""\0\U0000200b""#),
+            ("\\0\u{200b}\"", r#""\\0\U0000200b\"""#),
+        ] {
+            assert_eq!(to_text(&json!({text: text})), format!("{expected}: {expected}\n"));
+        }
+    }
+
+    #[test]
+    fn keys_are_in_the_same_order_as_in_json() {
+        assert_eq!(
+            to_text(&json!({"a": 1, "a b": 2, "a!": 3, "ab": 4})),
+            "a: 1\n\"a b\": 2\n\"a!\": 3\nab: 4\n"
+        );
     }
 }
