@@ -8,7 +8,8 @@ use dgt_client::api::OverBudget;
 use ledger_types::{Batch, BatchId};
 use tokio::sync::mpsc;
 
-use crate::connection::{Connection, credentials, network_pin};
+use crate::connection::client::Connection;
+use crate::connection::{credentials, network_pin};
 use crate::output::printable;
 use crate::writing::signing::require_write_protocol;
 use dgt::runs::{ChainSource, RemoteNode, SourceFailure};
