@@ -3,7 +3,6 @@
 use std::path::Path;
 
 use anyhow::{Context as _, Result, ensure};
-use dgt_client::Error;
 use dgt_client::api::{ErrorKind, Receipt};
 use ledger_types::contract::{self, Callee, ContractSetting};
 use ledger_types::receipt::Event;

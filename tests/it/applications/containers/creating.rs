@@ -118,16 +118,12 @@ fn the_files_of_banks_are_split_where_they_mean_it() {
 }
 
 #[test]
-#[ignore = "needs script"]
-fn a_doubtful_separator_gets_a_warning_and_a_question() {
+fn a_doubtful_separator_must_be_named() {
     let (user, _node) = lone();
     user.save("t.csv", "a,b;c\nd,e;f\n");
     let import = "dgt container import t t.csv --create --columns x,y";
-    assert_says(&user.at_terminal(import, "n\n").stdout, "cancelled");
-    assert_says(
-        &user.ok(&format!("{import} 2>&1")),
-        "warning: the file seems to have commas between its cells",
-    );
+    user.refused(import, "the file seems to have commas between its cells");
+    user.ok(&format!("{import} --separator comma"));
     assert_eq!(user.ok("dgt container export t"), "row_no,x,y\n1,a,b;c\n2,d,e;f\n");
     user.ok("dgt container import u t.csv --create --columns x,y --separator ';'");
     assert_eq!(user.ok("dgt container export u"), "row_no,x,y\n1,\"a,b\",c\n2,\"d,e\",f\n");
