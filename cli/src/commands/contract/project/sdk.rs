@@ -7,6 +7,10 @@ use std::path::Path;
 use anyhow::{Context as _, Result, ensure};
 
 use super::manifest::Project;
+use super::toolchain::{PIN_FILE, pin_of};
+
+/// The SDK requires the same Rust as dgt.
+const RUST_VERSION: &str = env!("CARGO_PKG_RUST_VERSION");
 
 #[derive(rust_embed::Embed)]
 #[folder = "../txfamilies/contracts/sdk/src"]
@@ -48,8 +52,23 @@ fn is_current(sdk: &Path) -> bool {
 fn is_later(sdk: &Path) -> Option<bool> {
     let manifest: toml::Value = toml::from_str(&fs::read_to_string(sdk.join("Cargo.toml")).ok()?).ok()?;
     let version = manifest.get("package")?.get("version")?.as_str()?;
-    let numbers = |version: &str| Vec::from_iter(version.split('.').map_while(|it| it.parse::<u64>().ok()));
     Some(numbers(version) > numbers(env!("CARGO_PKG_VERSION")))
+}
+
+fn numbers(version: &str) -> Vec<u64> {
+    version.split('.').map_while(|number| number.parse().ok()).collect()
+}
+
+/// Fails if the project pins a Rust that cannot build this SDK. A channel such as `stable` has no number to compare.
+fn check_pinned_rust(project: &Project) -> Result<()> {
+    let Some(pin) = pin_of(&project.folder) else { return Ok(()) };
+    let pinned = numbers(&pin);
+    ensure!(
+        pinned.len() < 2 || pinned >= numbers(RUST_VERSION),
+        "{PIN_FILE} names Rust {pin}, but the new SDK needs Rust {RUST_VERSION}. Set `channel` there to that version or \
+         a later one, and repeat this command. Nothing was changed, and deployed contracts keep working"
+    );
+    Ok(())
 }
 
 pub(super) fn note_difference(project: &Project) {
@@ -79,6 +98,7 @@ pub(super) fn update(out: &mut dyn Write, project: &Project) -> Result<()> {
         is_later(&sdk) != Some(true),
         "the folder sdk is from a later version of dgt; upgrade dgt instead of replacing that folder"
     );
+    check_pinned_rust(project)?;
     write_files(&new, files())?;
     if sdk.exists() {
         let mut names = (1..).map(|number| project.folder.join(format!("sdk.old{number}")));

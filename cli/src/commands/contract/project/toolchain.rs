@@ -11,7 +11,7 @@ use anyhow::{Context as _, Result, bail, ensure};
 use crate::ask::{NoDoubt, warn};
 
 pub(super) const TARGET: &str = "wasm32-unknown-unknown";
-const PIN_FILE: &str = "rust-toolchain.toml";
+pub(super) const PIN_FILE: &str = "rust-toolchain.toml";
 
 pub(super) struct Toolchain {
     folder: PathBuf,
@@ -26,14 +26,9 @@ pub(super) struct Toolchain {
 impl Toolchain {
     /// Fails unless cargo and the target are installed.
     pub(super) fn of(folder: &Path) -> Result<Self> {
-        let pin = folder.ancestors().find_map(|folder| fs::read_to_string(folder.join(PIN_FILE)).ok());
-        let pin = pin.and_then(|text| {
-            let file: toml::Value = toml::from_str(&text).ok()?;
-            Some(file.get("toolchain")?.get("channel")?.as_str()?.to_owned())
-        });
         let mut tools = Self {
             folder: folder.into(),
-            pin,
+            pin: pin_of(folder),
             version: String::new(),
             began: SystemTime::now(),
             sysroot: PathBuf::new(),
@@ -109,6 +104,13 @@ impl Toolchain {
     fn is_from_rustup(&self) -> bool {
         self.sysroot.parent().is_some_and(|parent| parent.ends_with("toolchains"))
     }
+}
+
+/// The channel in the `rust-toolchain.toml` that applies to a project.
+pub(super) fn pin_of(folder: &Path) -> Option<String> {
+    let text = folder.ancestors().find_map(|folder| fs::read_to_string(folder.join(PIN_FILE)).ok())?;
+    let file: toml::Value = toml::from_str(&text).ok()?;
+    Some(file.get("toolchain")?.get("channel")?.as_str()?.to_owned())
 }
 
 /// Runs a command of a [`Toolchain`]. The user sees its own messages, and then `failure`.
