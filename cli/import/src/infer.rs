@@ -26,8 +26,6 @@ use crate::totals::total_label;
 pub struct SchemaWishes {
     pub types: Vec<(String, ColumnType)>,
     pub key: Vec<String>,
-    /// Whether the network is too old for DECIMAL.
-    pub lacks_decimal: bool,
 }
 
 /// A schema for the file's rows, with the reasons for it.
@@ -212,12 +210,6 @@ fn typed_columns(
             notes.push(format!("the heading {} becomes the column {name}", quoted(heading)));
         }
         let kind = match given.map_or_else(|| profile.infer(name, &clues, options, notes), Ok) {
-            Ok(ColumnType::Decimal(_)) if wishes.lacks_decimal && given.is_none() => {
-                notes.push(format!(
-                    "column {name} is a DOUBLE, whose sums are not exact; DECIMAL needs dgt.protocol 3"
-                ));
-                ColumnType::Double
-            }
             Ok(ColumnType::Double) if given.is_none() => {
                 notes.push(format!(
                     "column {name} is a DOUBLE, because it has too many digits for an exact type"

@@ -1,5 +1,4 @@
-//! Finds out what has become of a transfer id, under every protocol. A node runs this on its own files. A client runs
-//! it over REST for the pools, and at a node that is too old to answer.
+//! Finds out what has become of a transfer id, under every protocol. A node runs this on its own files.
 
 use std::fmt;
 
@@ -105,8 +104,7 @@ pub struct Transfer {
     pub rejected: Option<Instruction>,
     /// The rejections that count against the pending order, or that have closed the id. The oldest comes first.
     pub rejections: Vec<OrderRejection>,
-    /// The keys that signed the approvals of the pending order, or else of the offer or the execution. Only a node's
-    /// route knows them, so the list is empty for the pools.
+    /// The keys that signed the approvals of the pending order, or else of the offer or the execution.
     pub signers: Vec<ApprovalSigner>,
 }
 

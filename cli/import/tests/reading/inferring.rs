@@ -165,10 +165,9 @@ fn flags_shape_the_schema() {
     };
     let key = vec!["Town".into(), "branch".into()];
     let result =
-        created(file, &options, &SchemaWishes { key, lacks_decimal: true, ..SchemaWishes::default() });
-    assert!(result.starts_with("town STRING*; day TIMESTAMP; sum DOUBLE; branch STRING*\n"), "{result}");
-    assert_says(&result, "DECIMAL needs dgt.protocol 3");
-    assert!(result.ends_with("\nLeeds|2024-01-31T00:00:00.000Z|1.5|007"), "{result}");
+        created(file, &options, &SchemaWishes { key, ..SchemaWishes::default() });
+    assert!(result.starts_with("town STRING*; day TIMESTAMP; sum DECIMAL(18,2); branch STRING*\n"), "{result}");
+    assert!(result.ends_with("\nLeeds|2024-01-31T00:00:00.000Z|1.50|007"), "{result}");
 
     let wishes = SchemaWishes { types: vec![("Day".into(), ColumnType::String)], ..SchemaWishes::default() };
     assert_says(&created(file, &CsvOptions::default(), &wishes), "day STRING");

@@ -29,7 +29,6 @@ impl CreationFlags {
         let wishes = SchemaWishes {
             types: self.types.clone(),
             key: self.primary_key.clone(),
-            ..SchemaWishes::default()
         };
         let mut inferred = InferredSchema::of(file, options, &wishes)?;
         let as_created = ColumnList::parse(&column_list(&inferred.schema), str::parse).map_err(Error::msg)?;
