@@ -1,4 +1,4 @@
-"""Pays an invoice once, however often it is run. The network needs protocol 6.
+"""Pays an invoice once, however often it is run.
 
 Usage: DGT_NETWORK_ID=ID python pay.py URL KEY_FILE ACCOUNT AMOUNT INVOICE
 """

@@ -182,7 +182,7 @@ class Relay(BaseHTTPRequestHandler):
         finally:
             upstream.close()
 
-    def forward_as_to_an_old_node(self):
+    def forward_without_verdict(self):
         self.path = re.sub(r"(verdict|receipts)=\w+", "", self.path)
         self.forward()
 

@@ -175,7 +175,7 @@ def test_a_request_has_time_while_its_bytes_move(proxy, key, name, monkeypatch):
 
     def late(request):
         time.sleep(1.5)
-        request.forward_as_to_an_old_node()
+        request.forward_without_verdict()
 
     monkeypatch.setattr("dgt._client._TIMEOUT", 1)
     client = dgt.Client(proxy.url)

@@ -15,6 +15,7 @@ from conftest import Relay, intkey, intkey_address, intkey_batch, intkey_value
 
 import dgt
 from dgt import _pool
+from dgt._protocol import _ADDRESS
 
 
 class KeepingRelay(Relay):
@@ -86,7 +87,7 @@ def test_one_request_has_the_verdict_and_the_receipt(connections, node, client, 
     for transfer_id in "ab":
         dgt.Wallet(client, key).pay(dgt.account_of(dgt.Key.generate().public), 1, transfer_id=transfer_id)
     # The second payment asks for the time only if the first one took a second.
-    first = ["/simulate", "/batches"] * 20 + ["/names", "/dag", "/batches"]
+    first = [f"/state/{_ADDRESS}"] + ["/simulate", "/batches"] * 20 + ["/names", "/dag", "/batches"]
     assert proxy.routes in ([*first, "/batches"], [*first, "/dag", "/batches"])
     assert found == client.receipt(found["id"])
     assert len(connections) == 1
@@ -102,8 +103,13 @@ def test_what_an_answer_lacks_is_asked_for(client, proxy, key, name):
     def status(**fields):
         return answering(json.dumps({"data": [{"id": batch.id, **fields}]}).encode(), 202)
 
-    batch, old = intkey_batch(key, "set", name, 1), Relay.forward_as_to_an_old_node
-    assert routes_of_commit(batches=old, batch_statuses=old) == ["/batches", "/batch_statuses", "/find", "/receipts"]
+    batch, plain = intkey_batch(key, "set", name, 1), Relay.forward_without_verdict
+    assert routes_of_commit(batches=plain, batch_statuses=plain) == [
+        "/batches",
+        "/batch_statuses",
+        "/find",
+        "/receipts",
+    ]
     assert routes_of_commit(batches=status(status="PENDING")) == ["/batches", "/batch_statuses"]
     assert routes_of_commit(batches=status(status="UNKNOWN")) == ["/batches", "/batches"]
     assert routes_of_commit(batches=status(status="COMMITTED", block_num="1")) == ["/batches", "/receipts"]
@@ -150,7 +156,7 @@ def test_a_node_is_excused_once_for_closing_as_a_request_sets_out(node, proxy, k
     assert proxy.routes == ["/status", "/blocks", "/blocks", "/batches", "/batch_statuses", "/batches"]
 
     proxy.routes.clear()
-    proxy.faults = {"/batches": iter([Relay.forward_as_to_an_old_node]), "/batch_statuses": iter([hang_up])}
+    proxy.faults = {"/batches": iter([Relay.forward_without_verdict]), "/batch_statuses": iter([hang_up])}
     client.submit(intkey_batch(key, "inc", name, 1))
     assert proxy.routes.count("/batches") == 1
 

@@ -86,7 +86,7 @@ def test_transfer_ids_that_look_alike_are_refused(payer, payee):
 
 
 def test_only_its_own_receipt_proves_a_payment(proxy, payer, payee):
-    proxy.faults["/batches"] = proxy.faults["/batch_statuses"] = repeat(Relay.forward_as_to_an_old_node)
+    proxy.faults["/batches"] = proxy.faults["/batch_statuses"] = repeat(Relay.forward_without_verdict)
     for number, (old, new) in enumerate([(payee, payer.account), ('"-1"', '"-2"'), ('"id": "', '"id": "0')]):
         proxy.faults["/receipts"] = iter([replacing(old, new)])
         with pytest.raises(dgt.OutcomeUnknown, match="receipt"):

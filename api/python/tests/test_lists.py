@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 from conftest import Node, Relay
-from test_outcomes import changing, raised
+from test_outcomes import raised
 
 import dgt
 from dgt._commands import Signing, Terms, sign_order
@@ -24,7 +24,7 @@ def give_all(client: dgt.Client, key: dgt.Key, orders: Iterable[dgt.Order]) -> N
         client.submit(dgt.Batch.sign(key, signed[start : start + 250]))
 
 
-def as_before_0_6_0(request: Relay) -> None:
+def without_lists(request: Relay) -> None:
     if re.search("/(holds|holdings|items)($|[?])", request.path):
         request.reply(404)
     else:
@@ -50,8 +50,8 @@ def test_o6_1001_pushed_tokens_do_not_break_holdings(
     minted = [dgt.Order("token_mint", token=token, to=shop.account, amount=Decimal(1)) for token in tokens]
     give_all(client, key, defined + minted)
     assert sorted((holding.token, holding.amount) for holding in shop.holdings()) == [(token, 1) for token in tokens]
-    proxy.faults["/dec"] = repeat(as_before_0_6_0)
-    assert raised(dgt.Unsupported, dgt.Wallet(dgt.Client(proxy.url), account=shop.account).holdings).since == "0.6.0"
+    proxy.faults["/dec"] = repeat(without_lists)
+    assert raised(dgt.NodeError, dgt.Wallet(dgt.Client(proxy.url), account=shop.account).holdings).status == 404
 
 
 def test_o6_a_hold_beyond_the_first_1000_is_listed_and_released(
@@ -67,18 +67,11 @@ def test_o6_a_hold_beyond_the_first_1000_is_listed_and_released(
         assert (change.hold, change.invoice, change.run) == (unlisted, None, None)
 
 
-def test_an_older_node_lists_only_the_holds_of_a_payer(proxy: Any, payer: dgt.Wallet, shop: dgt.Wallet) -> None:
+def test_a_hold_is_listed_for_its_payer(payer: dgt.Wallet, shop: dgt.Wallet) -> None:
     made = payer.hold_for(shop.account, Decimal("2.5"), lasts=timedelta(days=1), transfer_id="cart")
     [hold] = payer.holds()
     assert (hold.payee, hold.amount, hold.made_by) == (shop.account, Decimal("2.5"), made.transaction_id)
     assert (list(payer.incoming_holds()), list(shop.holds())) == ([], [])
-    older = dgt.Wallet(dgt.Client(proxy.url), account=payer.account)
-    proxy.faults["/dec"] = repeat(as_before_0_6_0)
-    assert [vars(listed) for listed in older.holds()] == [vars(hold) | {"made_by": None}]
-    for listing in (older.incoming_holds, older.items):
-        raised(dgt.Unsupported, list, listing())
-    proxy.faults["/dec"] = iter([as_before_0_6_0, changing(truncated=True)])
-    raised(dgt.Unsupported, list, older.holds())
 
 
 def test_o7_items_are_listed_with_their_holders(

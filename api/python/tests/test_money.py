@@ -51,7 +51,7 @@ def test_a_transfer_id_pays_once(node, key, payer, payee):
 
 
 def test_a_payment_without_its_receipt_is_unknown(proxy, key, payer, payee):
-    proxy.faults["/batches"] = proxy.faults["/batch_statuses"] = repeat(Relay.forward_as_to_an_old_node)
+    proxy.faults["/batches"] = proxy.faults["/batch_statuses"] = repeat(Relay.forward_without_verdict)
     proxy.faults["/receipts"] = repeat(lambda it: it.reply(403))
     with pytest.raises(dgt.OutcomeUnknown, match="receipt"):
         dgt.Wallet(dgt.Client(proxy.url), key).pay(payee.account, 5, transfer_id="a")

@@ -2,16 +2,13 @@
 
 import json
 import pickle
-import re
-import shutil
-import time
 from dataclasses import replace
 from datetime import timedelta
-from itertools import count, repeat
+from itertools import repeat
+from typing import Any
 from urllib.request import ProxyHandler, build_opener
 
 import pytest
-from conftest import Relay, started
 from test_faults import answering
 
 import dgt
@@ -36,26 +33,6 @@ def changing(**fields):
     return fault
 
 
-def hide_route(proxy, status=404, history=Relay.forward):
-    """Makes the node look like one before 0.5.0."""
-
-    def fault(request):
-        if "/transfer?" in request.path:
-            request.reply(status)
-        elif "/history?" in request.path:
-            history(request)
-        else:
-            request.forward()
-
-    proxy.faults["/dec"] = repeat(fault)
-
-
-def busy_history(client, account):
-    """A history that never ends: the account's newest change, again and again."""
-    changes, starts = client.get(f"/dec/accounts/{account}/history", {"limit": 1})["data"] * 1000, count()
-    return lambda it: answering({"data": changes, "paging": {"next": f"/?start={next(starts)}"}})(it)
-
-
 def hold_back(proxy, payer, amount):
     """The batch of a payment whose post a proxy has kept."""
     proxy.faults["/batches"] = iter([lambda it: it.reply(403)])
@@ -74,15 +51,6 @@ def owners(node, proxy, key):
     node.run("dec", "account", "open", "--owners", 2, *(it.public for it in keys), "--key", node.key_file(key))
     node.fund(dgt.account_of(key.public), 100)
     return [dgt.Wallet(dgt.Client(proxy.url), it, account=dgt.account_of(key.public)) for it in keys]
-
-
-with_either_node = pytest.mark.usefixtures("either_node")
-
-
-@pytest.fixture(params=["with the route", "without the route"])
-def either_node(request, proxy):
-    if request.param == "without the route":
-        hide_route(proxy)
 
 
 def test_each_id_finds_its_own_record(payer):
@@ -113,15 +81,6 @@ def test_only_once_remembers_an_id_that_is_free_again(node, proxy, payer):
     raised(dgt.AlreadyPaid, payer.cancel, "b")
 
 
-def test_once_needs_protocol_6(node, tmp_path, key):
-    shutil.copytree(node.folder / "home/keys", tmp_path / "home/keys")
-    network = (node.folder / "home/etc/network.toml").read_text()
-    (tmp_path / "network.toml").write_text(re.sub(r"protocol = \d+", "protocol = 5", network))
-    with started(tmp_path, "--network", "network.toml") as older:
-        wallet = dgt.Wallet(dgt.Client(older.url), key)
-        assert "needs dgt.protocol 6" in raised(dgt.Rejected, wallet.pay, PAYEE, 1, transfer_id="a", once=True).reason
-
-
 def test_a_repeated_approval_is_still_pending(owners):
     maker, checker = owners
     pending = maker.approve(PAYEE, 3, transfer_id="a")
@@ -144,7 +103,6 @@ def test_a_rejected_approval_does_not_count(node, owners):
     assert "frozen" in raised(dgt.StillPending, checker.approve, PAYEE, 3, transfer_id="a").reason
 
 
-@with_either_node
 def test_a_rejection_is_not_final_while_an_earlier_attempt_may_pay(node, client, proxy, key, payer):
     batch = hold_back(proxy, payer, 400)
     other = dgt.Wallet(dgt.Client(proxy.url), key)
@@ -182,7 +140,6 @@ def test_an_attempt_that_the_node_refused_cannot_pay(proxy, payer):
     assert raised(dgt.Rejected, payer.pay, PAYEE, 400, transfer_id="a").is_final
 
 
-@with_either_node
 def test_cancel_returns_only_if_the_id_cannot_pay(node, client, proxy, payer):
     batch = hold_back(proxy, payer, 1)
     transfer = payer.cancel("a")
@@ -199,15 +156,14 @@ def test_cancel_returns_only_if_the_id_cannot_pay(node, client, proxy, payer):
     assert payer.cancel("c").status == "cancelled"
 
 
-def test_a_repeated_cancel_is_certain_only_with_the_route(proxy, payer):
+def test_a_repeated_cancel_finds_the_first(payer):
     assert payer.cancel("a").cancellation == payer.cancel("a").cancellation
-    hide_route(proxy)
-    raised(dgt.OutcomeUnknown, payer.cancel, "a")
 
 
 def test_a_doubtful_answer_leaves_the_outcome_unknown(proxy, payer):
     faults = {
         "HTTP 403": answering({"error": {"code": 129, "title": "No", "message": "No."}}, 403),
+        "HTTP 404": lambda request: request.reply(404),
         "malformed": answering({"data": {}}),
         "does not have the block": changing(block_num="0"),
         "another transfer id": changing(id="another"),
@@ -218,33 +174,6 @@ def test_a_doubtful_answer_leaves_the_outcome_unknown(proxy, payer):
         proxy.faults["/dec"] = repeat(fault)
         assert doubt in raised(dgt.OutcomeUnknown, payer.pay, PAYEE, 400, transfer_id=str(number)).reason
         assert doubt in raised(dgt.OutcomeUnknown, payer.cancel, str(number)).reason
-    assert not any("/history" in it.path for it in proxy.requests)
-
-
-def test_an_exhausted_search_leaves_the_outcome_unknown(node, client, proxy, payer):
-    payer.pay(PAYEE, 1, transfer_id="rent")
-    node.fund(payer.account, 1)
-    node.run("dec", "govern", payer.account, "--freeze", "--key", "bank.priv")
-    hide_route(proxy, history=busy_history(client, payer.account))
-    for transfer_id in ("rent", "never paid"):
-        assert "were searched" in raised(dgt.OutcomeUnknown, payer.pay, PAYEE, 1, transfer_id=transfer_id).reason
-    proxy.faults.clear()
-    assert payer.pay(PAYEE, 1, transfer_id="rent").is_repeat
-
-
-def test_a_search_is_unknown_if_the_node_may_have_pruned_an_earlier_payment(proxy, payer):
-    def keep(days):
-        oldest = answering({"data": [{"time_ms": str(int(time.time() - days * 86_400) * 1000)}], "paging": paging})
-        proxy.faults["/dag"] = repeat(lambda it: oldest(it) if "reverse" in it.path else it.forward())
-
-    paging = {"base": "7"}
-    hide_route(proxy, history=answering({"data": [], "paging": paging}))
-    keep(days=6)
-    raised(dgt.OutcomeUnknown, payer.pay, PAYEE, 400, transfer_id="too much")
-    keep(days=8)
-    raised(dgt.Rejected, payer.pay, PAYEE, 400, transfer_id="too much")
-    payer.pay(PAYEE, 1, transfer_id="for ever", once=True)
-    raised(dgt.OutcomeUnknown, payer.pay, PAYEE, 1, transfer_id="for ever")
 
 
 def test_a_checker_does_not_approve_a_price_that_nobody_has_to_pay(owners):
@@ -256,35 +185,22 @@ def test_a_checker_does_not_approve_a_price_that_nobody_has_to_pay(owners):
         checker.approve_pending(replace(pending, order=priced))
 
 
-def test_a_hold_that_co_signers_could_not_join_is_not_begun_at_an_old_node(proxy, owners):
-    hide_route(proxy)
-    raised(dgt.Unsupported, owners[0].hold_for, PAYEE, 1, lasts=timedelta(days=1), transfer_id="goods")
+def test_a_hold_that_co_signers_could_not_join_is_not_begun(proxy, owners):
+    proxy.faults["/dec"] = iter([lambda request: request.reply(404)])
+    raised(dgt.NodeError, owners[0].hold_for, PAYEE, 1, lasts=timedelta(days=1), transfer_id="goods")
     assert list(owners[0].pending()) == []
 
 
 def test_a_history_that_ends_at_the_base_warns(proxy, payer):
-    hide_route(proxy, history=answering({"data": [], "paging": {"base": "7"}}))
+    proxy.faults["/dec"] = iter([answering({"data": [], "paging": {"base": "7"}})])
     with pytest.warns(dgt.PrunedWarning, match="up to block 7"):
         assert list(payer.history()) == []
 
 
-def test_a_search_needs_the_block_of_the_rejection(proxy, payer):
-    payer.pay(PAYEE, 1, transfer_id="a")
-    hide_route(proxy)
-    proxy.faults["/find"] = repeat(answering({"data": []}))
-    assert "block of the rejection" in raised(dgt.OutcomeUnknown, payer.pay, PAYEE, 1, transfer_id="a").reason
-
-
-def test_a_search_cannot_rule_out_approvals(proxy, owners):
-    maker, checker = owners
-    maker.approve(PAYEE, 3, transfer_id="a")
-    hide_route(proxy)
-    assert not raised(dgt.Rejected, maker.approve, PAYEE, 3, transfer_id="a").is_final
-    raised(dgt.OutcomeUnknown, checker.cancel, "a")
-
-
 @pytest.mark.parametrize("status", [403, 404])
-def test_a_search_does_not_replace_the_route(proxy, payer, status):
-    hide_route(proxy, status)
-    assert "0.5.0" in str(raised(dgt.Unsupported, payer.transfer, "a"))
-    assert not raised(dgt.Rejected, payer.pay, PAYEE, 400, transfer_id="a", once=True).is_final
+def test_a_missing_route_is_never_taken_for_an_unpaid_id(proxy: Any, payer: dgt.Wallet, status: int) -> None:
+    payer.pay(PAYEE, 1, transfer_id="a")
+    proxy.faults["/dec"] = repeat(lambda request: request.reply(status))
+    assert raised(dgt.NodeError, payer.transfer, "a").status == status
+    raised(dgt.OutcomeUnknown, payer.pay, PAYEE, 1, transfer_id="a")
+    raised(dgt.OutcomeUnknown, payer.cancel, "a")

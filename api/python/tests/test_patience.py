@@ -79,7 +79,7 @@ def test_a_dead_first_address_costs_little(node, monkeypatch):
         assert time.monotonic() - began < 4
 
 
-def test_a_batch_that_never_left_raises_what_released_programs_catch(closed_url, key, name):
+def test_a_batch_that_never_left_has_an_unknown_outcome(closed_url, key, name):
     with pytest.raises(dgt.OutcomeUnknown, match="refused"):
         dgt.Client(closed_url, timeout=0.3).submit(intkey_batch(key, "set", name, 1))
 

@@ -1,14 +1,12 @@
 """A rejection closes a transfer id for ever, and the wallet reports what has become of the id."""
 
 import re
-import shutil
 from datetime import timedelta
 from itertools import repeat
-from pathlib import Path
 from typing import Any
 
 import pytest
-from conftest import Node, Relay, started
+from conftest import Node, Relay
 from test_outcomes import PAYEE, raised
 
 import dgt
@@ -124,20 +122,3 @@ def test_a_rejection_without_the_status_is_unknown(proxy: Any, key: dgt.Key, pay
     proxy.faults["/dec"] = iter([Relay.forward, *repeat(lambda request: request.reply(400), 9)])
     raised(dgt.OutcomeUnknown, dgt.Wallet(dgt.Client(proxy.url), key).reject, "a")
     assert payer.transfer("a").status == "cancelled"
-
-
-def test_rejections_and_runs_need_protocol_7(node: Node, tmp_path: Path, key: dgt.Key) -> None:
-    shutil.copytree(node.folder / "home/keys", tmp_path / "home/keys")
-    network = (node.folder / "home/etc/network.toml").read_text()
-    (tmp_path / "network.toml").write_text(re.sub(r"protocol = \d+", "protocol = 6", network))
-    with started(tmp_path, "--network", "network.toml") as old:
-        for file in ("coin.toml", "bank.pub", "bank.priv", "consortium.pub"):
-            shutil.copy(node.folder / file, tmp_path)
-        old.run("dec", "emission", "coin.toml", "--key", "home/keys/admin.priv")
-        wallet = dgt.Wallet(dgt.Client(old.url), key)
-        old.fund(wallet.account, 1)
-        for close in (wallet.reject, wallet.seal):
-            assert "needs dgt.protocol 7, but the network runs 6" in str(raised(dgt.WouldBeRejected, close, "a"))
-        plan = raised(dgt.RunRefused, wallet.pay_run, "run", [dgt.RunLine(PAYEE, 1, "b")]).plan
-        assert [problem.kind for problem in plan.problems] == ["protocol"]
-        assert not wallet.pay(PAYEE, 1, transfer_id="a").is_repeat

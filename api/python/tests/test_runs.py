@@ -207,12 +207,6 @@ def test_a_plan_that_does_not_fit_the_lines_is_refused(proxy: Any, payer: dgt.Wa
     assert payer.balance() == 100
 
 
-def test_an_older_node_has_no_runs(proxy: Any, proxied: dgt.Wallet) -> None:
-    proxy.faults["/dec"] = repeat(lambda request: request.reply(404))
-    assert raised(dgt.Unsupported, proxied.pay_run, "run", lines_of(1)).since == "0.6.0"
-    assert raised(dgt.Unsupported, proxied.run, "run").since == "0.6.0"
-
-
 def test_a_checker_does_not_enter_a_withdrawn_run_again(node: Node, proxy: Any) -> None:
     maker, checker = owners_of_new_account(node, dgt.Client(proxy.url), 2)
 

@@ -1,5 +1,4 @@
 import json
-import pickle
 import sqlite3
 import subprocess
 import sys
@@ -78,23 +77,6 @@ def test_a_position_that_does_not_fit_is_an_error(node, client):
         client.subscribe("*", after=height)
     with pytest.raises(TypeError, match="str"):
         client.subscribe(dgt.Selector("*", {"id": 7}))
-
-
-def test_a_node_that_ignores_the_selection_is_too_old(node, client, proxy, key, name):
-    def as_released(relay):
-        relay.path = "/events"
-        relay.forward(lambda passed: b"state-delta" not in passed)
-
-    proxy.faults["/events"] = repeat(as_released)
-    with pytest.raises(dgt.Unsupported, match=r"0\.3\.0") as refused:
-        next(dgt.Client(proxy.url).subscribe("*"))
-    assert pickle.loads(pickle.dumps(refused.value)).url == proxy.url
-    assert next(dgt.Client([proxy.url, node.url]).subscribe("*")).events == ()
-
-    dgt.Container(client, name, key).create([dgt.Column("k", "LONG")], ["k"])
-    proxy.faults["/containers"] = iter([Relay.forward, lambda relay: relay.reply(404)])
-    with pytest.raises(dgt.Unsupported, match="history of rows"):
-        list(dgt.Container(dgt.Client(proxy.url), name).history(1))
 
 
 def test_a_history_that_ends_at_a_base_warns(client, proxy, key, name):

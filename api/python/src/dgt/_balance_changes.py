@@ -16,7 +16,7 @@ class BalanceChange:
     The amounts are of `token`, or else of coins. `transfer_id` is that of the account that gave.
 
     `hold` names the hold that was made, released or refunded, `invoice` is the number of a purchase's invoice, and
-    `run` is the id of a payment run's part. Nodes before 0.6.0 report none of these.
+    `run` is the id of a payment run's part.
     """
 
     time: datetime
@@ -44,9 +44,9 @@ def balance_change_of(found: Any) -> BalanceChange:
             other=found["with"],
             transfer_id=found["tid"],
             transaction_id=found["transaction_id"],
-            token=found.get("token"),
-            item=found.get("item"),
-            hold=found.get("hold"),
-            invoice=found.get("invoice"),
-            run=found.get("run"),
+            token=found["token"],
+            item=found["item"],
+            hold=found["hold"],
+            invoice=found["invoice"],
+            run=found["run"],
         )

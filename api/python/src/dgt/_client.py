@@ -22,7 +22,6 @@ from ._errors import (
     NoSnapshotWarning,
     OutcomeUnknown,
     Rejected,
-    Unsupported,
     WouldBeRejected,
     reading_answer,
     report_unreadable,
@@ -36,6 +35,7 @@ from ._keyed_writes import KeyedWrite, Request, Written
 from ._keys import Actor, Key
 from ._names import KeyName, name_of
 from ._past import Moment, NamedBlock, block_of, moments
+from ._protocol import VOTING_FAMILY, require_protocol
 from ._receipts import Receipt, receipt_of
 from ._request_digest import call_operation, request_digest
 from ._session import NETWORK, Session, checked_position
@@ -75,7 +75,7 @@ class Result:
     """The answer to a query, as of the block at `height`. Decimals, times, blobs and huge integers are text.
 
     `unreadable_rows` counts the rows that a private query read whose private values are missing or invalid.
-    `head` is that block's id. `types` names each column's type, unless that varies or the node is older than 0.5.0.
+    `head` is that block's id. `types` names each column's type, unless that varies.
     """
 
     columns: list[str]
@@ -92,10 +92,8 @@ class Result:
 
     def converted(self) -> list[tuple[Value, ...]]:
         """The rows with Python's values: `Decimal` for decimals and their quotients, `datetime`, `bytes` and `int`."""
-        if len(self.types) != len(self.columns):
-            raise Unsupported("the node", "the types of a query's columns", "0.5.0")
         with reading_answer():
-            return [tuple(map(from_result, self.types, row)) for row in self.rows]
+            return [tuple(from_result(*pair) for pair in zip(self.types, row, strict=True)) for row in self.rows]
 
 
 class Client:
@@ -112,6 +110,9 @@ class Client:
     instead of warning that it will publish or erase private values, that its result lacks something, or that it could
     not finish a check. With `network_id`, the client signs only for that network, and skips the nodes of any other.
     If none is left, it raises `OtherNetwork`. A rollback changes a network's id.
+
+    Writes need protocol 7, and raise `Unsupported` under an older one. Reads, votes, `submit`, `commit`,
+    `Wallet.cancel` and `remove_user` work under any protocol that has them.
     """
 
     def __init__(
@@ -151,6 +152,7 @@ class Client:
         self._keys_in_request = _KEYS_IN_REQUEST
         self._gatherings = {node: Gathering(node) for node in nodes if gather}
         self._shared_reads = SharedReads() if gather else None
+        self._protocol_checks = SharedReads()
         self._clock_check = ClockCheck()
         # The contracts whose calls may declare all addresses: when that was learned, and the chain's time then.
         self._known_contracts: dict[tuple[str, str], tuple[float, float]] = {}
@@ -190,7 +192,7 @@ class Client:
         return view
 
     def _after(self) -> dict[str, str]:
-        """Makes a node that has no positions wait for this client's batches."""
+        """Makes a node wait for this client's batches, even if a proxy drops the positions."""
         _, newest = self._session.newest
         return {"after": newest} if newest else {}
 
@@ -259,7 +261,7 @@ class Client:
             raise ValueError("a path begins with / and has no query; pass that as a dict")
         texts = self._after() | ({} if "head" in (query or {}) else self._freshness())
         texts |= {name: to_query(value) for name, value in (query or {}).items()}
-        # Nodes before 0.5.0 take "True", but not "False".
+        # A `Request` takes any other spelling than "false" for a fresh read.
         if texts.get("fresh", "").lower() == "false":
             del texts["fresh"]
         # These two codes also come from a node that lacks a block which another one has.
@@ -412,7 +414,7 @@ class Client:
         if isinstance(parameters, str | bytes) or not isinstance(parameters, Sequence):
             raise TypeError("the parameters must be a list or a tuple")
         body = json.dumps({"sql": sql, "parameters": [to_parameter(value) for value in parameters]}).encode()
-        # Nodes heed `after` only in a GET.
+        # A proxy may drop the positions.
         lowest, _ = self._session.newest
         query = self._freshness() | ({"private": "true"} if private else {})
 
@@ -420,8 +422,8 @@ class Client:
             answer = node.ask(deadline, "/query", query, ("application/json", body))
             with reading_answer():
                 rows = [tuple(row) for row in answer["rows"]]
-                unreadable, head = int(answer.get("unreadable_rows", 0)), str(answer.get("head", ""))
-                types = list(answer.get("types", ()))
+                unreadable, head = int(answer.get("unreadable_rows", 0)), str(answer["head"])
+                types = list(answer["types"])
                 result = Result(answer["columns"], rows, int(answer["height"]), unreadable, head, types)
             if result.height < lowest:
                 raise Passing(f"the node is at block {result.height}, and not yet at {lowest}")
@@ -452,8 +454,6 @@ class Client:
                 if error.status in _TOO_LARGE and len(asked) > 1:
                     self._keys_in_request = len(asked) // 2
                     continue
-                if (error.status, error.code) == (404, None):
-                    raise Unsupported("the node", "the names of keys") from error
                 raise
             with reading_answer():
                 names |= {found["key"]: name_of(found) for found in answer["data"]}
@@ -516,7 +516,7 @@ class Client:
         """`prepare` and `commit` in one step, but returns the `receipt` as JSON has it, with `data` in base64.
 
         With an `idempotency_key`, the call takes effect at most once, and returns `Written`. Repeat it with the same
-        key and payload after `OutcomeUnknown` or a crash. It may raise an `IdempotencyError`, and needs protocol 7.
+        key and payload after `OutcomeUnknown` or a crash. It may raise an `IdempotencyError`.
         """
         if idempotency_key is not None:
             if BUILT_IN.fullmatch(family):
@@ -535,7 +535,6 @@ class Client:
         self, key: Key, family: str, version: str, payload: bytes
     ) -> tuple[list[str], list[str], float]:
         """The inputs, the outputs and the chain's time. It simulates only if it does not know the contract."""
-        _checked_payload(payload)
         since, seconds = self._known_contracts.get((family, version), (-math.inf, 0.0))
         if (age := time.monotonic() - since) < _REMEMBERED_SECONDS:
             return [""], [""], seconds + age
@@ -572,13 +571,16 @@ class Client:
         self, key: Key, family: str, version: str, payload: bytes, exact: bool, simulate: bool
     ) -> tuple[Transaction, int]:
         """Also returns the chain's time in milliseconds."""
+        _checked_payload(payload)
+        if exact and not simulate:
+            raise ValueError("exact needs a simulation to find the addresses")
+        if family != VOTING_FAMILY:
+            require_protocol(self)
         if simulate:
             simulation = self.simulate(_as_simulated(key), family, version, payload)
             inputs = simulation.reads if exact and len(simulation.reads) <= _MOST_DECLARED else simulation.inputs
             outputs = simulation.writes if exact and len(simulation.writes) <= _MOST_DECLARED else simulation.outputs
             seconds = simulation.time.timestamp()
-        elif exact:
-            raise ValueError("exact needs a simulation to find the addresses")
         else:
             inputs, outputs, seconds = self._declare_unchecked(key, family, version, payload)
         time_ms = 1000 * math.ceil(seconds)

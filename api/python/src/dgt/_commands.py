@@ -15,7 +15,7 @@ from ._run_lines import PartTerms
 from ._transactions import Batch, Transaction
 from ._values import decimal_text, time_of
 
-# Before protocol 5, anyone can post a rejected payment again until it expires.
+# An order that is held up for longer is rejected.
 _VALID_SECONDS = 300
 _COIN = "_DEC_EMISSION_KEY_"
 # The prefix of all accounts, which a run declares instead of its payees.
@@ -45,7 +45,7 @@ class Terms:
     `call` is the one that a hold is named after. It goes into the payload, so that the other owners can read it.
     `paid_call` follows a hold that is not named after it. `lasts` is set if the order's end was given as a duration.
     An order with the verb "run" has its lines in `run`. `approves` is the first transaction of the only pending order
-    that this one may join, from protocol 7 on.
+    that this one may join.
     """
 
     order: Order
@@ -80,7 +80,6 @@ def sign_order(signing: Signing, terms: Terms) -> Transaction:
     if terms.call:
         value["call"] = dict(zip(("contract", "version", "payload"), terms.call, strict=True))
     command = {"Name": [*form.subject, DID], "To": form.to and [[form.to, "accounts", DID]], "Value": value}
-    # It is no field of the payload, because protocols before 6 would ignore that, and pay.
     version = "1.1" if terms.once else "1.0"
     payload = _in_envelope({**command, "Verb": terms.order.verb})
     return _transaction(signing, ("dec", version, payload), form.written, terms.order.token)

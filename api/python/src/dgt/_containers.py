@@ -18,15 +18,12 @@ import cbor2
 from ._alterations import Changes, ListChange, StoredColumn
 from ._client import Client
 from ._errors import (
-    BadAnswer,
     ErasureWarning,
     Error,
-    NodeError,
     PrunedWarning,
     Rejected,
     SlipWarning,
     UncheckedWarning,
-    Unsupported,
     reading_answer,
     report_risk,
     report_unreadable,
@@ -35,6 +32,7 @@ from ._keyed_writes import KeyedWrite, Request, Written
 from ._keys import Key, checked_key
 from ._past import Moment, moments
 from ._private_rows import SALT_BYTES, PrivateRows, SealedRow, commitment_of, read_bodies
+from ._protocol import require_protocol
 from ._request_digest import request_digest, row_operation
 from ._slips import slip_in
 from ._transactions import PUBLIC_KEY, Batch, Draft, Transaction, checked, listed
@@ -47,7 +45,7 @@ _ROWS_IN_BATCH = 10_000
 _ROWS_IN_TRANSACTION = 1000
 # A payload has at most 1 MiB, and other fields besides its rows.
 _BYTES_IN_TRANSACTION = 1_000_000
-# Before protocol 5, anyone can post a rejected batch again until it expires.
+# A change that is held up for longer is rejected.
 _VALID_MS = 3_600_000
 # With private values, a node refuses more than an hour, and clocks differ.
 _PRIVATE_VALID_MS = 1_800_000
@@ -236,7 +234,7 @@ class Container:
         drop_holders: Iterable[str] = (),
         erase: bool = False,
     ) -> bool:
-        """Alters the container, and returns whether that has changed it. The network needs protocol 5.
+        """Alters the container, and returns whether that has changed it.
 
         What is so already is left out, so the call is safe to repeat. `rename` maps old names to new ones, which the
         other arguments then use. `writers` and `holders` are added, and are as for `create`. `erase` is needed if a
@@ -255,6 +253,7 @@ class Container:
             owner=None if owner is None else checked(owner, PUBLIC_KEY),
             erase=erase,
         )
+        require_protocol(self._client)
         # The batch of a run that crashed may come first.
         with suppress(Rejected):
             return self._alter(changes)
@@ -339,12 +338,13 @@ class Container:
         has a value.
 
         With an `idempotency_key`, the put takes effect at most once, and returns `Written`. Repeat it with the same key
-        and rows after `OutcomeUnknown` or a crash. It may raise an `IdempotencyError`, and needs protocol 7.
+        and rows after `OutcomeUnknown` or a crash. It may raise an `IdempotencyError`.
         """
         encode = functools.partial(
             self._encode_put, _at_most_a_batch(rows), publish=publish, erase=erase, if_absent=if_absent
         )
         if idempotency_key is None:
+            require_protocol(self._client)
             self._write(encode())
             return None
         keyed = KeyedWrite(self._client, self._signer(), idempotency_key)
@@ -462,6 +462,7 @@ class Container:
         versions = None if if_versions is None else [checked(version, _VERSION_FORM) for version in listed(if_versions)]
         encode = functools.partial(self._encode_delete, _at_most_a_batch(keys), versions, erase=erase)
         if idempotency_key is None:
+            require_protocol(self._client)
             self._write(encode())
             return None
         keyed = KeyedWrite(self._client, self._signer(), idempotency_key)
@@ -533,17 +534,11 @@ class Container:
 
     def _changes(self, definition: Definition, query: Mapping[str, str]) -> Iterator[RowChange]:
         oldest = 0
-        try:
-            for page in self._client._pages(f"/containers/{self.name}/history", query):
-                with reading_answer():
-                    oldest = max(oldest, int(page["oldest_state"]), int(page["paging"].get("base", 0)))
-                    changes = [_change(definition, item) for item in page["data"]]
-                yield from changes
-        except NodeError as error:
-            # It has just served the definition, so it is a node.
-            if (error.status, error.code) == (404, None):
-                raise Unsupported("the node", "the history of rows") from error
-            raise
+        for page in self._client._pages(f"/containers/{self.name}/history", query):
+            with reading_answer():
+                oldest = max(oldest, int(page["oldest_state"]), int(page["paging"].get("base", 0)))
+                changes = [_change(definition, item) for item in page["data"]]
+            yield from changes
         if oldest:
             lack = f"the node may no longer have the changes up to block {oldest}"
             report_risk(lack, PrunedWarning, strict=self._client._is_strict, stacklevel=2)
@@ -595,7 +590,7 @@ class Container:
         return any(self._read(definition, {"key": _key_text(definition, values)}, private=False, version=False))
 
     def _current(self, is_conditional: bool) -> Definition:
-        """A fresh read fails before protocol 5, under which anybody could post the rejected write again later.
+        """A conditional write reads it fresh, so that its outcome does not depend on a node that is behind.
 
         The definition is never remembered. If the name now belongs to a container with private columns, a put for the
         old one is rejected, but only after it has carried their values to all validators.
@@ -617,10 +612,8 @@ class Container:
                     del item["values"][public : public + max(added, 0)]
                 pairs = zip(columns, item["values"], strict=True)
                 row = {column.name: from_cell(column.type, cell) for column, cell in pairs}
-            if version and "version" not in item:
-                raise BadAnswer("the versions of rows need dgt 0.4.0 or later on the node")
-            if version:
-                row[_VERSION] = item["version"]
+                if version:
+                    row[_VERSION] = item["version"]
             yield row
 
     def _rows_prefix(self, definition: Definition) -> bytes:
@@ -692,6 +685,7 @@ class Container:
         self, verb: str, parts: Sequence[Mapping[str, object]], expected: Sequence[list[Any]], valid_ms: int
     ) -> list[Transaction]:
         key = self._signer()
+        require_protocol(self._client)
         drafts, network = self._drafts(verb, parts, expected, valid_ms), self._client.network_id()
         return [draft.sign(key, network) for draft in drafts]
 

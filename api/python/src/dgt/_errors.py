@@ -55,14 +55,19 @@ class NodeError(Error):
 
 
 class Unsupported(Error):
-    """A node runs a version from before this feature."""
+    """Nothing was sent, because the network runs `protocol`, and writes need the protocol `needed`."""
 
-    def __init__(self, url: str, feature: str, since: str = "0.3.0") -> None:
-        super().__init__(url, feature)
-        self.url, self.feature, self.since = url, feature, since
+    def __init__(self, protocol: int, needed: int) -> None:
+        super().__init__(protocol, needed)
+        self.protocol, self.needed = protocol, needed
 
     def __str__(self) -> str:
-        return f"{self.url} does not serve {self.feature}; that needs dgt {self.since} or later on the node"
+        missing = range(self.protocol + 1, self.needed + 1)
+        votes = ", then ".join(f"`dgt proposal create dgt.protocol={number}`" for number in missing)
+        return (
+            f"nothing was sent: writes need dgt.protocol {self.needed}, but the network runs {self.protocol}. "
+            f"Upgrade all nodes, then vote with {votes}. Until then, `cancel` still stops a payment"
+        )
 
 
 class Rejected(Error):
@@ -71,8 +76,8 @@ class Rejected(Error):
     If that `is_final`, the batch can never commit. Otherwise anyone can post it again until it expires. From a
     `Wallet`, `is_final` also says that the transfer id has not paid, and that no earlier call of this process will.
 
-    `code` is a word for the reason, such as "insufficient_funds". Nodes before 0.5.0 send none. If one row of a `put`
-    or a `delete` is the reason, `row_index` is its place in the caller's list, and `row_key` has the values of its key.
+    `code` is a word for the reason, such as "insufficient_funds". If one row of a `put` or a `delete` is the reason,
+    `row_index` is its place in the caller's list, and `row_key` has the values of its key.
     """
 
     def __init__(
@@ -95,7 +100,7 @@ class Rejected(Error):
     @property
     def is_conflict(self) -> bool:
         """Whether the rows of a conditional write were not as expected."""
-        return self.reason.startswith("conflict: ") if self.code is None else self.code == "conflict"
+        return self.code == "conflict"
 
     def __str__(self) -> str:
         if self.row_index is None or self.row_key is None:
@@ -130,7 +135,7 @@ class StillPending(Rejected):
 
 
 class WouldBeRejected(Error):
-    """Nothing was sent: a simulation was rejected, a hold or a run is missing, or the network's protocol is too old.
+    """Nothing was sent: a simulation was rejected, or a hold or a run is missing.
 
     `detail` has any words of the engine. `code` is as that of `Rejected`.
     """
@@ -217,7 +222,7 @@ class TooLate(IdempotencyError):
 class TransferIdUsed(Error):
     """This call paid nothing: its transfer id was rejected or cancelled, or used for another order.
 
-    `transfer` says which. It is None at a node before 0.5.0.
+    `transfer` says which.
     """
 
     def __init__(self, *args: object, transfer: "Transfer | None" = None) -> None:

@@ -10,8 +10,6 @@ from ._errors import NodeError
 _LARGEST_ERROR = 64 << 10
 # The codes that a node may have. Gateways whose errors have the same fields use the HTTP status, or longer numbers.
 _NODE_CODES = range(10, 400)
-# A replica's source may have taken the batches without answering.
-_NOT_FORWARDED = "this replica cannot forward batches"
 
 
 class Passing(Exception):
@@ -54,6 +52,7 @@ def may_have_arrived(failure: Exception) -> bool:
     refusal = refusal_in(failure)
     if refusal is None or refusal.code is None:
         return not isinstance(failure, Unsent)
+    # A replica's source may have taken the batches without answering.
     return refusal.cause == "not_forwarded" or (refusal.status >= 500 and refusal.status != 503)
 
 
@@ -67,9 +66,7 @@ def refusal_of(answer: HTTPResponse) -> NodeError:
         case {"code": int(code), "title": str(), "message": str(message)} if (
             code in _NODE_CODES and code != answer.status
         ):
-            # Nodes before 0.5.0 send no cause.
-            cause = error.get("cause") or ("not_forwarded" if _NOT_FORWARDED in message else None)
-            refusal = NodeError(answer.status, code, message, cause)
+            refusal = NodeError(answer.status, code, message, error.get("cause"))
             match error.get("over_budget"):
                 case {"member": str() | None as member, "wait_ms": int() | None as wait_ms}:
                     refusal.member, refusal.wait = member, None if wait_ms is None else min(wait_ms, 1 << 64) / 1000

@@ -1,21 +1,19 @@
 """Posts an order with all that shares its batch, and finds out what the verdict means for its transfer id."""
 
 from collections.abc import Callable, Sequence
-from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any
 
-from . import _history_search, _standing
+from . import _standing
 from ._accounts import account_of
 from ._attempts import OPEN_ATTEMPTS
 from ._client import Client
 from ._commands import TRADES, Signing, Terms, sign_call, sign_order
-from ._errors import Error, HeldWithoutCall, OutcomeUnknown, Rejected, SigningError, Unsupported, reading_answer
+from ._errors import Error, HeldWithoutCall, OutcomeUnknown, Rejected, SigningError, reading_answer
 from ._members import seen_as
 from ._orders import Order, is_for_call, needs_call
 from ._outcomes import Done, Outcome, outcome_of
-from ._protocol import read_protocol
 from ._receipts import receipt_of
 from ._repeats import may_join
 from ._run_lines import PartTerms
@@ -70,10 +68,7 @@ class Giving:
             raise outcome
         if not isinstance(outcome, Rejected):
             return outcome
-        verdict = Verdict(self.client, signing, batch, outcome)
-        with suppress(Unsupported):
-            return _standing.after_rejection(verdict, terms, earlier)
-        return _history_search.after_rejection(verdict, terms, earlier)
+        return _standing.after_rejection(Verdict(self.client, signing, batch, outcome), terms, earlier)
 
     def give_part(self, run: PartTerms, *, now: bool, approves: str | None = None) -> Outcome:
         if self.companions:
@@ -90,9 +85,6 @@ class Giving:
             return self.give_part(PartTerms(lines, run.part, run.parts, run.digest), now=False, approves=approves)
         if order is None:
             raise ValueError("this node cannot show the pending order; to approve it, submit the same order yourself")
-        # Protocol 6 ignores an unknown field of a command, but rejects one of a trade.
-        if approves and order.verb in TRADES and read_protocol(self.client) < 7:
-            approves = None
         terms = Terms(order, once=once or pending.once, call=call, approves=approves)
         if call is None:
             if needs_call(order):
@@ -112,7 +104,6 @@ class Giving:
 
     def pending_like(self, terms: Terms) -> PendingOrder | None:
         """The same order, if it awaits approval and ends no later. Co-signers must repeat the first one's end."""
-        # A node of 0.4.0 cannot tell, nor later what a repeat has repeated. So it raises `Unsupported`.
         pending = read_transfer(self.client, self.signing.account, self.signing.transfer_id).pending
         return pending if pending and may_join(terms, pending.order) else None
 

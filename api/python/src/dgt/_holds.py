@@ -16,7 +16,7 @@ from ._values import decimal_of, time_of
 class OpenHold:
     """Coins that are set aside. The hold stays after `until`, but its payer can then refund it.
 
-    `made_by` is the transaction that made it. A node before 0.6.0 does not report that.
+    `made_by` is the transaction that made it.
     """
 
     payer: str
@@ -25,7 +25,7 @@ class OpenHold:
     amount: Decimal
     arbiter: str | None
     until: datetime
-    made_by: str | None
+    made_by: str
 
 
 def holds(
@@ -36,15 +36,15 @@ def holds(
     arbiter: str | None = None,
     head: Moment | None = None,
 ) -> Iterator[OpenHold]:
-    """The open holds with these parties, or all, as of one block. Raises `Unsupported` at a node before 0.6.0."""
+    """The open holds with these parties, or all, as of one block."""
     query = accounts_query(payer=payer, payee=payee, arbiter=arbiter) | moments(head=head)
-    return read_list(client, "the list of holds", "/dec/holds", query, hold_of, since="0.6.0")
+    return read_list(client, "/dec/holds", query, _hold_of)
 
 
-def hold_of(found: Any) -> OpenHold:
+def _hold_of(found: Any) -> OpenHold:
     return OpenHold(
         **{name: found[name] for name in ("payer", "name", "payee", "arbiter")},
         amount=decimal_of(found["amount"]),
         until=time_of(int(found["until_ms"])),
-        made_by=found.get("made_by"),
+        made_by=found["made_by"],
     )

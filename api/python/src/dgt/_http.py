@@ -41,7 +41,7 @@ _PATIENCE_OF_NEW = 3
 # A node that keeps a query waiting is probed after this long, and has as long to answer.
 _PROBE_SECONDS = 2.0
 _MISSED_PROBES = 2
-_FRESH_UNSUPPORTED = 154
+FRESH_UNSUPPORTED = 154
 _RESETS = (ConnectionError, ssl.SSLEOFError, ssl.SSLZeroReturnError)
 _BREAKS = (OSError, ValueError, http.client.HTTPException)
 _TOKEN = re.compile(r"[A-Za-z0-9._~+/=-]+")
@@ -176,7 +176,7 @@ class Node:
         if request.in_session and (seen := self._session.position):
             query = {"seen": seen, **query}
         if request.body is None and (request.is_fresh or request.path == "/batch_statuses"):
-            # Nodes before 0.5.0 do not forbid caching, and most caches ignore a client's `Cache-Control`.
+            # A cache may be set up to ignore `Cache-Control`.
             query["nonce"] = secrets.token_hex(8)
         return self._path + quote(request.path) + (f"?{urlencode(query, quote_via=quote)}" if query else "")
 
@@ -286,10 +286,9 @@ class Node:
         if is_fresh and position is None and (refusal is None or is_absent):
             raise NodeError(
                 409,
-                _FRESH_UNSUPPORTED,
-                f"Fresh reads and conditional writes need dgt.protocol 5: {self.name} has version 0.3.0 or older, or "
-                f"a proxy drops the header {POSITION_HEADER}. Once all nodes are upgraded, the members vote: "
-                "`dgt proposal create dgt.protocol=5`",
+                FRESH_UNSUPPORTED,
+                f"Fresh reads and conditional writes need the header {POSITION_HEADER}, but the response from "
+                f"{self.name} has none; check that no proxy drops it",
             )
 
     def _is_alive(self, seconds: float) -> bool:

@@ -24,14 +24,14 @@ from ._errors import (
     Rejected,
     Risky,
     TooLate,
-    WouldBeRejected,
+    Unsupported,
     reading_answer,
 )
 from ._holders import NOT_HOLDER
 from ._keys import Key, checked_key
 from ._members import seen_as
 from ._private_rows import PrivateRows
-from ._protocol import read_protocol
+from ._protocol import require_protocol
 from ._receipts import Receipt, receipt_of
 from ._transactions import Batch, Transaction
 from ._values import time_of
@@ -42,8 +42,7 @@ if TYPE_CHECKING:
 
 T = TypeVar("T")
 
-_PROTOCOL = 7
-_CONTAINER_NOT_FOUND, _HISTORY_NOT_KEPT, _FRESH_UNSUPPORTED = 121, 138, 154
+_CONTAINER_NOT_FOUND, _HISTORY_NOT_KEPT = 121, 138
 # An attempt that is held up for longer is rejected. A retry signs a new one.
 _VALID_MS = 300_000
 # Rows that no longer fit their container raise the last two.
@@ -121,18 +120,13 @@ class KeyedWrite:
         return None
 
     def _require_protocol(self) -> None:
-        """The read is fresh, because a node that is behind would refuse the retry of a write that is done."""
-        session = self._client._session
-        if session.has_idempotency_keys:
-            return
+        """A failed read says nothing about an earlier attempt."""
         try:
-            session.has_idempotency_keys = read_protocol(self._client.fresh()) >= _PROTOCOL
+            require_protocol(self._client)
+        except Unsupported:
+            raise
         except Error as error:
-            if not (isinstance(error, NodeError) and error.code == _FRESH_UNSUPPORTED):
-                raise self._unknown(f"nothing was sent, because reading dgt.protocol failed: {error}") from error
-        if not session.has_idempotency_keys:
-            vote = f"dgt proposal create dgt.protocol={_PROTOCOL}"
-            raise WouldBeRejected(f"an idempotency key needs dgt.protocol {_PROTOCOL}; the members vote with `{vote}`")
+            raise self._unknown(f"nothing was sent, because reading dgt.protocol failed: {error}") from error
 
     def _commit(self, request: Request) -> Written:
         record = {"Verb": "record", "Digest": request.digest}
@@ -235,7 +229,7 @@ class KeyedWrite:
 def cancel_write(client: "Client", key: Key, idempotency_key: str) -> None:
     """Returns only if no write with this idempotency key has taken effect, and none ever will. It is safe to repeat.
 
-    Raises `TooLate` if the write is done, and otherwise `OutcomeUnknown`. The network needs protocol 7.
+    Raises `TooLate` if the write is done, and otherwise `OutcomeUnknown`.
     """
     KeyedWrite(client, key, idempotency_key).cancel()
 

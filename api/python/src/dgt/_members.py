@@ -9,7 +9,7 @@ import time
 from typing import TYPE_CHECKING
 
 from ._accounts import account_of
-from ._errors import NodeError, Risky, UncheckedWarning, Unsupported, reading_answer
+from ._errors import NodeError, Risky, UncheckedWarning, reading_answer
 from ._keys import Actor, Key, checked_key, key_of_role
 from ._transactions import PUBLIC_KEY, checked
 
@@ -81,7 +81,7 @@ def enrolment_request(client: Client, key: Key, member: str, label: str) -> str:
 
 def _role_of(client: Client, member: str, role: str) -> tuple[str, str]:
     role = checked(role, ROLE)
-    # This fails before protocol 5, where an old node would simulate for the user, and nobody could spend for the role.
+    # Nobody could spend for the role before protocol 5, or if a node that is behind took a later admin key for the id.
     client.fresh().get("/dag", {"limit": 1})
     return member_id(client, member), role
 
@@ -104,9 +104,9 @@ def member_id(client: Client, member: str) -> str:
 def _read_id(client: Client, public_key: str) -> str | None:
     try:
         name = client.names([public_key]).get(public_key)
-    except (NodeError, Unsupported) as error:
-        # An old node, or a proxy that passes only some routes.
-        if isinstance(error, NodeError) and not (error.code is None and error.status in (403, 404)):
+    except NodeError as error:
+        # A proxy may pass only some routes.
+        if error.code is not None or error.status not in (403, 404):
             raise
         if client._is_strict:
             doubt = f"cannot check whether {public_key} is a member's later admin key, with another account: {error}"

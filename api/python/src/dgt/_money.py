@@ -2,14 +2,13 @@
 
 import copy
 from collections.abc import Iterable, Iterator
-from contextlib import suppress
 from dataclasses import replace
 from datetime import datetime, timedelta
 from decimal import Decimal
 from functools import partial
 from typing import Any
 
-from . import _history_search, _holds, _rejections, _runs, _standing, _tokens
+from . import _holds, _rejections, _runs, _standing, _tokens
 from ._accounts import ACCOUNT_NOT_FOUND, account_of, address, checked_account, checked_token, checked_transfer_id
 from ._balance_changes import BalanceChange, balance_change_of
 from ._client import Client, _checked_payload
@@ -20,7 +19,6 @@ from ._errors import (
     PeriodWarning,
     PrunedWarning,
     Rejected,
-    Unsupported,
     WouldBeRejected,
     reading_answer,
     report_risk,
@@ -32,6 +30,7 @@ from ._members import id_of, seen_as
 from ._orders import Order, account_of_contract, hold_for_call
 from ._outcomes import Done, Outcome, Payment, PendingApproval
 from ._past import Moment, Statement, is_just_before_midnight, moments, statement_of
+from ._protocol import require_protocol
 from ._run_lines import RunLine, checked_lines
 from ._run_payment import RunGiving, RunOutcome
 from ._runs import PaymentRun, RunPlan
@@ -93,7 +92,7 @@ class Wallet:
             return Decimal(0) if account is None else decimal_of(account["balance"])
 
     def holdings(self, *, head: Moment | None = None) -> list[Holding]:
-        """The tokens that the account has. With more than 1,000 tokens or holds, the node needs 0.6.0."""
+        """The tokens that the account has."""
         self._identify()
         account = self._read_account(self.account, head) or {"tokens": [], "truncated": False}
         with reading_answer():
@@ -102,25 +101,17 @@ class Wallet:
             return [Holding(self.account, it["token"], decimal_of(it["amount"])) for it in account["tokens"]]
 
     def items(self, *, head: Moment | None = None) -> Iterator[TokenItem]:
-        """The account's items of all unique tokens. The node needs 0.6.0."""
+        """The account's items of all unique tokens."""
         self._identify()
         return _tokens.read_items(self._client, f"/dec/accounts/{self.account}", moments(head=head))
 
     def holds(self, *, head: Moment | None = None) -> Iterator[OpenHold]:
-        """The open holds that the account has made. With more than 1,000 tokens or holds, the node needs 0.6.0."""
+        """The open holds that the account has made."""
         self._identify()
-        try:
-            yield from _holds.holds(self._client, payer=self.account, head=head)
-        except Unsupported:
-            account = self._read_account(self.account, head) or {"holds": [], "truncated": False}
-            with reading_answer():
-                if account["truncated"]:
-                    raise
-                listed = [_holds.hold_of(hold | {"payer": self.account}) for hold in account["holds"]]
-            yield from listed
+        yield from _holds.holds(self._client, payer=self.account, head=head)
 
     def incoming_holds(self, *, head: Moment | None = None) -> Iterator[OpenHold]:
-        """The open holds whose payee is the account. The node needs 0.6.0."""
+        """The open holds whose payee is the account."""
         self._identify()
         return _holds.holds(self._client, payee=self.account, head=head)
 
@@ -150,7 +141,7 @@ class Wallet:
 
     def token_history(self, token: str, *, head: Moment | None = None) -> Iterator[BalanceChange]:
         """Like `history`, for the account's holding of a token since the vote for protocol 6."""
-        # An older node would ignore the parameter, and list the coins. It lacks this route.
+        # A token that does not exist must not pass for one without changes.
         _tokens.token(self._client, token)
         return self._changes({"token": token}, head)
 
@@ -183,11 +174,10 @@ class Wallet:
             report_risk(doubt, PeriodWarning, strict=self._client._is_strict, stacklevel=2)
         self._identify()
         query = moments(from_=first, to=last) | {"limit": "1000"} | ({"token": checked_token(token)} if token else {})
-        with _tokens.needing_route("statements"):
-            return statement_of(self._client._pages(f"/dec/accounts/{self.account}/statement", query))
+        return statement_of(self._client._pages(f"/dec/accounts/{self.account}/statement", query))
 
     def transfer(self, transfer_id: str) -> Transfer:
-        """What has become of a transfer id. Raises `Unsupported` at a node before 0.5.0.
+        """What has become of a transfer id.
 
         For a payment run with several parts, that is only the first part; see `run`.
         """
@@ -198,9 +188,9 @@ class Wallet:
     def pay(self, to: str, amount: Decimal | int, *, transfer_id: str, once: bool = False) -> Payment:
         """Pays, and returns only if the coins have moved. If more approvals are needed, it is rejected.
 
-        The same call pays no second time, and returns the first payment: for 7 days, or for ever with `once`, which
-        needs protocol 6. So take `transfer_id` from your own records, such as an invoice's number, and repeat the call
-        after `OutcomeUnknown` or a crash.
+        The same call pays no second time, and returns the first payment: for 7 days, or for ever with `once`. So take
+        `transfer_id` from your own records, such as an invoice's number, and repeat the call after `OutcomeUnknown` or
+        a crash.
 
         If it raises a `Rejected` that `is_final`, the id has not paid, and no call that this process has made can still
         pay it. For the calls of a process that crashed, `reject` the id.
@@ -220,7 +210,7 @@ class Wallet:
         return _runs.read_plan(self._client, self.account, run_id, checked, self._owner() if self._key else None)
 
     def pay_run(self, run_id: str, lines: Iterable[RunLine]) -> RunOutcome:
-        """Pays a list, and returns only if every line is paid. The network needs protocol 7.
+        """Pays a list, and returns only if every line is paid.
 
         No line's id pays twice, so repeat the call with the same list after any error or a crash. The node splits a
         list of more than 500 lines into parts, each of which pays all its lines or none.
@@ -240,7 +230,7 @@ class Wallet:
         return self._give_run(run_id, lines, now=False)
 
     def run(self, run_id: str) -> PaymentRun:
-        """The status of a payment run and of all its parts. The node needs 0.6.0."""
+        """The status of a payment run and of all its parts."""
         run_id = checked_transfer_id(run_id)
         self._identify()
         return _runs.read_run(self._client, self.account, run_id)
@@ -304,7 +294,7 @@ class Wallet:
 
         If the owners have replaced the order since, it raises `StillPending`. The last approval of a hold for a call
         also signs and makes that call, so check its payload. For a payment run, it approves the listed part alone.
-        From protocol 7 on, it raises `Rejected` with the code "approval_void" if the order was withdrawn or has lapsed.
+        It raises `Rejected` with the code "approval_void" if the order was withdrawn or has lapsed.
         """
         return self._begin(pending.id).approve_pending(pending, once=once, approves=pending.transaction_id)
 
@@ -412,7 +402,7 @@ class Wallet:
         lasts: timedelta,
         transfer_id: str,
     ) -> Outcome:
-        """Offers tokens to one buyer, at a `price` for all of them. The network needs protocol 6.
+        """Offers tokens to one buyer, at a `price` for all of them.
 
         The last approval opens the offer. That reserves nothing, and any one owner can `reject` it until it is
         accepted. `transfer_id` names the offer, and is used for ever. A repeat says how the offer stands.
@@ -443,7 +433,7 @@ class Wallet:
     def reject(self, transfer_id: str, reason: str | None = None) -> Transfer:
         """Rejects a transfer id as one owner, and returns only if the id is void: it has not paid, and never will.
 
-        It is safe to repeat, and needs protocol 7. `reason` is public, and has at most 200 bytes. If enough other
+        It is safe to repeat. `reason` is public, and has at most 200 bytes. If enough other
         owners remain to approve a pending order, the rejection counts, but it raises `StillPending`. Raises
         `AlreadyPaid` if it is too late. The id of a run stands for all its parts, so it may raise `PartlyPaid`.
 
@@ -456,7 +446,7 @@ class Wallet:
     def seal(self, transfer_id: str) -> Transfer:
         """Closes an id that paid before the ledger remembered ids. It never pays again, and is never called unpaid.
 
-        Unlike `reject`, it also returns if the ledger knows the payment. It needs protocol 7.
+        Unlike `reject`, it also returns if the ledger knows the payment.
         """
         return _rejections.reject(self._client, self._begin(transfer_id).signing, None, is_seal=True)
 
@@ -469,17 +459,14 @@ class Wallet:
         which alone stops a line of a pending run.
         """
         # It voids only what was signed with an earlier time, perhaps by another process.
-        signing = self._begin(transfer_id, reads_time=True).signing
+        signing = self._signing(transfer_id, reads_time=True)
         batch = sign_cancel(signing)
         rejection = None
         try:
             self._client.submit(batch)
         except Rejected as error:
             rejection = error
-        verdict = Verdict(self._client, signing, batch, rejection)
-        with suppress(Unsupported):
-            return _standing.after_cancel(verdict)
-        return _history_search.after_cancel(verdict)
+        return _standing.after_cancel(Verdict(self._client, signing, batch, rejection))
 
     def _send(
         self, to: str, amount: Decimal | int, transfer_id: str, *, now: bool, once: bool
@@ -491,6 +478,7 @@ class Wallet:
     def _give_run(self, run_id: str, lines: Iterable[RunLine], *, now: bool, only_pending: bool = False) -> RunOutcome:
         run_id, checked, owner = checked_transfer_id(run_id), checked_lines(lines), self._owner()
         self._identify()
+        require_protocol(self._client)
 
         def plan() -> RunPlan:
             return _runs.read_plan(self._client, self.account, run_id, checked, owner)
@@ -521,14 +509,10 @@ class Wallet:
         execution = self.transfer(transfer_id).execution
         if execution and execution.order.payee:
             return execution.order.payee
-        doubt = ""
-        try:
-            for hold in _holds.holds(self._client, payer=payer) if is_truncated else ():
-                if hold.name == name:
-                    return hold.payee
-        except Unsupported:
-            doubt = " among those that a node lists; give its payee"
-        raise WouldBeRejected(f"{payer} has no hold {name!r}{doubt}")
+        for hold in _holds.holds(self._client, payer=payer) if is_truncated else ():
+            if hold.name == name:
+                return hold.payee
+        raise WouldBeRejected(f"{payer} has no hold {name!r}")
 
     def _read_account(self, account: str, head: Moment | None = None) -> Any:
         """None if it does not exist."""
@@ -550,13 +534,17 @@ class Wallet:
             raise ValueError("this wallet has no key")
         return self._key
 
-    def _begin(self, transfer_id: str, *, reads_time: bool = False) -> Giving:
+    def _begin(self, transfer_id: str) -> Giving:
+        signing = self._signing(transfer_id)
+        require_protocol(self._client)
+        return Giving(self._client, signing, self._companions)
+
+    def _signing(self, transfer_id: str, *, reads_time: bool = False) -> Signing:
         transfer_id, key = checked_transfer_id(transfer_id), self._signing_key()
         self._identify()
         network = self._client.network_id()
         time_ms = self._client.now_ms() if reads_time else self._client._signing_time_ms()
-        signing = Signing(key, network, self.account, transfer_id, time_ms)
-        return Giving(self._client, signing, self._companions)
+        return Signing(key, network, self.account, transfer_id, time_ms)
 
 
 def _amount(value: Decimal | int) -> Decimal:

@@ -12,7 +12,6 @@ from ._accounts import address
 from ._client import Client
 from ._commands import Signing, sign_reject
 from ._errors import AlreadyPaid, PartlyPaid, Rejected, WouldBeRejected
-from ._protocol import read_protocol
 from ._runs import read_run
 from ._standing import still_pending, transfer_after, unknown_use
 from ._transactions import Batch
@@ -21,7 +20,6 @@ from ._values import plain
 from ._verdicts import Verdict
 
 _REASON_BYTES = 200
-_BEFORE_PROTOCOL_7 = "until then, use cancel: an order can still pay unless each owner who has approved it cancels"
 _CONTROL_CHARACTER = re.compile(r"[\x00-\x1f\x7f-\x9f\u2028-\u202e\u2066-\u2069]")
 
 
@@ -47,7 +45,6 @@ def checked_reason(reason: str | None) -> str | None:
 
 
 def reject(client: Client, signing: Signing, reason: str | None, *, is_seal: bool) -> Transfer:
-    _require_protocol_7(client, is_seal)
     if not is_seal:
         _refuse_name_of_hold(client, signing)
     ids = _ids_to_reject(client, signing)
@@ -116,11 +113,3 @@ def _refuse_name_of_hold(client: Client, signing: Signing) -> None:
             f"{transfer.id!r} is the name of an open hold, not the transfer id of an order. "
             "A rejection would not stop the hold; use refund"
         )
-
-
-def _require_protocol_7(client: Client, is_seal: bool) -> None:
-    """An older protocol's own rejection would not name the cause."""
-    protocol = read_protocol(client)
-    if protocol < 7:
-        reason = f"a rejection needs dgt.protocol 7, but the network runs {protocol}"
-        raise WouldBeRejected(reason if is_seal else f"{reason}; {_BEFORE_PROTOCOL_7}")

@@ -58,7 +58,7 @@ def difference(verdict: Verdict, terms: Terms, first: Execution) -> str | None:
     raise HeldWithoutCall("an earlier approval created the hold, and no call has settled it")
 
 
-def read_transaction(client: Client, transaction_id: str) -> Call:
+def _read_transaction(client: Client, transaction_id: str) -> Call:
     """The family, version and payload of a committed transaction."""
     answer = client.get(f"/transactions/{transaction_id}")
     with reading_answer():
@@ -124,7 +124,7 @@ def _settled_by(client: Client, hold: str, made: Execution) -> Call:
     """The transaction that was the next to write to the hold's address."""
     for later, earlier in pairwise(_writers_of(client, hold)):
         if earlier == made.transaction_id:
-            return read_transaction(client, later)
+            return _read_transaction(client, later)
     raise Error("the node cannot determine what settled the hold; query a node with a longer history")
 
 

@@ -10,7 +10,6 @@ from ._accounts import checked_account
 from ._client import Client
 from ._errors import BadAnswer, WouldBeRejected, reading_answer
 from ._run_lines import RunLine, digest_of, total_of
-from ._tokens import needing_route
 from ._transfers import RunSummary, Transfer, transfer_of
 from ._values import decimal_of, decimal_text, time_of
 
@@ -115,10 +114,7 @@ class PaymentRun:
 def read_plan(client: Client, account: str, run_id: str, lines: Sequence[RunLine], signer: str | None) -> RunPlan:
     """`signer` is the account of the owner who will sign."""
     texts = [{"to": line.to, "amount": decimal_text(line.amount), "id": line.id} for line in lines]
-    with needing_route("payment runs", "0.6.0"):
-        answer = client._post_read(
-            f"/dec/accounts/{account}/run-plan", {"id": run_id, "lines": texts, "signer": signer}
-        )
+    answer = client._post_read(f"/dec/accounts/{account}/run-plan", {"id": run_id, "lines": texts, "signer": signer})
     with reading_answer():
         plan = _plan_of(answer["data"])
     if (plan.account, plan.id) != (account, run_id):
@@ -200,8 +196,7 @@ def read_part_lines(client: Client, account: str, summary: RunSummary) -> list[R
 
 
 def _get_run(client: Client, account: str, query: dict[str, str | int]) -> Any:
-    with needing_route("payment runs", "0.6.0"):
-        answer = client.get(f"/dec/accounts/{account}/run", query)
+    answer = client.get(f"/dec/accounts/{account}/run", query)
     with reading_answer():
         return answer["data"]
 

@@ -37,9 +37,9 @@ class Session:
     def __init__(self, pinned_network: str | None = None) -> None:
         self.pinned_network = pinned_network
         # Whether the network is known to run protocol 7 or later.
-        self.has_idempotency_keys = False
+        self.is_writable = False
         self.position: str | None = None
-        # The height and the id of the newest batch that was seen committed, for nodes that have no positions.
+        # The height and the id of the newest batch that was seen committed, in case a proxy drops the positions.
         self.newest = (0, "")
         self.networks: dict[str, str] = {}
         self.nodes: set[str] = set()

@@ -38,14 +38,22 @@ class SharedReads:
     def __init__(self) -> None:
         self._reads = PerProcess(_Reads)
 
-    def read(self, question: Hashable, ask: Callable[[], Any]) -> Any:
-        """What `ask` returns here, or in another thread with the same question. Nobody may change the answer."""
+    def read(self, question: Hashable, ask: Callable[[], Any], *, may_join_late: bool = False) -> Any:
+        """What `ask` returns here, or in another thread with the same question. Nobody may change the answer.
+
+        With `may_join_late`, the answer to a request that has already left is good enough.
+        """
         reads, own = self._reads.get(), _Read()
         # Everything is inside, so that an interrupt leaves no read behind for which others would wait.
         try:
             with reads.lock:
                 earlier = reads.newest.get(question)
-                is_joining = earlier is not None and not earlier.has_left
+                if earlier is None:
+                    is_joining = False
+                elif may_join_late:
+                    is_joining = not earlier.is_over.is_set()
+                else:
+                    is_joining = not earlier.has_left
                 if not is_joining:
                     reads.newest[question] = own
             if earlier and is_joining:

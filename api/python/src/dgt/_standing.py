@@ -71,8 +71,7 @@ def after_cancel(verdict: Verdict) -> Transfer:
 def transfer_after(verdict: Verdict, transfer_id: str) -> Transfer:
     with verdict.asking():
         transfer = read_transfer(verdict.client, verdict.signing.account, transfer_id)
-        decided, _ = verdict.block()
-        check_height(transfer.height, decided)
+        check_height(transfer.height, verdict.height())
     return transfer
 
 

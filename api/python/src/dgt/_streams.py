@@ -11,7 +11,7 @@ from ._http import Node, Request
 
 T = TypeVar("T")
 
-# An idle node sends a comment within 10 s, or before 0.5.0 within 20 s.
+# An idle node sends a comment within 10 s.
 SILENCE_SECONDS = 45.0
 RECONNECT_SECONDS = 0.1
 

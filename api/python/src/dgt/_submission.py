@@ -102,7 +102,7 @@ class Submission:
                     return None
             raise
         self._is_open = True
-        # Nodes before 0.3.0 ignore `verdict`.
+        # A shared request has no status for a batch that is still pending.
         if not (isinstance(answer, dict) and "data" in answer):
             return None
         status = _status_in(answer)

@@ -12,7 +12,7 @@ from itertools import chain
 from typing import Any
 
 from ._deadline import Limit, Stop
-from ._errors import BadAnswer, BehindWarning, NodeError, Unsupported, reading_answer
+from ._errors import BadAnswer, BehindWarning, NodeError, reading_answer
 from ._failover import Failover
 from ._failures import Passing
 from ._http import Node
@@ -101,9 +101,6 @@ def _follow(nodes: Failover, query: dict[str, str], stop: Stop) -> Generator[Eve
                 first = next(received, None)
                 if first is None:
                     raise Passing("the stream ended without a message")
-                # Such a node ignores `select`.
-                if first[0] == b"block-commit":
-                    raise Unsupported(node.name, "the events of receipts")
                 newest, last = height_of(answer.getheader(POSITION_HEADER)), height_of(query.get("position"))
                 # A node that was restored sends nothing until it has other blocks at that height.
                 if not first[0] and 0 <= newest < last:
@@ -111,8 +108,8 @@ def _follow(nodes: Failover, query: dict[str, str], stop: Stop) -> Generator[Eve
                     warnings.warn(behind, BehindWarning, stacklevel=7)
                 stream.enter_context(attempt.pop_all())
                 return node, deadline, chain([first], received)
-        except (NodeError, Unsupported) as error:
-            if isinstance(error, NodeError) and error.code not in _ABOUT_THE_NODE:
+        except NodeError as error:
+            if error.code not in _ABOUT_THE_NODE:
                 raise
             # A refusal is final only if it comes from every node.
             refusing.add(node)

@@ -1,7 +1,6 @@
-"""Reads tokens, their holders and items, offers and pending orders. Nodes before 0.5.0 lack these routes."""
+"""Reads tokens, their holders and items, offers and pending orders."""
 
 from collections.abc import Callable, Iterator, Mapping
-from contextlib import contextmanager
 from dataclasses import dataclass
 from datetime import datetime
 from decimal import Decimal
@@ -9,7 +8,7 @@ from typing import Any, TypeVar
 
 from ._accounts import checked_account, checked_token
 from ._client import Client
-from ._errors import NodeError, Unsupported, reading_answer
+from ._errors import reading_answer
 from ._orders import optional_decimal
 from ._past import Moment, moments
 from ._transfers import PendingOrder, pending_of
@@ -65,15 +64,14 @@ class Offer:
 
 def token(client: Client, token: str) -> Token:
     """A token by its id. Raises `NodeError` if there is none."""
-    with needing_route("tokens"):
-        answer = client.get(f"/dec/tokens/{checked_token(token)}")
+    answer = client.get(f"/dec/tokens/{checked_token(token)}")
     with reading_answer():
         return _token_of(answer["data"])
 
 
 def tokens(client: Client) -> Iterator[Token]:
     """All tokens."""
-    return read_list(client, "tokens", "/dec/tokens", {}, _token_of)
+    return read_list(client, "/dec/tokens", {}, _token_of)
 
 
 def token_holders(client: Client, token: str, *, head: Moment | None = None) -> Iterator[Holding]:
@@ -83,18 +81,18 @@ def token_holders(client: Client, token: str, *, head: Moment | None = None) -> 
         return Holding(checked_account(found["account"]), token, decimal_of(found["amount"]))
 
     path = f"/dec/tokens/{checked_token(token)}/holders"
-    return read_list(client, "a token's holders", path, moments(head=head), read)
+    return read_list(client, path, moments(head=head), read)
 
 
 def token_items(
     client: Client, token: str, *, holder: str | None = None, head: Moment | None = None
 ) -> Iterator[TokenItem]:
-    """The items of a unique token, also the burnt ones, or those of one `holder`. The node needs 0.6.0."""
+    """The items of a unique token, also the burnt ones, or those of one `holder`."""
     return read_items(client, f"/dec/tokens/{checked_token(token)}", accounts_query(holder=holder) | moments(head=head))
 
 
 def token_item(client: Client, token: str, item: str, *, head: Moment | None = None) -> TokenItem | None:
-    """One item of a unique token, or None if it was never minted. The node needs 0.6.0."""
+    """One item of a unique token, or None if it was never minted."""
     items = read_items(client, f"/dec/tokens/{checked_token(token)}", {"item": item} | moments(head=head))
     return next((found for found in items if found.item == item), None)
 
@@ -105,56 +103,36 @@ def read_items(client: Client, owner_path: str, query: Mapping[str, str]) -> Ite
     def read(found: Any) -> TokenItem:
         return TokenItem(found["token"], found["item"], found["holder"])
 
-    return read_list(client, "the items of tokens", f"{owner_path}/items", query, read, since="0.6.0")
+    return read_list(client, f"{owner_path}/items", query, read)
 
 
 def read_holdings(client: Client, account: str, head: Moment | None) -> Iterator[Holding]:
     def read(found: Any) -> Holding:
         return Holding(account, found["token"], decimal_of(found["amount"]))
 
-    feature = "the tokens of an account with more than 1,000 tokens or holds"
     query = moments(head=head) | {"limit": "1000"}
-    return read_list(client, feature, f"/dec/accounts/{account}/holdings", query, read, since="0.6.0")
+    return read_list(client, f"/dec/accounts/{account}/holdings", query, read)
 
 
 def offers(client: Client, *, account: str | None = None) -> Iterator[Offer]:
     """The open offers from and to an account, or all. Those that end first come first."""
-    return read_list(client, "offers", "/dec/offers", accounts_query(account=account), _offer_of)
+    return read_list(client, "/dec/offers", accounts_query(account=account), _offer_of)
 
 
 def pending_orders(client: Client, *, account: str | None = None, owner: str | None = None) -> Iterator[PendingOrder]:
     """The orders that await approval: of one account, or of those that have the account `owner` among their owners."""
-    return read_list(client, "pending orders", "/dec/pending", accounts_query(account=account, owner=owner), pending_of)
+    return read_list(client, "/dec/pending", accounts_query(account=account, owner=owner), pending_of)
 
 
 def accounts_query(**given: str | None) -> dict[str, str]:
     return {name: checked_account(account) for name, account in given.items() if account is not None}
 
 
-def read_list(
-    client: Client,
-    feature: str,
-    path: str,
-    query: Mapping[str, str | None],
-    read: Callable[[Any], T],
-    *,
-    since: str = "0.5.0",
-) -> Iterator[T]:
-    with needing_route(feature, since):
-        for found in client.items(path, {name: it for name, it in query.items() if it is not None}):
-            with reading_answer():
-                item = read(found)
-            yield item
-
-
-@contextmanager
-def needing_route(feature: str, since: str = "0.5.0") -> Iterator[None]:
-    try:
-        yield
-    except NodeError as error:
-        if (error.status, error.code) == (404, None):
-            raise Unsupported("the node", feature, since) from error
-        raise
+def read_list(client: Client, path: str, query: Mapping[str, str | None], read: Callable[[Any], T]) -> Iterator[T]:
+    for found in client.items(path, {name: it for name, it in query.items() if it is not None}):
+        with reading_answer():
+            item = read(found)
+        yield item
 
 
 def _token_of(found: Any) -> Token:

@@ -7,7 +7,7 @@ from decimal import Decimal
 from typing import Any, Literal, get_args
 
 from ._client import Client
-from ._errors import BadAnswer, NodeError, Unsupported, reading_answer
+from ._errors import BadAnswer, reading_answer
 from ._orders import Call, Order, is_for_call, order_of
 from ._transactions import ID, checked
 from ._values import decimal_of, time_of
@@ -141,13 +141,7 @@ def has_paid(transfer: Transfer) -> bool:
 
 
 def read_transfer(client: Client, account: str, transfer_id: str) -> Transfer:
-    try:
-        answer = client.get(f"/dec/accounts/{account}/transfer", {"id": transfer_id})
-    except NodeError as error:
-        # An old node, or a proxy that passes only the routes of one.
-        if error.code is None and error.status in (403, 404):
-            raise Unsupported("the node", "the state of transfer ids", "0.5.0") from error
-        raise
+    answer = client.get(f"/dec/accounts/{account}/transfer", {"id": transfer_id})
     with reading_answer():
         transfer = transfer_of(answer["data"])
     if (transfer.account, transfer.id) != (account, transfer_id):
@@ -170,7 +164,7 @@ def transfer_of(found: Any) -> Transfer:
         execution=None if found["execution"] is None else _execution_of(found["execution"]),
         cancellation=None if found["cancellation"] is None else _cancellation_of(found["cancellation"]),
         offer=None if found["offer"] is None else _execution_of(found["offer"]),
-        rejected=None if found.get("rejected") is None else order_of(found["rejected"]),
+        rejected=None if found["rejected"] is None else order_of(found["rejected"]),
         **_shared_fields(found),
     )
 
@@ -195,11 +189,11 @@ def pending_of(found: Any) -> PendingOrder:
 
 
 def _shared_fields(found: Any) -> dict[str, Any]:
-    """The fields that a transfer and a pending order both have. Nodes before 0.6.0 leave them out."""
+    """The fields that a transfer and a pending order both have."""
     return {
-        "run": None if found.get("run") is None else _summary_of(found["run"]),
-        "rejections": tuple(map(_rejection_of, found.get("rejections", ()))),
-        "signers": tuple(map(_signer_of, found.get("signers", ()))),
+        "run": None if found["run"] is None else _summary_of(found["run"]),
+        "rejections": tuple(map(_rejection_of, found["rejections"])),
+        "signers": tuple(map(_signer_of, found["signers"])),
     }
 
 

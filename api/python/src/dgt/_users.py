@@ -17,6 +17,7 @@ from ._client import Client
 from ._errors import Rejected, UncheckedWarning, UserError, reading_answer, report_risk
 from ._keys import Key, checked_key
 from ._members import LABEL, ROLE, USERS, id_of, member_id, user_address
+from ._protocol import require_protocol
 from ._transactions import ID, PUBLIC_KEY, Batch, Transaction, checked, listed
 from ._values import time_of, to_cell
 
@@ -79,7 +80,7 @@ def enrol(
     label: str | None = None,
     force: bool = False,
 ) -> UserChange:
-    """Enrols the key that has signed an `enrolment_request`, with its member's admin key. The network needs protocol 5.
+    """Enrols the key that has signed an `enrolment_request`, with its member's admin key.
 
     Make sure that the request is the applicant's: anybody can write one under any label. `force` also enrols a key that
     the member has removed, or that a former member had enrolled. A repeat changes nothing, and keeps an expiry that was
@@ -109,6 +110,8 @@ def enrol(
                 raise UserError(f"two keys would have the label {name}: remove the old one first, or choose another")
         return User(asked.key, member, name, given, end, removed=False, sequence=asked.sequence)
 
+    checked_key(admin)
+    require_protocol(client)
     return _change(client, admin, asked.key, decide, asked.consent)
 
 
@@ -123,6 +126,7 @@ def remove_user(client: Client, admin: Key, public_key: str) -> UserChange:
             raise UserError(f"{public_key} is not a user of this member")
         return old if old.removed else replace(old, removed=True, sequence=old.sequence + 1)
 
+    checked_key(admin)
     return _change(client, admin, public_key, decide)
 
 
@@ -130,7 +134,6 @@ def _change(
     client: Client, admin: Key, public_key: str, decide: Callable[[str, User | None], User], consent: str = ""
 ) -> UserChange:
     """`decide` gets the member's id and the present record, and returns the one that is wanted."""
-    checked_key(admin)
 
     def attempt() -> UserChange:
         # A node that is behind could call a user removed who is not.

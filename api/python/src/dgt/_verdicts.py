@@ -1,6 +1,5 @@
 """The verdict on a wallet's batch, and the errors that follow from it."""
 
-import re
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
@@ -9,11 +8,8 @@ from datetime import datetime
 from ._attempts import Attempt
 from ._client import Client
 from ._commands import Signing
-from ._errors import BadAnswer, Error, OutcomeUnknown, Rejected, Unsupported, reading_answer
+from ._errors import BadAnswer, Error, OutcomeUnknown, Rejected, reading_answer
 from ._transactions import Batch
-
-# How an older protocol rejects an order with `once`, and a trade.
-_UNKNOWN_FAMILIES = {"family dec 1.1": "once", "family dgt_trade 1.0": "a trade"}
 
 
 @dataclass(frozen=True)
@@ -27,18 +23,16 @@ class Verdict:
 
     @property
     def says_id_is_used(self) -> bool:
-        if self.rejection and self.rejection.code:
-            return self.rejection.code == "transfer_id_used"
-        return re.fullmatch("The transfer id .* has already been used", str(self.rejection)) is not None
+        return self.rejection is not None and self.rejection.code == "transfer_id_used"
 
-    def block(self) -> tuple[int | None, str | None]:
-        """The height and the id of the block that decided the batch, as far as the node has told them."""
+    def height(self) -> int | None:
+        """The height of the block that decided the batch, if the node has told it."""
         if self.rejection:
-            return self.rejection.height, self.rejection.block_id
+            return self.rejection.height
         matches = self.client.get("/find", {"id": self.batch.id})
         with reading_answer():
             [found] = (match for match in matches["data"] if match["kind"] == "batch")
-            return int(found["block_num"]), found["block_id"]
+            return int(found["block_num"])
 
     def unknown(self, doubt: str) -> OutcomeUnknown:
         verdict = f"it was rejected ({self.rejection})" if self.rejection else "it is committed"
@@ -46,11 +40,9 @@ class Verdict:
 
     @contextmanager
     def asking(self) -> Iterator[None]:
-        """Turns a failed request into `OutcomeUnknown`. After `Unsupported`, there is still the history to search."""
+        """Turns a failed request into `OutcomeUnknown`."""
         try:
             yield
-        except Unsupported:
-            raise
         except Error as error:
             raise self.unknown(f"an earlier call may have paid: {error}") from error
 
@@ -58,10 +50,8 @@ class Verdict:
         """The rejection as the caller gets it, where `is_final` is said of the payment."""
         rejection = self.rejection
         assert rejection, "only a rejected batch has a reason"
-        unknown = (what for text, what in _UNKNOWN_FAMILIES.items() if text in rejection.reason)
-        hint = "".join(f"; {what} needs dgt.protocol 6" for what in unknown)
         return Rejected(
-            rejection.reason + hint,
+            rejection.reason,
             rejection.batch_id,
             rejection.transaction_id,
             rejection.block_id,
@@ -73,9 +63,7 @@ class Verdict:
     def rule_out(self, earlier: Iterable[Attempt], after: datetime) -> None:
         """Raises `OutcomeUnknown` if one of these attempts can commit after the block of this time."""
         if any(attempt.may_commit(self.client, after) for attempt in earlier):
-            raise self.unknown(
-                "an earlier call may still pay; to be certain, reject the transfer id, or before protocol 7 cancel it"
-            )
+            raise self.unknown("an earlier call may still pay; to be certain, reject the transfer id")
 
 
 def check_height(answered: int, decided: int | None) -> None:

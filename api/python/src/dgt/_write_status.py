@@ -6,7 +6,7 @@ from datetime import datetime
 from typing import TYPE_CHECKING, Any, Literal, get_args
 
 from ._accounts import checked_label
-from ._errors import BadAnswer, NodeError, Unsupported, reading_answer
+from ._errors import BadAnswer, reading_answer
 from ._keys import Actor, Key
 from ._members import current_id_of, seen_as
 from ._receipts import Receipt, receipt_of
@@ -55,12 +55,7 @@ def write_status(client: "Client", key: Key | str, idempotency_key: str) -> Writ
 
 
 def _read_status(client: "Client", signer: str, idempotency_key: str) -> WriteStatus:
-    try:
-        answer = client.fresh().get("/idempotency_key", {"signer": signer, "key": idempotency_key})
-    except NodeError as error:
-        if (error.status, error.code) == (404, None):
-            raise Unsupported("the node", "idempotency keys", "0.6.0") from error
-        raise
+    answer = client.fresh().get("/idempotency_key", {"signer": signer, "key": idempotency_key})
     with reading_answer():
         found = _status_of(answer["data"])
     if (found.signer, found.idempotency_key) != (signer, idempotency_key):
