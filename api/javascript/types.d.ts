@@ -150,7 +150,7 @@ export interface CallOptions extends BatchOptions {
 export interface KeyOption<Key extends string | undefined = string> {
   /**
    * From your own records, such as an order's number. The write takes effect at most once, so repeat it after
-   * `Undecided` or a crash. It may throw an `IdempotencyError`. The key is public, and the network needs protocol 7.
+   * `Undecided` or a crash. It may throw an `IdempotencyError`. The key is public.
    */
   idempotencyKey?: Key;
 }
@@ -335,8 +335,8 @@ export interface HistoryOptions {
 /** Decimals, times, blobs (in hex) and integers beyond 2^53 are text. */
 export interface QueryResult {
   columns: string[];
-  /** Each column's type, such as `DECIMAL`, or null if that varies. Nodes before 0.5.0 send none. */
-  types: (string | null)[] | null;
+  /** Each column's type, such as `DECIMAL`, or null if that varies. */
+  types: (string | null)[];
   rows: (boolean | number | string | null)[][];
   height: bigint;
   head: string;
@@ -355,7 +355,7 @@ export interface Transfer {
   amount: string | bigint;
   /** From your own records, such as an invoice's number. For 7 days, it makes the payment happen only once. */
   transferId: string;
-  /** The transfer id never pays a second time, instead of not for 7 days. The network needs protocol 6. */
+  /** The transfer id never pays a second time, instead of not for 7 days. */
   once?: boolean;
 }
 /** Coins for a contract. `transferId` is also the hold's name. */
@@ -547,7 +547,7 @@ export interface BalanceChange {
   /** That of the account that gave. */
   transferId: string | null;
   transactionId: string;
-  /** The name of the hold that was made, released or refunded. Nodes before 0.6.0 report none of these three. */
+  /** The name of the hold that was made, released or refunded. */
   hold: string | null;
   /** The number of a purchase's invoice. */
   invoice: string | null;
@@ -613,8 +613,8 @@ export interface OpenHold {
   amount: string;
   arbiter: string | null;
   until: Date;
-  /** The transaction that made it. A node before 0.6.0 does not report that. */
-  madeBy: string | null;
+  /** The transaction that made it. */
+  madeBy: string;
 }
 /** An open offer of an `amount` or an `item`. `id` is the seller's transfer id, and `price` is for all of it. */
 export interface Offer {

@@ -69,7 +69,7 @@ export const eventBlockOf = found => ({
 /** @type {(found: any) => Dgt.QueryResult} */
 export const resultOf = ({ columns, rows, height, head, unreadable_rows = 0, types }) => ({
   columns: listOf(columns, it => checked(it, TEXT)),
-  types: types ? listOf(types, it => it) : null,
+  types: listOf(types, type => type),
   rows: listOf(rows, row => listOf(row, cell => cell)),
   height: integerOf(height),
   head: checked(head, ID),
@@ -113,13 +113,13 @@ export const balanceChangeOf = found => ({
   balance: checked(found.balance, DECIMAL),
   verb: found.verb,
   other: found.with,
-  token: found.token ?? null,
-  item: found.item ?? null,
+  token: found.token,
+  item: found.item,
   transferId: found.tid,
   transactionId: checked(found.transaction_id, ID),
-  hold: found.hold ?? null,
-  invoice: found.invoice ?? null,
-  run: found.run ?? null,
+  hold: found.hold,
+  invoice: found.invoice,
+  run: found.run,
 });
 
 /** @type {(found: any) => Dgt.NamedBlock} */

@@ -6,18 +6,7 @@ import { ClockCheck } from './clock.js';
 import { fromBase64, toBase64, toHex } from './core/codec/bytes.js';
 import { awaitCommit, post } from './decision.js';
 import { Endpoint } from './endpoint.js';
-import {
-  BadAnswer,
-  NodeError,
-  Passing,
-  Rejected,
-  Undecided,
-  Unsupported,
-  WouldBeRejected,
-  hasCode,
-  orUnsupported,
-  reading,
-} from './errors.js';
+import { BadAnswer, NodeError, Rejected, Undecided, WouldBeRejected, hasCode, reading } from './errors.js';
 import { follow, selectionOf } from './events.js';
 import { Failover } from './failover.js';
 import {
@@ -36,6 +25,7 @@ import { Gathering } from './gathering.js';
 import { encodeJson } from './json.js';
 import { DEFAULT_CONNECTIONS } from './lane.js';
 import { privateQuery } from './private.js';
+import { ProtocolCheck, VOTING_FAMILY } from './protocol.js';
 import { Session, checkedPosition } from './session.js';
 import { SharedReads } from './shared-reads.js';
 import { fromResult, toParameter } from './values.js';
@@ -83,6 +73,11 @@ export let isStrict;
 /** @type {(client: Client) => number} */
 export let nodeCount;
 /**
+ * Throws `Unsupported` unless the network runs the protocol that writes need.
+ * @type {(client: Client) => Promise<void>}
+ */
+export let requireProtocol;
+/**
  * The transaction of `Client.prepare`, and the chain's time.
  * @type {(client: Client, signer: Dgt.Signer, call: Dgt.Call, options: Dgt.CallOptions) => Promise<SignedCall>}
  */
@@ -91,6 +86,9 @@ export let signCall;
 /**
  * Talks to one node, or to several of one network. A request that fails is repeated, on the next node if there is one.
  * No read goes below the client's `position`.
+ *
+ * Writes need protocol 7, and throw `Unsupported` under an older one. Reads, votes, `submit`, `commit`, `Wallet.cancel`
+ * and `removeUser` work under any protocol that has them.
  */
 export class Client {
   #nodes;
@@ -106,6 +104,7 @@ export class Client {
   /** @type {SharedReads | undefined} */
   #sharedReads;
   #clockCheck = new ClockCheck();
+  #protocolCheck = new ProtocolCheck();
 
   // These are functions and not methods, so that only this library can call them.
   static {
@@ -120,6 +119,7 @@ export class Client {
     };
     isStrict = client => client.#isStrict;
     nodeCount = client => client.#nodes.nodes.length;
+    requireProtocol = client => client.#protocolCheck.require(client);
     signCall = (client, signer, call, options) => client.#signCall(signer, call, options);
     signingTime = async client => (client.#clockCheck.isValid && !client.#isFresh ? Date.now() : client.now());
   }
@@ -170,11 +170,12 @@ export class Client {
     const view = new Client(this.#nodes.nodes[0].url);
     [view.#nodes, view.#trustsChainTime, view.#isFresh] = [this.#nodes, this.#trustsChainTime, true];
     [view.#sharedReads, view.#clockCheck, view.#isStrict] = [this.#sharedReads, this.#clockCheck, this.#isStrict];
+    view.#protocolCheck = this.#protocolCheck;
     return view;
   }
 
   /**
-   * What every read asks for. `after` is for nodes that have no positions.
+   * What every read asks for. `after` works even if a proxy drops the positions.
    * @param {unknown} [head]
    */
   #terms(head) {
@@ -286,6 +287,8 @@ export class Client {
   /** @type {(signer: Dgt.Signer, call: Dgt.Call, options: Dgt.CallOptions) => Promise<SignedCall>} */
   async #signCall(signer, call, { exact = false, simulate = true }) {
     if (exact && !simulate) throw new RangeError('exact needs a simulation to find the addresses');
+    checkedBytes(call.payload);
+    if (call.family !== VOTING_FAMILY) await requireProtocol(this);
     const caller = isActor(signer) ? signer : signer.publicKey;
     const declared = simulate ? this.#declare(caller, call, exact) : this.#declareUnchecked(caller, call);
     const { inputs, outputs, timeMs } = await declared;
@@ -361,7 +364,7 @@ export class Client {
     checked(path, [/^(\/(?!(\.|%2e){2}(\/|$))[^/\\?#\s]*)+$/i, 'a path that begins with /, without a query or ..']);
     const texts = Object.entries(query).map(([name, it]) => [name, it instanceof Date ? it.toISOString() : it]);
     const all = { ...this.#terms(query.head), ...Object.fromEntries(texts) };
-    // Nodes before 0.5.0 take 'True', but not 'False'.
+    // The endpoint takes any text for a fresh read.
     if (/^false$/i.test(`${all.fresh}`)) all.fresh = null;
     // These two codes also come from a node that lacks a block which another one has.
     const behind = query.head && this.#nodes.nodes.length > 1 ? [HEAD_NOT_FOUND] : [];
@@ -453,7 +456,6 @@ export class Client {
   async queryConverted(sql, parameters = [], options = {}) {
     const result = await this.query(sql, parameters, options);
     const { types, rows } = result;
-    if (!types) throw new Unsupported("the types of a query's columns", '0.5.0');
     return { ...result, rows: reading(() => rows.map(row => row.map((cell, at) => fromResult(types[at], cell)))) };
   }
 
@@ -466,14 +468,11 @@ export class Client {
   async query(sql, parameters = [], options = {}) {
     checkedOptions(options, 'private', 'complete');
     const body = { type: 'application/json', bytes: encodeJson({ sql, parameters: parameters.map(toParameter) }) };
-    const [{ height }, terms] = [this.#nodes.session.newest, this.#terms()];
+    const terms = this.#terms();
     /** @type {(node: Endpoint, limit: import('./limit.js').Limit) => Promise<Dgt.QueryResult>} */
     const attempt = async (node, limit) => {
       const answer = await node.ask(limit, '/query', { ...terms, ...privateQuery(options) }, body);
-      const result = reading(() => resultOf(answer));
-      // Older nodes heed `after` only in a GET.
-      if (result.height < height) throw new Passing(`the node is at block ${result.height}, and not yet at ${height}`);
-      return result;
+      return reading(() => resultOf(answer));
     };
     return this.#nodes.run(attempt, { behind: [BATCH_NOT_FOUND], isSlow: true });
   }
@@ -496,7 +495,7 @@ export class Client {
         wanted.splice(0, asked.length);
       } catch (error) {
         const isTooLong = error instanceof NodeError && TOO_LARGE.includes(error.status) && asked.length > 1;
-        if (!isTooLong) throw orUnsupported(error, 'the names of keys');
+        if (!isTooLong) throw error;
         this.#keysInRequest = asked.length >> 1;
       }
     }

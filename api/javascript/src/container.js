@@ -3,13 +3,13 @@
 import { checkChanges, outstanding } from './alterations.js';
 import { definitionOf, integerOf, timeOf } from './answers.js';
 import { signBatch, signTransaction } from './batch.js';
-import { getShared, isStrict, signingTime } from './client.js';
+import { getShared, isStrict, requireProtocol, signingTime } from './client.js';
 import { containerAddress } from './core/addresses.js';
 import { concat, fromHex, toHex } from './core/codec/bytes.js';
 import { decodeCbor } from './core/codec/cbor.js';
 import { sha256 } from './core/proof/sha2.js';
 import { encodeCbor } from './encode.js';
-import { BadAnswer, Pruned, Rejected, againIfRejected, orUnsupported, reading } from './errors.js';
+import { Pruned, Rejected, againIfRejected, reading } from './errors.js';
 import { checkSigner, checked, checkedInteger, checkedOptions } from './forms.js';
 import { requestDigest, rowOperation } from './keyed/digest.js';
 import { KeyedWrite } from './keyed/write.js';
@@ -36,7 +36,7 @@ const NAME = [/^[A-Za-z][\w.-]{0,62}$/, 'a name: a letter, and up to 62 characte
 const VERSION_FORM = [/^[0-9a-f]{64}$/, 'the _version of a row that was read with the option version'];
 /** The definition and all rows have addresses that begin with the same 11 bytes. */
 const PREFIX_BYTES = 11;
-/** Before protocol 5, anyone can post a rejected batch again until it expires. */
+/** A change that is held up for longer is rejected. */
 const VALID_MS = 3_600_000;
 /** With private values, a node refuses more than an hour, and clocks differ. */
 const PRIVATE_VALID_MS = 1_800_000;
@@ -88,12 +88,13 @@ export class Container {
 
   /**
    * Alters the container, and tells whether that has changed it. What is so already is left out, so the call is safe to
-   * repeat. The network needs protocol 5.
+   * repeat.
    * @param {Dgt.ContainerChanges} changes
    * @returns {Promise<boolean>}
    */
   async alter(changes) {
     checkChanges(changes);
+    await requireProtocol(this.#client);
     return againIfRejected(async () => {
       const definition = await this.#current(true);
       const { stored, digest } = await this.#stored(definition);
@@ -243,14 +244,10 @@ export class Container {
     const definition = await this.definition({ head });
     const query = { key: keyText(definition, key), head: definition.head };
     let prunedTo = 0n;
-    try {
-      for await (const page of this.#client.pages(`/containers/${this.name}/history`, query)) {
-        const bases = reading(() => [page.oldest_state, page.paging.base ?? 0].map(integerOf));
-        prunedTo = bases.reduce((highest, base) => (base > highest ? base : highest), prunedTo);
-        yield* reading(() => page.data.map(it => changeOf(definition, it)));
-      }
-    } catch (error) {
-      throw orUnsupported(error, 'the history of rows');
+    for await (const page of this.#client.pages(`/containers/${this.name}/history`, query)) {
+      const bases = reading(() => [page.oldest_state, page.paging.base ?? 0].map(integerOf));
+      prunedTo = bases.reduce((highest, base) => (base > highest ? base : highest), prunedTo);
+      yield* reading(() => page.data.map(it => changeOf(definition, it)));
     }
     if (prunedTo && complete) throw new Pruned(prunedTo);
   }
@@ -265,16 +262,14 @@ export class Container {
     for await (const { data } of this.#client.pages(path, { ...query, ...privateQuery(options), head }, { onNewer })) {
       // Columns that were added meanwhile follow the other public ones.
       if (onNewer) reading(() => data.forEach(it => it.values.splice(columns.length, it.values.length - all.length)));
-      if (options.version && data.some(it => !it?.version)) {
-        throw new BadAnswer('the versions of rows need dgt 0.4.0 or later on the node');
-      }
-      const versionOf = (/** @type {any} */ it) => (options.version ? { [VERSION]: it.version } : {});
+      const versionOf = (/** @type {any} */ row) =>
+        options.version ? { [VERSION]: checked(row.version, VERSION_FORM) } : {};
       yield* reading(() => data.map(it => Object.assign(rowOf(all, it.values), versionOf(it))));
     }
   }
 
   /**
-   * A fresh read fails before protocol 5, under which anybody could post the rejected write again later.
+   * A conditional write reads it fresh, so that its outcome does not depend on a node that is behind.
    *
    * The definition is never remembered. If the name now belongs to a container with private columns, a put for the old
    * one is rejected, but only after it has carried their values to all validators.
@@ -326,6 +321,7 @@ export class Container {
       const keyed = new KeyedWrite(this.#client, this.#requiredSigner(), idempotencyKey);
       return keyed.run(async () => this.#request(await encode()));
     }
+    await requireProtocol(this.#client);
     const [write, signer] = [await encode(), this.#requiredSigner()];
     if (!write.parts.length) return;
     const transactions = await this.#signRows(write);
@@ -367,6 +363,7 @@ export class Container {
   /** @type {(verb: string, parts: object[], expected: Expected[], validMs: number) => Promise<Dgt.Transaction[]>} */
   async #sign(verb, parts, expected, validMs) {
     const signer = this.#requiredSigner();
+    await requireProtocol(this.#client);
     const [drafts, network] = [await this.#drafts(verb, parts, expected, validMs), await this.#client.networkId()];
     return Promise.all(drafts.map(draft => signTransaction(signer, { ...draft, network })));
   }

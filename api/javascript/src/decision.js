@@ -31,7 +31,7 @@ function holdWithin({ nodes, silenceMs }, limit) {
 }
 
 /**
- * Posts the same bytes until a node has decided. One request is enough, unless the node is old, slow or lost.
+ * Posts the same bytes until a node has decided. One request is enough, unless the node is slow or lost.
  * @type {(nodes: Failover, batch: Dgt.Batch, wantsReceipts: boolean) => Promise<Commit>}
  */
 export async function post(nodes, batch, wantsReceipts) {

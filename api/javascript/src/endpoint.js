@@ -16,7 +16,7 @@ import { Transport, warnOfSilence } from './transport.js';
 /** @typedef {{ type: string, bytes: Dgt.Bytes }} Body */
 
 const READY_HEADER = 'dgt-ready';
-const FRESH_UNSUPPORTED = 154;
+export const FRESH_UNSUPPORTED = 154;
 const OWN_MACHINE = /^(localhost|127(\.\d+){3}|\[::1\])$/;
 /** @type {import('./forms.js').Form} */
 const TOKEN = [/^\s*[\w.~+/=-]+\s*$/, 'a token: the word that `dgt client add` printed, or a JWT'];
@@ -78,10 +78,10 @@ export class Endpoint {
 
   /** @type {(limit: Limit, path: string, query: Dgt.Query, body?: Body) => Promise<any>} */
   async #askInSession(limit, path, query, body) {
-    // Nodes before 0.5.0 do not forbid caching, and most caches ignore a client's `Cache-Control`.
+    // A cache may be set up to ignore `Cache-Control`.
     const nonce = !body && (query.fresh || path === '/batch_statuses') ? toHex(randomBytes(8)) : null;
     // The URL may lead to a fork since the last check, and a post cannot be taken back. The pin is no header, because
-    // the CORS rules of released nodes would forbid that.
+    // the CORS rules of nodes forbid that.
     const pin = { [NETWORK_PARAMETER]: hasBatches(path, body) ? this.#session.pinnedNetwork : null };
     const answer = await this.#send(limit, path, { seen: this.#session.position, nonce, ...query, ...pin }, body);
     const { ok, headers } = answer.response;
@@ -103,9 +103,8 @@ export class Endpoint {
 
   #freshUnsupported() {
     const reason =
-      `Fresh reads and conditional writes need dgt.protocol 5: ${this.url} has version 0.3.0 or older, or a proxy ` +
-      `drops the header ${POSITION_HEADER}. Once all nodes are upgraded, the members vote: ` +
-      '`dgt proposal create dgt.protocol=5`';
+      `Fresh reads and conditional writes need the header ${POSITION_HEADER}, but the response from ${this.url} ` +
+      'has none; check that no proxy drops it';
     return new NodeError(409, FRESH_UNSUPPORTED, reason);
   }
 

@@ -35,13 +35,23 @@ export class OtherNetwork extends BadAnswer {
   name = 'OtherNetwork';
 }
 
-/** The node runs a version from before this feature. */
+/** Nothing was sent, because the network runs `protocol`, and writes need the protocol `needed`. */
 export class Unsupported extends DgtError {
   name = 'Unsupported';
 
-  /** @param {string} feature */
-  constructor(feature, since = '0.3.0') {
-    super(`the node does not serve ${feature}; that needs dgt ${since} or later`);
+  /**
+   * @param {number} protocol
+   * @param {number} needed
+   */
+  constructor(protocol, needed) {
+    const missing = Array.from({ length: needed - protocol }, (_, index) => protocol + 1 + index);
+    const votes = missing.map(number => `\`dgt proposal create dgt.protocol=${number}\``).join(', then ');
+    super(
+      `nothing was sent: writes need dgt.protocol ${needed}, but the network runs ${protocol}. ` +
+        `Upgrade all nodes, then vote with ${votes}. Until then, \`cancel\` still stops a payment`,
+    );
+    this.protocol = protocol;
+    this.needed = needed;
   }
 }
 
@@ -85,7 +95,7 @@ export class Rejected extends DgtError {
    */
   constructor(reason, { batchId, transactionId, blockId, height = null, isFinal = false, code = null }) {
     super(reason);
-    /** A word for the reason, such as `insufficient_funds`. Nodes before 0.5.0 send none. */
+    /** A word for the reason, such as `insufficient_funds`. */
     this.code = code;
     this.batchId = batchId;
     this.transactionId = transactionId;
@@ -106,7 +116,7 @@ export class Rejected extends DgtError {
 
   /** Whether the rows of a conditional write were not as expected. */
   get isConflict() {
-    return this.code ? this.code === 'conflict' : this.message.startsWith('conflict: ');
+    return this.code === 'conflict';
   }
 
   /** If one row of a `put` or a `delete` is the reason: its index in the caller's list, and the values of its key. */
@@ -142,7 +152,7 @@ export class StillPending extends Rejected {
   }
 }
 
-/** Nothing was sent: a simulation was rejected, a hold or a run is missing, or the network's protocol is too old. */
+/** Nothing was sent: a simulation was rejected, or a hold or a run is missing. */
 export class WouldBeRejected extends DgtError {
   name = 'WouldBeRejected';
 
@@ -270,7 +280,6 @@ export class TransferIdUsed extends DgtError {
     this.#transfer = options?.transfer ?? null;
   }
 
-  /** Null at a node before 0.5.0. */
   get transfer() {
     return this.#transfer;
   }
@@ -399,13 +408,6 @@ export const hasCode = (error, ...codes) => error instanceof NodeError && codes.
 
 /** Each node has its own tokens and roles, so these statuses say nothing about the others. */
 export const DENIALS = [401, 403];
-
-/**
- * A node answers a route that it does not know without a code.
- * @type {(error: unknown, feature: string, since?: string) => unknown}
- */
-export const orUnsupported = (error, feature, since) =>
-  error instanceof NodeError && error.status === 404 && error.code === null ? new Unsupported(feature, since) : error;
 
 /**
  * For a call that reads a record and then changes it. The batch of a run that crashed may have come in between.

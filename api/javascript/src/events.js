@@ -2,7 +2,7 @@
 
 import { eventBlockOf } from './answers.js';
 import { LARGEST_ANSWER, piecesOf } from './core/rest.js';
-import { BadAnswer, Passing, Unsupported, hasCode, messageOf, reading } from './errors.js';
+import { BadAnswer, Passing, hasCode, messageOf, reading } from './errors.js';
 import { whyLost } from './failures.js';
 import { TEXT, checked, checkedOptions } from './forms.js';
 import { Limit, pause } from './limit.js';
@@ -13,7 +13,7 @@ import { warnOfSilence } from './transport.js';
 /** @typedef {{ kind: string, data: string }} Message A comment, which shows that an idle node lives, has no kind. */
 /** @typedef {{ node: Endpoint, limit: Limit, first: Message | void, rest: AsyncIterator<Message, void> }} Stream */
 
-/** An idle node sends a comment within 10 s, or before 0.5.0 within 20 s. */
+/** An idle node sends a comment within 10 s. */
 const SILENCE_MS = 45_000;
 const RECONNECT_MS = 100;
 /** Another node may keep more history, or have the latest rollback. */
@@ -57,7 +57,7 @@ export async function* follow(nodes, query, signal) {
     try {
       return await open(node, own, query);
     } catch (error) {
-      const mayDiffer = error instanceof Unsupported || hasCode(error, ...ABOUT_THE_NODE);
+      const mayDiffer = hasCode(error, ...ABOUT_THE_NODE);
       // Such a refusal is final only if it comes from every node.
       throw mayDiffer && refusing.add(node).size < nodes.nodes.length ? new Passing(messageOf(error)) : error;
     }
@@ -113,8 +113,6 @@ async function open(node, limit, query) {
     const rest = messagesOf(response, limit);
     const first = (await rest.next()).value;
     if (!first) throw new Passing('the stream ended without a message');
-    // Such a node ignores `select`.
-    if (first.kind === 'block-commit') throw new Unsupported('the events of receipts');
     const [newest, last] = [response.headers.get(POSITION_HEADER), `${query.position}`].map(heightOf);
     // A node that was restored sends nothing until it has other blocks at that height.
     if (!first.kind && newest >= 0 && newest < last) {

@@ -2,8 +2,6 @@
 
 import { NodeError, Passing, messageOf } from './errors.js';
 
-/** A replica's source may have taken the batches without answering. */
-const NOT_FORWARDED = 'this replica cannot forward batches';
 /** The codes of Node.js for a connection that took too long to make, and for a failed TLS handshake. */
 const NEVER_CONNECTED = /^UND_ERR_CONNECT_TIMEOUT$|CERT|^UNABLE_TO_|^ERR_SSL_WRONG_VERSION_NUMBER$/;
 
@@ -30,9 +28,8 @@ export const refusalIn = failure =>
 export function mayHaveArrived(failure) {
   const refusal = refusalIn(failure);
   if (!refusal || refusal.code === null) return !(failure instanceof Unsent);
-  // Nodes before 0.5.0 send no cause.
-  const cause = refusal.causeCode ?? (refusal.message.includes(NOT_FORWARDED) && 'not_forwarded');
-  return cause === 'not_forwarded' || (refusal.status >= 500 && refusal.status !== 503);
+  // A replica's source may have taken the batches without answering.
+  return refusal.causeCode === 'not_forwarded' || (refusal.status >= 500 && refusal.status !== 503);
 }
 
 /**

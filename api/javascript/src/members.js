@@ -4,7 +4,7 @@ import { integerOf, listOf } from './answers.js';
 import { isStrict } from './client.js';
 import { shortHash } from './core/addresses.js';
 import { fromText } from './core/codec/bytes.js';
-import { NodeError, Unsupported, reading } from './errors.js';
+import { NodeError, reading } from './errors.js';
 import { PUBLIC_KEY, checkSigner, checked, isActor } from './forms.js';
 import { decodeJson } from './json.js';
 import { signatureOf } from './signatures.js';
@@ -84,7 +84,7 @@ export async function enrolmentRequest(client, signer, member, label) {
 /** @type {(client: Client, member: string, role: string) => Promise<Omit<Dgt.Actor, keyof Dgt.Signer>>} */
 async function roleOf(client, member, role) {
   checked(role, ROLE);
-  // This fails before protocol 5, where an old node would simulate for the user, and nobody could spend for the role.
+  // Nobody could spend for the role before protocol 5, or if a node that is behind took a later admin key for the id.
   await client.fresh().get('/dag', { limit: 1 });
   const id = await memberId(client, member);
   return { member: id, role, roleKey: shortHash(`dgt.role.${id}.${role}`, 64) };
@@ -109,10 +109,10 @@ async function readId(client, publicKey) {
     const { kind = '', member } = (await client.names([publicKey])).get(publicKey) ?? {};
     return member && ['member', 'retired'].includes(kind) ? reading(() => checked(member, PUBLIC_KEY)) : publicKey;
   } catch (error) {
-    // An old node, or a proxy that passes only some routes.
-    const isBarred = error instanceof NodeError && error.code === null && error.status === 403;
+    // A proxy may pass only some routes.
+    const isBarred = error instanceof NodeError && error.code === null && [403, 404].includes(error.status);
     // A later admin key would then be taken for itself, and have another account.
-    if ((error instanceof Unsupported || isBarred) && !isStrict(client)) return undefined;
+    if (isBarred && !isStrict(client)) return undefined;
     throw error;
   }
 }

@@ -30,7 +30,7 @@ export class Session {
   /** @type {string | undefined} */
   position;
   /**
-   * The newest batch that was seen committed, for nodes that have no positions.
+   * The newest batch that was seen committed, in case a proxy drops the positions.
    * @type {{ id?: string, height: bigint }}
    */
   newest = { height: 0n };

@@ -46,7 +46,7 @@ export class SharedReads {
  * A token, and the function that gives it, may depend on the call.
  * @param {unknown} error
  */
-const concernsAll = error =>
+export const concernsAll = error =>
   error instanceof DgtError && !(error instanceof NodeError && [401, 403].includes(error.status));
 
 /** @type {(request: Promise<unknown> | undefined) => Promise<void>} */

@@ -1,28 +1,24 @@
-// Reads tokens, their holders and items, offers and pending orders. Nodes before 0.5.0 lack these routes.
+// Reads tokens, their holders and items, offers and pending orders.
 
 import { integerOf, listOf, timeOf } from './answers.js';
-import { orUnsupported, reading } from './errors.js';
+import { reading } from './errors.js';
 import { DECIMAL, TEXT, checked, checkedOptions } from './forms.js';
 import { checkedAccount, checkedToken } from './wallet/accounts.js';
 import { pendingOf } from './wallet/transfers.js';
 
 /** @typedef {import('./client.js').Client} Client */
 
-const SINCE = '0.5.0';
-
 /**
  * A token by its id. Throws `NodeError` if there is none.
  * @type {(client: Client, id: string) => Promise<Dgt.TokenState>}
  */
 export async function token(client, id) {
-  const { data } = await client.get(`/dec/tokens/${checkedToken(id)}`).catch(error => {
-    throw orUnsupported(error, 'tokens', SINCE);
-  });
+  const { data } = await client.get(`/dec/tokens/${checkedToken(id)}`);
   return reading(() => tokenOf(data));
 }
 
 /** @type {(client: Client) => AsyncGenerator<Dgt.TokenState, void>} */
-export const tokens = client => listed(client, ['tokens', '/dec/tokens'], {}, tokenOf);
+export const tokens = client => listed(client, '/dec/tokens', {}, tokenOf);
 
 /**
  * The accounts that have some of a token, all as of one block. `head` chooses a past one.
@@ -32,11 +28,11 @@ export function tokenHolders(client, token, options = {}) {
   const { head } = checkedOptions(options, 'head');
   /** @type {(found: any) => Dgt.Holding} */
   const read = found => ({ account: checkedAccount(found.account), token, amount: checked(found.amount, DECIMAL) });
-  return listed(client, ["a token's holders", `/dec/tokens/${checkedToken(token)}/holders`], { head }, read);
+  return listed(client, `/dec/tokens/${checkedToken(token)}/holders`, { head }, read);
 }
 
 /**
- * The items of a unique token, also the burnt ones, or those of one `holder`. The node needs 0.6.0.
+ * The items of a unique token, also the burnt ones, or those of one `holder`.
  * @param {Client} client
  * @param {string} token
  * @param {{ holder?: string, head?: Dgt.Moment }} options
@@ -48,7 +44,7 @@ export function tokenItems(client, token, options = {}) {
 }
 
 /**
- * One item of a unique token, or null if it was never minted. The node needs 0.6.0.
+ * One item of a unique token, or null if it was never minted.
  * @param {Client} client
  * @param {string} token
  * @param {string} item
@@ -70,7 +66,7 @@ export async function tokenItem(client, token, item, options = {}) {
 export function readItems(client, ownerPath, query) {
   /** @type {(found: any) => Dgt.TokenItem} */
   const read = ({ token, item, holder }) => ({ token: checked(token, TEXT), item: checked(item, TEXT), holder });
-  return listed(client, ['the items of tokens', `${ownerPath}/items`, '0.6.0'], query, read);
+  return listed(client, `${ownerPath}/items`, query, read);
 }
 
 /**
@@ -79,7 +75,7 @@ export function readItems(client, ownerPath, query) {
  */
 export function offers(client, options = {}) {
   const { account } = checkedOptions(options, 'account');
-  return listed(client, ['offers', '/dec/offers'], { account: optionalAccount(account) }, offerOf);
+  return listed(client, '/dec/offers', { account: optionalAccount(account) }, offerOf);
 }
 
 /**
@@ -89,7 +85,7 @@ export function offers(client, options = {}) {
 export function pendingOrders(client, options = {}) {
   const { account, owner } = checkedOptions(options, 'account', 'owner');
   const query = { account: optionalAccount(account), owner: optionalAccount(owner) };
-  return listed(client, ['pending orders', '/dec/pending'], query, pendingOf);
+  return listed(client, '/dec/pending', query, pendingOf);
 }
 
 /** @type {(account?: string) => string | undefined} */
@@ -98,17 +94,13 @@ export const optionalAccount = account => (account === undefined ? undefined : c
 /**
  * @template T
  * @param {Client} client
- * @param {[feature: string, path: string, since?: string]} list
+ * @param {string} path
  * @param {Dgt.Query} query
  * @param {(found: any) => T} read
  * @returns {AsyncGenerator<T, void>}
  */
-export async function* listed(client, [feature, path, since = SINCE], query, read) {
-  try {
-    for await (const { data } of client.pages(path, query)) yield* reading(() => listOf(data, read));
-  } catch (error) {
-    throw orUnsupported(error, feature, since);
-  }
+export async function* listed(client, path, query, read) {
+  for await (const { data } of client.pages(path, query)) yield* reading(() => listOf(data, read));
 }
 
 /** @type {(found: any) => Dgt.TokenState} */

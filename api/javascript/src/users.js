@@ -3,7 +3,7 @@
 
 import { integerOf, listOf, timeOf } from './answers.js';
 import { randomBytes, signBatch, signTransaction } from './batch.js';
-import { isStrict } from './client.js';
+import { isStrict, requireProtocol } from './client.js';
 import { fromBase64, toHex } from './core/codec/bytes.js';
 import { encodeCbor } from './encode.js';
 import { UserError, againIfRejected, reading } from './errors.js';
@@ -39,7 +39,7 @@ export async function* users(client, member) {
 }
 
 /**
- * Enrols the key that has signed an `enrolmentRequest`, with its member's admin key. The network needs protocol 5.
+ * Enrols the key that has signed an `enrolmentRequest`, with its member's admin key.
  * Make sure that the request is the applicant's: anybody can write one under any label. A repeat changes nothing, and
  * throws `UserError` if the user has other terms by now.
  * @type {(client: Client, admin: Dgt.Signer, request: string, enrolment?: Dgt.Enrolment) => Promise<Dgt.UserChange>}
@@ -61,6 +61,8 @@ export async function enrol(client, admin, request, enrolment = {}) {
     await checkLabel(client, wanted);
     return wanted;
   };
+  checkSigner(admin);
+  await requireProtocol(client);
   return change(client, admin, asked.key, decide, asked.consent);
 }
 

@@ -1,10 +1,10 @@
 // An account's coins and tokens, in the family `dec`.
 
 import { listOf } from './answers.js';
-import { isStrict, signingTime } from './client.js';
-import { BadAnswer, Rejected, Unsupported, WouldBeRejected, hasCode, reading } from './errors.js';
+import { isStrict, requireProtocol, signingTime } from './client.js';
+import { BadAnswer, Rejected, WouldBeRejected, hasCode, reading } from './errors.js';
 import { DECIMAL, TEXT, checkSigner, checked, checkedBytes, checkedInteger, checkedOptions, isActor } from './forms.js';
-import { holdOf, holds } from './holds.js';
+import { holds } from './holds.js';
 import { idOf, seenAs } from './members.js';
 import { listed, offers, pendingOrders, readItems, token as readToken } from './tokens.js';
 import { decimalOf } from './values.js';
@@ -17,7 +17,6 @@ import { checkedLines } from './wallet/run-lines.js';
 import { RunGiving } from './wallet/run-payment.js';
 import { readLines, readPlan, readRun } from './wallet/runs.js';
 import { statementOf } from './wallet/statement.js';
-import * as search from './wallet/search.js';
 import * as standing from './wallet/standing.js';
 import { accountOfContract, holdForCall, newOrder } from './wallet/terms.js';
 import { readTransfer } from './wallet/transfers.js';
@@ -87,7 +86,7 @@ export class Wallet {
   }
 
   /**
-   * The tokens that the account has. With more than 1,000 tokens or holds, the node needs 0.6.0.
+   * The tokens that the account has.
    * @returns {Promise<Dgt.Holding[]>}
    */
   async holdings() {
@@ -98,16 +97,14 @@ export class Wallet {
     /** @type {(found: any) => Dgt.Holding} */
     const holdingOf = ({ token, amount }) => ({ account, token, amount: checked(amount, DECIMAL) });
     if (!found.truncated) return reading(() => listOf(found.tokens, holdingOf));
-    const feature = 'the tokens of an account with more than 1,000 tokens or holds';
-    const path = `/dec/accounts/${account}/holdings`;
-    const paged = listed(this.#client, [feature, path, '0.6.0'], { limit: 1000 }, holdingOf);
+    const paged = listed(this.#client, `/dec/accounts/${account}/holdings`, { limit: 1000 }, holdingOf);
     const holdings = [];
     for await (const holding of paged) holdings.push(holding);
     return holdings;
   }
 
   /**
-   * The account's items of all unique tokens. The node needs 0.6.0.
+   * The account's items of all unique tokens.
    * @returns {AsyncGenerator<Dgt.TokenItem, void>}
    */
   async *items() {
@@ -116,24 +113,16 @@ export class Wallet {
   }
 
   /**
-   * The open holds that the account has made. With more than 1,000 tokens or holds, the node needs 0.6.0.
+   * The open holds that the account has made.
    * @returns {AsyncGenerator<Dgt.OpenHold, void>}
    */
   async *holds() {
     await this.#identify();
-    const payer = this.account;
-    try {
-      yield* holds(this.#client, { payer });
-    } catch (error) {
-      if (!(error instanceof Unsupported)) throw error;
-      const found = (await this.#read(payer)) ?? { holds: [] };
-      if (found.truncated) throw error;
-      yield* reading(() => listOf(found.holds, hold => holdOf({ ...hold, payer })));
-    }
+    yield* holds(this.#client, { payer: this.account });
   }
 
   /**
-   * The open holds whose payee is the account. The node needs 0.6.0.
+   * The open holds whose payee is the account.
    * @returns {AsyncGenerator<Dgt.OpenHold, void>}
    */
   async *incomingHolds() {
@@ -201,15 +190,14 @@ export class Wallet {
    */
   async *tokenHistory(token, options = {}) {
     checkedOptions(options, 'head', 'complete');
-    // An older node would ignore the parameter, and list the coins. It lacks this route.
+    // A token that does not exist must not pass for one without changes.
     await readToken(this.#client, token);
     await this.#identify();
     yield* historyOf(this.#client, this.account, { ...options, token });
   }
 
   /**
-   * What has become of a transfer id. Throws `Unsupported` at a node before 0.5.0. For a payment run with several
-   * parts, that is only the first part; see `run`.
+   * What has become of a transfer id. For a payment run with several parts, that is only the first part; see `run`.
    * @param {string} transferId
    * @returns {Promise<Dgt.TransferState>}
    */
@@ -258,7 +246,7 @@ export class Wallet {
   }
 
   /**
-   * Pays a list, and returns only if every line is paid. The network needs protocol 7.
+   * Pays a list, and returns only if every line is paid.
    *
    * No line's id pays twice, so repeat the call with the same list after any error or a crash. The node splits a list
    * of more than 500 lines into parts, each of which pays all its lines or none.
@@ -287,7 +275,7 @@ export class Wallet {
   }
 
   /**
-   * The status of a payment run and of all its parts. The node needs 0.6.0.
+   * The status of a payment run and of all its parts.
    * @param {string} runId
    * @returns {Promise<Dgt.PaymentRun>}
    */
@@ -351,8 +339,8 @@ export class Wallet {
   /**
    * Approves a listed order. It signs the fields of `pending.order`, so check those, and not its `text`. If the owners
    * have replaced the order since, it throws `StillPending`. The last approval of a hold for a call also signs and
-   * makes that call, so check its payload. For a payment run, it approves the listed part alone. From protocol 7 on,
-   * it throws `Rejected` with the code `approval_void` if the order was withdrawn or has lapsed.
+   * makes that call, so check its payload. For a payment run, it approves the listed part alone.
+   * It throws `Rejected` with the code `approval_void` if the order was withdrawn or has lapsed.
    * @param {Dgt.PendingOrder} pending
    * @param {{ once?: boolean }} options
    */
@@ -437,7 +425,7 @@ export class Wallet {
 
   /**
    * Offers tokens to one buyer. The last approval opens the offer. That reserves nothing, and any one owner can
-   * `reject` it until it is accepted. A repeat says how the offer stands. The network needs protocol 6.
+   * `reject` it until it is accepted. A repeat says how the offer stands.
    * @param {Dgt.Trade & { buyer: string, lastsMs: number }} offer
    */
   async offer(offer) {
@@ -461,7 +449,7 @@ export class Wallet {
 
   /**
    * Rejects a transfer id as one owner, and returns only if the id is void: it has not paid, and never will. It is safe
-   * to repeat, and needs protocol 7.
+   * to repeat.
    *
    * If enough other owners remain to approve a pending order, the rejection counts, but it throws `StillPending`.
    * Throws `AlreadyPaid` if it is too late. The id of a run stands for all its parts, so it may throw `PartlyPaid`.
@@ -479,7 +467,7 @@ export class Wallet {
 
   /**
    * Closes an id that paid before the ledger remembered ids. It never pays again, and is never called unpaid. Unlike
-   * `reject`, it also returns if the ledger knows the payment. It needs protocol 7.
+   * `reject`, it also returns if the ledger knows the payment.
    * @param {string} transferId
    * @returns {Promise<Dgt.TransferState>}
    */
@@ -499,7 +487,7 @@ export class Wallet {
    */
   async cancel(transferId) {
     // It voids only what was signed with an earlier time, perhaps by another process.
-    const { signing } = await this.#begin(transferId, { readsTime: true });
+    const signing = await this.#signing(transferId, { readsTime: true });
     const batch = await signCancel(signing);
     let rejection;
     try {
@@ -508,11 +496,7 @@ export class Wallet {
       if (!(error instanceof Rejected)) throw error;
       rejection = error;
     }
-    const verdict = new Verdict(this.#client, signing, batch, rejection);
-    return standing.afterCancel(verdict).catch(error => {
-      if (!(error instanceof Unsupported)) throw error;
-      return search.afterCancel(verdict);
-    });
+    return standing.afterCancel(new Verdict(this.#client, signing, batch, rejection));
   }
 
   /** @type {(transfer: Dgt.Transfer, now: boolean) => Promise<Dgt.Payment | Dgt.PendingApproval>} */
@@ -524,7 +508,7 @@ export class Wallet {
   }
 
   /**
-   * A field such as `by` or `token` means another payment than the one that is made. Released programs may pass a whole
+   * A field such as `by` or `token` means another payment than the one that is made. A program may pass a whole
    * invoice, so only a strict client refuses.
    * @param {string[]} names
    */
@@ -546,6 +530,7 @@ export class Wallet {
   async #giveRun(runId, lines, options) {
     const request = { id: checkedTransferId(runId), lines: checkedLines(lines), signer: await this.#owner() };
     await this.#identify();
+    await requireProtocol(this.#client);
     const plan = () => readPlan(this.#client, this.account, request);
     return new RunGiving(request.lines, plan, partId => this.#begin(partId), options).give();
   }
@@ -567,16 +552,10 @@ export class Wallet {
     const hold = account === null ? null : reading(() => listOf(account.holds, it => it).find(it => it.name === name));
     const payee = hold?.payee ?? (await this.transfer(transferId)).execution?.order.payee;
     if (payee) return payee;
-    let doubt = '';
-    try {
-      for await (const listedHold of account?.truncated ? holds(this.#client, { payer }) : []) {
-        if (listedHold.name === name) return listedHold.payee;
-      }
-    } catch (error) {
-      if (!(error instanceof Unsupported)) throw error;
-      doubt = ' among those that a node lists; give its payee';
+    for await (const listedHold of account?.truncated ? holds(this.#client, { payer }) : []) {
+      if (listedHold.name === name) return listedHold.payee;
     }
-    throw new WouldBeRejected(`${payer} has no hold ${JSON.stringify(name)}${doubt}`);
+    throw new WouldBeRejected(`${payer} has no hold ${JSON.stringify(name)}`);
   }
 
   /**
@@ -609,13 +588,19 @@ export class Wallet {
   }
 
   /** @param {string} transferId */
-  async #begin(transferId, { readsTime = false } = {}) {
+  async #begin(transferId) {
+    const signing = await this.#signing(transferId);
+    await requireProtocol(this.#client);
+    return new Giving(this.#client, signing, this.#companions);
+  }
+
+  /** @param {string} transferId */
+  async #signing(transferId, { readsTime = false } = {}) {
     checkedTransferId(transferId);
     const signer = this.#requireSigner();
     await this.#identify();
     const timeMs = await (readsTime ? this.#client.now() : signingTime(this.#client));
-    const signing = { signer, network: await this.#client.networkId(), account: this.account, transferId, timeMs };
-    return new Giving(this.#client, signing, this.#companions);
+    return { signer, network: await this.#client.networkId(), account: this.account, transferId, timeMs };
   }
 }
 

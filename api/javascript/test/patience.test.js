@@ -67,7 +67,7 @@ test('an upload that moves outlasts the timeout', async context => {
   assert(performance.now() - began > 3900);
 });
 
-test('a batch that never left throws what released programs catch', async context => {
+test('a batch that never left is undecided', async context => {
   const { url, close } = await serve(context, response => response.end('{}'));
   const client = new Client(url, { timeoutMs: 1000 });
   await client.networkId();

@@ -2,7 +2,7 @@
 
 import { integerOf, listOf, receiptOf, timeOf } from '../answers.js';
 import { shortHash } from '../core/addresses.js';
-import { BadAnswer, orUnsupported, reading } from '../errors.js';
+import { BadAnswer, reading } from '../errors.js';
 import { ID, PUBLIC_KEY, checkSigner, checked, isActor } from '../forms.js';
 import { idOf, seenAs } from '../members.js';
 import { checkedLabel } from '../wallet/accounts.js';
@@ -37,10 +37,7 @@ export async function writeStatus(client, signer, idempotencyKey) {
 
 /** @type {(client: import('../client.js').Client, id: string, key: string) => Promise<Dgt.WriteStatus>} */
 async function readStatus(client, id, key) {
-  const fresh = client.fresh();
-  const answer = await fresh.get('/idempotency_key', { signer: id, key }).catch(error => {
-    throw orUnsupported(error, 'idempotency keys', '0.6.0');
-  });
+  const answer = await client.fresh().get('/idempotency_key', { signer: id, key });
   const found = reading(() => statusOf(answer));
   if (found.signer !== id || found.idempotencyKey !== key) {
     throw new BadAnswer('the node returned another idempotency key');

@@ -5,7 +5,7 @@
 // read of the record, which decides the outcome.
 
 import { randomBytes, signBatch, signTransaction } from '../batch.js';
-import { nodeCount, signingTime } from '../client.js';
+import { nodeCount, requireProtocol, signingTime } from '../client.js';
 import { toHex } from '../core/codec/bytes.js';
 import { NOT_HOLDER } from '../decision.js';
 import { encodeCbor } from '../encode.js';
@@ -18,14 +18,13 @@ import {
   Rejected,
   TooLate,
   Undecided,
-  WouldBeRejected,
+  Unsupported,
   hasCode,
   messageOf,
   reading,
 } from '../errors.js';
 import { checkSigner } from '../forms.js';
 import { seenAs } from '../members.js';
-import { readProtocol } from '../protocol.js';
 import { privateDigest } from './digest.js';
 import { matchPrivateRows } from './private-rows.js';
 import { checkedIdempotencyKey, recordAddress, writeStatus } from './status.js';
@@ -44,15 +43,9 @@ import { checkedIdempotencyKey, recordAddress, writeStatus } from './status.js';
  * @property {(rejection: Rejected, transactions: Dgt.Transaction[]) => void} [explain] May add to a rejection.
  */
 
-const PROTOCOL = 7n;
-const [CONTAINER_NOT_FOUND, HISTORY_NOT_KEPT, FRESH_UNSUPPORTED] = [121, 138, 154];
+const [CONTAINER_NOT_FOUND, HISTORY_NOT_KEPT] = [121, 138];
 /** An attempt that is held up for longer is rejected. A retry signs a new one. */
 const VALID_MS = 300_000;
-/**
- * Those whose network is known to run the protocol.
- * @type {WeakSet<Client>}
- */
-const capableClients = new WeakSet();
 
 /** One attempt to use or to cancel an idempotency key. */
 export class KeyedWrite {
@@ -107,18 +100,14 @@ export class KeyedWrite {
     }
   }
 
-  /** The read is fresh, because a node that is behind would refuse the retry of a write that is done. */
+  /** A failed read says nothing about an earlier attempt. */
   async #requireProtocol() {
-    if (capableClients.has(this.#client)) return;
-    const protocol = await readProtocol(this.#client.fresh()).catch(error => {
-      if (hasCode(error, FRESH_UNSUPPORTED)) return 0n;
+    try {
+      await requireProtocol(this.#client);
+    } catch (error) {
+      if (error instanceof Unsupported) throw error;
       throw this.#unknown('nothing was sent, because reading dgt.protocol failed', error);
-    });
-    if (protocol < PROTOCOL) {
-      const vote = `dgt proposal create dgt.protocol=${PROTOCOL}`;
-      throw new WouldBeRejected(`an idempotency key needs dgt.protocol ${PROTOCOL}; the members vote with \`${vote}\``);
     }
-    capableClients.add(this.#client);
   }
 
   /** @type {(request: Request) => Promise<Dgt.Written>} */
@@ -237,7 +226,7 @@ export class KeyedWrite {
 
 /**
  * Returns only if no write with this idempotency key has taken effect, and none ever will. It is safe to repeat.
- * Throws `TooLate` if the write is done, and otherwise `Undecided`. The network needs protocol 7.
+ * Throws `TooLate` if the write is done, and otherwise `Undecided`.
  * @type {(client: Client, signer: Dgt.Signer, idempotencyKey: string) => Promise<void>}
  */
 export const cancelWrite = async (client, signer, idempotencyKey) =>

@@ -15,7 +15,7 @@ import { encodeCbor } from '../encode.js';
  * @typedef {{ subject: [name: string, group: string], fields: object, written?: string[], to?: string }} Form
  */
 
-/** Before protocol 5, anyone can post a rejected payment again until it expires. */
+/** An order that is held up for longer is rejected. */
 const VALID_SECONDS = 300;
 /** The prefix of all accounts, which a run declares instead of its payees. */
 const ACCOUNTS = 'c2939ebc';
@@ -39,7 +39,6 @@ export function signOrder(signing, { order, now = false, once, call, run, approv
     },
     Verb: order.verb,
   };
-  // It is no field of the payload, because protocols before 6 would ignore that, and pay.
   const version = once ? '1.1' : '1.0';
   return sign(signing, { family: 'dec', version, payload: inEnvelope(command) }, written, order.token);
 }

@@ -1,16 +1,14 @@
 // Posts an order with all that shares its batch, and finds out what the verdict means for its transfer id.
 
 import { signBatch, signTransaction } from '../batch.js';
-import { DgtError, HeldWithoutCall, Rejected, Undecided, Unsupported, messageOf, reading } from '../errors.js';
+import { DgtError, HeldWithoutCall, Rejected, Undecided, messageOf, reading } from '../errors.js';
 import { seenAs } from '../members.js';
 import { BUILT_IN } from '../forms.js';
-import { readProtocol } from '../protocol.js';
 import { accountOf } from './accounts.js';
 import { beginAttempt, endAttempt, noteSigned } from './attempts.js';
 import { TRADES, signCall, signOrder } from './commands.js';
 import { mayJoin } from './repeats.js';
 import { readPartLines } from './runs.js';
-import * as search from './search.js';
 import * as standing from './standing.js';
 import { isForCall, movesSameCoins, needsCall, newOrder } from './terms.js';
 import { readTransfer } from './transfers.js';
@@ -66,11 +64,7 @@ export class Giving {
       if (!call) return outcomeOf(signing, order, batch, receipt);
       return { status: 'paid', transactionId: batch.transactions[0].id, isRepeat: false, receipt };
     }
-    const verdict = new Verdict(client, signing, batch, result);
-    return standing.afterRejection(verdict, terms, earlier).catch(error => {
-      if (!(error instanceof Unsupported)) throw error;
-      return search.afterRejection(verdict, terms, earlier);
-    });
+    return standing.afterRejection(new Verdict(client, signing, batch, result), terms, earlier);
   }
 
   /** @type {(terms: Terms, call?: () => Promise<Dgt.Transaction>) => Promise<Dgt.Batch>} */
@@ -109,9 +103,7 @@ export class Giving {
     if (!order) {
       throw new RangeError('this node cannot show the pending order; to approve it, submit the same order yourself');
     }
-    // Protocol 6 ignores an unknown field of a command, but rejects one of a trade.
-    const isRefused = approves && TRADES.includes(order.verb) && (await readProtocol(this.client)) < 7n;
-    const terms = { order, once: once || pending.once, approves: isRefused ? null : approves };
+    const terms = { order, once: once || pending.once, approves };
     if (!call) {
       if (needsCall(order)) throw new RangeError('the hold is for a call that this node cannot show');
       if (order.verb === 'token_transfer' && order.price !== null) throw new RangeError(UNPAID_PRICE);
@@ -139,7 +131,6 @@ export class Giving {
    * @param {Terms} terms
    */
   async pendingLike(terms) {
-    // A node of 0.4.0 cannot tell, nor later what a repeat has repeated. So this throws `Unsupported`.
     const { pending } = await readTransfer(this.client, this.signing.account, this.signing.transferId);
     return pending && mayJoin(terms, pending.order) ? pending : null;
   }

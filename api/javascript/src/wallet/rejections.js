@@ -8,7 +8,6 @@ import { decAddress } from '../core/addresses.js';
 import { fromText } from '../core/codec/bytes.js';
 import { AlreadyPaid, PartlyPaid, Rejected, WouldBeRejected } from '../errors.js';
 import { TEXT, checked } from '../forms.js';
-import { readProtocol } from '../protocol.js';
 import { signReject } from './commands.js';
 import { readRun } from './runs.js';
 import { stillPending, transferAfter, unknownUse } from './standing.js';
@@ -19,7 +18,6 @@ import { Verdict } from './verdict.js';
 /** @typedef {import('./commands.js').Signing} Signing */
 
 const REASON_BYTES = 200;
-const BEFORE_PROTOCOL_7 = 'until then, use cancel: an order can still pay unless each owner who has approved it cancels';
 const CONTROL_CHARACTER = /[\x00-\x1f\x7f-\x9f\u2028-\u202e\u2066-\u2069]/;
 /** What a rejection can achieve, from the best result to the worst. */
 const [VOID, SEALED, PAID, USED, OPEN, PENDING] = [0, 1, 2, 3, 4, 5];
@@ -41,7 +39,6 @@ export function checkedReason(reason) {
  * @returns {Promise<Dgt.TransferState>}
  */
 export async function reject(client, signing, terms) {
-  await requireProtocol7(client, terms);
   if (!terms.isSeal) await refuseNameOfHold(client, signing);
   const ids = await idsToReject(client, signing);
   const rejections = await Promise.all(ids.map(transferId => signReject({ ...signing, transferId }, terms)));
@@ -113,17 +110,4 @@ async function refuseNameOfHold(client, { account, transferId }) {
   if (!['free', 'cancelled'].includes(status) || execution || offer || rejected || run) return;
   const cause = `${JSON.stringify(transferId)} is the name of an open hold, not the transfer id of an order`;
   throw new WouldBeRejected(`${cause}. A rejection would not stop the hold; use refund`);
-}
-
-/**
- * An older protocol's own rejection would not name the cause.
- * @param {Client} client
- * @param {{ isSeal: boolean }} terms
- */
-async function requireProtocol7(client, { isSeal }) {
-  const protocol = await readProtocol(client);
-  if (protocol < 7n) {
-    const reason = `a rejection needs dgt.protocol 7, but the network runs ${protocol}`;
-    throw new WouldBeRejected(isSeal ? reason : `${reason}; ${BEFORE_PROTOCOL_7}`);
-  }
 }

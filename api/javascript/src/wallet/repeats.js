@@ -56,7 +56,7 @@ export async function difference(verdict, terms, first) {
  * The family, version and payload of a committed transaction.
  * @type {(client: Client, transactionId: string) => Promise<Dgt.Call>}
  */
-export async function readTransaction(client, transactionId) {
+async function readTransaction(client, transactionId) {
   const { data } = await client.get(`/transactions/${transactionId}`);
   return reading(() => callOf(data));
 }

@@ -2,7 +2,7 @@
 
 import { integerOf, listOf, timeOf } from '../answers.js';
 import { postRead } from '../client.js';
-import { BadAnswer, WouldBeRejected, orUnsupported, reading } from '../errors.js';
+import { BadAnswer, WouldBeRejected, reading } from '../errors.js';
 import { DECIMAL, TEXT, checked } from '../forms.js';
 import { checkedAccount } from './accounts.js';
 import { digestOf, totalOf } from './run-lines.js';
@@ -18,7 +18,7 @@ import { countOf, transferOf } from './transfers.js';
  * @returns {Promise<Dgt.RunPlan>}
  */
 export async function readPlan(client, account, request) {
-  const { data } = await postRead(client, `/dec/accounts/${account}/run-plan`, request).catch(throwIfUnsupported);
+  const { data } = await postRead(client, `/dec/accounts/${account}/run-plan`, request);
   const plan = reading(() => planOf(data));
   if (plan.account !== account || plan.id !== request.id) {
     throw new BadAnswer('the node returned the plan of another run');
@@ -55,7 +55,7 @@ export const leftOutOf = plan => plan.notes.filter(note => note.effect === 'left
 
 /** @type {(client: Client, account: string, id: string) => Promise<Dgt.PaymentRun>} */
 export async function readRun(client, account, id) {
-  const { data } = await client.get(`/dec/accounts/${account}/run`, { id }).catch(throwIfUnsupported);
+  const { data } = await client.get(`/dec/accounts/${account}/run`, { id });
   return reading(() => ({
     account: checked(data.account, TEXT),
     id: checked(data.id, TEXT),
@@ -97,7 +97,7 @@ export async function readLines(client, account, id) {
  * @type {(client: Client, account: string, summary: Dgt.RunSummary) => Promise<Dgt.RunLine[]>}
  */
 export async function readPartLines(client, account, { id, part, count, total, digest }) {
-  const { data } = await client.get(`/dec/accounts/${account}/run`, { id, part }).catch(throwIfUnsupported);
+  const { data } = await client.get(`/dec/accounts/${account}/run`, { id, part });
   if (reading(() => data.lines) === null) {
     throw new WouldBeRejected(`the node does not have the lines of part ${part}; approve the run with your own list`);
   }
@@ -106,11 +106,6 @@ export async function readPartLines(client, account, { id, part, count, total, d
     throw new WouldBeRejected(`the lines of part ${part} differ from the listed order; read the run again`);
   }
   return lines;
-}
-
-/** @type {(error: unknown) => never} */
-function throwIfUnsupported(error) {
-  throw orUnsupported(error, 'payment runs', '0.6.0');
 }
 
 /** @type {(found: any) => Dgt.RunLine} */

@@ -67,7 +67,7 @@ export async function afterCancel(verdict) {
 /** @type {(verdict: Verdict, transferId?: string) => Promise<Dgt.TransferState>} */
 export async function transferAfter(verdict, transferId = verdict.signing.transferId) {
   const transfer = await readTransfer(verdict.client, verdict.signing.account, transferId);
-  checkHeight(transfer.height, (await verdict.block()).height);
+  checkHeight(transfer.height, await verdict.height());
   return transfer;
 }
 

@@ -2,7 +2,7 @@
 
 import { balanceChangeOf, namedBlockOf } from '../answers.js';
 import { isStrict } from '../client.js';
-import { orUnsupported, reading } from '../errors.js';
+import { reading } from '../errors.js';
 import { DECIMAL, checked } from '../forms.js';
 
 /**
@@ -24,14 +24,10 @@ export async function statementOf(client, account, { from, to, token }) {
   let last;
   /** @type {string | undefined} */
   let closing;
-  try {
-    for await (const page of client.pages(`/dec/accounts/${account}/statement`, { from, to, token, limit: 1000 })) {
-      lines.push(...reading(() => page.data.map(it => ({ ...balanceChangeOf(it), name: it.name }))));
-      last = page;
-      closing ??= last.closing_balance;
-    }
-  } catch (error) {
-    throw orUnsupported(error, 'statements', '0.5.0');
+  for await (const page of client.pages(`/dec/accounts/${account}/statement`, { from, to, token, limit: 1000 })) {
+    lines.push(...reading(() => page.data.map(it => ({ ...balanceChangeOf(it), name: it.name }))));
+    last = page;
+    closing ??= last.closing_balance;
   }
   return reading(() => ({
     openingBalance: checked(last.opening_balance, DECIMAL),

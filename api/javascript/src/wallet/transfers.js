@@ -2,7 +2,7 @@
 
 import { integerOf, listOf, timeOf } from '../answers.js';
 import { fromBase64 } from '../core/codec/bytes.js';
-import { BadAnswer, NodeError, Unsupported, reading } from '../errors.js';
+import { BadAnswer, reading } from '../errors.js';
 import { DECIMAL, ID, TEXT, checked } from '../forms.js';
 import { isForCall } from './terms.js';
 
@@ -12,11 +12,7 @@ const STATUSES = ['free', 'pending', 'offered', 'expired', 'cancelled', 'done', 
 
 /** @type {(client: Client, account: string, transferId: string) => Promise<Dgt.TransferState>} */
 export async function readTransfer(client, account, transferId) {
-  const { data } = await client.get(`/dec/accounts/${account}/transfer`, { id: transferId }).catch(error => {
-    // An old node, or a proxy that passes only the routes of one.
-    const lacksRoute = error instanceof NodeError && error.code === null && [403, 404].includes(error.status);
-    throw lacksRoute ? new Unsupported('the state of transfer ids', '0.5.0') : error;
-  });
+  const { data } = await client.get(`/dec/accounts/${account}/transfer`, { id: transferId });
   const transfer = reading(() => transferOf(data));
   if (transfer.account !== account || transfer.id !== transferId) {
     throw new BadAnswer('the node returned another transfer id');
@@ -40,7 +36,7 @@ export const transferOf = found => ({
   execution: found.execution === null ? null : executionOf(found.execution),
   cancellation: found.cancellation === null ? null : cancellationOf(found.cancellation),
   offer: found.offer === null ? null : executionOf(found.offer),
-  rejected: found.rejected ? orderOf(found.rejected) : null,
+  rejected: found.rejected === null ? null : orderOf(found.rejected),
   ...sharedFieldsOf(found),
 });
 
@@ -71,10 +67,10 @@ export function pendingOf(found) {
 }
 
 /**
- * The fields that a transfer and a pending order both have. Nodes before 0.6.0 leave them out.
+ * The fields that a transfer and a pending order both have.
  * @type {(found: any) => Pick<Dgt.TransferState, 'run' | 'rejections' | 'signers'>}
  */
-const sharedFieldsOf = ({ run = null, rejections = [], signers = [] }) => ({
+const sharedFieldsOf = ({ run, rejections, signers }) => ({
   run: run === null ? null : summaryOf(run),
   rejections: listOf(rejections, rejectionOf),
   signers: listOf(signers, signerOf),

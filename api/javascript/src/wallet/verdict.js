@@ -1,11 +1,8 @@
 // The verdict on a wallet's batch, and the errors that follow from it.
 
 import { integerOf, listOf } from '../answers.js';
-import { BadAnswer, Rejected, Undecided, Unsupported, reading } from '../errors.js';
+import { BadAnswer, Rejected, Undecided, reading } from '../errors.js';
 import { mayCommit } from './attempts.js';
-
-/** How an older protocol rejects an order with `once`, and a trade. */
-const UNKNOWN_FAMILIES = Object.entries({ 'family dec 1.1': 'once', 'family dgt_trade 1.0': 'a trade' });
 
 /** A batch is decided. Without a `rejection`, it is committed. */
 export class Verdict {
@@ -23,21 +20,17 @@ export class Verdict {
   }
 
   get saysIdIsUsed() {
-    if (this.rejection?.code) return this.rejection.code === 'transfer_id_used';
-    return /^The transfer id .* has already been used$/.test(this.rejection?.message ?? '');
+    return this.rejection?.code === 'transfer_id_used';
   }
 
   /**
-   * The block that decided the batch, as far as the node has told it.
-   * @returns {Promise<{ height: bigint | null, blockId: string | null }>}
+   * The height of the block that decided the batch, if the node has told it.
+   * @returns {Promise<bigint | null>}
    */
-  async block() {
-    if (this.rejection) return this.rejection;
+  async height() {
+    if (this.rejection) return this.rejection.height;
     const { data } = await this.client.get('/find', { id: this.batch.id });
-    return reading(() => {
-      const found = listOf(data, it => it).find(it => it.kind === 'batch');
-      return { height: integerOf(found.block_num), blockId: found.block_id };
-    });
+    return reading(() => integerOf(listOf(data, match => match).find(match => match.kind === 'batch').block_num));
   }
 
   /** @param {unknown} cause */
@@ -47,14 +40,14 @@ export class Verdict {
   }
 
   /**
-   * Turns a failed request into `Undecided`. After `Unsupported`, there is still the history to search.
+   * Turns a failed request into `Undecided`.
    * @template T
    * @param {Promise<T>} answer
    * @returns {Promise<T>}
    */
   asking(answer) {
     return answer.catch(error => {
-      throw error instanceof Unsupported ? error : this.undecided(error, 'an earlier call may have paid: ');
+      throw this.undecided(error, 'an earlier call may have paid: ');
     });
   }
 
@@ -64,10 +57,8 @@ export class Verdict {
    */
   rejected({ mayBeFinal }) {
     const { message, batchId, transactionId, blockId, height, isFinal, code } = /** @type {Rejected} */ (this.rejection);
-    const [, what] = UNKNOWN_FAMILIES.find(([text]) => message.includes(text)) ?? [];
-    const hint = what ? `; ${what} needs dgt.protocol 6` : '';
     const ids = { batchId, transactionId, blockId, height };
-    return new Rejected(message + hint, { ...ids, isFinal: isFinal && mayBeFinal, code });
+    return new Rejected(message, { ...ids, isFinal: isFinal && mayBeFinal, code });
   }
 
   /**
@@ -78,8 +69,7 @@ export class Verdict {
   async ruleOut(earlier, after) {
     for (const attempt of earlier) {
       if (await mayCommit(this.client, attempt, after)) {
-        const advice = 'to be certain, reject the transfer id, or before protocol 7 cancel it';
-        throw this.undecided(`an earlier call may still pay; ${advice}`);
+        throw this.undecided('an earlier call may still pay; to be certain, reject the transfer id');
       }
     }
   }

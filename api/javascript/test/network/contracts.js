@@ -8,8 +8,8 @@ export async function aCallIsOneSimulationAndOnePost({ nodes }) {
   const { token, to, transfer } = await newPayer(client);
   const { events, transactionId } = await token.call(transfer(25n));
   equal(
-    requests.map(it => it.route),
-    ['GET /status', 'POST /simulate', 'POST /batches'],
+    requests.map(({ route }) => route.replace(/[0-9a-f]{70}$/, 'ADDRESS')),
+    ['GET /status', 'GET /state/ADDRESS', 'POST /simulate', 'POST /batches'],
   );
   equal(events.find(it => it.type === 'contract/token/paid').attributes[0], ['to', to]);
   equal((await client.receipt(transactionId)).events, events);
@@ -17,7 +17,7 @@ export async function aCallIsOneSimulationAndOnePost({ nodes }) {
   equal(await new Contract(client, 'token').query({ balance: { of: to } }), 1_000_025n);
 }
 
-export async function anOlderNodeIsAskedForStatusAndReceipt({ nodes }) {
+export async function whatAResponseLacksIsAskedFor({ nodes }) {
   const { client, requests } = watched(nodes, (url, pass) => {
     ['verdict', 'receipts'].forEach(it => url.searchParams.delete(it));
     return pass();
@@ -25,7 +25,7 @@ export async function anOlderNodeIsAskedForStatusAndReceipt({ nodes }) {
   const { token, transfer } = await newPayer(client);
   equal((await token.call(transfer(1), { exact: true })).changes.size, 2);
   equal(
-    requests.slice(2).map(it => it.route),
+    requests.slice(3).map(it => it.route),
     ['POST /batches', 'GET /batch_statuses', 'GET /find', 'GET /receipts'],
   );
 }

@@ -85,7 +85,7 @@ export async function wrongAnswersAreErrors({ nodes }) {
   const answering = answer => watched(nodes, (url, pass) => (url.pathname === '/status' ? pass() : answer())).client;
   await fails(answering(() => new Response('<html>')).now(), /BadAnswer: .*not JSON/);
   await fails(answering(() => Response.json({ data: [{}] })).now(), /BadAnswer: .*malformed/);
-  await fails(answering(() => new Response('', { status: 404 })).names(['0'.repeat(64)]), /Unsupported/);
+  await fails(answering(() => new Response('', { status: 404 })).names(['0'.repeat(64)]), /NodeError: .*HTTP 404/);
   const circle = answering(() => Response.json({ data: [1], paging: { next: 'http://elsewhere.example/?start=1' } }));
   await fails(all(circle.pages('/blocks')), /BadAnswer: .*do not advance/);
   await fails(circle.get('/a/../../blocks'), /TypeError/);

@@ -4,8 +4,8 @@ import { Client, Wallet, encodeCbor, holds, signBatch, signTransaction, tokenIte
 import { all, edited, equal, fails, newAccount, newName, newWallet, watched } from './support.js';
 
 const readerOf = (client, account) => new Wallet(client, undefined, { account });
-const isNewList = url => /\/(holds|holdings|items)$/.test(url.pathname);
-const asBefore060 = (url, pass) => (isNewList(url) ? new Response('', { status: 404 }) : pass());
+const isList = url => /\/(holds|holdings|items)$/.test(url.pathname);
+const withoutLists = (url, pass) => (isList(url) ? new Response('', { status: 404 }) : pass());
 
 /** Defines tokens, and mints one of each. One batch is much faster than a wallet's call for each order. */
 async function pushTokens(client, key, tokens, to) {
@@ -30,7 +30,7 @@ export async function o6PushedTokensDoNotBreakHoldings({ nodes, bank }) {
   const tokens = Array.from({ length: 1001 }, (_, number) => `${prefix.toUpperCase()}${1000 + number}`);
   await pushTokens(client, key, tokens, to);
   equal((await readerOf(client, to).holdings()).map(({ token }) => token).sort(), tokens);
-  await fails(readerOf(watched(nodes[0], asBefore060).client, to).holdings(), /^Unsupported.* 0\.6\.0/);
+  await fails(readerOf(watched(nodes[0], withoutLists).client, to).holdings(), /^NodeError.*HTTP 404/);
 }
 
 export async function o6AShopListsItsHolds({ nodes, bank }) {
@@ -40,10 +40,6 @@ export async function o6AShopListsItsHolds({ nodes, bank }) {
   const [hold] = await all(shop.incomingHolds());
   equal([hold.payer, hold.name, hold.amount, hold.madeBy], [wallet.account, 'cart', '2.5', made.transactionId]);
   equal([await all(wallet.holds()), await all(holds(client, { arbiter: shop.account }))], [[hold], []]);
-
-  const older = readerOf(watched(nodes[0], asBefore060).client, wallet.account);
-  equal(await all(older.holds()), [{ ...hold, madeBy: null }]);
-  await fails(all(older.incomingHolds()), /^Unsupported/);
 
   const truncate = pass => edited(pass, ({ data }) => Object.assign(data, { holds: [], truncated: true }));
   const crowded = watched(nodes[0], (url, pass) => (url.pathname.endsWith(wallet.account) ? truncate(pass) : pass()));

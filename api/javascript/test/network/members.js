@@ -54,8 +54,8 @@ export async function aLaterAdminKeyHasTheAccountOfTheId({ nodes, member, later 
     equal(wallet.account, dgt.accountOf(member));
   }
   equal(requests.filter(it => it.route === 'GET /names').length, 1);
-  const old = watched(nodes, (url, pass) => (url.pathname === '/names' ? new Response('', { status: 404 }) : pass()));
-  equal(await dgt.idOf(old.client, key.publicKey), key.publicKey);
+  const withoutNames = (url, pass) => (url.pathname === '/names' ? new Response('', { status: 404 }) : pass());
+  equal(await dgt.idOf(watched(nodes, withoutNames).client, key.publicKey), key.publicKey);
 }
 
 export async function aRequestIsThatOfTheCommand({ nodes, leaver, request }) {

@@ -7,14 +7,8 @@ const load = ({ secret, publicKey }) => Key.fromHex(secret, publicKey);
 const to = accountOf('1'.repeat(64));
 const TOO_MUCH = { to, amount: 400n, transferId: 'a' };
 
-const withRoute = (_, pass) => pass();
 const atRoute = answer => (url, pass) => (url.pathname.endsWith('/transfer') ? answer(pass) : pass());
 const changing = fields => atRoute(pass => edited(pass, it => Object.assign(it.data, fields)));
-/** Makes a node look like one before 0.5.0. */
-const withoutRoute = atRoute(() => new Response('', { status: 404 }));
-const withHistory = page => (url, pass) =>
-  url.pathname.endsWith('/history') ? Response.json(page()) : withoutRoute(url, pass);
-const withEitherNode = test => Promise.all([withRoute, withoutRoute].map(test));
 
 /** A new account with 100 coins. `through` gives a wallet for it whose requests are intercepted. */
 async function newPayer({ nodes, bank }) {
@@ -73,8 +67,7 @@ export async function onlyOnceRemembersAnIdThatIsFreeAgain(site) {
 
 export async function aRepeatedApprovalIsStillPending({ nodes, bank, partner, shared }) {
   const transfer = { to, amount: '3', transferId: newName() };
-  const walletOf = async (owner, intercept) =>
-    new Wallet(watched(nodes, intercept).client, await load(owner), { account: accountOf(shared) });
+  const walletOf = async owner => new Wallet(new Client(nodes), await load(owner), { account: accountOf(shared) });
   const [maker, checker] = [await walletOf(bank), await walletOf(partner)];
   equal(await maker.approve(transfer), await maker.approve(transfer));
   for (const call of [
@@ -88,22 +81,17 @@ export async function aRepeatedApprovalIsStillPending({ nodes, bank, partner, sh
     equal([error instanceof Rejected, error.transfer.pending.order.amount], [true, '3']);
     equal(JSON.parse(JSON.stringify(error)).isFinal, false);
   }
-  // A search cannot rule out approvals.
-  equal((await fails((await walletOf(bank, withoutRoute)).approve(transfer), /^Rejected/)).isFinal, false);
-  await fails((await walletOf(partner, withoutRoute)).cancel(transfer.transferId), /^Undecided: .*other owners/);
   equal((await maker.cancel(transfer.transferId)).status, 'free');
 }
 
 export async function aRejectionIsNotFinalWhileAnEarlierAttemptMayPay(site) {
-  await withEitherNode(async node => {
-    const { client, fund, through } = await newPayer(site);
-    const batch = await holdBack(through, TOO_MUCH);
-    await fails(through(node).pay(TOO_MUCH), /^Undecided: .*may still pay/);
-    equal((await fails(through(node).pay({ ...TOO_MUCH, transferId: 'b' }), /^Rejected/)).isFinal, true);
-    await fund(300n);
-    await client.submit(batch);
-    equal((await through(node).pay(TOO_MUCH)).isRepeat, true);
-  });
+  const { client, wallet, fund, through } = await newPayer(site);
+  const batch = await holdBack(through, TOO_MUCH);
+  await fails(wallet.pay(TOO_MUCH), /^Undecided: .*may still pay/);
+  equal((await fails(wallet.pay({ ...TOO_MUCH, transferId: 'b' }), /^Rejected/)).isFinal, true);
+  await fund(300n);
+  await client.submit(batch);
+  equal((await wallet.pay(TOO_MUCH)).isRepeat, true);
 }
 
 export async function anAttemptIsOverWhenItIsRefusedExpiredOrFinallyRejected(site) {
@@ -118,29 +106,27 @@ export async function anAttemptIsOverWhenItIsRefusedExpiredOrFinallyRejected(sit
 }
 
 export async function cancelReturnsOnlyIfTheIdCannotPay(site) {
-  await withEitherNode(async node => {
-    const { client, wallet, through } = await newPayer(site);
-    const transfer = { to, amount: 1n, transferId: 'a' };
-    const batch = await holdBack(through, transfer);
-    const { status, cancellation } = await through(node).cancel('a');
-    equal(status, 'cancelled');
-    await fails(client.submit(batch), /^Rejected/);
-    await fails(through(node).pay(transfer), /^TransferIdUsed: .*cancelled/);
+  const { client, wallet, through } = await newPayer(site);
+  const transfer = { to, amount: 1n, transferId: 'a' };
+  const batch = await holdBack(through, transfer);
+  const { status, cancellation } = await wallet.cancel('a');
+  equal(status, 'cancelled');
+  await fails(client.submit(batch), /^Rejected/);
+  await fails(wallet.pay(transfer), /^TransferIdUsed: .*cancelled/);
 
-    const { transactionId } = await wallet.pay({ ...transfer, transferId: 'b' });
-    equal((await fails(through(node).cancel('b'), /^AlreadyPaid/)).transfer.execution.transactionId, transactionId);
-    const stranger = new Wallet(watched(site.nodes, node).client, await Key.generate(), { account: wallet.account });
-    equal((await fails(stranger.cancel('c'), /^Rejected/)).isFinal, false);
+  const { transactionId } = await wallet.pay({ ...transfer, transferId: 'b' });
+  equal((await fails(wallet.cancel('b'), /^AlreadyPaid/)).transfer.execution.transactionId, transactionId);
+  const stranger = new Wallet(new Client(site.nodes), await Key.generate(), { account: wallet.account });
+  equal((await fails(stranger.cancel('c'), /^Rejected/)).isFinal, false);
 
-    await fails(through(withoutRoute).cancel('a'), /^Undecided/);
-    equal((await wallet.cancel('a')).cancellation, cancellation);
-  });
+  equal((await wallet.cancel('a')).cancellation, cancellation);
 }
 
 export async function aDoubtfulAnswerLeavesTheOutcomeUnknown(site) {
   const { through } = await newPayer(site);
   const faults = {
     'HTTP 403': atRoute(() => refusal(403, 129)),
+    'HTTP 404': atRoute(() => new Response('', { status: 404 })),
     malformed: atRoute(() => Response.json({ data: {} })),
     'does not have the block': changing({ block_num: '0' }),
     'another transfer id': changing({ id: 'another' }),
@@ -155,34 +141,14 @@ export async function aDoubtfulAnswerLeavesTheOutcomeUnknown(site) {
   await Promise.all(Object.entries(faults).map(payAndCancel));
 }
 
-export async function anExhaustedSearchLeavesTheOutcomeUnknown(site) {
-  const { client, wallet, through } = await newPayer(site);
-  const data = Array(1000).fill((await client.get(`/dec/accounts/${wallet.account}/history`)).data[0]);
-  const busy = through(withHistory(() => ({ data, paging: { next: `/?start=${newName()}` } })));
-  const rent = { to, amount: 1n, transferId: 'rent' };
-  await wallet.pay(rent);
-  for (const transfer of [rent, TOO_MUCH]) await fails(busy.pay(transfer), /^Undecided: .*were searched/);
-}
-
-export async function aSearchIsUnknownIfTheNodeMayHavePrunedAnEarlierPayment(site) {
+export async function aMissingRouteIsNeverTakenForAnUnpaidId(site) {
   const { wallet, through } = await newPayer(site);
-  const pruned = withHistory(() => ({ data: [], paging: { base: '5' } }));
-  const keeping = days => {
-    const oldest = { data: [{ time_ms: `${Date.now() - days * 86_400_000}` }] };
-    return through((url, pass) => (url.searchParams.has('reverse') ? Response.json(oldest) : pruned(url, pass)));
-  };
-  await fails(keeping(6).pay(TOO_MUCH), /^Undecided: .*no longer has the blocks up to 5/);
-  await fails(keeping(8).pay(TOO_MUCH), /^Rejected/);
-  const transfer = { to, amount: 1n, transferId: 'for ever' };
-  await wallet.pay({ ...transfer, once: true });
-  await fails(keeping(8).pay(transfer), /^Undecided/);
-}
-
-export async function aSearchDoesNotReplaceTheRoute(site) {
-  const { through } = await newPayer(site);
+  const transfer = { to, amount: 1n, transferId: 'a' };
+  await wallet.pay(transfer);
   for (const status of [403, 404]) {
-    const wallet = through(atRoute(() => new Response('', { status })));
-    await fails(wallet.transfer('a'), /^Unsupported: .*0\.5\.0/);
-    equal((await fails(wallet.pay({ ...TOO_MUCH, once: true }), /^Rejected/)).isFinal, false);
+    const barred = through(atRoute(() => new Response('', { status })));
+    equal((await fails(barred.transfer('a'), /^NodeError/)).status, status);
+    await fails(barred.pay(transfer), /^Undecided/);
+    await fails(barred.cancel('a'), /^Undecided/);
   }
 }

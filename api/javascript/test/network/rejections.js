@@ -90,12 +90,3 @@ export async function aRejectionWithoutTheStatusIsUndecided({ nodes, bank }) {
   const { client } = watched(nodes[0], (url, pass) => (isStatus(url) ? new Response('', { status: 400 }) : pass()));
   await fails((await bankOf(client, bank)).reject(newName()), /^Undecided/);
 }
-
-export async function aRejectionNeedsProtocol7({ nodes, bank }) {
-  const setting = btoa('\n\x11\n\x0cdgt.protocol\x12\x016');
-  const isSetting = url => url.pathname.startsWith('/state/000000');
-  const asProtocol6 = (url, pass) => (isSetting(url) ? Response.json({ data: setting }) : pass());
-  const { client, requests } = watched(nodes, asProtocol6);
-  await fails((await bankOf(client, bank)).reject(newName()), /^WouldBeRejected.* 7, but the network runs 6/);
-  equal(requests.filter(({ route }) => route === 'POST /batches'), []);
-}

@@ -23,6 +23,7 @@ import * as members from './members.js';
 import * as money from './money.js';
 import * as payments from './outcomes.js';
 import * as privacy from './private.js';
+import * as protocol from './protocol.js';
 import * as rejections from './rejections.js';
 import * as rows from './rows.js';
 import * as runs from './runs.js';
@@ -39,7 +40,7 @@ export async function run(site) {
   const outcomes = [];
   const wallets = [money, payments, rejections, runs, lists, signers];
   const changes = [contracts, rows, writes, privacy, idempotency];
-  const modules = [encodings, ...changes, ...wallets, members, events, faults, killed];
+  const modules = [encodings, ...changes, ...wallets, members, protocol, events, faults, killed];
   for (const module of modules) {
     outcomes.push(...(await Promise.all(Object.entries(module).map(outcomeOf))));
   }

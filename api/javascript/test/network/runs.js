@@ -100,7 +100,7 @@ export async function aPlanThatDoesNotFitTheLinesIsRefused({ nodes, bank }) {
     const fault = pass => edited(pass, plan => Object.assign(plan.data.parts[0], fields));
     await fails(behind(fault).payRun('run', lines), /^BadAnswer.* does not fit/);
   }
-  await fails(behind(() => new Response('', { status: 404 })).payRun('run', lines), /^Unsupported.* 0\.6\.0/);
+  await fails(behind(() => new Response('', { status: 404 })).payRun('run', lines), /^NodeError.*HTTP 404/);
 }
 
 export async function aCheckerDoesNotEnterAWithdrawnRunAgain(site) {
