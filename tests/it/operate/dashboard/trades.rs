@@ -1,18 +1,21 @@
 //! Tests how the dashboard shows tokens, offers, pending orders and claims.
 
-use ledger_types::PrivateKey;
+use std::collections::BTreeSet;
+
 use ledger_types::signature::Curve;
 use serde_json::json;
-use tests::load::fresh;
+use tests::load::{self, fresh};
 use tests::money::{Payer, emission, pay, payout};
 use tests::network_file;
 use tests::testnet::Testnet;
+use tests::users::{self, enrolment};
 use tests::wait::now_ms;
 use txfamilies::UnsignedTransaction;
 use txfamilies::dec::{
     AccountId, AccountOptions, ClaimPayload, ClaimVerb, Command, ContractCall, Decimal, Instruction, Order,
     Quantity, Signers, Ticket, TokenKind, Trade, TradeTerms, TransferRecord,
 };
+use txfamilies::member::MemberRecord;
 
 use crate::operate::dashboard::browser::Browser;
 use crate::operate::dashboard::proxy::{Proxy, Reply};
@@ -50,6 +53,10 @@ fn mint(token: &str, to: AccountId, quantity: Quantity) -> Command {
     Order::TokenMint { token: token.parse().unwrap(), to, quantity }.into()
 }
 
+fn payer_named(bank: &str, suffix: &str) -> Payer {
+    Payer::of(load::key(Curve::Ed25519, &format!("{bank}{suffix}")))
+}
+
 /// A member whose account has a maker and a checker.
 struct Bank<'a> {
     network: &'a Testnet,
@@ -59,21 +66,16 @@ struct Bank<'a> {
 }
 
 impl<'a> Bank<'a> {
-    /// The member must vote on settings already.
+    /// The member must vote on settings already. It signs batches, because the commands need the newest protocol.
     fn open(network: &'a Testnet, name: &str) -> Self {
-        let user = network.user_of(0);
-        user.ok(&format!(
-            "dgt member set {name} --no-nodes --key {name}.priv
-            for role in maker checker; do
-                dgt keygen {name}-$role --key-dir .
-                dgt member enrol {name}-$role.priv --label $role --key {name}.priv
-            done"
-        ));
-        let [member, maker, checker] = ["", "-maker", "-checker"].map(|it| {
-            let hex = user.read(&format!("{name}{it}.priv"));
-            let secret = data_encoding::HEXLOWER.decode(hex.trim().rsplit(':').next().unwrap().as_bytes());
-            Payer::of(PrivateKey::from_bytes(Curve::Ed25519, secret.unwrap().try_into().unwrap()).unwrap())
-        });
+        let [member, maker, checker] = ["", "-maker", "-checker"].map(|suffix| payer_named(name, suffix));
+        let key = member.key.public_key();
+        let record = MemberRecord { key, name: name.to_owned(), sequence: 1, nodes: BTreeSet::new() };
+        let network_id = network.status(0)["network_id"].as_str().unwrap().parse().unwrap();
+        let enrol = |user: &Payer, label| {
+            enrolment((network_id, key), &user.key, 1, users::terms(label, &[], None)).transaction()
+        };
+        commit(network, &member, [record.transaction(), enrol(&maker, "maker"), enrol(&checker, "checker")]);
         let owners = Some(Signers { needed: 2, members: vec![maker.account, checker.account] });
         give(network, &member, [Command::Open { options: AccountOptions::default(), owners }]);
         Self { network, member, maker, checker }
@@ -105,9 +107,9 @@ impl<'a> Bank<'a> {
 /// Alpha has 1,000 bonds, and both have coins.
 fn two_banks(network: &Testnet) -> [Bank<'_>; 2] {
     let admin = Payer::voter_of(network);
+    let [alpha, beta] = ["alpha", "beta"].map(|name| payer_named(name, "").key.public_key());
     network.user_of(0).ok(&format!(
-        "for name in alpha beta; do dgt keygen $name --key-dir .; done
-        dgt proposal create sawtooth.settings.vote.authorized_keys={},$(sed 's/.*://' alpha.pub),$(sed 's/.*://' beta.pub) --key {}",
+        "dgt proposal create sawtooth.settings.vote.authorized_keys={},{alpha},{beta} --key {}",
         admin.key.public_key(),
         network.path().join("keys/admin.priv").display()
     ));
