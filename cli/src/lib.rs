@@ -23,6 +23,7 @@ mod parties;
 mod proof;
 mod proposals;
 mod reading;
+mod recovery;
 mod writing;
 
 use std::process::ExitCode;

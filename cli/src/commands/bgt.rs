@@ -11,11 +11,11 @@ use txfamilies::bgt::{NAMESPACE, Payload, Verb, Wallets, address, decode_wallets
 
 use crate::ask::tell;
 use crate::connection::client::Connection;
+use crate::connection::in_flight::{self, Enforced};
 use crate::connection::pages::{Window, read_values};
 use crate::output::{Cell, Column, DocumentFormat, List, ListStyle, Row, print_document, printable};
-use crate::reading::history::HistoryOptions;
+use crate::parties::history::HistoryOptions;
 use crate::writing::attempt::{Attempt, Run, tell_of_repeat};
-use crate::writing::in_flight::{self, Enforced};
 use crate::writing::signing::Signing;
 
 const COLUMNS: &[Column] = &[
@@ -39,7 +39,7 @@ pub(super) enum Bgt {
         /// The wallet's name.
         name: String,
         #[command(flatten)]
-        block: crate::reading::chosen_block::BlockFlag,
+        block: crate::connection::chosen_block::BlockFlag,
         #[command(flatten)]
         connection: Connection,
         /// Output format: a single line, or a document that also includes the owner.

@@ -10,9 +10,9 @@ use serde_json::Value;
 
 use crate::connection::client::{Connection, typed};
 use crate::connection::pages::{Window, path_of, read_list};
-use crate::output::readable::{annotate, part};
 use crate::output::{Cell, Column, DocumentStyle, List, ListStyle, Row, print_document};
 use crate::parties::names;
+use crate::reading::readable::{annotate, part};
 use crate::reading::short_ids::{Kind, whole_id};
 use dgt::clock::utc;
 

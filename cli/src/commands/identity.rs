@@ -21,14 +21,15 @@ use txfamilies::identity::Payload;
 use crate::ask::{NoDoubt, confirm, warn};
 use crate::connection::client::{Connection, UrlFlag};
 use crate::connection::pages::{Window, read_values};
-use crate::families::{Families, require_rule};
+use crate::connection::settings::read_setting;
+use crate::connection::settings::require_rule;
+use crate::families::Families;
 use crate::local::local_node::HomeFlag;
 use crate::output::{Cell, Column, List, ListStyle, Row, printable};
 use crate::parties::admin_key::AdminKey;
 use crate::parties::member_ids::as_id;
 use crate::parties::openings::{Permissions, permits_strangers};
 use crate::parties::{names, users};
-use crate::writing::governance::read_setting;
 use crate::writing::{governance, submit};
 
 const POLICY_COLUMNS: &[Column] = &[

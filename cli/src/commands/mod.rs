@@ -65,12 +65,12 @@ use self::verify_certificate::VerifyCertificate;
 use self::verify_proof::VerifyProof;
 use super::outcome::RefusalCode;
 use super::output::{DocumentFormat, Stdout};
+use crate::connection::in_flight;
 use crate::connection::network_pin;
 use crate::local::files;
 use crate::local::own_node::OwnNode;
 use crate::output::log;
 use crate::writing::attempt::AlreadyDone;
-use crate::writing::in_flight;
 use crate::writing::submit::NotCommitted;
 use crate::{ask, help, outcome};
 use dgt::reason::reason;
@@ -288,7 +288,7 @@ fn parse() -> Result<(Command, Option<DocumentFormat>), clap::Error> {
     }
     crate::connection::credentials::note_home(&matches);
     network_pin::note(&matches);
-    crate::writing::slowdown::note_flags(&matches);
+    crate::connection::slowdown::note_flags(&matches);
     let format = outcome::flag::requested(&program, &matches);
     let Cli { command, strict } =
         Cli::from_arg_matches_mut(&mut matches).map_err(|error| error.format(&mut program))?;

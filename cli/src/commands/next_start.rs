@@ -7,7 +7,7 @@ use anyhow::Result;
 use clap::{ArgGroup, Args};
 use consensus::store::Operator;
 
-use crate::local::merged_load::doubt_merged_load;
+use crate::recovery::merged_load::doubt_merged_load;
 use dgt::home::Home;
 use dgt::home::declared_start::DeclaredStart;
 

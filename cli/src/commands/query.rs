@@ -46,7 +46,7 @@ pub(super) struct Query {
     #[arg(long, conflicts_with = "format")]
     with_position: bool,
     #[command(flatten)]
-    block: crate::reading::chosen_block::BlockFlag,
+    block: crate::connection::chosen_block::BlockFlag,
     #[command(flatten)]
     connection: Connection,
     #[command(flatten)]

@@ -9,14 +9,14 @@ use ledger::private::PrivateFile;
 use ledger_types::{BlockId, Lineage, NetworkId};
 
 use crate::ask::{NoDoubt, warn};
-use crate::local::moves::Moves;
 use crate::local::node_flags::FolderFlags;
-use crate::local::rolling_back::{
+use crate::output::progress::Progress;
+use crate::recovery::moves::Moves;
+use crate::recovery::rolling_back::{
     append_to_network_file, check_undone_relaunch, confirm_unfetched_relaunch, open_files, report_committee,
 };
-use crate::local::undone_safeguards::warn_of_undone_safeguards;
-use crate::local::void_votes::VoidVotes;
-use crate::output::progress::Progress;
+use crate::recovery::undone_safeguards::warn_of_undone_safeguards;
+use crate::recovery::void_votes::VoidVotes;
 use dgt::home::Home;
 use dgt::home::network_file::read_network;
 

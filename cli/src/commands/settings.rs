@@ -34,7 +34,7 @@ enum Command {
         #[arg(long, default_value = "", value_name = "PREFIX")]
         filter: String,
         #[command(flatten)]
-        block: crate::reading::chosen_block::BlockFlag,
+        block: crate::connection::chosen_block::BlockFlag,
         #[command(flatten)]
         style: ListStyle,
     },

@@ -9,13 +9,13 @@ use dgt_client::api::{Base64, ErrorKind, Pinned, StateValue};
 use serde_json::json;
 use txfamilies::describe;
 
+use crate::connection::chosen_block::BlockFlag;
 use crate::connection::client::Connection;
 use crate::connection::pages::{Window, path_of, read_raw_values};
 use crate::output::DocumentFormat;
-use crate::output::readable::SUMMARY;
 use crate::output::{Cell, Column, Format, List, ListStyle, Row, print_document, python_bytes};
-use crate::reading::chosen_block::BlockFlag;
-use crate::reading::history::HistoryOptions;
+use crate::parties::history::HistoryOptions;
+use crate::reading::readable::SUMMARY;
 use crate::reading::short_ids::whole_address;
 
 const COLUMNS: &[Column] = &[

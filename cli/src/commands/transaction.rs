@@ -10,10 +10,10 @@ use serde_json::Value;
 
 use crate::connection::client::{Connection, typed};
 use crate::connection::pages::{Window, path_of, read_list};
-use crate::output::readable::{SUMMARY, annotate, part};
 use crate::output::{Cell, Column, DocumentFormat, DocumentStyle, List, ListStyle, Row, print_document};
 use crate::parties::names;
 use crate::proof::fetch_proof;
+use crate::reading::readable::{SUMMARY, annotate, part};
 use crate::reading::short_ids::{Kind, whole_id};
 
 const COLUMNS: &[Column] = &[

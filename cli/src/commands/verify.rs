@@ -8,9 +8,9 @@ use api::BodyCounts;
 use clap::Args;
 
 use crate::ask::doubt;
-use crate::local::verification::verify_files;
 use crate::output::progress::Progress;
 use crate::proof::unvoted::AcceptUnvoted;
+use crate::recovery::verification::verify_files;
 use dgt::home::Home;
 
 #[derive(Debug, Args)]

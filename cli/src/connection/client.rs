@@ -16,10 +16,10 @@ use serde_json::Value;
 
 use crate::ask::{NoDoubt, confirm, warn};
 use crate::connection::decodable::is_decodable;
+use crate::connection::in_flight;
 use crate::connection::url_flag::url_flag;
 use crate::connection::{credentials, freshness, network_pin};
 use crate::local::local_node::{HomeFlag, Port};
-use crate::writing::in_flight;
 use dgt::clock::wall_ms;
 use dgt::home::Home;
 
@@ -130,7 +130,7 @@ impl Connection {
         if let Some(id) = known.or(text.parse().ok()) {
             return Ok(id);
         }
-        let id = crate::reading::chosen_block::find(self, text)?;
+        let id = crate::connection::chosen_block::find(self, text)?;
         *FOUND.lock() = Some((text.to_owned(), id));
         Ok(id)
     }

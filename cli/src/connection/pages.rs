@@ -7,9 +7,9 @@ use dgt_client::{Error, Items, Page};
 use serde::de::DeserializeOwned;
 
 use crate::ask::{NoDoubt, doubt, warn};
+use crate::connection::chosen_block::BlockFlag;
 use crate::connection::client::Connection;
 use crate::output::{Format, List, printable, terminal_width};
-use crate::reading::chosen_block::BlockFlag;
 
 /// How many items are shown by default when the output is a terminal.
 const SHOWN: u64 = 20;

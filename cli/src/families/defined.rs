@@ -2,15 +2,16 @@
 
 use std::collections::BTreeMap;
 
-use anyhow::{Context as _, Result, bail, ensure};
+use anyhow::{Context as _, Result, bail};
 use dgt_client::Client;
 use dgt_client::api::Family;
 use ledger_types::contract::{self, ContractSetting};
 use ledger_types::external::{self, ExternalFamily};
-use ledger_types::{AddressPrefix, Rule, setting};
+use ledger_types::{AddressPrefix, Rule};
 
 use crate::connection::client::Connection;
 use crate::connection::pages::{Window, read_values};
+use crate::connection::settings::require_rule;
 
 #[derive(Default)]
 pub(crate) struct Families {
@@ -110,18 +111,6 @@ fn definitions<T>(
     })?
     .whole("definitions")?;
     Ok(found)
-}
-
-/// For reads, and for the writes that work under any protocol, such as votes. `who_needs` begins the error.
-pub(crate) fn require_rule(connection: &Connection, rule: Rule, who_needs: &str) -> Result<()> {
-    let (protocol, needed) = (connection.protocol()?, rule.since());
-    let vote = |number| format!("`dgt proposal create {}={number}{}`", setting::PROTOCOL, connection.flag());
-    ensure!(
-        protocol.has(rule),
-        "{who_needs} dgt.protocol {needed}, but the network runs {protocol}. Upgrade all nodes, then vote with {}",
-        Vec::from_iter((protocol.number() + 1..=needed.number()).map(vote)).join(" and then ")
-    );
-    Ok(())
 }
 
 /// The end of a sentence that suggests the nearest of the `known` names. Empty if none is near.

@@ -5,8 +5,8 @@ use ledger_types::setting::{PermittedFamily, TRANSACTION_FAMILIES};
 use serde_json::{Value, json};
 
 use crate::connection::client::Connection;
+use crate::connection::settings::read_setting;
 use crate::output::shell_word;
-use crate::writing::governance::read_setting;
 
 /// If the list lacks one of these versions of the family, says so, with the command that adds them.
 pub(crate) fn unpermitted(

@@ -9,7 +9,6 @@ mod formulas;
 mod list;
 pub(super) mod log;
 pub(super) mod progress;
-pub(super) mod readable;
 mod stdout;
 mod table;
 mod text;

@@ -9,7 +9,7 @@ use ledger_types::{NetworkId, PublicKey, Rule, Signature, nonce};
 use txfamilies::{BatchSigner, UnsignedTransaction};
 
 use crate::connection::client::Connection;
-use crate::families::require_rule;
+use crate::connection::settings::require_rule;
 use crate::parties::member_ids::admin_keys;
 use crate::parties::{names, users};
 use dgt::home::keys::{is_public_file, read_public};

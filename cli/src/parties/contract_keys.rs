@@ -8,7 +8,7 @@ use txfamilies::dec::AccountId;
 
 use crate::connection::client::Connection;
 use crate::connection::pages::{Window, read_values};
-use crate::proposals::open;
+use crate::reading::open_proposals;
 
 /// `contract:NAME` names no contract.
 #[derive(Debug)]
@@ -56,7 +56,7 @@ pub(crate) fn of_account(node: &Connection, accounts: &[AccountId]) -> Result<Op
 
 /// Reads the proposals first, so that one that is accepted meanwhile is not missed.
 fn known_names(node: &Connection) -> Result<Vec<String>> {
-    let proposals = open::read(node)?;
+    let proposals = open_proposals::read(node)?;
     let proposed = proposals.iter().filter(|proposal| ContractSetting::parse(proposal.value()).is_ok());
     let mut names = Vec::from_iter(proposed.filter_map(|it| contract::name_in(it.key())).map(str::to_owned));
     read_values(node, &contract::definitions().to_string(), &Window::default(), |values| {

@@ -19,10 +19,10 @@ use txfamilies::dec::{
 
 use crate::connection::client::Connection;
 use crate::connection::pages::{Window, read_list, read_values};
+use crate::connection::settings::read_setting;
 use crate::parties::record_lists::{self, LOOKED_UP};
 use crate::parties::users::COUNTED;
-use crate::proposals::open;
-use crate::writing::governance::read_setting;
+use crate::reading::open_proposals;
 use dgt::clock::utc;
 
 /// For how many pending orders the run and the rejections are looked up. Each takes a request.
@@ -105,7 +105,7 @@ impl Inventory {
         }
         inventory.describe_approvals(node)?;
         inventory.read_rights(node)?;
-        for proposal in open::read(node)? {
+        for proposal in open_proposals::read(node)? {
             for voter in proposal.voters(Vote::Accept) {
                 let text = format!("votes for the proposal {:.16} on {}", proposal.id(), proposal.key());
                 inventory.votes.add_for_key(voter, text);

@@ -5,6 +5,7 @@ pub(super) mod admin_key;
 pub(super) mod belongings;
 pub(super) mod contract_keys;
 pub(super) mod expiry;
+pub(super) mod history;
 pub(super) mod holders;
 mod inventory;
 pub(super) mod member_ids;

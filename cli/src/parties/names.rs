@@ -14,7 +14,8 @@ use txfamilies::dec::AccountId;
 
 use crate::ask::{NoDoubt, tell, warn};
 use crate::connection::client::Connection;
-use crate::families::{require_rule, suggestion};
+use crate::connection::settings::require_rule;
+use crate::families::suggestion;
 use crate::output::{Cell, DocumentFormat, Format, Row, printable, terminal_width};
 use crate::parties::holders::member_key;
 use crate::parties::member_ids::as_id;

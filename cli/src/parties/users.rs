@@ -6,8 +6,8 @@ use ledger_types::{PublicKey, setting};
 
 use crate::connection::client::Connection;
 use crate::connection::pages::{End, Window, read_values};
+use crate::connection::settings::read_setting;
 use crate::families::suggestion;
-use crate::writing::governance::read_setting;
 
 /// How many records a note or a warning is worth. Otherwise a member with millions could hold up another's command.
 pub(crate) const COUNTED: u64 = 100_000;

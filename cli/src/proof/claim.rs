@@ -15,7 +15,7 @@ use super::source::RECEIPT;
 use super::unvoted::add_unvoted;
 use crate::ask::{NoDoubt, doubt, warn};
 use crate::connection::decodable::{has_tickets, is_decodable};
-use crate::output::readable::{OUTCOME, SUMMARY, add_outcome, execution_document, tally_of};
+use crate::reading::readable::{OUTCOME, SUMMARY, add_outcome, execution_document, tally_of};
 use dgt::clock::utc;
 
 /// The field for scripts that says whether a command of the family dec was executed. It is null if that is not proven.

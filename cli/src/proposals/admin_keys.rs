@@ -12,15 +12,15 @@ use ledger_types::user::Group;
 use ledger_types::{PublicKey, Rule};
 use prost::Message as _;
 
-use super::voter::{Voters, split};
 use crate::ask::{NoDoubt, warn};
 use crate::connection::client::Connection;
 use crate::connection::pages::{Window, read_list, read_values};
+use crate::connection::settings::read_setting;
 use crate::output::printable;
 use crate::parties::belongings::{self, Belongings};
 use crate::parties::names::Names;
 use crate::parties::users::{self, COUNTED};
-use crate::writing::governance::read_setting;
+use crate::reading::voters::{Voters, split};
 
 /// Of a member that leaves, so many keys that still have something are named.
 const NAMED: usize = 20;

@@ -11,11 +11,11 @@ use ledger_types::budget::{self, Budget, DEFAULT_KEY, KEY_PREFIX};
 
 use crate::ask::doubt;
 use crate::connection::client::Connection;
+use crate::connection::settings::read_setting;
 use crate::families::Review;
 use crate::output::printable;
 use crate::parties::names::Names;
 use crate::parties::users;
-use crate::writing::governance::read_setting;
 
 /// A lower daily rate pays for only about 2,000 small batches, so its unit is probably mistyped.
 const LEAST_PLAUSIBLE_RATE: u64 = 10_000_000;

@@ -7,9 +7,7 @@ use clap::Args;
 use ledger_types::{Protocol, Rule, contract, setting};
 use txfamilies::settings::{OPEN_PROPOSALS, check_value};
 
-use super::open::{self, OpenProposal};
-use super::topology::{self, change_in};
-use super::voter::Voters;
+use super::topology;
 use super::{admin_keys, budget, replacement, versions};
 use crate::ask::{NoDoubt, confirm, doubt, warn};
 use crate::connection::client::Connection;
@@ -19,6 +17,9 @@ use crate::output::printable;
 use crate::proposals::setting_slips::slip;
 use crate::reading::block_rate::BlockTimes;
 use crate::reading::kept_states::{CONSEQUENCE, DURING_BACKUPS, KeptStates};
+use crate::reading::open_proposals::change_in;
+use crate::reading::open_proposals::{self, OpenProposal};
+use crate::reading::voters::Voters;
 
 /// Before protocol 3, the number of open proposals from which the user is warned that they may stop governance.
 const CROWDED: usize = OPEN_PROPOSALS / 4 * 3;
@@ -58,7 +59,7 @@ impl VoteChecks {
         connection: &Connection,
         settings: &[(String, String)],
     ) -> Result<()> {
-        let open = open::read(connection)?;
+        let open = open_proposals::read(connection)?;
         for (index, setting @ (key, value)) in settings.iter().enumerate() {
             let twin = match open.iter().find(|it| it.is_of(key, value)) {
                 Some(proposal) => Some(format!(
@@ -205,7 +206,7 @@ pub(super) fn check_room(connection: &Connection, voters: &Voters, new: usize) -
     if voters.threshold == 1 || connection.protocol()?.has(Rule::RoomPerProposer) {
         return Ok(());
     }
-    let open = open::read(connection)?.len() + new;
+    let open = open_proposals::read(connection)?.len() + new;
     if open >= CROWDED {
         warn(
             NoDoubt::Certain,

@@ -9,8 +9,8 @@ use ledger_types::setting;
 use txfamilies::UnsignedTransaction;
 use txfamilies::settings::CLOSED_EVENT;
 
-use super::open::{self, OpenProposal};
 use crate::connection::client::Connection;
+use crate::reading::open_proposals::{self, OpenProposal};
 use crate::writing::governance;
 use crate::writing::submit::{commit, submit};
 use dgt::home::signing_key::SigningKey;
@@ -56,7 +56,7 @@ impl Decided {
             events.filter_map(|event| Some(event.attributes.first()?.value.clone())).collect()
         };
         Ok(Self {
-            open: open::decode(ballot)?,
+            open: open_proposals::decode(ballot)?,
             updated: subjects("settings/update"),
             closed: subjects(CLOSED_EVENT),
             is_change_agreed: !subjects("topology/agreed").is_empty(),

@@ -4,12 +4,12 @@ use anyhow::Result;
 use ledger_types::admin_keys::Step;
 use ledger_types::{PublicKey, Rule, identity, setting};
 
-use super::voter::Voters;
 use crate::ask::{NoDoubt, tell, warn};
 use crate::connection::client::Connection;
 use crate::parties::belongings;
 use crate::parties::member_ids::admin_keys;
 use crate::parties::names::Names;
+use crate::reading::voters::Voters;
 
 const CLAIMS: &str =
     "pending orders and claims: dgt dec approvals. `dgt dec account claim` gives an account other owners";

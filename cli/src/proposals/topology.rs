@@ -12,11 +12,6 @@ use crate::connection::client::Connection;
 use crate::membership::{cautions, check_addresses, evidence, read_changeable, read_membership, words};
 use crate::output::printable;
 
-/// The topology change that a proposal contains, if any.
-pub(crate) fn change_in(key: &str, value: &str) -> Option<TopologyChange> {
-    TopologyChange::parse(value).ok().filter(|_| key == setting::TOPOLOGY)
-}
-
 /// Describes a change before the user votes to accept it, and asks if it may be a slip.
 pub(super) fn review(
     out: &mut dyn Write,

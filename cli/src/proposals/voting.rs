@@ -14,16 +14,17 @@ use super::budget;
 use super::checks::check_room;
 use super::decided::{Decided, decide};
 use super::first_call::set_up_tables;
-use super::open::{self, OpenProposal, open_changes};
 use super::replacement;
-use super::topology::{self, change_in};
-use super::voter::Voters;
+use super::topology;
 use crate::connection::client::Connection;
 use crate::membership::words;
 use crate::outcome::{self, Outcome};
 use crate::output::printable;
 use crate::parties::admin_key::AdminKey;
 use crate::parties::member_ids::id_of;
+use crate::reading::open_proposals::change_in;
+use crate::reading::open_proposals::{self, OpenProposal, open_changes};
+use crate::reading::voters::Voters;
 use crate::writing::submit::BatchRejected;
 use dgt::home::signing_key::SigningKey;
 
@@ -108,7 +109,8 @@ impl Voting {
         key: String,
         value: String,
     ) -> Result<()> {
-        let Some(proposal) = open::read(connection)?.into_iter().find(|it| it.is_of(&key, &value)) else {
+        let Some(proposal) = open_proposals::read(connection)?.into_iter().find(|it| it.is_of(&key, &value))
+        else {
             return self.create(out, connection, &[(key, value)]);
         };
         let voters = Voters::read(connection)?;

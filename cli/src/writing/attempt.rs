@@ -25,10 +25,10 @@ use txfamilies::BatchSigner as _;
 
 use crate::ask::{NoDoubt, confirm, doubt, is_strict, tell, warn};
 use crate::connection::client::{Connection, postdated_ms};
+use crate::connection::in_flight;
 use crate::outcome::{self, Outcome};
 use crate::output::printable;
 use crate::reading::statuses::statuses;
-use crate::writing::in_flight;
 use crate::writing::open_orders::{OpenOrders, unfinished_folder};
 use crate::writing::submit::{self, Fate, NotCommitted, Reach};
 use dgt::clock::wall_ms;

@@ -2,7 +2,7 @@
 
 use anyhow::Result;
 use ledger_types::proto::client as proto;
-use ledger_types::{Rule, nonce, setting};
+use ledger_types::{Rule, nonce};
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 use txfamilies::{BatchSigner as _, UnsignedTransaction};
@@ -17,11 +17,6 @@ pub(crate) const LIFETIME_MS: u64 = 15 * 60 * 1000;
 /// When a transaction that is signed now expires.
 pub(crate) fn deadline_ms(connection: &Connection) -> Result<u64> {
     Ok(connection.signing_ms()?.saturating_add(LIFETIME_MS))
-}
-
-/// The current value of one setting.
-pub(crate) fn read_setting(connection: &Connection, key: &str) -> Result<Option<String>> {
-    Ok(connection.setting_value(key)?.and_then(|value| setting::value_of(key, &value)))
 }
 
 /// Signs a batch in which each transaction names the network of the node. A nonce that it has becomes the end of the new one.

@@ -16,11 +16,12 @@ use txfamilies::dec::{AccountId, Label};
 
 use crate::ask::{NoDoubt, tell, warn};
 use crate::connection::client::Connection;
+use crate::connection::in_flight;
 use crate::outcome::{self, Outcome, RefusalCode};
 use crate::output::printable;
 use crate::writing::role_keys::RoleKeys;
 use crate::writing::signing::Signing;
-use crate::writing::{in_flight, submit};
+use crate::writing::submit;
 
 #[derive(Debug, Args)]
 pub(crate) struct IdempotencyFlag {

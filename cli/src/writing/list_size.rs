@@ -6,9 +6,9 @@ use ledger_types::PublicKey;
 use ledger_types::budget::{self, Budget};
 
 use crate::connection::client::Connection;
+use crate::connection::settings::read_setting;
 use crate::parties::member_ids::admin_keys;
 use crate::parties::users;
-use crate::writing::governance::read_setting;
 
 /// Smaller lists would only cost more, because each batch has a fixed cost.
 pub(crate) const LEAST_LIST_BYTES: usize = 16 << 10;

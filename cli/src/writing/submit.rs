@@ -16,12 +16,13 @@ use prost::Message as _;
 
 use crate::ask::{doubt, tell};
 use crate::connection::client::{Connection, PATIENCE};
+use crate::connection::{in_flight, slowdown};
 use crate::outcome;
 use crate::output::printable;
 use crate::output::progress::Progress;
 use crate::reading::node_status::time_ahead;
 use crate::reading::statuses::statuses;
-use crate::writing::{in_flight, list_size, slowdown};
+use crate::writing::list_size;
 use dgt::clock::wall_ms;
 
 /// The maximum total size of the batches in one request. It is below a node's default limit on request bodies.

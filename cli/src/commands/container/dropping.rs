@@ -16,9 +16,9 @@ use super::listing;
 use super::writer::ContainerWriter;
 use crate::ask::{NoDoubt, confirm, tell, warn};
 use crate::connection::client::Connection;
+use crate::connection::settings::read_setting;
 use crate::output::printable;
 use crate::parties::names;
-use crate::writing::governance::read_setting;
 use crate::writing::signing::Signing;
 use crate::writing::submit;
 

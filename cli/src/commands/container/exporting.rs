@@ -8,11 +8,11 @@ use clap::{Args, ValueEnum};
 use import::WorkbookWriter;
 
 use super::read::{ChosenRows, Gaps, RowView};
+use crate::connection::chosen_block::BlockFlag;
 use crate::connection::pages::{End, Outliving, Window};
 use crate::local::files::write_new;
 use crate::output::progress::Progress;
 use crate::output::{Cell, Format, Row};
-use crate::reading::chosen_block::BlockFlag;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum RowsFormat {

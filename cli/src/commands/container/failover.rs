@@ -8,7 +8,7 @@ use dgt_client::api::NodeState;
 use dgt_client::{Client, Error};
 
 use crate::connection::client::Connection;
-use crate::writing::in_flight;
+use crate::connection::in_flight;
 use crate::writing::signing::Signing;
 
 // The options of commands that send many batches.

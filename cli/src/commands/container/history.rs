@@ -11,11 +11,11 @@ use txfamilies::container::Identifier;
 
 use super::edit::{VALUE_ONLY, names_column};
 use super::read::key_text;
+use crate::connection::chosen_block::BlockFlag;
 use crate::connection::client::Connection;
 use crate::connection::pages::{Window, read_pages};
 use crate::output::{Cell, List, ListStyle, Row};
 use crate::parties::names::in_column;
-use crate::reading::chosen_block::BlockFlag;
 use dgt::clock::utc;
 
 /// No column's name can begin like these.

@@ -26,10 +26,7 @@ impl CreationFlags {
     }
 
     pub(super) fn infer(&self, file: &mut TableFile<'_>, options: &CsvOptions) -> Result<InferredSchema> {
-        let wishes = SchemaWishes {
-            types: self.types.clone(),
-            key: self.primary_key.clone(),
-        };
+        let wishes = SchemaWishes { types: self.types.clone(), key: self.primary_key.clone() };
         let mut inferred = InferredSchema::of(file, options, &wishes)?;
         let as_created = ColumnList::parse(&column_list(&inferred.schema), str::parse).map_err(Error::msg)?;
         inferred.notes.extend(as_created.notes);

@@ -11,11 +11,11 @@ use serde_json::Value;
 
 use super::read::keep;
 use crate::ask::{doubt, tell};
+use crate::connection::chosen_block::BlockFlag;
 use crate::connection::client::Connection;
 use crate::connection::pages::{Window, read_list};
 use crate::output::{Cell, Column, Format, List, ListStyle, Row, terminal_width};
 use crate::parties::names::in_column;
-use crate::reading::chosen_block::BlockFlag;
 
 const COLUMNS: &[Column] = &[
     Column { key: "name", heading: "NAME" },

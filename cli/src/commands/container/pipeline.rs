@@ -15,8 +15,8 @@ use txfamilies::container::{Condition, Definition, Groups, Payload, Row, Verb};
 
 use super::checking::Guard;
 use super::writer::{ContainerWriter, VALID_MS};
+use crate::connection::{in_flight, slowdown};
 use crate::writing::submit::BatchRejected;
-use crate::writing::{in_flight, slowdown};
 
 /// The maximum number of batches in flight. This is enough to fill three blocks, so that the network never waits for
 /// the client, and still leaves room in the pool for other clients.

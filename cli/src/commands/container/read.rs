@@ -11,6 +11,7 @@ use txfamilies::container::{BodyStatus, COMMITMENT, Identifier, STATUS_COLUMN};
 
 use super::edit::{VALUE_ONLY, names_column, no_row};
 use crate::ask::is_strict;
+use crate::connection::chosen_block::BlockFlag;
 use crate::connection::client::{Connection, typed};
 use crate::connection::pages::{End, Window, read_list};
 use crate::output::{
@@ -18,7 +19,6 @@ use crate::output::{
 };
 use crate::parties::holders::warn_of_unreadable;
 use crate::parties::names::Names;
-use crate::reading::chosen_block::BlockFlag;
 
 /// How long rows are kept, in the largest unit that gives a whole number.
 pub(super) fn keep(container: &Container) -> String {

@@ -14,10 +14,11 @@ use super::checking::{CheckedRows, Guard, SkippedRows};
 use super::pipeline::BatchPipeline;
 use super::writer::{ContainerWriter, back_off};
 use crate::connection::client::Connection;
+use crate::connection::{in_flight, slowdown};
 use crate::outcome;
 use crate::output::progress::Progress;
 use crate::output::rows_text;
-use crate::writing::{in_flight, list_size, slowdown};
+use crate::writing::list_size;
 
 /// Once a `Put` payload reaches this size, no more rows are added to it.
 const PUT_BYTES: usize = PAYLOAD_BYTES / 4;

@@ -17,10 +17,10 @@ use dgt_client::{Client, EventSubscription};
 
 use super::outcome;
 use crate::ask::{NoDoubt, warn};
+use crate::connection::chosen_block::{self, Timeline as _};
 use crate::connection::client::Connection;
+use crate::connection::in_flight::warn_of_retry;
 use crate::output::printable;
-use crate::reading::chosen_block::{self, Timeline as _};
-use crate::writing::in_flight::warn_of_retry;
 use dgt::clock::utc;
 use journal::{Journal, Start};
 

@@ -19,9 +19,10 @@ use clap::{Args, Subcommand};
 
 use crate::ask::confirm;
 use crate::connection::client::{Connection, UrlFlag};
-use crate::families::{Definition, Review, contract_named};
+use crate::families::{Review, contract_named};
 use crate::local::local_node::HomeFlag;
 use crate::output::{DocumentStyle, ListStyle};
+use crate::proposals::Definition;
 use crate::proposals::Voting;
 use crate::writing::call_approval::Approver;
 

@@ -12,8 +12,9 @@ use txfamilies::{UnsignedTransaction, code};
 
 use crate::ask::tell;
 use crate::connection::client::{Connection, PATIENCE};
+use crate::connection::settings::read_setting;
 use crate::families::{Code, unpermitted};
-use crate::writing::governance::{self, read_setting};
+use crate::writing::governance;
 use crate::writing::submit::commit;
 use dgt::home::signing_key::SigningKey;
 

@@ -57,7 +57,7 @@ pub(crate) enum Accounts {
         #[command(flatten)]
         whose: Whose,
         #[command(flatten)]
-        block: crate::reading::chosen_block::BlockFlag,
+        block: crate::connection::chosen_block::BlockFlag,
         #[command(flatten)]
         style: DocumentStyle,
     },

@@ -23,9 +23,9 @@ use super::standing::can_reject;
 use super::status_fields;
 use crate::ask::{NoDoubt, warn};
 use crate::connection::pages::{Outliving, Window};
-use crate::output::readable::{order_document, order_shape};
 use crate::output::{DocumentStyle, print_document, printable};
 use crate::parties::names;
+use crate::reading::readable::{order_document, order_shape};
 use dgt::clock::utc;
 
 const OWNER_HELP: &str = "Show only the orders that this owner can still approve";

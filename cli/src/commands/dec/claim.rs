@@ -17,7 +17,7 @@ use super::conclusion::Conclusion;
 use super::lookup::Lookup;
 use crate::ask::{NoDoubt, confirm_routine, tell, warn};
 use crate::connection::pages::{Window, read_values};
-use crate::families::require_rule;
+use crate::connection::settings::require_rule;
 use crate::output::printable;
 use crate::parties::belongings;
 use crate::parties::names::{self, Names, with_names};

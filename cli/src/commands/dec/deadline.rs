@@ -6,7 +6,7 @@ use anyhow::{Context as _, Result};
 use api::moment::Moment;
 
 use super::lookup::Lookup;
-use crate::reading::chosen_block::spelt;
+use crate::connection::chosen_block::spelt;
 
 const FORMS: &str = "expected a time such as 2030-01-31T12:00Z, a day such as 2030-01-31 or 2030-01-31[Europe/Berlin], \
                      or a duration such as 14d";

@@ -16,13 +16,13 @@ use super::lookup::Lookup;
 use super::outcome::SignedCommand;
 use super::wallet::{AsKey, Wallet};
 use crate::ask::{NoDoubt, require_yes, tell, warn};
+use crate::connection::in_flight::{self, Enforced};
 use crate::outcome::{self, Outcome};
 use crate::output::shell_word;
 use crate::parties::acting::Signer;
 use crate::parties::admin_key::AdminKey;
 use crate::parties::sole_control;
-use crate::proposals::Voters;
-use crate::writing::in_flight::{self, Enforced};
+use crate::reading::voters::Voters;
 use crate::writing::submit::NotCommitted;
 
 #[derive(Debug, Args)]

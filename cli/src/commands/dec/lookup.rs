@@ -16,10 +16,10 @@ use txfamilies::dec::{
 use crate::ask::{NoDoubt, confirm, doubt, tell, warn};
 use crate::connection::client::Connection;
 use crate::connection::pages::{End, Window, read_values};
-use crate::output::readable::events_of;
 use crate::parties::contract_keys;
 use crate::parties::member_ids::as_id;
 use crate::parties::{acting, names, record_lists, users};
+use crate::reading::readable::events_of;
 use dgt::home::keys::{has_standard_extension, is_public_file, read_public};
 
 #[derive(Clone, Copy)]

@@ -23,8 +23,8 @@ use super::reject_report::Report;
 use super::run_lines::runs_with_line;
 use super::standing::{self, command_line};
 use super::wallet::{AsKey, Wallet, check_spelling, transfer_id};
+use crate::connection::in_flight::{self, Enforced};
 use crate::outcome::{self, Outcome};
-use crate::writing::in_flight::{self, Enforced};
 use crate::writing::submit::{self, NotCommitted};
 
 /// Rejecting a pending order rewrites its account's record, and a batch may write only so much. All parts of a run fit.

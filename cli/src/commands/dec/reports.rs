@@ -15,16 +15,16 @@ use txfamilies::dec::{Account, AccountId, Decimal, NAMESPACE, RecordName, Supply
 
 use super::lookup::{Lookup, direct_account, direct_key};
 use crate::ask::doubt;
+use crate::connection::chosen_block::BlockFlag;
 use crate::connection::client::Connection;
 use crate::connection::pages::{Window, read_list};
-use crate::families::require_rule;
+use crate::connection::settings::require_rule;
 use crate::output::{
     Cell, Column, DocumentFormat, DocumentStyle, Format, List, ListStyle, Row, print_document, printable,
 };
 use crate::parties::acting::Signer;
 use crate::parties::member_ids::{as_id, as_id_if_known};
 use crate::parties::names;
-use crate::reading::chosen_block::BlockFlag;
 use dgt::clock::utc;
 use dgt::home::keys::{KeyFiles, client_folder, read_private};
 

@@ -11,9 +11,9 @@ use serde_json::{Value, json};
 use txfamilies::dec::{AccountId, TokenId};
 
 use super::reports::{REFERENCE_COLUMNS, Whose, chosen_text, reference_cells};
+use crate::connection::chosen_block::{check_end, note_same_second, spelt};
 use crate::output::progress::Progress;
 use crate::output::{Cell, Column, Format, List, Row, printable};
-use crate::reading::chosen_block::{check_end, note_same_second, spelt};
 use dgt::clock::utc;
 
 const COLUMNS: &[Column] = &[

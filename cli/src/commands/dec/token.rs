@@ -83,7 +83,7 @@ pub(crate) enum Tokens {
         /// The token's id.
         token: TokenId,
         #[command(flatten)]
-        block: crate::reading::chosen_block::BlockFlag,
+        block: crate::connection::chosen_block::BlockFlag,
         #[command(flatten)]
         connection: Connection,
         #[command(flatten)]

@@ -14,7 +14,8 @@ use super::reports::{Listing, Source, chosen_text};
 use super::token::Lot;
 use super::wallet::{AsOwner, Wallet};
 use crate::connection::client::Connection;
-use crate::families::{TypedAmount, require_rule};
+use crate::connection::settings::require_rule;
+use crate::families::TypedAmount;
 use crate::output::{Cell, Column, Format, Row};
 use dgt::clock::utc;
 

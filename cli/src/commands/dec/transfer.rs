@@ -19,9 +19,9 @@ use super::standing::can_reject;
 use super::status_fields::{self, status};
 use super::wallet::check_spelling;
 use crate::ask::tell;
-use crate::output::readable::{execution_document, order_document, order_shape};
 use crate::output::{DocumentFormat, DocumentStyle, print_document};
 use crate::proof::{fetch_proof, fetch_state_proof};
+use crate::reading::readable::{execution_document, order_document, order_shape};
 use dgt::clock::utc;
 
 #[derive(Debug, Args)]
@@ -38,7 +38,7 @@ pub(crate) struct ShowTransfer {
     #[arg(long)]
     proof: bool,
     #[command(flatten)]
-    block: crate::reading::chosen_block::BlockFlag,
+    block: crate::connection::chosen_block::BlockFlag,
     #[command(flatten)]
     style: DocumentStyle,
 }

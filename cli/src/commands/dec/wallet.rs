@@ -26,10 +26,10 @@ use super::outcome::{SignedCommand, has_price, is_payment};
 use super::standing::{self, acceptance_line, command_line};
 use super::status_fields::status;
 use crate::ask::{NoDoubt, confirm, warn};
+use crate::connection::in_flight::{self, Enforced};
 use crate::outcome::{self, Outcome};
 use crate::parties::acting::Signer;
 use crate::writing::attempt::{Attempt, Run, Token, done_by_last_run, post_unnoted};
-use crate::writing::in_flight::{self, Enforced};
 use crate::writing::open_orders::OpenOrders;
 use crate::writing::signing::Signing;
 

@@ -18,6 +18,7 @@ use self::choices::{Format, What};
 use self::sink::Sink;
 use self::source::{Running, Source, Stopped};
 use crate::ask::{doubt, tell};
+use crate::connection::chosen_block;
 use crate::connection::client::{Connection, typed};
 use crate::connection::pages::Outliving;
 use crate::local::files::write_output;
@@ -26,8 +27,7 @@ use crate::local::own_node::{Naming, OwnNode};
 use crate::local::place::Place;
 use crate::local::process::may_be_held;
 use crate::output::progress::Progress;
-use crate::output::readable::{SUMMARY, TIME, annotate, time_of};
-use crate::reading::chosen_block;
+use crate::reading::readable::{SUMMARY, TIME, annotate, time_of};
 use ::api::moment::Moment;
 use dgt::home::unused::has_ledger;
 

@@ -7,8 +7,8 @@ use serde_json::Value;
 
 use super::choices::What;
 use crate::connection::client::typed;
-use crate::output::readable::{OUTCOME, SUMMARY, TIME};
 use crate::output::{Cell, Column, Row};
+use crate::reading::readable::{OUTCOME, SUMMARY, TIME};
 
 macro_rules! columns {
     ($($name:literal),+) => { &[$(Column { key: $name, heading: $name }),+] };

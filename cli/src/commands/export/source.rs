@@ -8,12 +8,12 @@ use ledger::{Epochs, LedgerError, Reader};
 use ledger_types::AddressPrefix;
 use serde_json::Value;
 
+use crate::connection::chosen_block::Timeline;
 use crate::connection::client::Connection;
 use crate::connection::network_pin::read_pinned_network;
 use crate::connection::pages::{End, Outliving, Window, read_list};
 use crate::local::place::Place;
-use crate::output::readable::ReceiptSource;
-use crate::reading::chosen_block::Timeline;
+use crate::reading::readable::ReceiptSource;
 use dgt::home::unused::has_ledger;
 
 /// How many state values are read from the files at a time.

@@ -16,9 +16,9 @@ use super::post::PostResult;
 use super::publish::Publisher;
 use super::report::FeedReport;
 use crate::ask::{NoDoubt, doubt, tell, warn};
+use crate::connection::slowdown;
 use crate::connection::sources::check_copied;
 use crate::output::printable;
-use crate::writing::slowdown;
 use dgt::home::signing_key::SigningKey;
 use dgt::runs::Cursor;
 

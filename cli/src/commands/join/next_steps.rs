@@ -11,7 +11,7 @@ use txfamilies::topology::{ChangeStep, Membership, TopologyChange};
 use super::flags::Join;
 use crate::connection::client::Connection;
 use crate::output::{printable, shell_word};
-use crate::proposals::open_changes;
+use crate::reading::open_proposals::open_changes;
 use dgt::home::{Home, unused};
 use dgt::runs::ChainSource;
 

@@ -6,7 +6,7 @@ use anyhow::Result;
 
 use super::flags::Join;
 use crate::joining::ServedNetwork;
-use crate::local::snapshots::{KEEP_IDS, is_for_ledger, request, with_progress};
+use crate::recovery::snapshots::{KEEP_IDS, is_for_ledger, request, with_progress};
 use dgt::home::Home;
 use dgt::runs::ChainSource;
 use dgt::snapshot::{Request, Target, finish_installed};

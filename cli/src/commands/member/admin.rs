@@ -12,7 +12,8 @@ use txfamilies::user::{self, Payload, Terms, Verb};
 
 use crate::ask::{NoDoubt, confirm, tell, warn};
 use crate::connection::client::{Connection, UrlFlag};
-use crate::families::{require_rule, unpermitted};
+use crate::connection::settings::require_rule;
+use crate::families::unpermitted;
 use crate::local::local_node::HomeFlag;
 use crate::parties::admin_key::AdminKey;
 use crate::parties::expiry::expiry;

@@ -11,11 +11,12 @@ use serde_json::Value;
 use super::report::{self, column};
 use crate::ask::{doubt, tell};
 use crate::connection::client::{Connection, UrlFlag};
+use crate::connection::settings::read_setting;
 use crate::local::local_node::HomeFlag;
 use crate::output::{Cell, Column, Format, List, ListStyle, Row};
 use crate::parties::{names, users};
-use crate::proposals::{VoteChecks, Voting, budget, open};
-use crate::writing::governance::read_setting;
+use crate::proposals::{VoteChecks, Voting, budget};
+use crate::reading::open_proposals;
 
 const TABLE: &[Column] = &[
     column("name", "MEMBER"),
@@ -142,7 +143,7 @@ impl Vote {
         if read_setting(node, &key)?.unwrap_or_default() == value {
             return Ok(writeln!(out, "unchanged: {}", budget::summary(node, &key, &value).unwrap_or(key))?);
         }
-        match open::read(node)?.iter().find(|proposal| proposal.is_of(&key, &value)) {
+        match open_proposals::read(node)?.iter().find(|proposal| proposal.is_of(&key, &value)) {
             Some(proposal) => self.checks.check_open(out, node, proposal)?,
             None => self.checks.check_new(out, node, &[(key.clone(), value.clone())])?,
         }

@@ -12,12 +12,13 @@ use txfamilies::BatchSigner as _;
 
 use crate::ask::{confirm, tell};
 use crate::connection::client::{Connection, UrlFlag};
-use crate::families::require_rule;
+use crate::connection::settings::require_rule;
 use crate::local::local_node::HomeFlag;
 use crate::parties::member_ids::{admin_keys, id_of};
 use crate::parties::{names, users};
+use crate::proposals::Voting;
 use crate::proposals::replacement::{name_of, warn_of_opening};
-use crate::proposals::{Voters, Voting};
+use crate::reading::voters::Voters;
 use dgt::home::keys::{ADMIN, KeyFiles, generate, read_private};
 use dgt::home::signing_key::SigningKey;
 

@@ -12,9 +12,11 @@ use serde_json::json;
 
 use self::enable::Addition;
 use crate::connection::client::{Connection, UrlFlag};
-use crate::families::{Definition, Families, require_rule, suggestion};
+use crate::connection::settings::require_rule;
+use crate::families::{Families, suggestion};
 use crate::local::local_node::HomeFlag;
 use crate::output::{DocumentFormat, Format, ListStyle, print_document};
+use crate::proposals::Definition;
 use crate::proposals::Voting;
 use crate::reading::node_status::print_processors;
 

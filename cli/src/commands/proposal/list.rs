@@ -11,8 +11,10 @@ use crate::families::print_facts;
 use crate::membership::words;
 use crate::output::{Cell, Column, Format, List, ListStyle, Row, printable, terminal_width};
 use crate::parties::names::Names;
-use crate::proposals::open::{self, OpenProposal};
-use crate::proposals::{Voters, budget, change_in, print_notes, review_of};
+use crate::proposals::{budget, print_notes, review_of};
+use crate::reading::open_proposals::change_in;
+use crate::reading::open_proposals::{self, OpenProposal};
+use crate::reading::voters::Voters;
 
 const COLUMNS: &[Column] = &[
     Column { key: "proposal_id", heading: "PROPOSAL_ID" },
@@ -38,7 +40,7 @@ pub(super) fn run(
     style: ListStyle,
 ) -> Result<()> {
     let voters = Voters::read(connection)?;
-    let mut open = open::read(connection)?;
+    let mut open = open_proposals::read(connection)?;
     open.retain(|proposal| proposal.key().starts_with(filter));
     open.iter().try_for_each(check_id)?;
     let is_narrow = style.format == Format::Default && terminal_width().is_some();
@@ -73,7 +75,7 @@ pub(super) fn run(
 }
 
 pub(super) fn show(out: &mut dyn Write, connection: &Connection, id: &str) -> Result<()> {
-    let proposal = open::find(connection, id)?;
+    let proposal = open_proposals::find(connection, id)?;
     check_id(&proposal)?;
     let (key, value) = (proposal.key(), proposal.value());
     let mut facts = vec![

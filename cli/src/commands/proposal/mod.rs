@@ -10,7 +10,8 @@ use clap::{Args, Subcommand, ValueEnum};
 use crate::connection::client::UrlFlag;
 use crate::local::local_node::HomeFlag;
 use crate::output::ListStyle;
-use crate::proposals::{VoteChecks, Voting, open};
+use crate::proposals::{VoteChecks, Voting};
+use crate::reading::open_proposals;
 
 #[derive(Debug, Args)]
 pub(super) struct Proposal {
@@ -94,14 +95,14 @@ impl Proposal {
             Command::List { filter, home, style } => list::run(out, &self.url.or(home), &filter, style),
             Command::Show { proposal_id, home } => list::show(out, &self.url.or(home), &proposal_id),
             Command::Vote { proposal_id, vote, how, checks } => {
-                let proposal = open::find(connection, &proposal_id)?;
+                let proposal = open_proposals::find(connection, &proposal_id)?;
                 if vote == Answer::Accept {
                     checks.check_open(out, connection, &proposal)?;
                 }
                 how.vote(out, connection, &proposal, vote == Answer::Accept)
             }
             Command::Withdraw { proposal_id, how } => {
-                how.withdraw(out, connection, &open::find(connection, &proposal_id)?)
+                how.withdraw(out, connection, &open_proposals::find(connection, &proposal_id)?)
             }
         }
     }

@@ -8,8 +8,8 @@ use ledger_types::{NetworkId, Quorum, Rollback};
 use txfamilies::relaunch::Relaunch;
 
 use super::members::Members;
-use crate::local::rolling_back::report_committee;
 use crate::output::printable;
+use crate::recovery::rolling_back::report_committee;
 use dgt::home::Home;
 use dgt::relaunch::Prepared;
 

@@ -10,10 +10,10 @@ use rustix::fs::{Access, access};
 use txfamilies::topology::Membership;
 
 use crate::connection::client::Connection;
+use crate::connection::settings::read_setting;
 use crate::local::process::holder;
 use crate::membership::signer::NodeSigner;
 use crate::parties::member_ids::id_of;
-use crate::writing::governance::read_setting;
 use dgt::home::Home;
 use dgt::home::keys::{KeyFiles, read_private};
 use dgt::home::signing_key::SigningKey;

@@ -23,7 +23,7 @@ use crate::local::process::{holder, wait_until};
 use crate::membership::read_membership;
 use crate::membership::signer::NodeSigner;
 use crate::output::shell_word;
-use crate::proposals::open_changes;
+use crate::reading::open_proposals::open_changes;
 use dgt::home::Home;
 use dgt::home::node_keys::ed25519;
 use dgt::home::signing_key::SigningKey;

@@ -14,10 +14,10 @@ use dgt_client::{Client, Request};
 use super::departed;
 use super::site::{Member, Selection};
 use crate::ask::tell;
-use crate::local::merged_load::doubt_merged_load;
 use crate::local::ports::is_taken;
 use crate::local::process;
 use crate::output::{Cell, Column, List, ListStyle, Row};
+use crate::recovery::merged_load::doubt_merged_load;
 use dgt::config::KEYS;
 use dgt::home::unfinished_switch;
 

@@ -11,8 +11,8 @@ use crate::membership::{read_membership, words};
 use crate::output::{
     Cell, Column, DocumentFormat, Format, List, ListStyle, Row, print_document, printable, terminal_width,
 };
-use crate::proposals::open_changes;
 use crate::reading::node_status::network_state;
+use crate::reading::open_proposals::open_changes;
 
 const COLUMNS: &[Column] = &[
     Column { key: "cluster", heading: "CLUSTER" },

@@ -8,7 +8,7 @@ use ledger::backup::Rollbacks;
 use ledger_types::{Lineage, NetworkId, Rollback};
 
 use crate::local::place::{Place, read_network};
-use crate::local::void_votes::RestoredVotes;
+use crate::recovery::void_votes::RestoredVotes;
 use dgt::backup::configuration::{Configuration, MAX_BYTES};
 use dgt::home::unused::is_dispensable;
 use dgt::text_file::read_text;

@@ -17,10 +17,10 @@ use crate::commands::dec::claim;
 use crate::commands::dec::conclusion::Conclusion;
 use crate::commands::dec::standing::command_line;
 use crate::commands::dec::wallet::Wallet;
+use crate::connection::in_flight::{self, Enforced};
+use crate::connection::slowdown;
 use crate::outcome::Outcome;
 use crate::output::printable;
-use crate::writing::in_flight::{self, Enforced};
-use crate::writing::slowdown;
 use crate::writing::submit::{self, NotCommitted, Reach};
 
 const REPEAT: &str = "fix the cause, and run the same command again; it pays nothing twice";

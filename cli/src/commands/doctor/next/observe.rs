@@ -29,7 +29,7 @@ use crate::local::place::read_network;
 use crate::local::ports::is_of_another_process;
 use crate::local::process::{Pid, holder};
 use crate::output::shell_word;
-use crate::proposals::open_changes;
+use crate::reading::open_proposals::open_changes;
 use dgt::config::Settings;
 use dgt::home::Home;
 use dgt::home::declared_start::DeclaredStart;

@@ -17,10 +17,10 @@ use signal_hook::consts::{SIGINT, SIGTERM};
 use signal_hook::iterator::Signals;
 
 use crate::ask::{NoDoubt, tell, warn};
+use crate::connection::slowdown;
 use crate::connection::url_flag::url_flag;
 use crate::outcome::{self, RefusalCode};
 use crate::output::{Stdout, printable, shell_word};
-use crate::writing::slowdown;
 use dgt::thread;
 
 /// How many batches the advice names.

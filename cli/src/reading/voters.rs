@@ -5,7 +5,7 @@ use ledger_types::{Rule, setting};
 use txfamilies::settings::{authorized_keys, needs_a_majority, votes_to_replace};
 
 use crate::connection::client::Connection;
-use crate::writing::governance::read_setting;
+use crate::connection::settings::read_setting;
 
 pub(crate) struct Voters {
     /// Public keys in hex.
@@ -44,6 +44,6 @@ impl Voters {
 }
 
 /// Splits a list of authorized keys.
-pub(super) fn split(keys: &str) -> Vec<String> {
+pub(crate) fn split(keys: &str) -> Vec<String> {
     authorized_keys(keys).map(str::to_owned).collect()
 }

@@ -7,11 +7,10 @@ use ledger_types::setting;
 use txfamilies::settings::{decode_candidates, proposal_id, proposer_of};
 use txfamilies::topology::TopologyChange;
 
-use super::topology::change_in;
-use super::voter::Voters;
+use super::voters::Voters;
 use crate::connection::client::Connection;
+use crate::connection::settings::read_setting;
 use crate::output::shell_word;
-use crate::writing::governance::read_setting;
 
 pub(crate) struct OpenProposal(SettingCandidate);
 
@@ -49,7 +48,7 @@ impl OpenProposal {
         self.key() == key && (self.value() == value || is_same_change()) && self.doubt().is_none()
     }
 
-    pub(super) fn vote_command(&self, connection: &Connection) -> String {
+    pub(crate) fn vote_command(&self, connection: &Connection) -> String {
         vote_command(self.id(), connection)
     }
 
@@ -63,7 +62,7 @@ impl OpenProposal {
         records.map(|record| record.public_key.as_str()).collect()
     }
 
-    pub(super) fn has_voted(&self, key: &str, accept: bool) -> bool {
+    pub(crate) fn has_voted(&self, key: &str, accept: bool) -> bool {
         self.voters(if accept { Vote::Accept } else { Vote::Reject }).contains(&key)
     }
 
@@ -82,7 +81,7 @@ pub(crate) fn read(connection: &Connection) -> Result<Vec<OpenProposal>> {
 }
 
 /// Decodes the setting that contains the open proposals.
-pub(super) fn decode(value: Option<String>) -> Result<Vec<OpenProposal>> {
+pub(crate) fn decode(value: Option<String>) -> Result<Vec<OpenProposal>> {
     let stored = decode_candidates(&value.unwrap_or_default()).map_err(|error| anyhow!("{error}"))?;
     Ok(stored.candidates.into_iter().map(OpenProposal).collect())
 }
@@ -95,6 +94,11 @@ pub(crate) fn find(connection: &Connection, id: &str) -> Result<OpenProposal> {
         (Some(_), _) => bail!("several open proposals have ids that begin with {id:?}"),
         _ => bail!("there is no open proposal {id:?}; list them with `dgt proposal list`"),
     }
+}
+
+/// The topology change that a proposal contains, if any.
+pub(crate) fn change_in(key: &str, value: &str) -> Option<TopologyChange> {
+    TopologyChange::parse(value).ok().filter(|_| key == setting::TOPOLOGY)
 }
 
 /// An open proposal to change the committee.

@@ -9,7 +9,8 @@ use ledger_types::external::{self, ExternalFamily};
 use crate::ask::{NoDoubt, warn};
 use crate::connection::client::Connection;
 use crate::output::{printable, shell_word};
-use crate::proposals::{Voting, open, set_up_tables};
+use crate::proposals::{Voting, set_up_tables};
+use crate::reading::open_proposals;
 
 /// A value for the setting that defines a family.
 pub(crate) struct Definition {
@@ -38,7 +39,7 @@ impl Definition {
 
     /// Warns of open proposals of other values. Returns whether a new proposal would compete with them for votes.
     pub(crate) fn warn_of_rivals(&self, connection: &Connection) -> Result<bool> {
-        let mut open = open::read(connection)?;
+        let mut open = open_proposals::read(connection)?;
         open.retain(|it| it.key() == self.key);
         let (same, rivals): (Vec<_>, Vec<_>) =
             open.iter().partition(|it| it.value() == self.value && it.doubt().is_none());

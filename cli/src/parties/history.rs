@@ -11,9 +11,9 @@ use txfamilies::{bgt, describe};
 
 use crate::connection::client::Connection;
 use crate::connection::pages::{Window, path_of, read_list};
-use crate::output::readable::summary_of;
 use crate::output::{Cell, Column, List, ListStyle, Row};
 use crate::parties::names;
+use crate::reading::readable::summary_of;
 use dgt::clock::utc;
 
 const BLOCK: Column = Column { key: "block_num", heading: "BLOCK" };
@@ -46,7 +46,7 @@ pub(crate) struct HistoryOptions {
     #[arg(short, long, visible_short_alias = 'n', value_name = "BLOCKS")]
     limit: Option<u64>,
     #[command(flatten)]
-    block: crate::reading::chosen_block::BlockFlag,
+    block: crate::connection::chosen_block::BlockFlag,
     #[command(flatten)]
     style: ListStyle,
 }
