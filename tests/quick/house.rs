@@ -104,6 +104,26 @@ const WITHOUT_LOOPS: [&str; 9] = [
     "cli/src",
 ];
 
+/// The modules of the command line, from the bottom up. Each may use only those before it.
+const COMMAND_LINE_LAYERS: [&str; 16] = [
+    "output",
+    "outcome",
+    "ask",
+    "local",
+    "connection",
+    "reading",
+    "proof",
+    "families",
+    "parties",
+    "writing",
+    "membership",
+    "proposals",
+    "recovery",
+    "joining",
+    "help",
+    "commands",
+];
+
 /// The direct dependencies (normal, dev and build) of every crate in the workspace.
 fn dependencies() -> BTreeMap<String, BTreeSet<String>> {
     let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
@@ -248,6 +268,49 @@ fn the_folders_of_the_node_and_of_the_api_do_not_import_each_other_in_a_loop() {
         let parts = import_loop(imports);
         assert!(parts.is_empty(), "import cycle in {sources} (each imports the next one): {parts:?}");
     }
+}
+
+#[test]
+fn no_import_inside_the_command_line_runs_upwards() {
+    let sources = workspace::root().join("cli/src");
+    let height = |layer: &str| {
+        let found = COMMAND_LINE_LAYERS.iter().position(|known| *known == layer);
+        found.unwrap_or_else(|| panic!("add {layer} to COMMAND_LINE_LAYERS"))
+    };
+    let mut upwards = BTreeSet::new();
+    for (from, to) in Modules::of("cli/src").imports_between_parts() {
+        if height(to) > height(from) {
+            upwards.insert(format!("{from} imports {to}"));
+        }
+    }
+    // A path can also stand in the code, or in a re-export.
+    for file in workspace::sources(&sources) {
+        let path = file.strip_prefix(&sources).unwrap().with_extension("");
+        let layer = path.iter().next().unwrap().to_str().unwrap();
+        if layer == "lib" {
+            continue;
+        }
+        let text = std::fs::read_to_string(&file).unwrap();
+        for higher in &COMMAND_LINE_LAYERS[height(layer) + 1..] {
+            if text.contains(&format!("crate::{higher}::")) {
+                upwards.insert(format!("{} names {higher}", path.display()));
+            }
+        }
+    }
+    assert!(upwards.is_empty(), "move what a lower layer needs down to it: {upwards:#?}");
+}
+
+/// Outside the table of rules, `protocol.has(Rule::FinalRejections)` stands for a comparison with a number.
+#[test]
+fn product_code_compares_no_protocol_with_a_number() {
+    let mut found = Vec::new();
+    for file in PRODUCTION.iter().flat_map(|folder| workspace::sources(&workspace::root().join(folder))) {
+        let text = std::fs::read_to_string(&file).unwrap();
+        if ["< ", "> ", "<= ", ">= "].iter().any(|sign| text.contains(&format!(" {sign}Protocol::V"))) {
+            found.push(file);
+        }
+    }
+    assert!(found.is_empty(), "name the rule in ledger/types/src/rule.rs: {found:#?}");
 }
 
 #[test]
