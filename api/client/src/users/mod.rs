@@ -146,8 +146,8 @@ impl Signer {
             let Some((payload, user)) = plan.changes.pop() else {
                 return Ok(UserChange { user: old.ok_or(UserError::NoUser(*key))?, is_repeat: true });
             };
-            // The fresh read has shown that the network has this protocol.
-            self.commit_briefly(payload.transaction_under(Rule::FreshReads.since()))?;
+            // Fresh reads came with this rule, so the network has it.
+            self.commit_briefly(payload.transaction_under(Rule::UnblockedRemovals.since()))?;
             Ok(UserChange { user, is_repeat: false })
         };
         match attempt() {
