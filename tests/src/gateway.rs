@@ -50,6 +50,14 @@ impl Gateway {
         gateway
     }
 
+    /// Starts a gateway on an existing folder, with a free port and this node. The file has the first caller's token.
+    pub fn adopt(user: &User, folder: &str, token_file: &str, node: &str) -> Self {
+        let (name, port, token) = (folder.to_owned(), free_ports(1), user.read(token_file));
+        let mut gateway = Self { user: user.clone(), name, port, token, process: None };
+        gateway.restart_with(&format!("--listen 127.0.0.1:{port} --url {node}"));
+        gateway
+    }
+
     /// Runs `dgt gateway caller add` with these flags. The gateway may be running.
     pub fn add(&self, name: &str, flags: &str) -> Caller {
         let token = self.user.ok(&format!("dgt gateway caller add {} {name} {flags}", self.name));

@@ -3,7 +3,7 @@
 # Run it once for each release in cli/releases.txt. Never make a pinned tarball again.
 # A debug build reads the chart from its sources, which .ci/release deletes. So build the binary in a checkout that stays.
 #
-# Needs curl, jq, faketime, wat2wasm, mdb_dump, GNU tar, Node.js, the ports $PORT and $PORT + 7, and PG* variables that
+# Needs curl, jq, faketime, wat2wasm, mdb_dump, GNU tar, Node.js, the ports $PORT to $PORT + 25, and PG* variables that
 # name an empty database. Use the oldest supported PostgreSQL, whose dumps load on all later ones. The mirror records
 # the name of the role, so connect as postgres.
 set -euo pipefail
@@ -12,8 +12,8 @@ day=2024-06-01
 [ -n "${FAKETIME:-}" ] || FAKETIME_DONT_FAKE_MONOTONIC=1 NO_FAKE_STAT=1 exec faketime "$day" bash "$0" "$@"
 tables=$(realpath "$(dirname "$0")/protocol-4/tables.wat")
 library=$(realpath "$(dirname "$0")/../../api/javascript/src/index.js")
-binary=$(realpath "$1") tarball=$(realpath "$2") port=${PORT:-32100} work=$(mktemp -d) pid=
-trap '[ -z "$pid" ] || kill "$pid"; rm -rf "$work"' EXIT
+binary=$(realpath "$1") tarball=$(realpath "$2") port=${PORT:-32100} work=$(mktemp -d) pid= other=
+trap 'for process in $pid $other; do kill "$process"; done; rm -rf "$work"' EXIT
 # Commands run at the top of the sample, as they do in the tests, and with relative paths, which the files may record.
 mkdir -p "$work"/out/{expected,test-keys} && cd "$work/out"
 export HOME="$work" DGT_HOME=../node DGT_API_URL="http://127.0.0.1:$port" PGTZ=UTC
@@ -50,6 +50,9 @@ record() {
         /state\?address={00d003,00d004} /dec/{pending,offers,tokens,tokens/BOND/holders} \
         "/dec/accounts/$alice/"{statement,history?token=BOND,transfer?id={rent,invoice,void,sold,open,closed}} \
         "/dec/accounts/$joint/transfer?id="{approved,waiting} "/dec/accounts/$claimed" \
+        "/dec/accounts/$alice/"{run?id=wages,transfer?id={wage-1,mistake,sealed}} /containers/deliveries/rows \
+        "/dec/accounts/$joint/"{run?id=bonuses,transfer?id=refused} /state\?address=00d005 \
+        "/idempotency_key?signer=$(cat $keys/alice.pub)&key="{delivery-1,delivery-2,delivery-3} \
         "dgt contract call diary --binary expected/call.cbor --dry-run --key $keys/bob.priv -F json" \
         "dgt query -F csv 'SELECT sum(cost), max(entry) FROM goods, entries'" |
         # A simulation has the time of day.
@@ -65,7 +68,7 @@ feed() { as alice feed --from "$DGT_API_URL" --once; }
 sql() { psql -Xq -v ON_ERROR_STOP=1 -c "$1"; }
 
 cat >README.txt <<END
-Samples of one chain, written by a release of dgt ($(dgt version)) and made by make-samples.sh.
+Samples written by a release of dgt ($(dgt version)) and made by make-samples.sh.
 The clock was set to $day.
 
 ALL KEYS AND TOKENS IN HERE ARE TEST KEYS. They are public: never use them in a real network.
@@ -80,6 +83,9 @@ snapshot    the end of the chain, from dgt snapshot save
 archive     the whole chain, from dgt archive
 mirror.sql  pg_dump of a mirror, at the height of the full set
 sites       what dgt deploy wrote for Compose and for Helm
+gateway     the folder of a gateway that signs for alice
+testnet     another network, with the saved states one-row and two-rows
+relaunched  the remaining validator of a third network, which was relaunched without its second validator and member
 expected    what the release answered
 test-keys   the keys of the clients, and the member's: its first key bundle, and one from the end of the chain
 END
@@ -172,7 +178,8 @@ as admin proposal create "dgt.contract.shop=$(jq -nc --arg code "$(sha256sum <..
 # Opens the table shelf, which has only the key k, and puts the row $1.
 shelve() { printf 'o\x30\0\xa4dVerbfcreatedNameeshelfcKey\x81akgColumns\x81\x82akdLONGp\x02\0\x81%b' "\\x0$1"; }
 shelve 2 >expected/table.bin
-shelve 1 | as bob contract call shop --binary -
+shelve 1 >expected/keyed-call.bin
+as bob contract call shop --binary expected/keyed-call.bin --idempotency-key shelf-1
 as admin proposal create sawtooth.validator.batch_injectors=block_info
 
 # The tests post this batch again, once the number exists. No command keeps the bytes of a batch that it has signed.
@@ -221,6 +228,35 @@ as alice dec cancel closed
 as admin dec account claim member:alpha:teller --owners 2 member:alpha:teller member:alpha
 claimed=$(dgt dec account show member:alpha:teller -F json | jq -er .account)
 
+# Payment runs, paid and pending. Ids that are closed for ever: rejected without and with an order, and sealed.
+printf '%s\n' to,amount,id $keys/bob.pub,7,wage-1 $keys/carol.pub,11.50,wage-2 >expected/wages.csv
+as alice dec run expected/wages.csv --tid wages
+as maker dec run expected/wages.csv --tid bonuses --by $keys/joint.pub
+as alice dec reject mistake
+as maker dec send $keys/bob.pub 2 --by $keys/joint.pub --tid refused --once
+as checker dec reject refused --by $keys/joint.pub --reason 'wrong payee'
+as alice dec reject sealed --used --yes
+as bank dec payout minting 5 --to $keys/bob.pub --tid grant --once
+as bank dec reject withheld --payout
+
+# Idempotency keys: used by a command, cancelled, and used by a gateway.
+as alice container create deliveries "id LONG PRIMARY KEY, crates LONG"
+as alice container put deliveries id=1 crates=7 --idempotency-key delivery-1
+as alice container put deliveries id=1 crates=8
+as alice batch cancel-key delivery-2
+dgt gateway init gateway --url "$DGT_API_URL" --listen "127.0.0.1:$((port + 2))" --key $keys/alice.priv \
+    --container deliveries --order send >$keys/gateway.token
+"$binary" gateway start gateway &
+other=$!
+jq -nc '{steps: [{put: {container: "deliveries", rows: [{id: 3, crates: 9}]}}]}' >expected/gateway-write.json
+await curl -fsS -X PUT "http://127.0.0.1:$((port + 2))/writes?key=delivery-3" -d @expected/gateway-write.json \
+    -H "Authorization: Bearer $(cat $keys/gateway.token)"
+kill $other && wait $other && other=
+
+as admin member budget set --default "10GB/day 1GB"
+as admin member budget set beta "1GB/day 100MB"
+as admin member budget suspend $keys/gamma.pub
+
 as admin container create deals "id STRING PRIMARY KEY, amount DECIMAL(12,2) PRIVATE, terms STRING PRIVATE"
 as admin proposal create "sawtooth.identity.allowed_keys=$(cat $keys/admin.pub)" dgt.state.keep_versions=64
 as admin identity policy create clients "DENY_KEY $(cat $keys/consortium.pub)" "PERMIT_KEY *"
@@ -231,6 +267,8 @@ keep_folder plain
 
 printf '[private]\nmember = "%s"\n' "$(cat $keys/admin.pub)" >$node/etc/dgt.toml
 dgt client add dealer --role write --private >$keys/dealer.token
+dgt client add reviewer --role read --container goods --expires 2999-12-31 >$keys/reviewer.token
+dgt client add visitor --role read --expires 1d >$keys/visitor.token
 start
 dgt private accept "$(cat $keys/beta-voted.pub)" --url "$admin_port"
 as admin container import deals - <<END
@@ -278,6 +316,7 @@ dgt container rows deals D-1 --private --proof >expected/private-proof.json
 answers "dgt query --private -F csv 'SELECT * FROM deals ORDER BY id'" "dgt container export deals --private" \
     "dgt verify-proof expected/private-proof.json -F json --network plain/etc/network.toml" \
     >expected/private.answers.json
+dgt member usage --month "${day%-*}" -F csv >expected/usage.csv
 keep_folder holder
 compact holder/data/{merkle,pbft_consensus}-01.lmdb
 mv $node/backup backups
@@ -305,5 +344,41 @@ for file in "$node"/data/*.lmdb; do mdb_dump -n "$file" >"dumps/${file##*/}.dump
 rm -r $node && mkdir $node && cp -a plain/etc $node
 dgt backup restore backups/full
 dgt digest $node/data >expected/full.digests.txt
+
+dgt testnet create --clusters 1 --nodes 1 --port-base $((port + 10)) --out testnet
+node=testnet/dgt_clust/c1/dgt1 && DGT_HOME=$node
+start
+as alice container create notes "id LONG PRIMARY KEY"
+as alice container put notes id=1
+stop
+dgt testnet save testnet one-row
+start
+as alice container put notes id=2
+stop
+dgt testnet save testnet two-rows
+
+# A relaunch must remove a validator, so it needs a network of two.
+dgt testnet create --clusters 1 --nodes 2 --voters 2 --port-base $((port + 20)) --out ../pair
+cp ../pair/keys/admin2.priv ../pair/keys/admin2.pub $keys
+"$binary" start --home ../pair/dgt_clust/c1/dgt2 --log-level warn &
+other=$!
+node=../pair/dgt_clust/c1/dgt1 && DGT_HOME=$node
+start
+as alice container create notes "id LONG PRIMARY KEY"
+as alice container put notes id=1 --idempotency-key note-1
+agreed=$(dgt block list --limit 1 -F csv | tail -1)
+kill $other && wait $other && other=
+stop
+dgt rollback --to-height "${agreed%%,*}" --to-block "$(cut -d, -f2 <<<"$agreed")"
+relaunch() { dgt relaunch --validators c1-1 --members ../pair/keys/admin.pub --threshold 1 "$@"; }
+relaunch --to-network "$(relaunch --dry-run | awk '$1 == "network" && NF == 2 { print $2 }')"
+start
+as alice container put notes id=2
+answers "/blocks/$(newest)" /containers/notes/rows '/containers/notes/rows?key=1&proof=true' \
+    >expected/relaunched.answers.json
+stop
+dgt digest $node/data >expected/relaunched.digests.txt
+mkdir relaunched && cp -a $node/{etc,keys,data} relaunched
+cp ../pair/network.toml expected/before-relaunch.toml
 
 tar --sort=name --mtime="$day" --owner=0 --group=0 --numeric-owner -c -- * | gzip -9n >"$tarball"

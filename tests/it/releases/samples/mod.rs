@@ -4,6 +4,7 @@
 //!
 //! Never make a sample again to get a test to pass: operators have such files, so the program needs a migration.
 
+mod protocol_7;
 mod sample;
 mod sites;
 
@@ -283,6 +284,7 @@ fn a_released_archive_and_backup_set_are_continued() {
     for sample in Sample::each(..) {
         sample.take(sample.release.last, "*");
         let node = sample.start();
+        sample.vote_for_writing(&node);
         extend(&node);
         let height = node.client().head().height;
         let archived = sample.home.on_folder(&format!("archive archive --from {}", node.client().url())).ok();
@@ -342,6 +344,7 @@ fn a_released_mirror_is_continued_and_equals_a_fresh_one() {
         assert_says(&abbreviation.failed(3), "unknown time zone");
 
         // The table that the release set up for publishing still publishes. The second run fetches the row back.
+        sample.vote_for_writing(&node);
         postgres.psql("released", "INSERT INTO stage.notes VALUES (2, 'published after the upgrade')");
         feed("released");
         feed("released");

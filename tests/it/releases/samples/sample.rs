@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::ops::RangeBounds;
 
 use dgt::home::keys::read_private;
+use dgt_client::WRITE_PROTOCOL;
 use ledger::Reader;
 use ledger_types::proto::client::BatchList;
 use ledger_types::signature::Curve;
@@ -13,7 +14,7 @@ use tests::binary::run;
 use tests::client::Outcome;
 use tests::load::set;
 use tests::node::{Home, Node, Start, folder};
-use tests::released::{Released, SECOND};
+use tests::released::Released;
 use tests::user::{User, assert_says};
 use tests::wait::until;
 use tests::workspace;
@@ -33,7 +34,8 @@ pub(super) struct Release {
 
 impl Release {
     fn of(release: Released) -> Self {
-        let (early, last) = if release == SECOND { ("format-5", "format-6") } else { ("plain", "holder") };
+        let (early, last) =
+            if release.protocol() == 2 { ("format-5", "format-6") } else { ("plain", "holder") };
         Self { commit: release.commit(), protocol: release.protocol(), early, last }
     }
 }
@@ -52,7 +54,8 @@ pub(super) struct Sample {
 impl Sample {
     /// The samples of the releases with these protocols.
     pub(super) fn each(protocols: impl RangeBounds<u64>) -> impl Iterator<Item = Self> {
-        let all = SECOND.and_later().map(Release::of);
+        // The release of protocol 1 has only `format-4.tar.gz`.
+        let all = Released::all().filter(|release| release.protocol() > 1).map(Release::of);
         let releases = Vec::from_iter(all.filter(|it| protocols.contains(&it.protocol)));
         assert!(!releases.is_empty());
         releases.into_iter().map(|release| {
@@ -124,7 +127,7 @@ impl Sample {
     }
 
     /// A question is a route, whose answer is its data or its error code, or a command, whose answer is JSON or text.
-    fn ask_again(&self, node: &Node, user: &User, name: &str) {
+    pub(super) fn ask_again(&self, node: &Node, user: &User, name: &str) {
         for (question, expected) in self.json(&format!("expected/{name}.answers.json")).as_object().unwrap() {
             let found = if !question.starts_with('/') {
                 let printed = user.ok(question);
@@ -139,18 +142,27 @@ impl Sample {
     }
 
     /// Verifies the stopped node, and starts it. It must answer as the release did for `name`, and go on.
+    /// `also` runs once the network has the protocol that our commands need for writing.
     pub(super) fn run_in_full(&self, name: &str, also: impl FnOnce(&Self, &Node)) {
         self.home.on_folder("verify").ok();
         let node = self.start();
         self.assert_answers(&node, name);
-        also(self, &node);
         self.assert_no_replay(&node);
         if self.release.protocol >= 5 {
             self.assert_rejection_stays_final(&node);
         }
+        self.vote_for_writing(&node);
+        also(self, &node);
         extend(&node);
         node.stop();
         self.home.on_folder("verify").ok();
+    }
+
+    /// Votes for each protocol between the release's and the one that our commands need for writing.
+    pub(super) fn vote_for_writing(&self, node: &Node) {
+        for next in self.release.protocol + 1..=WRITE_PROTOCOL.number() {
+            vote_for(node, next);
+        }
     }
 
     /// Posts the chain's first batches again, and then Alice's first payment in a new batch. A node with a base knows
@@ -192,6 +204,11 @@ impl Sample {
             client.get(&format!("/batch_statuses?id={}", rejected.header_signature))["data"][0].take();
         assert!(status["status"] == "INVALID" && status["final"] == true, "{status}");
     }
+}
+
+pub(super) fn vote_for(node: &Node, protocol: u64) {
+    let vote = format!("dgt proposal create dgt.protocol={protocol} --key test-keys/admin.priv");
+    assert_eq!(node.user().ok(&vote), format!("applied dgt.protocol = {protocol}\n"));
 }
 
 /// Commits one more block, which needs the released state, policy and vote key.
