@@ -8,6 +8,5 @@ mod crash;
 mod execution;
 mod house;
 mod links;
-mod promise;
 mod reference;
 mod scenarios;

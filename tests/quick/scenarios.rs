@@ -1,13 +1,13 @@
-//! One short scenario for each thing that the product is for. `crash` has another, and `promise` deploys and calls a
-//! contract.
+//! One short scenario for each thing that the product is for. `crash` has another.
 
 use tests::binary::run;
 use tests::lmdb::{self, FILES};
 use tests::load::batch;
-use tests::node::{Home, Start, folder};
+use tests::node::{Home, Start, folder, names};
 use tests::page::Page;
 use tests::released::PREVIOUS;
 use tests::testnet::{Testnet, check_stopped};
+use tests::user::assert_says;
 use tests::{stopped, workspace};
 
 #[test]
@@ -63,4 +63,20 @@ fn a_folder_of_the_newest_release_is_verified_read_and_extended() {
     user.ok("dgt container put goods id=9 name=honey --key test-keys/alice.priv");
     assert_eq!(user.ok("dgt query -F csv 'SELECT name FROM goods ORDER BY id'"), "name\nKäse\nrye\nhoney\n");
     node.stop();
+}
+
+/// A deployed module is data. Each of these is the project of `dgt contract new token`, built with a release's SDK.
+#[test]
+fn the_modules_that_releases_built_are_deployed_and_called() {
+    let modules = workspace::root().join("tests/vectors/modules");
+    let names = names(&modules);
+    assert!(names.contains(&format!("token-{}.wasm", PREVIOUS.version())), "{names:?}");
+    for name in names {
+        let node = Home::new().start();
+        let user = node.user().with("DGT_HOME", node.home().path()).with("module", modules.join(&name));
+        user.ok(r#"dgt contract deploy "$module" --name token"#);
+        let payee = "1".repeat(64);
+        user.ok(&format!(r#"dgt contract call token '{{"transfer": {{"to": "{payee}", "amount": 25}}}}'"#));
+        assert_says(&user.ok(r#"dgt contract call token '{"balance": {}}' --dry-run"#), "999975");
+    }
 }

@@ -177,7 +177,7 @@ fn the_page_of_commands_matches_the_help() {
         "# Commands\n\n{NOTE}\n\nThis is what `dgt help` prints, for the program and for each command. \
          Options that many commands share are described once, under [Shared options](#shared-options), and each command links to \
          its own. `--help` and [`--strict`](../build/scripts.md) are left out, because all commands accept them, except the tools of `dgt mdb`. \
-         The help also omits flags that a command accepts but that have no effect there, such as `--api` of `dgt prune`.\n\n\
+         The help also omits flags that a command accepts but that have no effect there, such as `--wait` of `dgt dec exchange offer`.\n\n\
          ```text\n{}\n```\n",
         Vec::from_iter(top.trim_end().lines().map(str::trim_end)).join("\n")
     );

@@ -1,4 +1,4 @@
-//! Scripts that were written for a release do today what they did then. A list of names cannot tell that.
+//! The commands of the previous release's manual do today what they did then.
 
 mod script;
 
@@ -6,14 +6,14 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
 use tests::binary::{self, Ran};
-use tests::node::Home;
-use tests::released::{PREVIOUS, Released, THIRD};
+use tests::node::{Home, names};
+use tests::released::{PREVIOUS, Released};
 use tests::{tools, workspace};
 
-use script::{Outcome, Step};
+use script::{Expected, Outcome, Step};
 
 fn stored() -> PathBuf {
-    workspace::root().join("tests/vectors/promise")
+    workspace::root().join(format!("tests/vectors/manual-{}", PREVIOUS.version()))
 }
 
 /// Runs the steps in one shell, with the programs and libraries of a release, or else with today's.
@@ -28,7 +28,7 @@ fn run(steps: &[Step], release: Option<Released>) -> Vec<Ran> {
         release.unpack("api", &sources);
         user = user.using(&release.dgt());
     }
-    let mut shell = format!("set +eu; mkdir .steps; . '{}'\n", stored().join("scripts/prelude.sh").display());
+    let mut shell = format!("set +eu; mkdir .steps; . '{}'\n", stored().join("prelude.sh").display());
     for (n, Step { command, .. }) in steps.iter().enumerate() {
         shell +=
             &format!("{{ {command}\n}} >~/.steps/{n}.out 2>~/.steps/{n}.err; echo $? >~/.steps/{n}.code\n");
@@ -38,7 +38,7 @@ fn run(steps: &[Step], release: Option<Released>) -> Vec<Ran> {
     let alone = "unshare --net --pid --fork --mount-proc --kill-child";
     user.clone()
         .with("SOURCES", &sources)
-        .with("STORED", stored())
+        .with("MODULES", workspace::root().join("tests/vectors/modules"))
         .under(alone.split(' ').map(OsString::from).collect())
         .ok("bash .script");
     let ran = |n| {
@@ -52,97 +52,65 @@ fn outcome(ran: &Ran) -> Outcome {
     Outcome::new(ran.code.unwrap().try_into().unwrap(), &ran.stdout)
 }
 
-/// Only a release is ever recorded, so this cannot hide a break. Existing records stay, since words may have been
+/// Only the release is ever recorded, so this cannot hide a break. Existing records stay, since words may have been
 /// removed from them.
-fn record(path: &Path, steps: &mut [Step], releases: &[Released]) {
-    for release in releases {
-        if !steps.iter().any(|step| step.lacks_record_of(release.commit())) {
-            continue;
-        }
-        let [first, second] = [(); 2].map(|()| run(steps, Some(*release)));
-        for (step, (first, second)) in steps.iter_mut().zip(first.iter().zip(&second)) {
-            let failure = format!("{}, {}:\n{step}{first:?}\n{second:?}", path.display(), release.commit());
-            let is_new = step.lacks_record_of(release.commit());
-            match &mut step.records {
-                Some(records) if is_new => records.push((
-                    release.commit().into(),
-                    outcome(first).common(&outcome(second)).expect(&failure),
-                )),
-                Some(_) => {}
-                None => assert!(outcome(first).is_success() && outcome(second).is_success(), "{failure}"),
-            }
+fn record(path: &Path, steps: &mut [Step]) {
+    let [first, second] = [(); 2].map(|()| run(steps, Some(PREVIOUS)));
+    for (step, (first, second)) in steps.iter_mut().zip(first.iter().zip(&second)) {
+        let failure = format!("{}:\n{step}{first:?}\n{second:?}", path.display());
+        let (first, second) = (outcome(first), outcome(second));
+        match step.expected {
+            Expected::Success => assert!(first.is_success() && second.is_success(), "{failure}"),
+            Expected::Unrecorded => step.expected = Expected::Record(first.common(&second).expect(&failure)),
+            Expected::Record(_) => {}
         }
     }
-    std::fs::write(path, String::from_iter(steps.iter().map(Step::to_string))).unwrap();
+    std::fs::write(path, steps.iter().map(Step::to_string).collect::<String>()).unwrap();
 }
 
-fn assert_kept(folder: &str, releases: &[Released]) {
-    let (mut count, mut broken) = (0, String::new());
-    for entry in std::fs::read_dir(stored().join("scripts").join(folder)).unwrap() {
-        let path = entry.unwrap().path();
-        let mut steps = script::parse(&std::fs::read_to_string(&path).unwrap());
-        let is_new = |step: &Step| releases.iter().any(|release| step.lacks_record_of(release.commit()));
-        if std::env::var_os("DGT_BLESS").is_some() && steps.iter().any(is_new) {
-            record(&path, &mut steps, releases);
-        }
-        assert!(!steps.iter().any(is_new), "{} lacks records", path.display());
-        for (step, ran) in steps.iter().zip(run(&steps, None)) {
-            count += 1;
-            if !step.is_kept(&outcome(&ran), ran.stderr.to_lowercase().contains("warning")) {
-                broken += &format!("\n{}:\n{step}today: {ran:?}\n", path.display());
-            }
+fn assert_kept(name: &str) {
+    let path = stored().join(format!("{name}.txt"));
+    let mut steps = script::parse(&std::fs::read_to_string(&path).unwrap());
+    let is_unrecorded = |step: &Step| step.expected == Expected::Unrecorded;
+    if std::env::var_os("DGT_BLESS").is_some() && steps.iter().any(is_unrecorded) {
+        record(&path, &mut steps);
+    }
+    assert!(!steps.is_empty() && !steps.iter().any(is_unrecorded), "{} lacks records", path.display());
+    let mut broken = String::new();
+    for (step, ran) in steps.iter().zip(run(&steps, None)) {
+        if !step.is_kept(&outcome(&ran)) {
+            broken += &format!("\n{step}today: {ran:?}\n");
         }
     }
-    assert!(count > 0, "{folder} has no scripts");
-    assert!(broken.is_empty(), "{} breaks the promise to scripts:\n{broken}", binary::dgt().display());
+    assert!(broken.is_empty(), "{} breaks {}:\n{broken}", binary::dgt().display(), path.display());
 }
 
-fn assert_manual_kept(release: Released) {
-    assert_kept(release.commit(), &[release]);
+/// Defines a test for each script, and one that notices a script without a test.
+macro_rules! scripts {
+    ($($name:ident: $needs:literal,)+) => {
+        $(#[test]
+        #[ignore = $needs]
+        fn $name() {
+            assert_kept(stringify!($name));
+        })+
+
+        #[test]
+        fn each_stored_script_has_a_test() {
+            let mut stored = names(&stored());
+            stored.retain(|name| !["README.md", "prelude.sh"].contains(&name.as_str()));
+            assert_eq!(stored, [$(concat!(stringify!($name), ".txt")),+]);
+        }
+    };
 }
 
-#[test]
-#[ignore = "needs root, Python and Node.js"]
-fn ordinary_commands_and_programs() {
-    assert_kept("ordinary", &Vec::from_iter(THIRD.and_later()));
-}
-
-#[test]
-#[ignore = "needs root and PostgreSQL"]
-fn the_previous_manual() {
-    assert_manual_kept(PREVIOUS);
-}
-
-mod long {
-    use tests::released::{FIFTH, FIRST, FOURTH, SECOND, THIRD};
-
-    #[test]
-    #[ignore = "needs root and PostgreSQL"]
-    fn the_first_manual() {
-        super::assert_manual_kept(FIRST);
-    }
-
-    #[test]
-    #[ignore = "needs root and PostgreSQL"]
-    fn the_second_manual() {
-        super::assert_manual_kept(SECOND);
-    }
-
-    #[test]
-    #[ignore = "needs root and PostgreSQL"]
-    fn the_third_manual() {
-        super::assert_manual_kept(THIRD);
-    }
-
-    #[test]
-    #[ignore = "needs root and PostgreSQL"]
-    fn the_fourth_manual() {
-        super::assert_manual_kept(FOURTH);
-    }
-
-    #[test]
-    #[ignore = "needs root and PostgreSQL"]
-    fn the_fifth_manual() {
-        super::assert_manual_kept(FIFTH);
-    }
+scripts! {
+    coin: "needs root",
+    companies: "needs root",
+    gateway: "needs root",
+    mirror: "needs root and PostgreSQL",
+    money: "needs root",
+    network: "needs root and Python",
+    node: "needs root and the LMDB tools",
+    start: "needs root, Python and Node.js",
+    tables: "needs root and Python",
 }

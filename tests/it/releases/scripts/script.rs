@@ -1,4 +1,4 @@
-//! A stored script, and whether a run keeps its promise. `tests/vectors/promise/README.md` has the format.
+//! A stored script, and whether a run keeps its promise. The README beside the scripts has the format.
 
 use std::fmt;
 
@@ -34,39 +34,41 @@ impl Outcome {
     }
 }
 
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum Expected {
+    /// The command merely has to succeed.
+    Success,
+    /// Its exit code and output count, but the release has not run it yet.
+    Unrecorded,
+    /// What the release did.
+    Record(Outcome),
+}
+
 #[derive(Debug)]
 pub(super) struct Step {
     comments: String,
     pub(super) command: String,
-    /// What each release did. `None` if the command merely has to succeed.
-    pub(super) records: Option<Vec<(String, Outcome)>>,
+    pub(super) expected: Expected,
 }
 
 impl Step {
-    pub(super) fn lacks_record_of(&self, commit: &str) -> bool {
-        self.records.as_ref().is_some_and(|records| records.iter().all(|(release, _)| release != commit))
-    }
-
-    /// A refusal is a promise only if all releases refused. Where releases succeeded in different ways, no version can
-    /// do both, so it must warn.
-    pub(super) fn is_kept(&self, outcome: &Outcome, has_warned: bool) -> bool {
-        let Some(records) = &self.records else { return outcome.is_success() };
-        let mut promised = Vec::from_iter(records.iter().map(|(_, it)| it));
-        if promised.iter().any(|it| it.is_success()) {
-            promised.retain(|it| it.is_success());
+    pub(super) fn is_kept(&self, outcome: &Outcome) -> bool {
+        match &self.expected {
+            Expected::Success => outcome.is_success(),
+            Expected::Unrecorded => false,
+            Expected::Record(promised) => outcome.keeps(promised),
         }
-        let kept = promised.iter().filter(|it| outcome.keeps(it)).count();
-        kept > 0 && (kept == promised.len() || has_warned)
     }
 }
 
 impl fmt::Display for Step {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let mark = if self.records.is_some() { '$' } else { '+' };
+        let mark = if self.expected == Expected::Success { '+' } else { '$' };
         writeln!(out, "{}{mark} {}", self.comments, self.command.replace('\n', "\n> "))?;
-        self.records.iter().flatten().try_for_each(|(release, Outcome { code, words })| {
-            writeln!(out, "{}", format!("= {release} {code} {}", words.join(" ")).trim_end())
-        })
+        if let Expected::Record(Outcome { code, words }) = &self.expected {
+            writeln!(out, "{}", format!("= {code} {}", words.join(" ")).trim_end())?;
+        }
+        Ok(())
     }
 }
 
@@ -78,15 +80,12 @@ pub(super) fn parse(text: &str) -> Vec<Step> {
             ((mark @ ("$" | "+"), command), _) => steps.push(Step {
                 comments: std::mem::take(&mut comments),
                 command: command.into(),
-                records: (mark == "$").then(Vec::new),
+                expected: if mark == "$" { Expected::Unrecorded } else { Expected::Success },
             }),
             ((">", more), Some(step)) => step.command.extend(["\n", more]),
-            (("=", record), Some(Step { records: Some(records), .. })) => {
-                let [release, code, words] = {
-                    let mut fields = record.splitn(3, ' ');
-                    [(); 3].map(|()| fields.next().unwrap_or_default())
-                };
-                records.push((release.into(), Outcome::new(code.parse().unwrap(), words)));
+            (("=", record), Some(step)) if step.expected == Expected::Unrecorded => {
+                let (code, words) = record.split_once(' ').unwrap_or((record, ""));
+                step.expected = Expected::Record(Outcome::new(code.parse().unwrap(), words));
             }
             _ => unreachable!("a script cannot have the line {line:?}"),
         }
@@ -95,17 +94,14 @@ pub(super) fn parse(text: &str) -> Vec<Step> {
 }
 
 #[test]
-fn a_run_does_what_every_release_did_or_warns() {
-    let is_kept = |records: &str, code, printed, has_warned| {
-        parse(&format!("$ dgt\n{records}"))[0].is_kept(&Outcome::new(code, printed), has_warned)
-    };
-    assert!(is_kept("= a 0 id 7", 0, r#"{"id", 7, "new"}"#, false));
-    assert!(!is_kept("= a 0 id 7", 0, "id 8", true));
-    assert!(!is_kept("= a 0 1 2", 0, "2 1", true));
-    assert!(!is_kept("= a 0\n= b 1", 1, "", true));
-    assert!(is_kept("= a 0\n= b 1", 0, "", false));
-    assert!(!is_kept("= a 1\n= b 1", 0, "", true));
-    assert!(!is_kept("= a 0 here\n= b 0 there", 0, "there", false));
-    assert!(is_kept("= a 0 here\n= b 0 there", 0, "there", true));
-    assert!(!is_kept("", 0, "", true), "it was never recorded");
+fn a_run_has_the_exit_code_and_the_words_of_the_release() {
+    let is_kept = |script, code, printed| parse(script)[0].is_kept(&Outcome::new(code, printed));
+    assert!(is_kept("$ dgt\n= 0 id 7", 0, r#"{"id", 7, "new"}"#));
+    assert!(!is_kept("$ dgt\n= 0 id 7", 0, "id 8"));
+    assert!(!is_kept("$ dgt\n= 0 1 2", 0, "2 1"));
+    assert!(!is_kept("$ dgt\n= 0", 1, ""));
+    assert!(!is_kept("$ dgt\n= 1", 0, ""));
+    assert!(!is_kept("$ dgt", 0, ""), "it was never recorded");
+    assert!(is_kept("+ dgt", 0, "anything"));
+    assert!(!is_kept("+ dgt", 1, ""));
 }

@@ -24,6 +24,12 @@ stop() {
   kill "$served" && wait "$served"
 }
 
+# gateway PORT FOLDER: `dgt gateway start` in another terminal.
+gateway() {
+  dgt gateway start "$2" >"$HOME/$1.log" 2>&1 &
+  soon curl -s "http://127.0.0.1:$1/" || { cat "$HOME/$1.log" >&2; return 1; }
+}
+
 # field ROUTE PATH: a field of an answer, such as `field network '["data"]["network_id"]'`.
 field() {
   curl -sf "http://127.0.0.1:8108/$1" | python -c "import json, sys; print(json.load(sys.stdin)$2)"
