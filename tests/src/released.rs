@@ -1,11 +1,9 @@
-//! The released versions of `dgt`, for testing upgrades and mixed networks. `.ci/release` builds them from the git
-//! history.
+//! The released versions of `dgt`. Each has stored samples, but only the newest is run, for testing upgrades and mixed
+//! networks. `.ci/release` builds it from the git history.
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-
-use ledger_types::Protocol;
 
 use crate::{binary, tools, workspace};
 
@@ -15,19 +13,7 @@ const LIST: &str = include_str!("../../cli/releases.txt");
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Released(usize);
 
-/// The release of protocol 1 and format 4. Only `.ci/long` builds it.
-pub const FIRST: Released = Released(0);
-/// The release of protocol 2 and formats 5 and 6. Only `.ci/long` builds it.
-pub const SECOND: Released = Released(1);
-/// Version 0.2.0, the release of protocol 3 and format 7. Only `.ci/long` builds it.
-pub const THIRD: Released = Released(2);
-/// Version 0.3.0, the release of protocol 4. Only `.ci/long` builds it.
-pub const FOURTH: Released = Released(3);
-/// Version 0.4.0, the release of protocol 5. Only `.ci/long` builds it.
-pub const FIFTH: Released = Released(4);
-/// Version 0.5.0, the release of protocol 6.
-pub const SIXTH: Released = Released(5);
-/// The newest release, which is the only one that the gate builds.
+/// The newest release. Only `.ci/long` builds its program, so tests that run it belong in a module named `long`.
 pub const PREVIOUS: Released = Released(count_releases() - 1);
 
 /// Counts the lines that are no comments. A constant cannot use iterators.
@@ -45,9 +31,9 @@ const fn count_releases() -> usize {
 }
 
 impl Released {
-    /// This release and all later ones, oldest first.
-    pub fn and_later(self) -> impl Iterator<Item = Self> {
-        (self.0..=PREVIOUS.0).map(Self)
+    /// All releases, oldest first.
+    pub fn all() -> impl Iterator<Item = Self> {
+        (0..=PREVIOUS.0).map(Self)
     }
 
     fn column(self, index: usize) -> &'static str {
@@ -67,11 +53,6 @@ impl Released {
     /// The newest protocol that it supports.
     pub fn protocol(self) -> u64 {
         self.column(2).parse().expect("a release's protocol should be a number")
-    }
-
-    /// The protocol that its networks vote for after an upgrade. `None` until the current version has opened one.
-    pub fn next_protocol(self) -> Option<Protocol> {
-        Protocol::with_number(self.protocol() + 1)
     }
 
     pub fn dgt(self) -> PathBuf {

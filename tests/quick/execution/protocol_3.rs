@@ -9,13 +9,3 @@ chains!(3: upgraded, nonces, governance, work, values, private, contracts, exter
 fn the_steps_for_a_running_network_need_no_particular_admin_or_time() {
     check_steps(3);
 }
-
-mod long {
-    use tests::released::THIRD;
-
-    #[test]
-    #[ignore = "needs the third release"]
-    fn the_third_release_executes_the_chains_with_the_same_results() {
-        super::super::vectors::check_with_release(3, THIRD);
-    }
-}

@@ -10,13 +10,3 @@ chains!(4: from_3, users, tables, block_info);
 fn the_steps_for_a_running_network_need_no_particular_admin_or_time() {
     check_steps(4);
 }
-
-mod long {
-    use tests::released::FOURTH;
-
-    #[test]
-    #[ignore = "needs the fourth release"]
-    fn the_fourth_release_executes_the_chains_with_the_same_results() {
-        super::super::vectors::check_with_release(4, FOURTH);
-    }
-}

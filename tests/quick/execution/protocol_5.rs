@@ -47,15 +47,3 @@ fn the_frames_of_an_outbox_are_frozen() {
     let acknowledgement = [vec![0; 64], vec![5], numbers(&[7, 9])].concat();
     assert_eq!(Acknowledgement { number: 7, received_ms: 9 }.encode(), acknowledgement);
 }
-
-mod long {
-    use tests::released::FIFTH;
-
-    use super::super::vectors::check_with_release;
-
-    #[test]
-    #[ignore = "needs the fifth release"]
-    fn the_fifth_release_executes_the_chains_with_the_same_results() {
-        check_with_release(5, FIFTH);
-    }
-}

@@ -1,8 +1,6 @@
 //! The results of protocol 6, which release 0.5.0 has.
 
-use tests::released::PREVIOUS;
-
-use super::vectors::{chains, check_steps, check_with_release};
+use super::vectors::{chains, check_steps};
 
 chains!(6: executor, first_families, settings, topology, identity, xcert, dec, dec_legacy, container);
 chains!(6: nonces, governance, work, values, private, contracts, external, users, tables, block_info);
@@ -12,10 +10,4 @@ chains!(6: from_5, from_5_probe, transfer_ids, trades, claims, calls, exempt, pa
 #[test]
 fn the_steps_for_a_running_network_need_no_particular_admin_or_time() {
     check_steps(6);
-}
-
-#[test]
-#[ignore = "needs the previous release"]
-fn the_previous_release_executes_the_chains_with_the_same_results() {
-    check_with_release(6, PREVIOUS);
 }

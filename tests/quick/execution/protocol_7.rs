@@ -13,3 +13,11 @@ chains!(7: approvals, cancels, budgets, contract_orders);
 fn the_steps_for_a_running_network_need_no_particular_admin_or_time() {
     check_steps(7);
 }
+
+mod long {
+    #[test]
+    #[ignore = "needs the previous release"]
+    fn the_previous_release_executes_the_chains_with_the_same_results() {
+        super::super::vectors::check_with_previous_release();
+    }
+}

@@ -8,7 +8,7 @@ use ledger_types::signature::Curve;
 use tests::load::key;
 use tests::node::Home;
 use tests::refusals::Step;
-use tests::released::Released;
+use tests::released::PREVIOUS;
 use tests::user::assert_says;
 use tests::vectors::{self, Script};
 use tests::wait::now_ms;
@@ -110,9 +110,11 @@ pub(super) fn check(protocol: u64, name: &str, lines: &[String]) -> Chain {
     chain
 }
 
-/// The release has no family `probe`, so each chain ends before its first use, and before the next protocol.
-pub(super) fn check_with_release(protocol: u64, release: Released) {
-    let user = Home::new().user().using(&release.dgt());
+/// Lets the previous release verify the chains of its newest protocol. It has no family `probe`, so each chain ends
+/// before its first use, and before the next protocol.
+pub(super) fn check_with_previous_release() {
+    let protocol = PREVIOUS.protocol();
+    let user = Home::new().user().using(&PREVIOUS.dgt());
     for name in vectors::names(protocol) {
         let mut lines = vectors::lines(protocol, &name);
         let is_probe = |line: &String| line.contains(" probe ") || line.starts_with("more ");

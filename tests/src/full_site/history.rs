@@ -20,7 +20,7 @@ pub const NOTICE: &str = "\"founded\"";
 /// Returns a site whose nodes have stopped at the same block.
 pub(super) fn make(release: Option<Released>) -> FullSite {
     let site = FullSite::vacant(Form::Folders, release);
-    found(&site, release);
+    found(&site);
     site.move_in();
     site.start_all();
     share_deals(&site);
@@ -36,7 +36,7 @@ pub(super) fn make(release: Option<Released>) -> FullSite {
 }
 
 /// Makes keys, tokens and the network file.
-fn found(site: &FullSite, release: Option<Released>) {
+fn found(site: &FullSite) {
     site.agent.make_key();
     site.at_once(|company| {
         let (name, node, bundle) = (company.name(), company.node(), company.bundle());
@@ -53,10 +53,8 @@ fn found(site: &FullSite, release: Option<Released>) {
         ));
     });
     site.introduce();
-    // No release knows the flag.
-    let budget = if release.is_none() { "--budget 10GB/day" } else { "" };
     let members = "alpha.pub beta.pub gamma.pub delta.pub";
-    site.alpha.user().ok(&format!("dgt genesis new --name banks {budget} --member {members}"));
+    site.alpha.user().ok(&format!("dgt genesis new --name banks --budget 10GB/day --member {members}"));
 }
 
 /// Runs a command with the company's admin key, and waits until all nodes have its block.

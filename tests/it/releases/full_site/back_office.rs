@@ -8,7 +8,7 @@ use tests::full_site::{Company, FullSite};
 use tests::nginx::{Configuration, Nginx};
 use tests::node::{Home, Node, Start};
 use tests::postgres::Postgres;
-use tests::released::{FIFTH, Released};
+use tests::released::{PREVIOUS, Released};
 use tests::testnet::free_ports;
 use tests::tls::certificate;
 use tests::tools;
@@ -49,8 +49,8 @@ pub(super) struct BackOffice {
 }
 
 impl BackOffice {
-    /// Starts everything with the release's program and libraries.
-    pub(super) fn open(site: &FullSite, release: Released) -> Self {
+    /// Starts everything with the previous release's program and libraries.
+    pub(super) fn open(site: &FullSite) -> Self {
         tools::require("node");
         let (home, companies) = (Home::new(), [&site.alpha, &site.gamma]);
         let user = home
@@ -62,7 +62,7 @@ impl BackOffice {
         user.save("network.toml", site.alpha.user().read("network.toml"));
         let token = user
             .clone()
-            .using(&release.dgt())
+            .using(&PREVIOUS.dgt())
             .ok("dgt init --home logins > /dev/null; dgt client add office --role write --home logins");
         let sources = companies.map(Company::url);
         user.ok(&format!(
@@ -87,7 +87,7 @@ impl BackOffice {
         let postgres = Postgres::start();
         postgres.create_database(MIRROR);
 
-        release.unpack("api/python/src api/javascript", &user.file("release"));
+        PREVIOUS.unpack("api/python/src api/javascript", &user.file("release"));
         user.save("pay.py", include_str!("pay.py"));
         user.save("pay.mjs", include_str!("pay.mjs"));
         user.save("pay.sh", include_str!("pay.sh"));
@@ -95,28 +95,25 @@ impl BackOffice {
         user.ok(&format!("echo '{} {}' >> .dgt/credentials", proxy.url, token.trim()));
         let programs = user
             .clone()
-            .using(&release.dgt())
+            .using(&PREVIOUS.dgt())
             .with("PROXY", &proxy.url)
             .with("TOKEN", token.trim())
             .with("PYTHONPATH", user.file("release/api/python/src"))
             .with("SSL_CERT_FILE", home.scratch("proxy.pem"))
             .with("NODE_EXTRA_CA_CERTS", home.scratch("proxy.pem"));
-        // The command takes part from 0.5.0 on.
-        let payers =
-            PROGRAMS.into_iter().take(if release == FIFTH { 2 } else { 3 }).map(|(program, keys)| {
-                for key in keys.split(' ') {
-                    user.ok(&format!("dgt keygen {key} --key-dir ."));
-                    let public = user.read(&format!("{key}.pub"));
-                    site.alpha.user().ok(&format!(
-                        "dgt dec payout sale {FUNDS} --to {public} --tid {key} --key alpha/admin.priv"
-                    ));
-                }
-                let log = format!("{}.log", keys.replace(' ', "-"));
-                user.save(&log, "");
-                let process =
-                    programs.command(&format!("exec {program} {keys} > {log} 2>&1")).spawn().unwrap();
-                Payer { process, keys, log }
-            });
+        let payers = PROGRAMS.into_iter().map(|(program, keys)| {
+            for key in keys.split(' ') {
+                user.ok(&format!("dgt keygen {key} --key-dir ."));
+                let public = user.read(&format!("{key}.pub"));
+                site.alpha.user().ok(&format!(
+                    "dgt dec payout sale {FUNDS} --to {public} --tid {key} --key alpha/admin.priv"
+                ));
+            }
+            let log = format!("{}.log", keys.replace(' ', "-"));
+            user.save(&log, "");
+            let process = programs.command(&format!("exec {program} {keys} > {log} 2>&1")).spawn().unwrap();
+            Payer { process, keys, log }
+        });
         let payers = payers.collect();
 
         let mut office = Self {
@@ -130,7 +127,7 @@ impl BackOffice {
             user,
             sources,
         };
-        office.switch_to(Some(release));
+        office.switch_to(Some(PREVIOUS));
         office
     }
 
@@ -148,12 +145,6 @@ impl BackOffice {
         self.replica = Some(start.serve());
         self.feed.take().map(Feed::stop);
         self.feed = Some(Feed::start(&mut user.command(&self.feed_command(MIRROR))));
-    }
-
-    /// Gives the paying script the tested `dgt`, and waits until its last payment with the release's command has ended.
-    pub(super) fn upgrade_command(&self) {
-        std::os::unix::fs::symlink(binary::dgt(), self.user.file("upgraded-dgt")).unwrap();
-        self.go_on();
     }
 
     fn feed_command(&self, database: &str) -> String {

@@ -1,5 +1,5 @@
-//! Upgrades the full site of a release. Its users keep that release's commands for as long as the manual allows, and
-//! write all the time.
+//! Upgrades the full site of the previous release. Its users keep that release's commands and libraries, and write all
+//! the time.
 
 mod back_office;
 
@@ -10,7 +10,7 @@ mod long {
     use tests::binary;
     use tests::full_site::{Company, DEALS, FullSite};
     use tests::load::key;
-    use tests::released::{FIFTH, FOURTH, PREVIOUS, Released, SIXTH};
+    use tests::released::{PREVIOUS, Released};
     use tests::user::{assert_says, assert_says_all};
     use tests::wait::until;
 
@@ -36,7 +36,6 @@ signers = { needed = 1, members = ["id.pub"] }
         /// The company whose node is restarting. It is locked during a round.
         away: FairMutex<Option<&'static str>>,
         rounds: AtomicUsize,
-        has_new_commands: AtomicBool,
         is_over: AtomicBool,
     }
 
@@ -49,11 +48,7 @@ signers = { needed = 1, members = ["id.pub"] }
                 }
                 if *away != Some(company.name()) {
                     let round = self.rounds.load(Ordering::SeqCst);
-                    let mut user = company.user().clone();
-                    if self.has_new_commands.load(Ordering::SeqCst) {
-                        user = user.using(binary::dgt());
-                    }
-                    user.ok(&format!(
+                    company.user().ok(&format!(
                         "dgt container put tills id={round}
                          dgt contract call board '\"{round}\"'
                          dgt dec send consortium.pub 1
@@ -71,19 +66,17 @@ signers = { needed = 1, members = ["id.pub"] }
             until("the users write", rounds, |rounds| *rounds >= enough);
         }
 
-        fn switch_all_to(&self, release: Option<Released>, office: &mut Option<BackOffice>) {
+        fn switch_all_to(&self, release: Option<Released>, office: &mut BackOffice) {
             for company in self.site.companies() {
                 company.user().wait_for("dgt healthcheck --spare && echo spared", "spared");
                 *self.away.lock() = Some(company.name());
                 company.switch_to(release);
                 *self.away.lock() = None;
                 self.go_on();
-                office.iter().for_each(BackOffice::go_on);
-            }
-            if let Some(office) = office {
-                office.switch_to(release);
                 office.go_on();
             }
+            office.switch_to(release);
+            office.go_on();
         }
     }
 
@@ -122,18 +115,19 @@ signers = { needed = 1, members = ["id.pub"] }
         by(&site.alpha, "dgt container alter deals --writer 'member:*:teller'");
     }
 
-    /// Alpha's teller rejects an id, pays a run and writes a row with a key. Retries change nothing.
-    fn use_protocol_7(site: &FullSite) {
+    /// Alpha's teller rejects an id, pays a run and writes a row with a key. Retries with today's commands change nothing.
+    fn retry_across_releases(site: &FullSite) {
+        let released = site.alpha.user().clone().using(&PREVIOUS.dgt());
         let teller = site.alpha.user().clone().using(binary::dgt());
         teller.ok("dgt keygen ann --key-dir .; dgt keygen bob --key-dir .");
         teller.save("wages.csv", "to,amount,id\nann.pub,7,wage-1\nbob.pub,11,wage-2\n");
-        assert_eq!(teller.json("dgt dec reject mistake --reason 'wrong payee'")["void"], true);
-        for outcome in ["committed", "already_done"] {
+        assert_eq!(released.json("dgt dec reject mistake --reason 'wrong payee'")["void"], true);
+        for (user, outcome) in [(&released, "committed"), (&teller, "already_done")] {
             for write in [
                 "dgt dec run wages.csv --tid wages",
                 "dgt container put tills id=-1 --idempotency-key opening",
             ] {
-                assert_eq!(teller.json(write)["outcome"], outcome, "{write}");
+                assert_eq!(user.json(write)["outcome"], outcome, "{write}");
             }
         }
 
@@ -144,62 +138,23 @@ signers = { needed = 1, members = ["id.pub"] }
 
     #[test]
     #[ignore = "needs the previous release, OpenSSL, ssh-agent, nginx, PostgreSQL, Python and Node.js"]
-    fn it_is_upgraded_goes_back_is_upgraded_again_and_adopts_any_new_protocol() {
-        upgrade_from(PREVIOUS);
-    }
-
-    #[test]
-    #[ignore = "needs the fifth release, OpenSSL, ssh-agent, nginx, PostgreSQL, Python and Node.js"]
-    fn that_of_the_fifth_release_is_upgraded_and_adopts_protocol_6() {
-        upgrade_from(FIFTH);
-    }
-
-    #[test]
-    #[ignore = "needs the fourth release, OpenSSL and ssh-agent"]
-    fn that_of_the_fourth_release_is_upgraded_and_adopts_protocol_5() {
-        upgrade_from(FOURTH);
-    }
-
-    fn upgrade_from(release: Released) {
-        let site = &FullSite::start_with(release);
+    fn it_is_upgraded_goes_back_and_is_upgraded_again() {
+        let site = &FullSite::start_with(PREVIOUS);
         let FullSite { alpha, beta, gamma, .. } = site;
         hire_tellers(site);
-        // Older libraries cannot pay.
-        let mut office = (release != FOURTH).then(|| BackOffice::open(site, release));
+        let mut office = BackOffice::open(site);
         let from = alpha.client().head().unwrap().block_num.0;
-        let load = Load {
-            site,
-            away: FairMutex::new(None),
-            rounds: 0.into(),
-            has_new_commands: false.into(),
-            is_over: false.into(),
-        };
+        let load = Load { site, away: FairMutex::new(None), rounds: 0.into(), is_over: false.into() };
         std::thread::scope(|scope| {
             scope.spawn(|| load.run());
             let upgrading = scope.spawn(|| {
-                [None, Some(release), None]
-                    .into_iter()
-                    .for_each(|release| load.switch_all_to(release, &mut office));
-                if release == SIXTH {
-                    // Under protocol 7, many payments of its command fail. The lock waits for the current round.
-                    let _round = load.away.lock();
-                    load.has_new_commands.store(true, Ordering::SeqCst);
-                    office.iter().for_each(BackOffice::upgrade_command);
+                for release in [None, Some(PREVIOUS), None] {
+                    load.switch_all_to(release, &mut office);
                 }
-                if let Some(next) = release.next_protocol() {
-                    let created = as_admin(alpha, &format!("dgt proposal create dgt.protocol={next}"));
-                    let vote = tests::user::suggested(&created, "dgt proposal vote");
-                    as_admin(beta, vote);
-                    office.iter().for_each(BackOffice::go_on);
-                    assert_says(&as_admin(gamma, vote), &format!("applied dgt.protocol = {next}"));
-                    office.iter().for_each(BackOffice::go_on);
-                }
-                if release == SIXTH {
-                    use_protocol_7(site);
-                }
+                retry_across_releases(site);
                 assert_says(&as_admin(alpha, "dgt member replace-key alpha/second.priv"), "applied");
                 load.go_on();
-                office.iter().for_each(BackOffice::go_on);
+                office.go_on();
             });
             let upgraded = upgrading.join();
             load.is_over.store(true, Ordering::SeqCst);
@@ -208,13 +163,11 @@ signers = { needed = 1, members = ["id.pub"] }
 
         let rounds = load.rounds.into_inner();
         println!("{rounds} rounds of four writes");
-        let replica = office.map(|mut office| {
-            let payments = office.stop_paying();
-            println!("{payments} payments by the back office");
-            site.wait_same_head();
-            office.check_balances();
-            office.close(&alpha.client().head().unwrap().id.to_string(), payments)
-        });
+        let payments = office.stop_paying();
+        println!("{payments} payments by the back office");
+        site.wait_same_head();
+        office.check_balances();
+        let replica = office.close(&alpha.client().head().unwrap().id.to_string(), payments);
         site.wait_same_head();
         let auditor = alpha.user().clone().using(binary::dgt());
         assert_eq!(auditor.ok("dgt dec balance consortium.pub"), format!("{rounds}\n"));
@@ -232,9 +185,7 @@ signers = { needed = 1, members = ["id.pub"] }
             user.ok(&format!("cd node; dgt digest data --from {from} --state"))
         });
         assert!(digests.iter().all(|it| *it == digests[0]) && !digests[0].is_empty(), "{digests:#?}");
-        if let Some(replica) = replica {
-            let script = format!("cd '{}'; dgt digest data --from {from} --state", replica.path().display());
-            assert_eq!(replica.user().ok(&script), digests[0]);
-        }
+        let script = format!("cd '{}'; dgt digest data --from {from} --state", replica.path().display());
+        assert_eq!(replica.user().ok(&script), digests[0]);
     }
 }

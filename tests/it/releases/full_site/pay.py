@@ -16,5 +16,5 @@ for number, wallet in enumerate(itertools.cycle(wallets)):
         break
     wallet.pay(payee, 1, transfer_id=f"invoice-{number}")
     print(number, flush=True)
-    # Under protocol 5, an account has 1,000 ids a week.
+    # At this pace, the keys' funds last for the whole test.
     time.sleep(0.1)

@@ -1,11 +1,9 @@
-# The same as pay.py, with the release's command until the file `upgraded-dgt` exists.
+# The same as pay.py, with the release's command.
 keys=("$@")
 for ((number = 0; ; number++)); do
   [ ! -e stop ] || break
   key=${keys[number % $#]}.priv
-  dgt=dgt
-  [ ! -e upgraded-dgt ] || dgt=./upgraded-dgt
-  if ! printed=$("$dgt" dec send shop.pub 1 --tid "invoice-$number" --key "$key" --url "$PROXY" --wait 120 2>&1); then
+  if ! printed=$(dgt dec send shop.pub 1 --tid "invoice-$number" --key "$key" --url "$PROXY" --wait 120 2>&1); then
     echo "$printed"
     exit 1
   fi

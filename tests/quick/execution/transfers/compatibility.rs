@@ -6,37 +6,14 @@ use ledger_types::receipt::Receipt;
 use ledger_types::setting::PROTOCOL;
 use ledger_types::{TransactionId, transfer};
 use tests::load::set;
-use tests::node::Home;
-use tests::released::{PREVIOUS, Released};
 use tests::user::assert_says;
 use txfamilies::container::{self, Column, ColumnType, Identifier, TableOptions, TableSchema, Value, Verb};
-use txfamilies::dec::Reuse::AfterAWeek;
 use txfamilies::dec::{Order, Payload, Quantity, TokenId, TokenKind};
 
 use super::bank::{Bank, CONTRACT, account, call};
 
 /// A payment changes the accounts of the payer and the payee, with an event for each.
 const ACCOUNTS_PER_PAYMENT: usize = 2;
-
-fn verify_a_wallets_transactions_with(release: Released) {
-    let user = Home::new().user().using(&release.dgt());
-    for protocol in 2..=5 {
-        let mut bank = Bank::under(protocol);
-        bank.commit("alice", [bank.payment("alice", "rent", AfterAWeek), bank.cancellation("alice", "fee")]);
-        let freeze = Order::Govern { account: account("alice"), limit: None, frozen: Some(true) };
-        bank.commit("admin", [bank.payload(freeze.into(), "freeze").transaction(account("admin"))]);
-        let copy = bank.chain.copy();
-        assert_says(&user.ok(&format!("dgt verify '{}'", copy.path().display())), "executed again yes");
-        // A block does not keep a rejected batch, so the release cannot execute this one again.
-        assert_says(&bank.rejection("alice", [bank.payment("alice", "rent", AfterAWeek)]), "is frozen");
-    }
-}
-
-#[test]
-#[ignore = "needs the previous release"]
-fn the_previous_release_gets_the_same_blocks_from_a_wallets_transactions() {
-    verify_a_wallets_transactions_with(PREVIOUS);
-}
 
 struct ContractRun {
     fuel: u64,
@@ -133,17 +110,5 @@ fn a_record_counts_towards_the_limit_of_the_block_but_not_of_the_batch() {
         bank.chain.commit(&[almost_full, next.clone()]);
         assert_eq!(bank.paid(), 2);
         assert_eq!(bank.chain.is_committed(&next), protocol == 5);
-    }
-}
-
-mod long {
-    use tests::released::FIFTH;
-
-    use super::*;
-
-    #[test]
-    #[ignore = "needs the fifth release"]
-    fn the_fifth_release_gets_the_same_blocks_from_a_wallets_transactions() {
-        verify_a_wallets_transactions_with(FIFTH);
     }
 }
