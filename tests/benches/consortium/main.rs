@@ -12,7 +12,6 @@ mod compare;
 mod contracts;
 mod import;
 mod processors;
-mod requests;
 mod scale;
 mod shaping;
 mod users;
@@ -119,8 +118,6 @@ enum Part {
     Application,
     /// Peak throughput of a closed network with 10,000 users, beside that of an open one
     Users,
-    /// CPU time of single transactions whose clients wait with one request, and with two
-    Requests,
     /// Time and CPU for single transactions, and the CPU of idle nodes; meant for large networks
     Scale,
     /// An import behind slow links, and other clients' single writes beside it
@@ -168,9 +165,6 @@ impl Full {
             if self.has(Part::Users) {
                 users::measure(self, *shape, &mut output);
             }
-            if self.has(Part::Requests) {
-                requests::measure(self, *shape, &mut output);
-            }
             if self.has(Part::Scale) {
                 self.scale.measure(*shape, links, runs(), &mut output);
             }
@@ -183,7 +177,6 @@ impl Full {
                 Part::Contracts,
                 Part::Application,
                 Part::Users,
-                Part::Requests,
                 Part::Scale,
                 Part::Import,
             ];

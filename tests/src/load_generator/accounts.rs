@@ -29,7 +29,7 @@ const A_WEEK: Duration = Duration::from_secs(7 * 24 * 3_600);
 /// If a node does not respond, or if the accounts cannot be created.
 pub async fn make_accounts(options: &Options, seed: u64, accounts: Range<u32>) -> Result<()> {
     let nodes = options.urls.iter().map(|url| Node::new(url)).collect::<Result<Vec<_>>>()?;
-    let routes = Routes::new(&nodes, Counters::new(), None);
+    let routes = Routes::new(&nodes, Counters::new());
     let workload = Arc::new(Workload::new(options, seed));
     let sign = |first: u32| {
         let workload = Arc::clone(&workload);

@@ -4,7 +4,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
-use dgt_client::api::BatchState;
 use tokio::task::{JoinError, JoinSet};
 use tokio::time::{Instant, sleep, sleep_until, timeout_at};
 
@@ -63,14 +62,12 @@ pub(super) struct Driver {
 pub(super) struct Routes {
     nodes: Vec<(Arc<Node>, Observer)>,
     counters: Arc<Counters>,
-    /// See the option `--requests`.
-    requests: Option<u8>,
 }
 
 impl Routes {
-    pub(super) fn new(nodes: &[Arc<Node>], counters: Arc<Counters>, requests: Option<u8>) -> Arc<Self> {
+    pub(super) fn new(nodes: &[Arc<Node>], counters: Arc<Counters>) -> Arc<Self> {
         let nodes = nodes.iter().map(|node| (Arc::clone(node), Observer::start(Arc::clone(node))));
-        Arc::new(Self { nodes: nodes.collect(), counters, requests })
+        Arc::new(Self { nodes: nodes.collect(), counters })
     }
 
     /// Posts a batch to one node and waits until all nodes have decided it.
@@ -78,27 +75,11 @@ impl Routes {
         let (node, _) = &self.nodes[batch % self.nodes.len()];
         let mut refusals = 0;
         self.counters.count_posted(prepared.transactions.len());
-        let mut status = loop {
-            if let Posted::Accepted(status) =
-                node.post(prepared.body.clone(), self.requests == Some(1)).await?
-            {
-                break status;
-            }
+        while node.post(prepared.body.clone()).await? == Posted::Busy {
             refusals += 1;
             sleep(BUSY_PAUSE).await;
-        };
-        let mut carried = Carried { batch, due, decided: due, rejection: None, refusals };
-        if self.requests.is_some() {
-            while !status
-                .as_ref()
-                .is_some_and(|it| [BatchState::Committed, BatchState::Invalid].contains(&it.status))
-            {
-                status = node.statuses(&[prepared.id]).await?.pop();
-            }
-            self.counters.count_decided(prepared.transactions.len());
-            let rejection = status.and_then(|mut it| it.invalid_transactions.pop()).map(|it| it.message);
-            return Ok(Carried { decided: Instant::now(), rejection, ..carried });
         }
+        let mut carried = Carried { batch, due, decided: due, rejection: None, refusals };
         // Register the batch with all observers before awaiting any of them. Each decision records when it arrived, so
         // awaiting the decisions one by one does not distort the latency.
         let answers: Vec<_> = self.nodes.iter().map(|(_, observer)| observer.ask(prepared.id)).collect();

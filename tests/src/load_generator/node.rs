@@ -27,17 +27,15 @@ const BLOCKS_PER_PAGE: u32 = 200;
 pub(super) struct Node {
     base: String,
     batches: Uri,
-    verdict: Uri,
     statuses: Uri,
     client: Client<HttpConnector, Full<Bytes>>,
     posts: Semaphore,
 }
 
 /// The node's response to a posted batch.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Posted {
-    /// With the status, if the post waited for it.
-    Accepted(Option<BatchStatus>),
+    Accepted,
     /// Refused for now; try again.
     Busy,
 }
@@ -96,7 +94,6 @@ impl Node {
         connector.set_nodelay(true);
         Ok(Arc::new(Self {
             batches: uri("/batches")?,
-            verdict: uri(&format!("/batches?verdict={WAIT_SECONDS}"))?,
             statuses: uri(&format!("/batch_statuses?wait={WAIT_SECONDS}"))?,
             client: Client::builder(TokioExecutor::new()).build(connector),
             posts: Semaphore::new(POSTS),
@@ -108,15 +105,11 @@ impl Node {
     ///
     /// # Errors
     /// If the node does not respond, or returns a status that a valid batch should never cause.
-    pub(super) async fn post(&self, list: Bytes, waits: bool) -> Result<Posted> {
+    pub(super) async fn post(&self, list: Bytes) -> Result<Posted> {
         let _turn = self.posts.acquire().await?;
-        let request = Request::post(if waits { &self.verdict } else { &self.batches })
-            .header(CONTENT_TYPE, "application/octet-stream");
+        let request = Request::post(&self.batches).header(CONTENT_TYPE, "application/octet-stream");
         match self.send(request.body(Full::new(list))?).await? {
-            (StatusCode::ACCEPTED, body) if waits => {
-                Ok(Posted::Accepted(serde_json::from_slice::<Data<Vec<BatchStatus>>>(&body)?.data.pop()))
-            }
-            (StatusCode::ACCEPTED, _) => Ok(Posted::Accepted(None)),
+            (StatusCode::ACCEPTED, _) => Ok(Posted::Accepted),
             (StatusCode::TOO_MANY_REQUESTS | StatusCode::SERVICE_UNAVAILABLE, _) => Ok(Posted::Busy),
             (status, body) => bail!("{}: {status}: {}", self.batches, String::from_utf8_lossy(&body)),
         }

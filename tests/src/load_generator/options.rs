@@ -68,10 +68,6 @@ pub struct Options {
     /// Seed for keys, accounts and random choices; each seed works only once per chain [default: random]
     #[arg(long, value_name = "NUMBER")]
     pub seed: Option<u64>,
-    /// Wait for each batch by itself, at the node that took it, with this many requests in all. The window should be at
-    /// most 192 [default: many batches share a request, and all nodes are asked]
-    #[arg(long, value_name = "1|2", value_parser = clap::value_parser!(u8).range(1..=2))]
-    pub requests: Option<u8>,
     /// Print the report as JSON
     #[arg(long)]
     #[serde(skip)]

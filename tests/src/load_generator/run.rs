@@ -69,7 +69,7 @@ pub async fn run_watched<S: Send + 'static>(
     let signing_seconds = signing.elapsed().as_secs_f64();
 
     let start = first.head().await?;
-    let routes = Routes::new(&nodes, Arc::clone(&counters), options.requests);
+    let routes = Routes::new(&nodes, Arc::clone(&counters));
     counters.enter("accounts");
     let account_ids = accounts::make(Arc::clone(&routes), accounts).await?;
     let mut driver = Driver::new(routes, changes);

@@ -1,14 +1,19 @@
-//! Measures how fast an empty node fetches and executes an existing chain, and how fast the node restarts afterwards.
+//! Measures how fast an empty node fetches and executes an existing chain, and how fast the node restarts afterwards:
+//! `cargo bench --bench sync`.
+#![allow(clippy::print_stdout, reason = "a benchmark prints its results")]
+#![allow(clippy::panic, reason = "a benchmark panics on failure")]
+#![allow(clippy::disallowed_methods, reason = "the list in clippy.toml is for the node's own code")]
 
 use std::time::{Duration, Instant};
 
+use ledger_types::signature::Curve;
 use tests::lmdb::FILES;
-use tests::measure::{Figures, Shape, Stand};
+use tests::measure::{Calibration, Figures, Output, Shape, Stand, at_most, ceiling, number_from_env};
 use tests::testnet::Testnet;
 use tests::wait::wait;
 
-use crate::{Growth, LOAD, filled};
-
+/// A load that saturates the network.
+const FULL_BLOCKS: &str = "--batch-size 100 --window 64";
 /// A load that produces many small blocks: a few clients, each waiting for one batch to commit before sending the next.
 const SMALL_BLOCKS: &str = "--batch-size 1 --window 4";
 /// How often the height of the syncing node is checked.
@@ -17,13 +22,17 @@ const LOOK_EVERY: Duration = Duration::from_millis(20);
 const PATIENCE: Duration = Duration::from_secs(120);
 
 /// Measures two chains: one created at the peak rate, and one made of small blocks.
-pub(crate) fn measure(growth: &mut Growth) {
+fn main() {
+    let mut output = Output::new("sync", None);
+    let calibration = Calibration::measure();
+    output.show("calibration", &[], &[calibration.figures()]);
     let shape = Shape { clusters: 1, nodes: 4 };
-    for (what, load) in [("a chain of full blocks", LOAD), ("a chain of small blocks", SMALL_BLOCKS)] {
-        let mut stand = filled(shape);
-        let made = growth.run(shape, &mut stand, load);
-        let figures = fetch_and_start(&mut stand, &made);
-        growth.show("sync", what, &[figures]);
+    let ceiling = ceiling(calibration.verifications(Curve::Ed25519), shape.all_nodes(), 100);
+    for (what, load) in [("a chain of full blocks", FULL_BLOCKS), ("a chain of small blocks", SMALL_BLOCKS)] {
+        let mut stand = Stand::new(shape, None);
+        stand.fill(number_from_env("DGT_BENCH_ACCOUNTS", 20_000));
+        let made = stand.measure(load, at_most(ceiling, shape.all_nodes(), 100));
+        output.show(what, &[], &[fetch_and_start(&mut stand, &made)]);
     }
 }
 
