@@ -164,9 +164,11 @@ fn flags_shape_the_schema() {
         ..CsvOptions::default()
     };
     let key = vec!["Town".into(), "branch".into()];
-    let result =
-        created(file, &options, &SchemaWishes { key, ..SchemaWishes::default() });
-    assert!(result.starts_with("town STRING*; day TIMESTAMP; sum DECIMAL(18,2); branch STRING*\n"), "{result}");
+    let result = created(file, &options, &SchemaWishes { key, ..SchemaWishes::default() });
+    assert!(
+        result.starts_with("town STRING*; day TIMESTAMP; sum DECIMAL(18,2); branch STRING*\n"),
+        "{result}"
+    );
     assert!(result.ends_with("\nLeeds|2024-01-31T00:00:00.000Z|1.50|007"), "{result}");
 
     let wishes = SchemaWishes { types: vec![("Day".into(), ColumnType::String)], ..SchemaWishes::default() };

@@ -151,7 +151,8 @@ impl TlsPolicy {
 
     fn identity(&self) -> ConnectResult<SingleCertAndKey> {
         let key = read_key(&self.key).map_err(|error| error.context("sslkey"))?;
-        let key = aws_lc_rs::sign::any_supported_type(&key).map_err(|error| files::unusable(&self.key, error))?;
+        let key =
+            aws_lc_rs::sign::any_supported_type(&key).map_err(|error| files::unusable(&self.key, error))?;
         // Unlike `with_client_auth_cert`, `CertifiedKey::new` accepts X.509 version 1 certificates.
         Ok(CertifiedKey::new(read_pem("sslcert", &self.certificate)?, key).into())
     }
