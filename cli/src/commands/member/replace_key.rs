@@ -83,7 +83,7 @@ impl ReplaceKey {
             self.lost.is_none() || all.line(&id).is_some(),
             "no vote can replace the key of {name}, because that member has never run `dgt member replace-key`. A \
              member permits such a vote only by running that command. Admit a new member instead, as described \
-             in docs/reference/protocol-4.md"
+             in docs/reference/new-member-key.md"
         );
         ensure!(
             self.lost.is_none() || Voters::read(node)?.keys.len() >= 3,

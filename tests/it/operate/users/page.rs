@@ -24,7 +24,7 @@ fn a_new_admin_key_can_become_a_new_member() {
     let (_network, user) = closed(1);
     let transcript = Page::read("docs/operate/users.md").all("console");
     user.follow(transcript.split_once("$ dgt container create cheques").unwrap().0);
-    user.follow(&Page::read("docs/reference/protocol-4.md").all("console").replace("PROPOSAL", PROPOSAL));
+    user.follow(&Page::read("docs/reference/new-member-key.md").all("console").replace("PROPOSAL", PROPOSAL));
 }
 
 #[test]
