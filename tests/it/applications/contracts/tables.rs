@@ -28,10 +28,14 @@ fn edit(user: &User, file: &str, changes: &[(&str, &str)]) {
 #[test]
 fn the_sdk_of_a_project_that_pins_an_older_rust_stays_until_the_pin_is_raised() {
     let user = Home::new().user();
-    user.ok("dgt contract new token; echo '// old' >> token/sdk/src/lib.rs; cp token/rust-toolchain.toml pin");
+    user.ok(
+        "dgt contract new token; echo '// old' >> token/sdk/src/lib.rs; cp token/rust-toolchain.toml pin",
+    );
     user.ok("sed -i 's/^channel = .*/channel = \"1.95.0\"/' token/rust-toolchain.toml");
     user.refused("dgt contract update token", "names Rust 1.95.0, but the new SDK needs Rust");
-    user.ok("grep -q '// old' token/sdk/src/lib.rs; test ! -e token/sdk.new; cp pin token/rust-toolchain.toml");
+    user.ok(
+        "grep -q '// old' token/sdk/src/lib.rs; test ! -e token/sdk.new; cp pin token/rust-toolchain.toml",
+    );
     assert_says(&user.ok("dgt contract update token"), "Updated the SDK");
 }
 
