@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
 use dgt_api_types::ErrorKind;
@@ -51,6 +51,8 @@ pub struct Client {
     pub(crate) session: Option<Session>,
     /// The number of nodes that the client was built with.
     pub(crate) all_nodes: usize,
+    /// Whether a node has shown a protocol that is new enough for writes, since the last rollback.
+    pub(crate) has_write_protocol: Arc<AtomicBool>,
 }
 
 /// The options of a [`Client`].
@@ -492,6 +494,7 @@ impl Builder {
         };
         let nodes: Arc<[Node]> = self.urls.iter().map(node).collect::<Result<_>>()?;
         Ok(Client {
+            has_write_protocol: Arc::default(),
             all_nodes: BTreeSet::from_iter(nodes.iter().map(|node| &node.url)).len(),
             nodes,
             current: Arc::default(),

@@ -1,7 +1,6 @@
 //! One request to one node.
 
 use std::str::FromStr;
-use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 use std::{fmt, io};
@@ -81,8 +80,6 @@ pub(crate) struct Node {
     pub(crate) shared_reads: Option<Arc<SharedReads>>,
     pub(crate) known_contracts: Arc<KnownContracts>,
     pub(crate) known_for_writes: Arc<KnownForWrites>,
-    /// Whether the node has shown a protocol that is new enough for writes.
-    pub(crate) has_write_protocol: Arc<AtomicBool>,
     pub(crate) clock_check: Arc<ClockCheck>,
     pub(crate) network_pin: Option<Arc<NetworkPin>>,
 }
@@ -160,7 +157,6 @@ impl Node {
             gathering,
             known_contracts: Arc::default(),
             known_for_writes: Arc::default(),
-            has_write_protocol: Arc::default(),
             clock_check: Arc::default(),
         })
     }

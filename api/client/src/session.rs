@@ -151,6 +151,7 @@ impl Client {
         // One node may only lack the newest rollback, or have been listed by mistake.
         if is(ErrorKind::PositionUndone) || seen.foreign.len() >= self.all_nodes {
             (seen.position, seen.foreign) = Default::default();
+            self.forget_write_protocol();
         } else if let Some(position) = position.filter(|_| !is(ErrorKind::PositionForeign)) {
             drop(seen);
             self.see(position);

@@ -17,7 +17,7 @@ impl Client {
     /// Fails with [`Error::Unsupported`] unless the network runs [`WRITE_PROTOCOL`] or a later one.
     ///
     /// The library calls this before it signs a write. After the first success, the client and its clones make no
-    /// further request for it.
+    /// further request for it, until they notice a rollback.
     pub fn require_write_protocol(&self) -> Result<()> {
         if self.knows_write_protocol() {
             return Ok(());
@@ -34,7 +34,7 @@ impl Client {
         if protocol < WRITE_PROTOCOL.number() {
             return Err(Error::Unsupported { protocol });
         }
-        self.node().has_write_protocol.store(true, Ordering::Relaxed);
+        self.has_write_protocol.store(true, Ordering::Relaxed);
         Ok(())
     }
 
@@ -47,7 +47,12 @@ impl Client {
     }
 
     fn knows_write_protocol(&self) -> bool {
-        self.nodes.iter().any(|node| node.has_write_protocol.load(Ordering::Relaxed))
+        self.has_write_protocol.load(Ordering::Relaxed)
+    }
+
+    /// A rollback can undo the vote.
+    pub(crate) fn forget_write_protocol(&self) {
+        self.has_write_protocol.store(false, Ordering::Relaxed);
     }
 
     fn protocol_number(&self) -> Result<u64> {
@@ -75,7 +80,8 @@ pub(crate) fn upgrade_advice(protocol: u64) -> String {
     let votes: Vec<String> =
         missing.map(|number| format!("`dgt proposal create dgt.protocol={number}`")).collect();
     format!(
-        "writes need dgt.protocol {WRITE_PROTOCOL}, but the network runs {protocol}. Upgrade all nodes, then vote with {}",
+        "writes need dgt.protocol {WRITE_PROTOCOL}, but the network runs {protocol}. Upgrade all nodes, then vote with \
+         {}. Until then, `cancel` still stops a payment",
         votes.join(" and then ")
     )
 }

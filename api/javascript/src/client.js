@@ -119,7 +119,7 @@ export class Client {
     };
     isStrict = client => client.#isStrict;
     nodeCount = client => client.#nodes.nodes.length;
-    requireProtocol = client => client.#protocolCheck.require(client);
+    requireProtocol = client => client.#protocolCheck.require(client, client.#nodes.session.rollbacks);
     signCall = (client, signer, call, options) => client.#signCall(signer, call, options);
     signingTime = async client => (client.#clockCheck.isValid && !client.#isFresh ? Date.now() : client.now());
   }

@@ -3,7 +3,6 @@
 // Already signed batches, votes, `Wallet.cancel` and `removeUser` do not pass it: a network that has yet to upgrade
 // must be able to vote, to stop a payment and to lock a user out.
 
-import { integerOf } from './answers.js';
 import { shortHash } from './core/addresses.js';
 import { Message } from './core/codec/protobuf.js';
 import { FRESH_UNSUPPORTED } from './endpoint.js';
@@ -19,13 +18,19 @@ const NEEDED = 7;
 export class ProtocolCheck {
   /** @type {Promise<void> | undefined} */
   #check;
+  #rollbacks = 0;
 
   /**
    * Throws `Unsupported` below protocol 7.
    * @param {Client} client
+   * @param {number} rollbacks how many the client has noticed; each may have undone the vote
    * @returns {Promise<void>}
    */
-  require(client) {
+  require(client, rollbacks) {
+    if (rollbacks !== this.#rollbacks) {
+      this.#rollbacks = rollbacks;
+      this.#check = undefined;
+    }
     const isJoining = this.#check !== undefined;
     this.#check ??= checkProtocol(client).catch(error => {
       this.#check = undefined;
@@ -56,7 +61,10 @@ async function readProtocol(client) {
   const address = `000000${['dgt', 'protocol', '', ''].map(part => shortHash(part, 16)).join('')}`;
   const setting = (await client.state(address)) ?? new Uint8Array();
   return reading(() => {
-    const found = new Message(setting).messages(1).find(entry => entry.text(1) === 'dgt.protocol');
-    return Number(integerOf(found?.text(2) ?? '1'));
+    const values = new Map(new Message(setting).messages(1).map(entry => [entry.text(1), entry.text(2)]));
+    const [number, before] = [values.get('dgt.protocol'), Number(values.get('dgt.protocol.before'))];
+    // Protocol 1 stores any value without effect. Only a checked vote stores the previous number beside it.
+    if (before >= 2 && number === `${before + 1}`) return before + 1;
+    return number === '2' ? 2 : 1;
   });
 }

@@ -34,6 +34,8 @@ export class Session {
    * @type {{ id?: string, height: bigint }}
    */
   newest = { height: 0n };
+  /** How many rollbacks the client has noticed. */
+  rollbacks = 0;
   /** @type {Map<string, string>} */
   networks = new Map();
   /** @type {Set<string>} */
@@ -96,6 +98,7 @@ export class Session {
     // One node may only lack the newest rollback, or have been listed by mistake.
     if (code === UNDONE || this.#foreign.size === this.nodes.size) {
       [this.position, this.newest, this.#foreign] = [undefined, { height: 0n }, new Set()];
+      this.rollbacks += 1;
     } else if (code !== FOREIGN) {
       this.see(position);
     }

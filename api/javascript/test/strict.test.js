@@ -34,7 +34,7 @@ test('a search for a label that is cut short enrols nobody', async context => {
     const { pathname, searchParams } = new URL(response.req.url, 'http://node');
     const next = `/state?start=${Number(searchParams.get('start')) + 1}`;
     const answers = { '/state': { data: page, paging: { next } }, '/names': { data: [] } };
-    const protocol = { data: btoa('\n\x11\n\x0cdgt.protocol\x12\x017') };
+    const protocol = { data: btoa('\n\x11\n\x0cdgt.protocol\x12\x017\n\x18\n\x13dgt.protocol.before\x12\x016') };
     const isSetting = pathname.startsWith('/state/000000');
     const answer = isSetting ? protocol : { ...answers, '/dag': { data: [{ time_ms: '1' }] } }[pathname];
     response.setHeader('dgt-position', `1:${'0'.repeat(128)}:${network}`);

@@ -32,9 +32,11 @@ def network_on(protocol: int, node: Node, folder: Path) -> Iterator[tuple[str, d
         yield old.url, dgt.Key.load(folder / "home/keys/admin.priv")
 
 
-def reporting(protocol: int) -> Callable[[Relay], None]:
+def reporting(protocol: int, is_checked: bool = True) -> Callable[[Relay], None]:
     """A fault for `/state` that changes only what a read without `fresh` says about the protocol."""
     setting = _single(1, _single(1, "dgt.protocol") + _single(2, str(protocol)))
+    if is_checked:
+        setting += _single(1, _single(1, "dgt.protocol.before") + _single(2, str(protocol - 1)))
     answer = answering({"data": base64.b64encode(setting).decode()})
     return lambda request: answer(request) if is_check(request) and "fresh" not in request.path else request.forward()
 
@@ -109,6 +111,24 @@ def test_a_node_behind_the_vote_and_a_newer_protocol_pass(
     proxy.faults["/state"] = repeat(reporting(reported))
     set_intkey(dgt.Client(proxy.url), key, name)
     assert sum(map(is_check, proxy.requests)) == reads
+
+
+def test_a_number_that_no_checked_vote_has_stored_does_not_count(proxy: Any, key: dgt.Key, name: str) -> None:
+    proxy.faults["/state"] = repeat(reporting(7, is_checked=False))
+    set_intkey(dgt.Client(proxy.url), key, name)
+    # Only a number below 7 is confirmed by a second read.
+    assert sum(map(is_check, proxy.requests)) == 2
+
+
+def test_the_protocol_is_read_again_after_a_rollback(proxy: Any, key: dgt.Key, name: str) -> None:
+    client = dgt.Client(proxy.url)
+    set_intkey(client, key, name)
+    height, _, network = (client.position or "").split(":")
+    client.see(f"{height}:{'0' * 64}:{network}")
+    with pytest.raises(dgt.NodeError, match="not part of this chain"):
+        client.state("0" * 70)
+    set_intkey(client, key, name[:-1] + "_")
+    assert sum(map(is_check, proxy.requests)) == 2
 
 
 def test_threads_and_views_share_one_read(proxy: Any, key: dgt.Key, name: str) -> None:

@@ -8,8 +8,9 @@ const isCheck = ({ url }) => url.pathname.startsWith('/state/000000');
 const hasPosts = requests => requests.some(({ init }) => init.method === 'POST');
 
 /** A client whose nodes report a protocol. If they are behind, a fresh read shows the true one. */
-function reporting(nodes, protocol, { isBehind = false } = {}) {
-  const data = btoa(`\n\x11\n\x0cdgt.protocol\x12\x01${protocol}`);
+function reporting(nodes, protocol, { isBehind = false, isChecked = true } = {}) {
+  const before = isChecked ? `\n\x18\n\x13dgt.protocol.before\x12\x01${protocol - 1}` : '';
+  const data = btoa(`\n\x11\n\x0cdgt.protocol\x12\x01${protocol}${before}`);
   return watched(nodes, async (url, pass) => {
     const response = await pass();
     if (!isCheck({ url }) || (isBehind && url.searchParams.has('fresh'))) return response;
@@ -71,6 +72,22 @@ export async function aNodeBehindTheVoteAndANewerProtocolPass({ nodes }) {
     await token.call(transfer(1n));
     equal(requests.filter(isCheck).length, reads);
   }
+}
+
+export async function aNumberThatNoCheckedVoteHasStoredDoesNotCount({ nodes }) {
+  const { token, transfer } = await newPayer(reporting(nodes[0], 7, { isChecked: false }).client);
+  await fails(token.call(transfer(1n)), /the network runs 1\./);
+}
+
+export async function theProtocolIsReadAgainAfterARollback({ nodes }) {
+  const { client, requests } = reporting(nodes[0], 7);
+  const { token, transfer } = await newPayer(client);
+  await token.call(transfer(1n));
+  const [height, , network] = client.position.split(':');
+  client.see(`${height}:${'0'.repeat(64)}:${network}`);
+  await fails(client.state('0'.repeat(70)), /not part of this chain/);
+  await token.call(transfer(1n));
+  equal(requests.filter(isCheck).length, 2);
 }
 
 export async function concurrentCallsAndViewsShareOneRead({ nodes }) {

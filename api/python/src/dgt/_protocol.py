@@ -53,4 +53,9 @@ def _read_protocol(client: "Client") -> int:
     setting = client.state(_ADDRESS) or b""
     with reading_answer():
         entries = map(_fields, _fields(setting).get(1, []))
-        return next((int(entry[2][0]) for entry in entries if entry[1] == [b"dgt.protocol"]), 1)
+        values = {entry[1][0]: entry.get(2, [b""])[0] for entry in entries}
+    number, before = values.get(b"dgt.protocol"), values.get(b"dgt.protocol.before", b"")
+    # Protocol 1 stores any value without effect. Only a checked vote stores the previous number beside it.
+    if before.isdigit() and number == b"%d" % (int(before) + 1):
+        return int(before) + 1
+    return 2 if number == b"2" else 1

@@ -83,5 +83,7 @@ class Session:
             # One node may only lack the newest rollback, or have been listed by mistake.
             if code == UNDONE or self._foreign == self.nodes:
                 self.position, self.newest, self._foreign = None, (0, ""), set()
+                # The rollback may have undone the vote for the protocol.
+                self.is_writable = False
         if code not in (UNDONE, FOREIGN):
             self.see(position)

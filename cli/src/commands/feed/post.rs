@@ -23,7 +23,7 @@ struct PostTarget {
     name: String,
     url: String,
     node: RemoteNode,
-    /// A protocol only rises, so the node is asked until it has the one that writes need.
+    /// The node is queried only until it has the protocol that writes need.
     has_write_protocol: bool,
 }
 

@@ -3,8 +3,9 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
+use dgt_client::api::{ErrorKind, Position};
 use dgt_client::{Client, Error, PaymentError, Wallet, sign_final};
-use ledger_types::setting;
+use ledger_types::{BlockId, setting};
 use tests::epochs::network_file;
 use tests::front::serve;
 use tests::load::{alice, set};
@@ -63,7 +64,7 @@ fn an_old_protocol_allows_only_votes_cancels_removals_and_signed_batches() {
 }
 
 #[test]
-fn a_client_and_its_clones_read_the_protocol_once() {
+fn a_client_and_its_clones_read_the_protocol_once_and_again_after_a_rollback() {
     let network = Testnet::start(1, 1);
     let (url, reads) = (network.client(0).url().to_owned(), Arc::new(AtomicUsize::new(0)));
     let (counter, address) = (reads.clone(), setting::address(setting::PROTOCOL).to_string());
@@ -79,4 +80,10 @@ fn a_client_and_its_clones_read_the_protocol_once() {
         client.commit(&batch, PATIENCE).unwrap();
     }
     assert_eq!(reads.load(Ordering::SeqCst), 1);
+
+    // To the node, a position that its chain lacks was undone.
+    client.see(Position { block: BlockId::ZERO, ..client.position().unwrap() });
+    assert!(client.head().unwrap_err().is(ErrorKind::PositionUndone));
+    client.signer(&alice()).unwrap().sign([set("c", 1)]).unwrap();
+    assert_eq!(reads.load(Ordering::SeqCst), 2);
 }
