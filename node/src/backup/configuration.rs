@@ -67,7 +67,7 @@ impl Sealed {
     /// Never fails, because a set is worth having even without it.
     pub fn of(home: &Home) -> Self {
         let mut configuration = Configuration::in_folder(home.path());
-        // Released versions restore nothing into `keys` but the credentials, so the set has these in `etc`.
+        // A set restores nothing into `keys` but the credentials, so it has these in `etc`.
         let [own, restored] = home.accepted_keys_files();
         match (read_text_file(&own), restored.strip_prefix(home.path())) {
             (Ok(keys), Ok(name)) => {

@@ -11,7 +11,7 @@
 //!
 //! # Limits
 //!
-//! - The reserve is a rule of admission. A node of an older version, or an altered one, ignores it.
+//! - The reserve is a rule of admission. An altered node ignores it.
 //! - The estimate is [`COST_PER_BYTE`] times the size. Batches that cost far more, and governance, can use the reserve
 //!   up.
 //! - Batches that wait for a dependency, a processor or a contract count only against lists that may wait, too, or else

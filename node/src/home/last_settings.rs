@@ -4,8 +4,7 @@
 //! that the login has gone missing, and lets a restore name the settings that differ from those of its backup.
 //!
 //! The record is in `keys`, the one folder beside `data` that a node can always write. A node with a login also keeps a
-//! copy in `etc`, for operators who save that folder themselves. Backups have the record under the copy's name, because
-//! released versions restore it only there. Those versions ignore both files.
+//! copy in `etc`, for operators who save that folder themselves. Backup sets have the record under the copy's name.
 
 use std::collections::BTreeMap;
 use std::io::ErrorKind;

@@ -335,7 +335,9 @@ impl<I: Inbox> ConnectionManager<I> {
     /// the upgraded one links at once.
     fn on_outdated(&mut self, id: ConnectionId, outdated: Outdated) {
         let Some(peer) = self.connections.get(&id).map(|held| held.peer) else { return };
-        if let Some(process) = self.shared.claims.process_on(peer, id)
+        // With QUIC, a hang-up can look like a refused stream, so only a stated version is held against the process.
+        if matches!(outdated, Outdated::Version(..))
+            && let Some(process) = self.shared.claims.process_on(peer, id)
             && let Some(end) = self.shared.links.peer(&peer)
         {
             end.refuse(process, outdated.clone());

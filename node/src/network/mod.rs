@@ -20,8 +20,9 @@
 //! # Versions
 //!
 //! A peer is refused if its vitals state a version before the previous release, or if it refuses their stream. Its
-//! first link lasts until that is known, and its process gets no further one. A peer that only sends no vitals stays
-//! linked: a node that searches for newer validators before it starts sends none, and neither does one whose disk hangs.
+//! link lasts until that is known, and a process that has stated such a version gets no further one. A peer that only
+//! sends no vitals stays linked: a node that searches for newer validators before it starts sends none, and neither does
+//! one whose disk hangs.
 //!
 //! # Limits
 //!

@@ -194,7 +194,9 @@ impl Peer {
     pub(super) fn set_trouble(&self, trouble: LinkProblem) -> bool {
         let mut held = self.trouble.lock();
         // An outdated peer keeps dialling. If this node's own failed dials replaced the cause, both would fill the log.
-        if matches!(*held, Some(LinkProblem::Outdated(_))) && !matches!(trouble, LinkProblem::Outdated(_)) {
+        let is_failed_dial =
+            matches!(trouble, LinkProblem::NoName(_) | LinkProblem::NotReached(_) | LinkProblem::HangsUp);
+        if is_failed_dial && matches!(*held, Some(LinkProblem::Outdated(_))) {
             return false;
         }
         // Do not overwrite `Foreign` with the less specific `HangsUp`.

@@ -85,7 +85,7 @@ async fn frames_that_no_honest_peer_sends_are_errors() {
         (StreamKind::Consensus, entries(1), "on the wrong stream"),
         (StreamKind::Blocks, Message::Heartbeat(heartbeat).encode().into(), "on the wrong stream"),
         (StreamKind::Consensus, Message::Heartbeat(heartbeat).encode().into(), "does not verify"),
-        (StreamKind::Batches, Bytes::from_static(b"junk"), "invalid batch list"),
+        (StreamKind::Outbox, crate::testing::outbox_frame(0, b"junk"), "invalid batch list"),
     ] {
         let refused = inbox.take(net_key(2), way, frame).await.unwrap_err();
         assert!(refused.contains(reason), "{refused}");
