@@ -139,7 +139,7 @@ impl NetworkSettings {
     /// no earlier state in which another version could be set.
     pub fn protocol_of(&self, key: &str) -> Protocol {
         let last = self.protocol.and_then(Protocol::with_number);
-        last.filter(|_| self.waits_for_checked_definitions(key)).unwrap_or(Protocol::V1)
+        last.filter(|_| self.waits_for_checked_definitions(key)).unwrap_or(Protocol::OLDEST)
     }
 
     pub(crate) fn authorized_keys_value(&self) -> String {

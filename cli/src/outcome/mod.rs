@@ -1,6 +1,6 @@
 //! What a command that writes to the ledger tells a program: with `-F json`, one object, however the command ends.
 //!
-//! The outcome follows from the batches that the process has posted, which [`in_flight`](crate::connection::in_flight) notes here.
+//! The outcome follows from the batches that the process has posted, which `connection::in_flight` notes here.
 //! A command adds only what no batch shows, such as that a committed approval has paid nothing yet. Like the signals
 //! that may end it, the record belongs to the whole process.
 
