@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Error, Result, bail, ensure};
 use clap::Args;
 use dgt_client::api::Row;
-use import::{CsvOptions, CsvTable, InferredSchema, TableFile};
+use import::{CellReading, CsvOptions, CsvTable, InferredSchema, TableFile};
 use txfamilies::container::limits::ROWS_PER_TRANSACTION;
 use txfamilies::container::{ColumnType, Identifier, TableOptions};
 
@@ -19,6 +19,7 @@ use super::holding::{PublishFlag, SlipGuard, check_not_private};
 use super::inferring::{CreationFlags, column_list};
 use super::names::new_name;
 use super::omitted::OmissionFlags;
+use super::plain_keys::Readings;
 use super::rejects::RejectsFile;
 use super::target::ImportTarget;
 use super::upload::upload;
@@ -119,20 +120,20 @@ impl ImportRows {
         if !target.exists {
             check_not_private(writer, &target.definition, self.dry_run)?;
         }
-        let has_text_key =
-            target.definition.schema.key_columns().any(|column| column.kind == ColumnType::String);
-        if target.exists && has_text_key && has_formats {
-            eprintln!(
-                "note: the cell formats are applied, as in INV-1001. If {name} has its keys without the formats, as in \
-                 1001, add --cells plain; otherwise those rows are stored twice"
-            );
-        }
         self.copies.check(writer, &target.definition)?;
         let whole = target.definition.whole();
         let schema = self.omission.schema_to_read(&whole.schema);
         let table = CsvTable::survey(&mut file, &schema, &options)
             .context(label.clone())
             .inspect_err(suggest_plain)?;
+        let has_text_key = schema.key_columns().any(|column| column.kind == ColumnType::String);
+        if target.exists && has_text_key && has_formats {
+            let mut plainly = options.clone();
+            plainly.workbook.cells = Some(CellReading::Plain);
+            let plain = TableFile::open(&source, &plainly).context(label.clone())?;
+            let readings = Readings { shown: &mut file, plain, schema: &schema, options: &options };
+            readings.check_keys(&writer.nodes, &target.definition).context(label.clone())?;
+        }
         print_notes(table.notes());
         table.warnings().iter().for_each(|warning| warn(NoDoubt::Asked, warning));
         let mut rejects = self

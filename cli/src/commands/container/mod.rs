@@ -19,6 +19,7 @@ mod listing;
 mod names;
 mod omitted;
 mod pipeline;
+mod plain_keys;
 mod read;
 mod rejects;
 mod remote;

@@ -50,18 +50,19 @@ pub(super) fn workbook(lines: &[&str]) -> Vec<u8> {
 }
 
 #[test]
-fn cells_are_read_as_shown_and_an_import_under_text_keys_says_so() {
+fn a_row_is_not_stored_again_under_the_key_that_its_cell_shows() {
     let (user, _node) = lone();
     user.save("t.xlsx", workbook(&["id,total", r#"1001@"INV-"0,100"#, r#"1002@"INV-"0,250"#]));
     user.ok("for name in old new; do dgt container create $name 'id STRING PRIMARY KEY, total LONG'; done");
     user.ok("dgt container put old id=1002 total=200");
+    let refusal = user.fails("dgt container import old t.xlsx");
+    assert_says_all(&refusal, &["line 3 would be stored twice", "--cells plain"]);
     user.ok("dgt container import old t.xlsx --cells plain");
     assert_eq!(user.ok("dgt container export old"), "id,total\n1001,100\n1002,250\n");
 
-    let output = user.ok("dgt container import new t.xlsx 2>&1");
-    assert_says_all(&output, &["If new has its keys without the formats", "--cells plain", "2 rows written"]);
+    assert_says(&user.ok("dgt container import new t.xlsx 2>&1"), "2 rows written");
     assert_eq!(
-        user.ok("dgt container import new t.xlsx --cells shown 2>&1"),
+        user.ok("dgt container import new t.xlsx 2>&1"),
         "new: 0 rows written, 2 unchanged\n"
     );
     assert_eq!(user.ok("dgt container export new"), "id,total\nINV-1001,100\nINV-1002,250\n");
