@@ -14,9 +14,12 @@ fn only_202_means_accepted_and_only_reads_follow_a_redirect() {
     let node = Home::new().start();
     let target = node.client().url().to_owned();
     let location = format!("{target}/batches");
+    let node_url = target.clone();
+    let swallows_posts =
+        serve(move |request| if request.posts_batches() { response("200 OK") } else { request.pass_to(&node_url) });
     let moved =
         serve(move |it| response(&format!("301 Moved Permanently\r\nlocation: {target}{}", it.target())));
-    for (url, words) in [(&moved, location.as_str()), (&serve(|_| response("200 OK")), "instead of 202")] {
+    for (url, words) in [(&moved, location.as_str()), (&swallows_posts, "instead of 202")] {
         node.user().refused(&format!("dgt bgt set alice 1 --wait 0 --url {url}"), words);
     }
     assert_eq!(node.user().ok(&format!("dgt block list --url {moved}")), node.user().ok("dgt block list"));

@@ -38,7 +38,7 @@ fn the_only_node_cannot_be_spared() {
     site.add("root", "admin");
     assert_says(&site.dgt("", "healthcheck --spare").failed(1), "cannot spare");
     let rest = site.home.dgt(["healthcheck", "--spare", "--url", site.node.client().url()]);
-    assert_says(&rest.failed(1), "needs the admin port");
+    assert_says(&rest.failed(1), "needs a node's admin port");
 }
 
 #[test]

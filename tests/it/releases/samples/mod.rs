@@ -284,11 +284,12 @@ fn a_released_archive_and_backup_set_are_continued() {
     for sample in Sample::each(..) {
         sample.take(sample.release.last, "*");
         let node = sample.start();
+        let first = node.client().head().height + 1;
         sample.vote_for_writing(&node);
         extend(&node);
         let height = node.client().head().height;
         let archived = sample.home.on_folder(&format!("archive archive --from {}", node.client().url())).ok();
-        assert_says(&archived, &format!("{height:012}.run: up to block {height}"));
+        assert_says(&archived, &format!("{first:012}.run: up to block {height}"));
         node.stop();
 
         sample.home.on_folder("backup create backups/next --since=backups/incremental").ok();

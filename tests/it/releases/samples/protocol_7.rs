@@ -28,7 +28,7 @@ fn a_sample_on_protocol_4_refuses_a_payment_until_it_has_voted_for_5_6_and_7() {
         let balance = "dgt dec balance test-keys/bob.pub";
         assert_eq!(user.ok(balance), "100.25\n");
         assert_eq!(user.json(&payment)["outcome"], "committed");
-        assert_eq!(user.json(&payment)["outcome"], "already_done");
+        assert_says(&user.run(&format!("{payment} -F json")).stdout, r#""outcome": "already_done""#);
         assert_eq!(user.ok(balance), "102.25\n");
         node.stop();
         sample.home.on_folder("verify").ok();
