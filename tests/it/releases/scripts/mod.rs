@@ -85,32 +85,66 @@ fn assert_kept(name: &str) {
     assert!(broken.is_empty(), "{} breaks {}:\n{broken}", binary::dgt().display(), path.display());
 }
 
-/// Defines a test for each script, and one that notices a script without a test.
-macro_rules! scripts {
-    ($($name:ident: $needs:literal,)+) => {
-        $(#[test]
-        #[ignore = $needs]
-        fn $name() {
-            assert_kept(stringify!($name));
-        })+
-
-        #[test]
-        fn each_stored_script_has_a_test() {
-            let mut stored = names(&stored());
-            stored.retain(|name| !["README.md", "prelude.sh"].contains(&name.as_str()));
-            assert_eq!(stored, [$(concat!(stringify!($name), ".txt")),+]);
-        }
-    };
+#[test]
+#[ignore = "needs root"]
+fn the_script_coin_is_kept() {
+    assert_kept("coin");
 }
 
-scripts! {
-    coin: "needs root",
-    companies: "needs root",
-    gateway: "needs root",
-    mirror: "needs root and PostgreSQL",
-    money: "needs root",
-    network: "needs root and Python",
-    node: "needs root and the LMDB tools",
-    start: "needs root, Python and Node.js",
-    tables: "needs root and Python",
+#[test]
+#[ignore = "needs root"]
+fn the_script_companies_is_kept() {
+    assert_kept("companies");
+}
+
+#[test]
+#[ignore = "needs root"]
+fn the_script_gateway_is_kept() {
+    assert_kept("gateway");
+}
+
+#[test]
+#[ignore = "needs root and PostgreSQL"]
+fn the_script_mirror_is_kept() {
+    assert_kept("mirror");
+}
+
+#[test]
+#[ignore = "needs root"]
+fn the_script_money_is_kept() {
+    assert_kept("money");
+}
+
+#[test]
+#[ignore = "needs root and Python"]
+fn the_script_network_is_kept() {
+    assert_kept("network");
+}
+
+#[test]
+#[ignore = "needs root and the LMDB tools"]
+fn the_script_node_is_kept() {
+    assert_kept("node");
+}
+
+#[test]
+#[ignore = "needs root, Python and Node.js"]
+fn the_script_start_is_kept() {
+    assert_kept("start");
+}
+
+#[test]
+#[ignore = "needs root and Python"]
+fn the_script_tables_is_kept() {
+    assert_kept("tables");
+}
+
+#[test]
+fn each_stored_script_has_a_test() {
+    let tests = include_str!("mod.rs");
+    for file in names(&stored()) {
+        if let Some(name) = file.strip_suffix(".txt") {
+            assert!(tests.contains(&format!("assert_kept({name:?});")), "{file} has no test");
+        }
+    }
 }
