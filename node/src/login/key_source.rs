@@ -26,7 +26,7 @@ pub enum FetchRefusal {
     Untrusted,
     #[error(
         "an authority has signed the provider's certificate, or another in its chain, with an algorithm that dgt cannot \
-         verify, such as ECDSA with SHA-512, ECDSA on the curve P-521, or SHA-1"
+         verify, such as SHA-1"
     )]
     UnsupportedSignature,
     /// The status is 401 or 403.

@@ -33,7 +33,7 @@ fn fix(home: &Home, label: Option<&str>, error: &anyhow::Error) -> String {
              node"
         ),
         (Some(FetchRefusal::UnsupportedSignature), _) => {
-            "have the certificates issued with RSA, or with ECDSA on P-256 or P-384 and SHA-256 or SHA-384. Until then, \
+            "have the certificates issued with RSA or ECDSA, and with SHA-256, SHA-384 or SHA-512. Until then, \
              download the keys regularly with curl, and name that file instead of the URL"
                 .to_owned()
         }

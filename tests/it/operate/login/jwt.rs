@@ -487,10 +487,10 @@ fn doctors_advice_makes_the_provider_trusted() {
 
 #[test]
 #[ignore = "needs openssl"]
-fn an_authority_that_signs_with_ecdsa_and_sha_512_is_named_as_the_cause() {
-    const CAUSE: &str = "an algorithm that dgt cannot verify, such as ECDSA with SHA-512";
+fn an_authority_that_signs_with_sha_1_is_named_as_the_cause() {
+    const CAUSE: &str = "an algorithm that dgt cannot verify, such as SHA-1";
     for (curve, digest, is_supported) in
-        [("P-384", "sha384", true), ("P-384", "sha512", false), ("P-521", "sha384", false)]
+        [("P-384", "sha512", true), ("P-521", "sha384", true), ("P-384", "sha1", false)]
     {
         let home = Home::new();
         let (user, key) = (home.user().with("SSL_CERT_FILE", "ca.pem"), TestKey::p256(&home, "p256"));
@@ -508,7 +508,7 @@ fn an_authority_that_signs_with_ecdsa_and_sha_512_is_named_as_the_cause() {
             assert_says(&found, "ok       jwt");
             continue;
         }
-        assert_says_all(&found, &[CAUSE, "SHA-256 or SHA-384"]);
+        assert_says_all(&found, &[CAUSE, "SHA-256, SHA-384 or SHA-512"]);
         let keys = format!("api.jwt.keys={url}/certs");
         let mut node = Start::under(&home, &["env".into(), "SSL_CERT_FILE=ca.pem".into()])
             .set(&["api.login=true", ISSUER, AUDIENCE, &keys])
