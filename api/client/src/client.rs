@@ -257,6 +257,7 @@ impl Client {
             patience: Duration::ZERO,
             on_retry: None,
             session: self.session.clone(),
+            has_write_protocol: self.has_write_protocol.clone(),
             ..*self
         }
     }

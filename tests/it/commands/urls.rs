@@ -16,7 +16,11 @@ fn only_202_means_accepted_and_only_reads_follow_a_redirect() {
     let location = format!("{target}/batches");
     let node_url = target.clone();
     let swallows_posts =
-        serve(move |request| if request.posts_batches() { response("200 OK") } else { request.pass_to(&node_url) });
+        serve(
+            move |request| {
+                if request.posts_batches() { response("200 OK") } else { request.pass_to(&node_url) }
+            },
+        );
     let moved =
         serve(move |it| response(&format!("301 Moved Permanently\r\nlocation: {target}{}", it.target())));
     for (url, words) in [(&moved, location.as_str()), (&swallows_posts, "instead of 202")] {

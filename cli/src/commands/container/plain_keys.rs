@@ -39,7 +39,13 @@ impl Readings<'_, '_> {
             let Ok(values) = row.values else { continue };
             let address = whole.row_address(&whole.schema.key_of(&values));
             if !shown_keys.contains(&address) {
-                only_plain.add_if_absent(&address, &StoredRow { drops: whole.drops, values }, row.line, "", &[])?;
+                only_plain.add_if_absent(
+                    &address,
+                    &StoredRow { drops: whole.drops, values },
+                    row.line,
+                    "",
+                    &[],
+                )?;
             }
         }
         let mut existing = ExistingRows::new(nodes, stored);

@@ -61,10 +61,7 @@ fn a_row_is_not_stored_again_under_the_key_that_its_cell_shows() {
     assert_eq!(user.ok("dgt container export old"), "id,total\n1001,100\n1002,250\n");
 
     assert_says(&user.ok("dgt container import new t.xlsx 2>&1"), "2 rows written");
-    assert_eq!(
-        user.ok("dgt container import new t.xlsx 2>&1"),
-        "new: 0 rows written, 2 unchanged\n"
-    );
+    assert_eq!(user.ok("dgt container import new t.xlsx 2>&1"), "new: 0 rows written, 2 unchanged\n");
     assert_eq!(user.ok("dgt container export new"), "id,total\nINV-1001,100\nINV-1002,250\n");
 }
 

@@ -5,7 +5,7 @@ use tests::client::Client;
 use tests::gateway::Gateway;
 use tests::node::{Node, Start};
 use tests::testnet::free_ports;
-use tests::user::assert_says_all;
+use tests::user::{assert_says, assert_says_all};
 
 use super::read_and_extend_folder;
 use super::sample::{ALICE, Sample, vote_for};
