@@ -56,7 +56,7 @@ pub(super) struct TargetNode {
 
 enum OperatorSource {
     Local(OperatorFile),
-    Remote(AdminClient),
+    Remote(Box<AdminClient>),
 }
 
 impl Operators {
@@ -85,7 +85,7 @@ impl Operators {
 impl TargetNode {
     fn open(&self) -> Result<OperatorSource> {
         if let Some(client) = self.admin.client()? {
-            return Ok(OperatorSource::Remote(client));
+            return Ok(OperatorSource::Remote(Box::new(client)));
         }
         Ok(OperatorSource::Local(OperatorFile::of(&existing_home(&self.home)?)))
     }
