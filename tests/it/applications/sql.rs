@@ -207,37 +207,45 @@ fn a_worker_ends_with_its_client_or_its_node_and_its_crash_does_no_harm() {
     wait_for_end(worker);
 }
 
-#[test]
-fn a_finished_container_answers_while_another_is_bulk_loaded() {
-    let home = Home::new();
-    let node = start(&home, &["query.enabled=false"]);
-    let write = |node: &Node, transaction| node.client().commit(&tables::batch(&[transaction]));
-    write(&node, tables::create("large", "k STRING, v LONG"));
-    write(&node, tables::index("large", &["v"]));
-    for first in (0..60_000).step_by(1_000) {
-        let row = |key: i64| vec![Value::Text(format!("invoice-{key}")), Value::Integer(key)];
-        write(&node, act("large", Verb::Put((first..first + 1_000).map(row).collect())));
-    }
-    write(&node, tables::create("small", "k LONG"));
-    node.stop();
+mod long {
+    use super::*;
 
-    // Each step of the copy takes longer than that.
-    let node = start(&home, &["query.wait_ms=1"]);
-    let client = dgt_client::Client::builder(node.client().url()).build().unwrap();
-    let count = |table: &str| {
-        let request = Request::new(Method::POST, "/query").body(format!("SELECT count(*) FROM {table}"));
-        String::from_utf8_lossy(&client.send(&request).unwrap().body).into_owned()
-    };
-    until("the small container is copied", || count("small"), |answer| answer.contains("[[0]]"));
-    for rows in 1.. {
-        write(&node, tables::put("small", &[&[rows]]));
-        let small = count("small");
-        let large =
-            until("the file has that block", || count("large"), |answer| !answer.contains("is at height"));
-        if !large.contains("is being copied") {
-            assert_says(&large, "[[60000]]");
-            break;
+    #[test]
+    #[ignore = "slow"]
+    fn a_finished_container_answers_while_another_is_bulk_loaded() {
+        let home = Home::new();
+        let node = start(&home, &["query.enabled=false"]);
+        let write = |node: &Node, transaction| node.client().commit(&tables::batch(&[transaction]));
+        write(&node, tables::create("large", "k STRING, v LONG"));
+        write(&node, tables::index("large", &["v"]));
+        for first in (0..60_000).step_by(1_000) {
+            let row = |key: i64| vec![Value::Text(format!("invoice-{key}")), Value::Integer(key)];
+            write(&node, act("large", Verb::Put((first..first + 1_000).map(row).collect())));
         }
-        assert_says(&small, &format!("[[{rows}]]"));
+        write(&node, tables::create("small", "k LONG"));
+        node.stop();
+
+        // Each step of the copy takes longer than that.
+        let node = start(&home, &["query.wait_ms=1"]);
+        let client = dgt_client::Client::builder(node.client().url()).build().unwrap();
+        let count = |table: &str| {
+            let request = Request::new(Method::POST, "/query").body(format!("SELECT count(*) FROM {table}"));
+            String::from_utf8_lossy(&client.send(&request).unwrap().body).into_owned()
+        };
+        until("the small container is copied", || count("small"), |answer| answer.contains("[[0]]"));
+        for rows in 1.. {
+            write(&node, tables::put("small", &[&[rows]]));
+            let small = count("small");
+            let large = until(
+                "the file has that block",
+                || count("large"),
+                |answer| !answer.contains("is at height"),
+            );
+            if !large.contains("is being copied") {
+                assert_says(&large, "[[60000]]");
+                break;
+            }
+            assert_says(&small, &format!("[[{rows}]]"));
+        }
     }
 }

@@ -68,31 +68,6 @@ fn keep_posting(client: &Client, name: &str, stop: &AtomicBool) -> Vec<String> {
     committed
 }
 
-#[test]
-#[ignore = "timed"]
-fn replacing_nodes_under_load_loses_no_committed_batch() {
-    let mut network = Testnet::start(1, 4);
-    let backups = back_up(&mut network);
-    let mut committed = Vec::new();
-    for (index, backup) in backups.iter().enumerate() {
-        let client = Client::new(network.client((index + 1) % backups.len()).url());
-        let stop = AtomicBool::new(false);
-        std::thread::scope(|scope| {
-            let poster = scope.spawn(|| keep_posting(&client, &format!("load-{index}"), &stop));
-            network.stop(index);
-            replace(&network, index, backup);
-            network.start_node(index);
-            let took = wait_until_it_votes(&network, index);
-            stop.store(true, Ordering::Relaxed);
-            committed.extend(poster.join().unwrap());
-            assert!(took < Duration::from_secs(10), "{} took {took:?} under load", network.name(index));
-        });
-    }
-    assert!(!committed.is_empty());
-    network.wait_committed(&committed);
-    check(network);
-}
-
 /// Replaces all nodes one after the other, without waiting for each replacement to start voting.
 fn replace_all_in_haste(is_under_load: bool) {
     let mut network = Testnet::start(1, 4);
@@ -205,5 +180,30 @@ mod long {
     fn nodes_replaced_without_waiting_recover_or_all_name_the_command_that_helps() {
         replace_all_in_haste(false);
         replace_all_in_haste(true);
+    }
+
+    #[test]
+    #[ignore = "timed"]
+    fn replacing_nodes_under_load_loses_no_committed_batch() {
+        let mut network = Testnet::start(1, 4);
+        let backups = back_up(&mut network);
+        let mut committed = Vec::new();
+        for (index, backup) in backups.iter().enumerate() {
+            let client = Client::new(network.client((index + 1) % backups.len()).url());
+            let stop = AtomicBool::new(false);
+            std::thread::scope(|scope| {
+                let poster = scope.spawn(|| keep_posting(&client, &format!("load-{index}"), &stop));
+                network.stop(index);
+                replace(&network, index, backup);
+                network.start_node(index);
+                let took = wait_until_it_votes(&network, index);
+                stop.store(true, Ordering::Relaxed);
+                committed.extend(poster.join().unwrap());
+                assert!(took < Duration::from_secs(10), "{} took {took:?} under load", network.name(index));
+            });
+        }
+        assert!(!committed.is_empty());
+        network.wait_committed(&committed);
+        check(network);
     }
 }

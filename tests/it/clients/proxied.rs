@@ -95,27 +95,6 @@ fn no_cache_may_keep_an_answer_unless_its_route_allows_that() {
 }
 
 #[test]
-#[ignore = "slow"]
-fn a_validator_and_a_replica_mark_their_answers_while_they_are_not_ready() {
-    let mut network = Testnet::create(1, 2);
-    network.start_node(0);
-    let await_mark = |url: &str, mark: &str| {
-        let expected = (200, mark.to_owned());
-        let is_ready = || header(url, "GET /readyz", &[], "dgt-ready").0 == 200;
-        until("/readyz changes", is_ready, |is_ready| *is_ready == mark.is_empty());
-        assert_eq!(header(url, "GET /blocks", &[], "dgt-ready"), expected, "{url}");
-    };
-    let validator = network.client(0).url().to_owned();
-    await_mark(&validator, "false");
-    network.start_node(1);
-    await_mark(&validator, "");
-    let replica = follow(&Home::new(), network.home(0), &validator).serve();
-    await_mark(replica.client().url(), "");
-    network.stop_all();
-    await_mark(replica.client().url(), "false");
-}
-
-#[test]
 #[ignore = "timed; mostly idle"]
 fn a_quiet_stream_begins_at_once_and_has_a_comment_within_ten_seconds() {
     let node = Home::new().start();
@@ -128,5 +107,30 @@ fn a_quiet_stream_begins_at_once_and_has_a_comment_within_ten_seconds() {
     for (line, seconds) in [("", 2), (":", 10)] {
         assert_eq!(body.next().unwrap(), line.as_bytes());
         assert!(begun.elapsed() < Duration::from_secs(seconds), "{line:?} after {:?}", begun.elapsed());
+    }
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_validator_and_a_replica_mark_their_answers_while_they_are_not_ready() {
+        let mut network = Testnet::create(1, 2);
+        network.start_node(0);
+        let await_mark = |url: &str, mark: &str| {
+            let expected = (200, mark.to_owned());
+            let is_ready = || header(url, "GET /readyz", &[], "dgt-ready").0 == 200;
+            until("/readyz changes", is_ready, |is_ready| *is_ready == mark.is_empty());
+            assert_eq!(header(url, "GET /blocks", &[], "dgt-ready"), expected, "{url}");
+        };
+        let validator = network.client(0).url().to_owned();
+        await_mark(&validator, "false");
+        network.start_node(1);
+        await_mark(&validator, "");
+        let replica = follow(&Home::new(), network.home(0), &validator).serve();
+        await_mark(replica.client().url(), "");
+        network.stop_all();
+        await_mark(replica.client().url(), "false");
     }
 }

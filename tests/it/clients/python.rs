@@ -35,33 +35,37 @@ fn the_wheel_passes_the_first_third_of_its_tests() {
     a_third_passes(0);
 }
 
-#[test]
-#[ignore = "needs Python, the wheels of its client's dependencies, OpenSSL, OpenSSH and SoftHSM"]
-fn the_wheel_passes_the_second_third_of_its_tests() {
-    a_third_passes(1);
-}
+mod long {
+    use super::*;
 
-#[test]
-#[ignore = "needs Python, the wheels of its client's dependencies, OpenSSL, OpenSSH and SoftHSM"]
-fn the_wheel_passes_the_last_third_of_its_tests() {
-    a_third_passes(2);
-}
+    #[test]
+    #[ignore = "needs Python, the wheels of its client's dependencies, and git"]
+    fn the_examples_run_after_installing_from_a_git_url() {
+        tools::require("git");
+        passes_installed("git", [tests_folder().join("test_examples.py")]);
+    }
 
-#[test]
-#[ignore = "needs Python, the wheels of its client's dependencies, and git"]
-fn the_examples_run_after_installing_from_a_git_url() {
-    tools::require("git");
-    passes_installed("git", [tests_folder().join("test_examples.py")]);
-}
+    #[test]
+    #[ignore = "needs Python with a mock of AWS, Node.js and OpenSSL"]
+    fn the_page_on_key_services_works() {
+        ["node", "openssl"].into_iter().for_each(tools::require);
+        let package = workspace::root().join("api/python");
+        let user = Home::new().user().with("DGT_BINARY", dgt()).with("PYTHONPATH", package.join("src"));
+        user.with("PYTHONPYCACHEPREFIX", tools::python_cache())
+            .with("PYTHON", tools::installed("aws-mock/bin/python"))
+            .with("TESTS", package.join("tests/key_services_page.py"))
+            .ok(r#""$PYTHON" -m pytest --quiet -p no:cacheprovider --basetemp "$PWD/tests" "$TESTS" >&2"#);
+    }
 
-#[test]
-#[ignore = "needs Python with a mock of AWS, Node.js and OpenSSL"]
-fn the_page_on_key_services_works() {
-    ["node", "openssl"].into_iter().for_each(tools::require);
-    let package = workspace::root().join("api/python");
-    let user = Home::new().user().with("DGT_BINARY", dgt()).with("PYTHONPATH", package.join("src"));
-    user.with("PYTHONPYCACHEPREFIX", tools::python_cache())
-        .with("PYTHON", tools::installed("aws-mock/bin/python"))
-        .with("TESTS", package.join("tests/key_services_page.py"))
-        .ok(r#""$PYTHON" -m pytest --quiet -p no:cacheprovider --basetemp "$PWD/tests" "$TESTS" >&2"#);
+    #[test]
+    #[ignore = "needs Python, the wheels of its client's dependencies, OpenSSL, OpenSSH and SoftHSM"]
+    fn the_wheel_passes_the_last_third_of_its_tests() {
+        a_third_passes(2);
+    }
+
+    #[test]
+    #[ignore = "needs Python, the wheels of its client's dependencies, OpenSSL, OpenSSH and SoftHSM"]
+    fn the_wheel_passes_the_second_third_of_its_tests() {
+        a_third_passes(1);
+    }
 }

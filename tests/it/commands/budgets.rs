@@ -228,30 +228,34 @@ fn an_import_retries_while_a_budget_refuses_it() {
     assert_says(&ran.stdout, "3 rows written");
 }
 
-#[test]
-#[ignore = "slow"]
-fn a_suspended_member_is_refused_at_once_and_later_continues_at_its_pace() {
-    let (_node, user) = two_members("1");
-    user.ok(&format!("dgt container create notes 'id LONG PRIMARY KEY, text STRING' {AS_BETA}"));
-    save_rows(&user, 100);
-    user.ok(&format!(
-        "dgt member budget suspend beta {AS_ALPHA}; dgt member budget suspend --shared {AS_ALPHA}"
-    ));
-    let import = format!("dgt container import notes rows.csv {AS_BETA}");
-    // Both would retry for 300 s after any other refusal.
-    let ran = user.run(&format!("timeout 60 {import}"));
-    assert_says_all(&ran.stderr, &["member beta is suspended", "run the import again"]);
-    let batches = (0..100).map(|number| batch(&format!("n{number}"))).collect();
-    user.save("list", proto::BatchList { batches, ..proto::BatchList::default() }.encode_to_vec());
-    assert_says(&user.run("timeout 60 dgt batch submit list").stderr, "is suspended");
+mod long {
+    use super::*;
 
-    user.ok(&format!(
-        "for payer in beta --shared; do dgt member budget set $payer '100kB/s 50kB' {AS_ALPHA}; done"
-    ));
-    let ran = user.run(&import);
-    assert_says(&ran.stdout, "100 rows written");
-    assert_eq!(ran.stderr.matches("member beta is over its budget").count(), 1, "{ran:?}");
-    let ran = user.run("dgt batch submit list --wait 30");
-    assert_eq!(ran.stdout.matches("COMMITTED").count(), 100, "{ran:?}");
-    assert_says(&ran.stderr, "over its budget");
+    #[test]
+    #[ignore = "slow"]
+    fn a_suspended_member_is_refused_at_once_and_later_continues_at_its_pace() {
+        let (_node, user) = two_members("1");
+        user.ok(&format!("dgt container create notes 'id LONG PRIMARY KEY, text STRING' {AS_BETA}"));
+        save_rows(&user, 100);
+        user.ok(&format!(
+            "dgt member budget suspend beta {AS_ALPHA}; dgt member budget suspend --shared {AS_ALPHA}"
+        ));
+        let import = format!("dgt container import notes rows.csv {AS_BETA}");
+        // Both would retry for 300 s after any other refusal.
+        let ran = user.run(&format!("timeout 60 {import}"));
+        assert_says_all(&ran.stderr, &["member beta is suspended", "run the import again"]);
+        let batches = (0..100).map(|number| batch(&format!("n{number}"))).collect();
+        user.save("list", proto::BatchList { batches, ..proto::BatchList::default() }.encode_to_vec());
+        assert_says(&user.run("timeout 60 dgt batch submit list").stderr, "is suspended");
+
+        user.ok(&format!(
+            "for payer in beta --shared; do dgt member budget set $payer '100kB/s 50kB' {AS_ALPHA}; done"
+        ));
+        let ran = user.run(&import);
+        assert_says(&ran.stdout, "100 rows written");
+        assert_eq!(ran.stderr.matches("member beta is over its budget").count(), 1, "{ran:?}");
+        let ran = user.run("dgt batch submit list --wait 30");
+        assert_eq!(ran.stdout.matches("COMMITTED").count(), 100, "{ran:?}");
+        assert_says(&ran.stderr, "over its budget");
+    }
 }

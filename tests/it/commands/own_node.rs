@@ -63,43 +63,6 @@ fn the_folder_is_enough_on_both_ports() {
 
 #[test]
 #[ignore = "needs openssl"]
-fn every_command_with_a_url_finds_its_node() {
-    let (_node, user) = closed_node();
-    let script = user.ok("dgt completions powershell");
-    let cases = script.lines().filter_map(|line| line.trim().strip_prefix("'dgt;")?.strip_suffix("' {"));
-    let mut others = Vec::new();
-    for command in cases.filter(|case| !case.contains("help")).map(|case| case.replace(';', " ")) {
-        let help = user.ok(&format!("dgt help {command}"));
-        if !help.lines().any(|line| line.trim().starts_with("--url <")) {
-            continue;
-        }
-        let words = Vec::from_iter(help.split_whitespace()).join(" ");
-        if !words.contains("that of the node that runs in $DGT_HOME") {
-            others.push(command);
-        } else if !suggested(&help, "Usage:").contains('<') {
-            let complaint = user.run(&format!("dgt {command}")).stderr;
-            assert!(
-                !["no answer", "token", "8108"].iter().any(|it| complaint.contains(it)),
-                "{command}: {complaint}"
-            );
-        }
-    }
-    // These do not have the shared flag, because they can also work without asking a node, or use either port.
-    others.sort();
-    let expected = "backup create, backup delete, backup list, export, gateway init, gateway start, healthcheck, \
-                    operator add, operator list, operator remove, rotate";
-    assert_eq!(others.join(", "), expected);
-    let admin = admin_url(&user);
-    user.ok(&format!(
-        "dgt backup create set --url {admin}; dgt backup list --url {admin}; dgt backup delete set --url {admin}
-         export DGT_TOKEN=$(dgt operator add root --role admin)
-         dgt operator add cron --role view --url {admin}; dgt operator list --url {admin}
-         dgt operator remove cron --url {admin}; dgt healthcheck --url {admin}"
-    ));
-}
-
-#[test]
-#[ignore = "needs openssl"]
 fn a_folder_vouches_only_for_the_certificate_that_its_node_serves_and_only_at_its_address() {
     let (mut node, user) = closed_node();
     let twin = node.home().beside("twin");
@@ -161,4 +124,45 @@ fn the_default_address_is_the_last_resort_and_is_named() {
     }
     let asked = user.at_terminal(&format!("nsenter {inside} dgt log warn"), "n\n");
     assert_says(&asked.stdout, "cancelled");
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "needs openssl"]
+    fn every_command_with_a_url_finds_its_node() {
+        let (_node, user) = closed_node();
+        let script = user.ok("dgt completions powershell");
+        let cases = script.lines().filter_map(|line| line.trim().strip_prefix("'dgt;")?.strip_suffix("' {"));
+        let mut others = Vec::new();
+        for command in cases.filter(|case| !case.contains("help")).map(|case| case.replace(';', " ")) {
+            let help = user.ok(&format!("dgt help {command}"));
+            if !help.lines().any(|line| line.trim().starts_with("--url <")) {
+                continue;
+            }
+            let words = Vec::from_iter(help.split_whitespace()).join(" ");
+            if !words.contains("that of the node that runs in $DGT_HOME") {
+                others.push(command);
+            } else if !suggested(&help, "Usage:").contains('<') {
+                let complaint = user.run(&format!("dgt {command}")).stderr;
+                assert!(
+                    !["no answer", "token", "8108"].iter().any(|it| complaint.contains(it)),
+                    "{command}: {complaint}"
+                );
+            }
+        }
+        // These do not have the shared flag, because they can also work without asking a node, or use either port.
+        others.sort();
+        let expected = "backup create, backup delete, backup list, export, gateway init, gateway start, healthcheck, \
+                    operator add, operator list, operator remove, rotate";
+        assert_eq!(others.join(", "), expected);
+        let admin = admin_url(&user);
+        user.ok(&format!(
+        "dgt backup create set --url {admin}; dgt backup list --url {admin}; dgt backup delete set --url {admin}
+         export DGT_TOKEN=$(dgt operator add root --role admin)
+         dgt operator add cron --role view --url {admin}; dgt operator list --url {admin}
+         dgt operator remove cron --url {admin}; dgt healthcheck --url {admin}"
+    ));
+    }
 }

@@ -87,34 +87,6 @@ impl Killer {
 
 #[test]
 #[ignore = "slow"]
-fn a_network_grows_rotates_and_shrinks_under_load_while_nodes_are_killed() {
-    let kills = number_from_env("DGT_BOUNDARY_KILLS", 10);
-    let mut random = Random::from_env();
-    let mut network = Testnet::start(1, 1);
-    let to_four = (0..3).map(|_| network.start_newcomer(0)).collect();
-    let to_eight = (0..4).map(|_| network.start_newcomer(1)).collect();
-    let crowd = Crowd::of(&network);
-    let mut killer = Killer { network, random: random.fork(), kills: 0 };
-    crowd.submit_during(&mut random, || {
-        killer.cross(&killer.network.proposal(to_four, true), 4);
-        killer.kill_up_to(kills / 3, 4);
-        killer.cross(&killer.network.proposal(to_eight, true), 8);
-        (0..8).for_each(|index| killer.cross(&killer.network.rotation(index), 8));
-        killer.kill_up_to(2 * kills / 3, 8);
-        killer.cross(&removal(&killer.network, [7]), 8);
-        killer.kill_up_to(kills, 7);
-        killer.cross(&removal(&killer.network, 1..7), 7);
-    });
-    let Killer { network, kills, .. } = killer;
-    network.commit(0, &batch("alone"));
-    assert_eq!(network.status(0)["validators"], 1);
-    let head = network.wait_same_head();
-    eprintln!("{kills} kills, {} epochs, height {}, {:?}", network.epoch(0), head.height, crowd.check());
-    check_stopped(network);
-}
-
-#[test]
-#[ignore = "slow"]
 fn nodes_that_missed_several_epochs_catch_up_over_their_links_and_vote() {
     let mut network = Testnet::start(1, 4);
     network.commit_until_all_vote("before");
@@ -185,4 +157,36 @@ fn an_emptied_founder_does_not_continue_the_epoch_in_which_it_was_alone() {
     network.wait_same_head();
     network.commit_until_all_vote("back");
     check_stopped(network);
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_network_grows_rotates_and_shrinks_under_load_while_nodes_are_killed() {
+        let kills = number_from_env("DGT_BOUNDARY_KILLS", 10);
+        let mut random = Random::from_env();
+        let mut network = Testnet::start(1, 1);
+        let to_four = (0..3).map(|_| network.start_newcomer(0)).collect();
+        let to_eight = (0..4).map(|_| network.start_newcomer(1)).collect();
+        let crowd = Crowd::of(&network);
+        let mut killer = Killer { network, random: random.fork(), kills: 0 };
+        crowd.submit_during(&mut random, || {
+            killer.cross(&killer.network.proposal(to_four, true), 4);
+            killer.kill_up_to(kills / 3, 4);
+            killer.cross(&killer.network.proposal(to_eight, true), 8);
+            (0..8).for_each(|index| killer.cross(&killer.network.rotation(index), 8));
+            killer.kill_up_to(2 * kills / 3, 8);
+            killer.cross(&removal(&killer.network, [7]), 8);
+            killer.kill_up_to(kills, 7);
+            killer.cross(&removal(&killer.network, 1..7), 7);
+        });
+        let Killer { network, kills, .. } = killer;
+        network.commit(0, &batch("alone"));
+        assert_eq!(network.status(0)["validators"], 1);
+        let head = network.wait_same_head();
+        eprintln!("{kills} kills, {} epochs, height {}, {:?}", network.epoch(0), head.height, crowd.check());
+        check_stopped(network);
+    }
 }

@@ -233,45 +233,6 @@ fn check_changed_bytes(sample: &Sample, flips: usize) {
 }
 
 #[test]
-#[ignore = "slow"]
-fn zeroed_missing_and_swapped_pages_are_reported() {
-    let sample = Sample::new();
-    let mut random = Random::from_env();
-    for (file, bytes) in sample.files.iter().enumerate() {
-        let pages = bytes.len() / PAGE;
-        let mut zeroed = 0;
-        let mut swapped = 0;
-        for _ in 0..flips().div_ceil(8) {
-            let place = |page: usize| page * PAGE..(page + 1) * PAGE;
-            let one = random.index(pages);
-            let other = random.index(pages);
-            let mut changed = bytes.clone();
-            changed[place(one)].fill(0);
-            zeroed += usize::from(sample.check(
-                file,
-                &changed,
-                &format!("{} page {one} zeroed", sample.names[file]),
-            ));
-            changed.copy_from_slice(bytes);
-            changed[place(one)].copy_from_slice(&bytes[place(other)]);
-            changed[place(other)].copy_from_slice(&bytes[place(one)]);
-            let what = format!("{} pages {one} and {other} swapped", sample.names[file]);
-            swapped += usize::from(sample.check(file, &changed, &what));
-        }
-        eprintln!(
-            "{}: {pages} pages; detected {zeroed} zeroed pages and {swapped} swaps",
-            sample.names[file]
-        );
-        for len in [bytes.len() / 2, 2 * PAGE + 100, PAGE, 100] {
-            assert!(
-                sample.check(file, &bytes[..len], &format!("{} truncated to {len}", sample.names[file])),
-                "{len}"
-            );
-        }
-    }
-}
-
-#[test]
 fn older_state_and_receipt_stores_are_accepted_and_catch_up() {
     let sample = Sample::new();
     let older = sample.home.scratch("older");
@@ -397,5 +358,44 @@ mod long {
         let sample = Sample::with(Layout::PairPerMib);
         assert_eq!(pairs::count(&sample.home), 2);
         check_changed_bytes(&sample, flips().div_ceil(5));
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn zeroed_missing_and_swapped_pages_are_reported() {
+        let sample = Sample::new();
+        let mut random = Random::from_env();
+        for (file, bytes) in sample.files.iter().enumerate() {
+            let pages = bytes.len() / PAGE;
+            let mut zeroed = 0;
+            let mut swapped = 0;
+            for _ in 0..flips().div_ceil(8) {
+                let place = |page: usize| page * PAGE..(page + 1) * PAGE;
+                let one = random.index(pages);
+                let other = random.index(pages);
+                let mut changed = bytes.clone();
+                changed[place(one)].fill(0);
+                zeroed += usize::from(sample.check(
+                    file,
+                    &changed,
+                    &format!("{} page {one} zeroed", sample.names[file]),
+                ));
+                changed.copy_from_slice(bytes);
+                changed[place(one)].copy_from_slice(&bytes[place(other)]);
+                changed[place(other)].copy_from_slice(&bytes[place(one)]);
+                let what = format!("{} pages {one} and {other} swapped", sample.names[file]);
+                swapped += usize::from(sample.check(file, &changed, &what));
+            }
+            eprintln!(
+                "{}: {pages} pages; detected {zeroed} zeroed pages and {swapped} swaps",
+                sample.names[file]
+            );
+            for len in [bytes.len() / 2, 2 * PAGE + 100, PAGE, 100] {
+                assert!(
+                    sample.check(file, &bytes[..len], &format!("{} truncated to {len}", sample.names[file])),
+                    "{len}"
+                );
+            }
+        }
     }
 }

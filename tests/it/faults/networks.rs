@@ -120,33 +120,6 @@ fn check_needed(network: &Testnet, paused: &[usize], name: &str) {
 
 #[test]
 #[ignore = "slow"]
-fn killed_nodes_vote_again_after_a_restart() {
-    let mut network = Testnet::start(2, 4);
-    network.commit(0, &batch("before"));
-    // There are four cases: kill one node, one node per cluster, a whole cluster, or all nodes. After the restart, some
-    // nodes are paused, so that no quorum can form without the restarted nodes.
-    let all: Vec<usize> = (0..network.len()).collect();
-    for (name, killed, paused) in [
-        ("one", vec![1], vec![2, 5]),
-        ("pair", vec![3, 6], vec![0, 7]),
-        ("cluster", network.cluster(1), vec![1]),
-        ("all", all, vec![2, 5]),
-    ] {
-        killed.iter().for_each(|index| drop(network.kill(*index)));
-        if killed.len() <= 2 {
-            let running = network.running();
-            network.commit(running[0], &batch(&format!("without {}", killed.len())));
-        }
-        network.start_all();
-        network.wait_ready();
-        network.commit_until_all_vote(name);
-        check_needed(&network, &paused, &format!("needs {name}"));
-    }
-    check_stopped(network);
-}
-
-#[test]
-#[ignore = "slow"]
 fn a_node_restored_from_an_older_copy_syncs_and_votes_again() {
     let mut network = Testnet::start(1, 4);
     network.commit(0, &batch("before the copy"));
@@ -337,5 +310,32 @@ mod long {
     #[ignore = "timed"]
     fn a_batch_submitted_to_any_node_commits_once_in_two_clusters() {
         check_committed_once(2, 4);
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn killed_nodes_vote_again_after_a_restart() {
+        let mut network = Testnet::start(2, 4);
+        network.commit(0, &batch("before"));
+        // There are four cases: kill one node, one node per cluster, a whole cluster, or all nodes. After the restart, some
+        // nodes are paused, so that no quorum can form without the restarted nodes.
+        let all: Vec<usize> = (0..network.len()).collect();
+        for (name, killed, paused) in [
+            ("one", vec![1], vec![2, 5]),
+            ("pair", vec![3, 6], vec![0, 7]),
+            ("cluster", network.cluster(1), vec![1]),
+            ("all", all, vec![2, 5]),
+        ] {
+            killed.iter().for_each(|index| drop(network.kill(*index)));
+            if killed.len() <= 2 {
+                let running = network.running();
+                network.commit(running[0], &batch(&format!("without {}", killed.len())));
+            }
+            network.start_all();
+            network.wait_ready();
+            network.commit_until_all_vote(name);
+            check_needed(&network, &paused, &format!("needs {name}"));
+        }
+        check_stopped(network);
     }
 }

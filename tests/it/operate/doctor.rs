@@ -679,40 +679,6 @@ fn a_state_that_is_far_behind_the_blocks_is_reported() {
 }
 
 #[test]
-#[ignore = "needs root"]
-fn the_growth_and_the_kept_states_are_told_as_times() {
-    let scratch = Home::new();
-    let network = AgedNetwork::at(&scratch.scratch("aged"), Age { blocks: 2_000, rows: 100, validators: 1 });
-    network.generate(&mut |_| {}).unwrap();
-    let home = network.homes().remove(0);
-    // At a block each second, this disk lasts for some hours.
-    let (data, copy) = (home.data(), scratch.scratch("copy"));
-    run(Command::new("cp").arg("-a").arg(&data).arg(&copy)).ok();
-    let _disk = Mount::over(&data, &["-t", "tmpfs", "-o", "size=256m,mode=755", "dgt-test"]);
-    run(Command::new("cp").arg("-aT").arg(&copy).arg(&data)).ok();
-    let full = ["the disk will be full in about", " hours: ", "blocks a second over"];
-    let stopped = examine(&home);
-    assert_says(&stopped.one("growth", "warning", &full).fix, "docs/operate/sizing.md");
-    assert_eq!(stopped.code, 0);
-
-    let node = home.start();
-    let key = network.folder().join("keys/admin.priv");
-    let proposed =
-        node.user().run(&format!("dgt proposal create dgt.state.keep_versions=36000 --key {key:?}"));
-    let coverage = [
-        "36000 states cover about 1",
-        " hours at the recent rate",
-        "older histories and past states cannot be read",
-    ];
-    assert_says_all(&proposed.stderr, &coverage);
-    assert_eq!(proposed.ok(), "applied dgt.state.keep_versions = 36000\n");
-    doctor(&home, "").one("growth", "warning", &full);
-    assert_says_all(&home.on_folder("doctor").ok(), &coverage);
-    node.stop();
-    assert_says_all(&home.on_folder(&format!("doctor {ANY_PORTS}")).ok(), &coverage);
-}
-
-#[test]
 fn the_step_after_an_interrupted_switch_to_a_saved_state_is_to_repeat_it() {
     let home = tests::node::Home::new();
     home.on_folder("init").ok();
@@ -721,4 +687,43 @@ fn the_step_after_an_interrupted_switch_to_a_saved_state_is_to_repeat_it() {
     let report = home.on_folder("doctor").stdout;
     let next = report.lines().find(|line| line.starts_with("next "));
     assert!(next.is_some_and(|next| next.contains("dgt testnet restore DIR first")), "{report}");
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "needs root"]
+    fn the_growth_and_the_kept_states_are_told_as_times() {
+        let scratch = Home::new();
+        let network =
+            AgedNetwork::at(&scratch.scratch("aged"), Age { blocks: 2_000, rows: 100, validators: 1 });
+        network.generate(&mut |_| {}).unwrap();
+        let home = network.homes().remove(0);
+        // At a block each second, this disk lasts for some hours.
+        let (data, copy) = (home.data(), scratch.scratch("copy"));
+        run(Command::new("cp").arg("-a").arg(&data).arg(&copy)).ok();
+        let _disk = Mount::over(&data, &["-t", "tmpfs", "-o", "size=256m,mode=755", "dgt-test"]);
+        run(Command::new("cp").arg("-aT").arg(&copy).arg(&data)).ok();
+        let full = ["the disk will be full in about", " hours: ", "blocks a second over"];
+        let stopped = examine(&home);
+        assert_says(&stopped.one("growth", "warning", &full).fix, "docs/operate/sizing.md");
+        assert_eq!(stopped.code, 0);
+
+        let node = home.start();
+        let key = network.folder().join("keys/admin.priv");
+        let proposed =
+            node.user().run(&format!("dgt proposal create dgt.state.keep_versions=36000 --key {key:?}"));
+        let coverage = [
+            "36000 states cover about 1",
+            " hours at the recent rate",
+            "older histories and past states cannot be read",
+        ];
+        assert_says_all(&proposed.stderr, &coverage);
+        assert_eq!(proposed.ok(), "applied dgt.state.keep_versions = 36000\n");
+        doctor(&home, "").one("growth", "warning", &full);
+        assert_says_all(&home.on_folder("doctor").ok(), &coverage);
+        node.stop();
+        assert_says_all(&home.on_folder(&format!("doctor {ANY_PORTS}")).ok(), &coverage);
+    }
 }

@@ -99,15 +99,6 @@ fn discarding(recipe: &str, name: &str) -> String {
 }
 
 #[test]
-#[ignore = "slow"]
-fn two_clusters_switch_between_saved_states() {
-    let network = Network::up(2, 4);
-    let restore = |name: &str| drop(network.user.ok(&discarding(&recipe("restore", name), name)));
-    switch_back_and_forth(&network.user, &network.urls, |name| network.follow("save", name), restore);
-    network.user.ok("dgt testnet down net; dgt verify --home net/dgt_clust/c2/dgt4");
-}
-
-#[test]
 fn a_missing_node_folder_is_refused_and_not_created() {
     let user = Home::new().user();
     user.ok("dgt testnet create --clusters 1 --nodes 2 --out net; dgt testnet save net first
@@ -193,41 +184,12 @@ fn a_restore_that_is_killed_between_two_nodes_leaves_none_that_starts() {
     network.check_carol(101);
 }
 
-#[test]
-#[ignore = "needs the LMDB tools"]
-fn a_load_into_newer_files_is_named() {
-    tools::require("mdb_load");
-    let network = Network::up(1, 1);
-    let user = &network.user;
-    network.write("set carol 100");
-    network.follow("dump", "first");
-    network.write("inc carol 100");
-    let node = "net/dgt_clust/c1/dgt1";
-    user.ok(&format!(
-        "dgt testnet down net
-         for dump in net/dumps/first/dgt_clust/c1/dgt1/*.dump; do
-           mdb_load -n -f $dump {node}/data/$(basename $dump .dump)
-         done"
-    ));
-    let named = "mdb_load has merged a dump of height 1 into the newer block-01.lmdb";
-    user.refused(&format!("dgt next-start --trust-vote-store --home {node} --strict"), named);
-    user.refused("dgt testnet up net --strict", named);
-    user.refused("dgt testnet save net merged", named);
-    let start = || Start::as_settled(&network.home.beside(node), &[]);
-    assert_says(&start().arg("--strict").refusal(), named);
-    assert_says(&start().serve().stop(), named);
-
-    network.follow("load", "first");
-    network.write("inc carol 1");
-    network.check_carol(101);
-}
-
 mod long {
     use tests::docker::{Project, Release, compose_program, image, nodes, require_docker, write_project};
     use tests::node::{Home, folder};
     use tests::tools;
 
-    use super::{Network, discarding, recipe, switch_back_and_forth};
+    use super::*;
 
     #[test]
     #[ignore = "needs the LMDB tools"]
@@ -329,5 +291,43 @@ mod long {
     fn volumes_switch_between_stock_dumps() {
         tools::require("mdb_load");
         switch_with_compose("compose-dump", "compose-load");
+    }
+
+    #[test]
+    #[ignore = "needs the LMDB tools"]
+    fn a_load_into_newer_files_is_named() {
+        tools::require("mdb_load");
+        let network = Network::up(1, 1);
+        let user = &network.user;
+        network.write("set carol 100");
+        network.follow("dump", "first");
+        network.write("inc carol 100");
+        let node = "net/dgt_clust/c1/dgt1";
+        user.ok(&format!(
+            "dgt testnet down net
+         for dump in net/dumps/first/dgt_clust/c1/dgt1/*.dump; do
+           mdb_load -n -f $dump {node}/data/$(basename $dump .dump)
+         done"
+        ));
+        let named = "mdb_load has merged a dump of height 1 into the newer block-01.lmdb";
+        user.refused(&format!("dgt next-start --trust-vote-store --home {node} --strict"), named);
+        user.refused("dgt testnet up net --strict", named);
+        user.refused("dgt testnet save net merged", named);
+        let start = || Start::as_settled(&network.home.beside(node), &[]);
+        assert_says(&start().arg("--strict").refusal(), named);
+        assert_says(&start().serve().stop(), named);
+
+        network.follow("load", "first");
+        network.write("inc carol 1");
+        network.check_carol(101);
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn two_clusters_switch_between_saved_states() {
+        let network = Network::up(2, 4);
+        let restore = |name: &str| drop(network.user.ok(&discarding(&recipe("restore", name), name)));
+        switch_back_and_forth(&network.user, &network.urls, |name| network.follow("save", name), restore);
+        network.user.ok("dgt testnet down net; dgt verify --home net/dgt_clust/c2/dgt4");
     }
 }

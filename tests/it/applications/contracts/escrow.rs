@@ -68,37 +68,6 @@ fn deploy_relay(user: &User, options: &str) -> String {
     user.ok(&format!("dgt contract deploy relay.wasm --name lc {options} --key net/keys/admin.priv 2>&1"))
 }
 
-#[test]
-#[ignore = "needs the WebAssembly target"]
-fn a_user_who_is_no_owner_cannot_choose_the_terms() {
-    let (_network, user) = company(NO_BOUNDS);
-    deploy_letter_of_credit(&user);
-    let approved = user.follow(&format!("{WORDS}$ terms LC-2 1000 600 beta.pub $treasury\n"));
-    let payload = approved.last().unwrap().printed.trim().into();
-    let name = ContractCall { contract: "lc".into(), version: "1.0".into(), payload }.hold_name();
-    let attempts = r#"$ thief='--as treasury --key treasury.priv'
-$ hold LC-1 200000 T1
-$ dgt contract call lc "$(terms LC-1 200000 600 treasury.pub)" $thief
-error: ...The signer alone cannot spend from 0x...--by ACCOUNT --tid ID...
-$ dgt contract call lc "$(terms LC-1 200000 600 treasury.pub $treasury)" $thief
-error: ...have approved no coins for exactly this call...
-$ hold $name 1000 T2
-$ dgt contract call lc "$(terms $name 1000 600 treasury.pub)" $thief
-error: ...The signer alone cannot spend...
-$ dgt contract call lc "$(terms LC-2 1000 600 treasury.pub $treasury)" $thief
-error: ...have approved no coins for exactly this call...
-$ dgt dec hold $name contract:lc 1000 --arbiter contract:lc --until 1d --key beta.priv
-$ dgt contract call lc "$(terms $name 1000 600 beta.pub)" --key beta.priv
-error: ...lc: The hold call-... is for another call...
-$ dgt dec balance contract:lc
-0
-$ dgt contract call lc "$(terms LC-2 1000 600 beta.pub $treasury)" --key consortium.priv
-$ dgt query -F csv "SELECT id, amount FROM credits WHERE applicant = '$treasury'"
-LC-2,1000.00
-"#;
-    user.with("name", name.as_str()).follow(&format!("{WORDS}{attempts}"));
-}
-
 const MAKER_AND_CHECKER: &str = r#"$ open() { dgt contract call lc "$(terms $1 $2 1 beta.pub $treasury)" --by $treasury --tid $1 "${@:3}"; }
 $ open LC-1 1000 --pay 1000 $maker
 approval 1 of 2, nothing paid yet...
@@ -126,36 +95,6 @@ $ dgt dec balance $treasury
 $ dgt contract call lc "$(terms LC-4 7 600 maker.pub $(dgt dec account id beta.pub))" --pay 7 --by beta.pub --tid LC-4 --key beta.priv
 lc paid 7 from 0x...
 "#;
-
-#[test]
-#[ignore = "needs the WebAssembly target"]
-fn maker_and_checker_open_a_credit_and_get_its_refund() {
-    let (_network, user) = company(NO_BOUNDS);
-    deploy_letter_of_credit(&user);
-    user.follow(&format!("{WORDS}{MAKER_AND_CHECKER}"));
-    user.wait_for(r#"dgt contract call lc '{"refund":{"id":"LC-1"}}' --key beta.priv"#, "COMMITTED");
-    assert_eq!(user.ok("dgt dec balance $(cat account)"), "249500\n");
-}
-
-#[test]
-#[ignore = "needs the WebAssembly target"]
-fn a_credit_above_the_limit_of_the_contracts_account_is_not_opened() {
-    let (_network, user) = company("limit = 10000\nspend_period = 0");
-    deploy_letter_of_credit(&user);
-    let transcript = r#"$ dgt dec govern beta.pub --limit 1000000 --key bank.priv
-$ open() { dgt contract call lc "$(terms $1 $2 600 maker.pub)" --pay $2 --hold $1 --key beta.priv; }
-$ open LC-1 10000.01
-error: ...could not pay out 10000.01: its account has a limit of 10000...
-$ open LC-1 10000
-$ open LC-2 240000
-error: ...could not pay out 240000...
-$ dgt dec govern contract:lc --limit 0 --key bank.priv && open LC-2 240000
-$ dgt contract call lc '{"present":{"id":"LC-2","documents":"bill 1"}}' --key maker.priv
-$ dgt dec balance maker.pub
-240000
-"#;
-    user.follow(&format!("{WORDS}{transcript}"));
-}
 
 #[test]
 fn deploy_warns_of_limits_and_of_roles_that_lose_their_escrow() {
@@ -241,4 +180,69 @@ fn an_interrupted_approval_of_a_call_is_reported_and_pays_once() {
     network.commit(0, &batch);
     assert_says(&user.fails(suggested(&advice, "dgt contract call")), "already paid");
     assert_eq!(user.ok("dgt dec balance $(cat account)"), "249990\n");
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "needs the WebAssembly target"]
+    fn a_credit_above_the_limit_of_the_contracts_account_is_not_opened() {
+        let (_network, user) = company("limit = 10000\nspend_period = 0");
+        deploy_letter_of_credit(&user);
+        let transcript = r#"$ dgt dec govern beta.pub --limit 1000000 --key bank.priv
+$ open() { dgt contract call lc "$(terms $1 $2 600 maker.pub)" --pay $2 --hold $1 --key beta.priv; }
+$ open LC-1 10000.01
+error: ...could not pay out 10000.01: its account has a limit of 10000...
+$ open LC-1 10000
+$ open LC-2 240000
+error: ...could not pay out 240000...
+$ dgt dec govern contract:lc --limit 0 --key bank.priv && open LC-2 240000
+$ dgt contract call lc '{"present":{"id":"LC-2","documents":"bill 1"}}' --key maker.priv
+$ dgt dec balance maker.pub
+240000
+"#;
+        user.follow(&format!("{WORDS}{transcript}"));
+    }
+
+    #[test]
+    #[ignore = "needs the WebAssembly target"]
+    fn a_user_who_is_no_owner_cannot_choose_the_terms() {
+        let (_network, user) = company(NO_BOUNDS);
+        deploy_letter_of_credit(&user);
+        let approved = user.follow(&format!("{WORDS}$ terms LC-2 1000 600 beta.pub $treasury\n"));
+        let payload = approved.last().unwrap().printed.trim().into();
+        let name = ContractCall { contract: "lc".into(), version: "1.0".into(), payload }.hold_name();
+        let attempts = r#"$ thief='--as treasury --key treasury.priv'
+$ hold LC-1 200000 T1
+$ dgt contract call lc "$(terms LC-1 200000 600 treasury.pub)" $thief
+error: ...The signer alone cannot spend from 0x...--by ACCOUNT --tid ID...
+$ dgt contract call lc "$(terms LC-1 200000 600 treasury.pub $treasury)" $thief
+error: ...have approved no coins for exactly this call...
+$ hold $name 1000 T2
+$ dgt contract call lc "$(terms $name 1000 600 treasury.pub)" $thief
+error: ...The signer alone cannot spend...
+$ dgt contract call lc "$(terms LC-2 1000 600 treasury.pub $treasury)" $thief
+error: ...have approved no coins for exactly this call...
+$ dgt dec hold $name contract:lc 1000 --arbiter contract:lc --until 1d --key beta.priv
+$ dgt contract call lc "$(terms $name 1000 600 beta.pub)" --key beta.priv
+error: ...lc: The hold call-... is for another call...
+$ dgt dec balance contract:lc
+0
+$ dgt contract call lc "$(terms LC-2 1000 600 beta.pub $treasury)" --key consortium.priv
+$ dgt query -F csv "SELECT id, amount FROM credits WHERE applicant = '$treasury'"
+LC-2,1000.00
+"#;
+        user.with("name", name.as_str()).follow(&format!("{WORDS}{attempts}"));
+    }
+
+    #[test]
+    #[ignore = "needs the WebAssembly target"]
+    fn maker_and_checker_open_a_credit_and_get_its_refund() {
+        let (_network, user) = company(NO_BOUNDS);
+        deploy_letter_of_credit(&user);
+        user.follow(&format!("{WORDS}{MAKER_AND_CHECKER}"));
+        user.wait_for(r#"dgt contract call lc '{"refund":{"id":"LC-1"}}' --key beta.priv"#, "COMMITTED");
+        assert_eq!(user.ok("dgt dec balance $(cat account)"), "249500\n");
+    }
 }

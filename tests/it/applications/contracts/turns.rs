@@ -69,37 +69,6 @@ fn niceness(pid: i32, name: &str) -> Vec<i64> {
 
 #[test]
 #[ignore = "slow"]
-fn simulations_take_turns_by_contract_and_signer_at_a_low_priority() {
-    let mut network = Testnet::create(1, 1);
-    network.start_with(0, &["--set=api.limits.concurrent_heavy=2"]);
-    network.wait_ready();
-    let code = module(NOTES);
-    deploy(&network, "other", &code);
-    define(&network, "work", &Contract { fuel: 2_000_000, ..definition("work", &code) });
-    let client = Client::builder(network.client(0).url()).no_proxy().build().unwrap();
-    let simulate = |contract: &str, signer: &str, letter: u8| {
-        let payload = note(contract, letter, address(contract, "a"), "").payload.to_vec();
-        client.simulate(&SimulationRequest::new(
-            contract,
-            "1.0",
-            payload,
-            &key(Curve::Ed25519, signer).public_key(),
-        ))
-    };
-    // It loops until its fuel is used up. On a busy machine, some wait too long and are refused.
-    let endless = || drop(simulate("work", "hog", b'l'));
-    Flood::of(endless, |flood| {
-        for (contract, signer) in [("other", "hog"), ("work", "alice")] {
-            flood.assert_overtaken_by(|| simulate(contract, signer, b'g').is_ok());
-        }
-        let pid = network.pids()[0];
-        let usual = niceness(pid, "consensus")[0];
-        until("a simulation runs", || niceness(pid, "simulate"), |it| it.contains(&(usual + 10).min(19)));
-    });
-}
-
-#[test]
-#[ignore = "slow"]
 fn queries_take_turns_by_token() {
     let node = Closed::start(&["query.concurrent=1", "query.timeout_ms=40", "query.wait_ms=60000"]);
     let [hog, other] = ["hog", "other"]
@@ -116,4 +85,39 @@ fn queries_take_turns_by_token() {
         || drop(endless(&hog)),
         |flood| flood.assert_overtaken_by(|| endless(&other).contains("query.timeout_ms")),
     );
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn simulations_take_turns_by_contract_and_signer_at_a_low_priority() {
+        let mut network = Testnet::create(1, 1);
+        network.start_with(0, &["--set=api.limits.concurrent_heavy=2"]);
+        network.wait_ready();
+        let code = module(NOTES);
+        deploy(&network, "other", &code);
+        define(&network, "work", &Contract { fuel: 2_000_000, ..definition("work", &code) });
+        let client = Client::builder(network.client(0).url()).no_proxy().build().unwrap();
+        let simulate = |contract: &str, signer: &str, letter: u8| {
+            let payload = note(contract, letter, address(contract, "a"), "").payload.to_vec();
+            client.simulate(&SimulationRequest::new(
+                contract,
+                "1.0",
+                payload,
+                &key(Curve::Ed25519, signer).public_key(),
+            ))
+        };
+        // It loops until its fuel is used up. On a busy machine, some wait too long and are refused.
+        let endless = || drop(simulate("work", "hog", b'l'));
+        Flood::of(endless, |flood| {
+            for (contract, signer) in [("other", "hog"), ("work", "alice")] {
+                flood.assert_overtaken_by(|| simulate(contract, signer, b'g').is_ok());
+            }
+            let pid = network.pids()[0];
+            let usual = niceness(pid, "consensus")[0];
+            until("a simulation runs", || niceness(pid, "simulate"), |it| it.contains(&(usual + 10).min(19)));
+        });
+    }
 }

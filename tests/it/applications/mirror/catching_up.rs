@@ -7,37 +7,6 @@ use tests::node::Start;
 use tests::postgres::Postgres;
 use tests::tables::{add, batch, create, delete, put};
 
-#[test]
-#[ignore = "needs PostgreSQL"]
-fn a_first_feed_plans_and_commits_far_less_often_than_once_per_block() {
-    const BLOCKS: u64 = 1_000;
-    let folder = tempfile::tempdir().unwrap();
-    let network =
-        AgedNetwork::at(&folder.path().join("net"), Age { blocks: BLOCKS, rows: 1_000, validators: 1 });
-    network.generate(&mut |_| {}).unwrap();
-    let home = network.homes().remove(0);
-    let node = Start::as_settled(&home, &[]).serve();
-    let postgres = Postgres::start_with(
-        "fsync = off\nshared_preload_libraries = pg_stat_statements\n\
-         pg_stat_statements.track = all\npg_stat_statements.track_planning = on",
-    );
-    let database = postgres.create_database(MIRROR);
-    postgres.psql(MIRROR, "CREATE EXTENSION pg_stat_statements");
-    run(feed_command(&home, node.client().url(), &database).arg("--once")).ok();
-    node.stop();
-
-    let count = |query: &str| postgres.psql(MIRROR, query).parse::<u64>().unwrap();
-    assert_eq!(count("SELECT count(*) FROM containers.orders"), 1_000);
-    let plans = count(
-        "SELECT sum(plans) FROM pg_stat_statements WHERE query ~ '^(INSERT|UPDATE|DELETE).*containers.orders'",
-    );
-    let statements = count("SELECT sum(calls) FROM pg_stat_statements");
-    let commits = count("SELECT count(DISTINCT xmin::text) FROM ledger.blocks");
-    assert!(plans < BLOCKS / 2, "{plans} plans");
-    assert!(statements < 12 * BLOCKS, "{statements} statements");
-    assert!(commits < BLOCKS / 25, "{commits} commits");
-}
-
 /// `audit` shows the order of all writes, and the column `serial` even counts the failed ones.
 const MEMBERS_OBJECTS: &str = "
     CREATE TABLE audit (n serial, entry text);
@@ -90,4 +59,39 @@ fn tables_triggers_and_refusals_are_the_same_however_blocks_are_grouped() {
     site.sync();
     catch_up(&site);
     assert_eq!(digest(&site.postgres, GROUPED), digest(&site.postgres, MIRROR));
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "needs PostgreSQL"]
+    fn a_first_feed_plans_and_commits_far_less_often_than_once_per_block() {
+        const BLOCKS: u64 = 1_000;
+        let folder = tempfile::tempdir().unwrap();
+        let network =
+            AgedNetwork::at(&folder.path().join("net"), Age { blocks: BLOCKS, rows: 1_000, validators: 1 });
+        network.generate(&mut |_| {}).unwrap();
+        let home = network.homes().remove(0);
+        let node = Start::as_settled(&home, &[]).serve();
+        let postgres = Postgres::start_with(
+            "fsync = off\nshared_preload_libraries = pg_stat_statements\n\
+         pg_stat_statements.track = all\npg_stat_statements.track_planning = on",
+        );
+        let database = postgres.create_database(MIRROR);
+        postgres.psql(MIRROR, "CREATE EXTENSION pg_stat_statements");
+        run(feed_command(&home, node.client().url(), &database).arg("--once")).ok();
+        node.stop();
+
+        let count = |query: &str| postgres.psql(MIRROR, query).parse::<u64>().unwrap();
+        assert_eq!(count("SELECT count(*) FROM containers.orders"), 1_000);
+        let plans = count(
+            "SELECT sum(plans) FROM pg_stat_statements WHERE query ~ '^(INSERT|UPDATE|DELETE).*containers.orders'",
+        );
+        let statements = count("SELECT sum(calls) FROM pg_stat_statements");
+        let commits = count("SELECT count(DISTINCT xmin::text) FROM ledger.blocks");
+        assert!(plans < BLOCKS / 2, "{plans} plans");
+        assert!(statements < 12 * BLOCKS, "{statements} statements");
+        assert!(commits < BLOCKS / 25, "{commits} commits");
+    }
 }

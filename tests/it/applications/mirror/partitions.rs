@@ -133,26 +133,6 @@ fn faulty_configurations_are_rejected_by_name() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn postgresql_puts_keys_into_the_partitions_that_the_limits_name() {
-    let (site, feed) = start();
-    let [letters, codes] = letters_and_codes();
-    for (configuration, expected) in
-        [(letters, "1 1 2 3"), (codes, "2 1 1 1"), (one_per_code(256), "97 75 80 81")]
-    {
-        partition(&site, &configuration.replace(' ', "\u{a0}")).ok();
-        assert_eq!(places(&site, DEFAULT_TABLE, KEYS), expected);
-
-        commit(&site, &[put(ODD_KEYS, &[expected])]);
-        let tried = try_keys(&configuration, ODD_KEYS).ok();
-        let predicted =
-            Vec::from_iter(tried.split_whitespace().filter_map(|word| word.strip_prefix("part_")));
-        assert_eq!(places(&site, DEFAULT_TABLE, ODD_KEYS), predicted.join(" "));
-    }
-    feed.stop();
-}
-
-#[test]
-#[ignore = "needs PostgreSQL"]
 fn a_members_table_keeps_what_it_has_or_stays_unchanged() {
     let (site, _feed) = start();
     let letters = &page_block("letters");
@@ -265,4 +245,28 @@ fn the_feed_fills_partitions_on_another_disk_and_another_server() {
     assert_eq!(select(), expected);
     assert_says(&remote_rows(&second), expected);
     feed.stop();
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "needs PostgreSQL"]
+    fn postgresql_puts_keys_into_the_partitions_that_the_limits_name() {
+        let (site, feed) = start();
+        let [letters, codes] = letters_and_codes();
+        for (configuration, expected) in
+            [(letters, "1 1 2 3"), (codes, "2 1 1 1"), (one_per_code(256), "97 75 80 81")]
+        {
+            partition(&site, &configuration.replace(' ', "\u{a0}")).ok();
+            assert_eq!(places(&site, DEFAULT_TABLE, KEYS), expected);
+
+            commit(&site, &[put(ODD_KEYS, &[expected])]);
+            let tried = try_keys(&configuration, ODD_KEYS).ok();
+            let predicted =
+                Vec::from_iter(tried.split_whitespace().filter_map(|word| word.strip_prefix("part_")));
+            assert_eq!(places(&site, DEFAULT_TABLE, ODD_KEYS), predicted.join(" "));
+        }
+        feed.stop();
+    }
 }

@@ -19,50 +19,6 @@ fn publishing(columns: &str) -> Mirrored {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn values_arrive_unchanged_whatever_the_clerks_settings() {
-    let site = publishing(
-        "k LONG, o BOOL, y BYTE, h SHORT, i INTEGER, f FLOAT, d DOUBLE, s STRING, b BLOB, t TIMESTAMP",
-    );
-    site.sql(
-        r#"CREATE ROLE clerk; GRANT INSERT ON stage TO clerk; SET SESSION AUTHORIZATION clerk; SET ledger.filling = on;
-        SET TimeZone = 'Asia/Kolkata'; SET DateStyle = German; SET extra_float_digits = -10; SET bytea_output = escape;
-        INSERT INTO stage VALUES
-            (-9223372036854775808, false, -128, -32768, -2147483648, 1e-45, 5e-324, '', '', '0001-01-01Z'),
-            (9223372036854775807, true, 127, 32767, 2147483647, 3.4028235e38, pi(), E'{"é\n\\'';--%s', '\x00ff', '9999-12-31 23:59:59.999Z');
-        INSERT INTO stage (k, s, f, d) VALUES (0, 'NULL', 3e10, 1e23), (1, NULL, NULL, NULL)"#,
-    );
-    site.sync();
-    assert_eq!(site.sql("TABLE reference ORDER BY k"), site.sql("TABLE stage ORDER BY k"));
-    assert_eq!(site.sql("SELECT k FROM reference WHERE s IS NULL"), "1");
-    assert_eq!(
-        site.sql("SELECT author, count(height), count(DISTINCT batch) FROM ledger.outbox GROUP BY 1"),
-        "clerk|4|1"
-    );
-
-    site.sql("GRANT USAGE ON SCHEMA ledger TO clerk");
-    for (script, words) in [
-        (
-            "SET ROLE clerk; CREATE TEMP TABLE own (k int);
-             CREATE TRIGGER own AFTER INSERT ON own FOR EACH ROW EXECUTE FUNCTION ledger.add_to_outbox()",
-            "permission denied for function",
-        ),
-        (
-            "GRANT EXECUTE ON FUNCTION ledger.add_to_outbox TO PUBLIC; SET ROLE clerk; CREATE TEMP TABLE own (k int);
-             CREATE TRIGGER own AFTER INSERT ON own FOR EACH ROW EXECUTE FUNCTION ledger.add_to_outbox();
-             INSERT INTO own VALUES (1)", "is not published"),
-("CREATE TABLE rounded (LIKE stage); ALTER TABLE rounded ALTER d TYPE int; SELECT ledger.receive('rounded', 't')", "could change values"),
-("SELECT ledger.publish('stage', 'mutable')", "is not insert-only"),
-        ("SELECT ledger.publish('reference', 't')", "cannot be published"),
-        ("SELECT ledger.receive('stage', 't')", "cannot receive"),
-        ("INSERT INTO stage (k) SELECT generate_series(1, 10001)", "at most 10,000 rows"),
-        ("INSERT INTO stage (k, s) SELECT generate_series(2, 111), repeat('x', 60000)", "6 MiB"),
-    ] {
-        site.assert_refuses(script, words);
-    }
-}
-
-#[test]
-#[ignore = "needs PostgreSQL"]
 fn under_an_old_protocol_the_feed_mirrors_and_its_outbox_waits_for_the_vote() {
     let (home, postgres) = (Home::new(), Postgres::start());
     let node = governed_under("6", &home, &[&keygen(&home, "admin", "secp256k1")], "1");
@@ -295,4 +251,52 @@ fn transactions_arrive_in_order_and_an_invalid_one_fails_alone() {
     );
     let blocks = site.client.head().height;
     assert!(blocks < 20, "transactions must share batches, but there are {blocks} blocks");
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "needs PostgreSQL"]
+    fn values_arrive_unchanged_whatever_the_clerks_settings() {
+        let site = publishing(
+            "k LONG, o BOOL, y BYTE, h SHORT, i INTEGER, f FLOAT, d DOUBLE, s STRING, b BLOB, t TIMESTAMP",
+        );
+        site.sql(
+        r#"CREATE ROLE clerk; GRANT INSERT ON stage TO clerk; SET SESSION AUTHORIZATION clerk; SET ledger.filling = on;
+        SET TimeZone = 'Asia/Kolkata'; SET DateStyle = German; SET extra_float_digits = -10; SET bytea_output = escape;
+        INSERT INTO stage VALUES
+            (-9223372036854775808, false, -128, -32768, -2147483648, 1e-45, 5e-324, '', '', '0001-01-01Z'),
+            (9223372036854775807, true, 127, 32767, 2147483647, 3.4028235e38, pi(), E'{"é\n\\'';--%s', '\x00ff', '9999-12-31 23:59:59.999Z');
+        INSERT INTO stage (k, s, f, d) VALUES (0, 'NULL', 3e10, 1e23), (1, NULL, NULL, NULL)"#,
+    );
+        site.sync();
+        assert_eq!(site.sql("TABLE reference ORDER BY k"), site.sql("TABLE stage ORDER BY k"));
+        assert_eq!(site.sql("SELECT k FROM reference WHERE s IS NULL"), "1");
+        assert_eq!(
+            site.sql("SELECT author, count(height), count(DISTINCT batch) FROM ledger.outbox GROUP BY 1"),
+            "clerk|4|1"
+        );
+
+        site.sql("GRANT USAGE ON SCHEMA ledger TO clerk");
+        for (script, words) in [
+        (
+            "SET ROLE clerk; CREATE TEMP TABLE own (k int);
+             CREATE TRIGGER own AFTER INSERT ON own FOR EACH ROW EXECUTE FUNCTION ledger.add_to_outbox()",
+            "permission denied for function",
+        ),
+        (
+            "GRANT EXECUTE ON FUNCTION ledger.add_to_outbox TO PUBLIC; SET ROLE clerk; CREATE TEMP TABLE own (k int);
+             CREATE TRIGGER own AFTER INSERT ON own FOR EACH ROW EXECUTE FUNCTION ledger.add_to_outbox();
+             INSERT INTO own VALUES (1)", "is not published"),
+("CREATE TABLE rounded (LIKE stage); ALTER TABLE rounded ALTER d TYPE int; SELECT ledger.receive('rounded', 't')", "could change values"),
+("SELECT ledger.publish('stage', 'mutable')", "is not insert-only"),
+        ("SELECT ledger.publish('reference', 't')", "cannot be published"),
+        ("SELECT ledger.receive('stage', 't')", "cannot receive"),
+        ("INSERT INTO stage (k) SELECT generate_series(1, 10001)", "at most 10,000 rows"),
+        ("INSERT INTO stage (k, s) SELECT generate_series(2, 111), repeat('x', 60000)", "6 MiB"),
+    ] {
+        site.assert_refuses(script, words);
+    }
+    }
 }

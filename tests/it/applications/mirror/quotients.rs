@@ -34,27 +34,31 @@ fn row(k: u64, random: &mut Random) -> String {
     format!("{k},{},{sign}{},{rate},{}", k / 2, Decimal::of(cents, 2), random.below(1..13))
 }
 
-#[test]
-#[ignore = "needs PostgreSQL"]
-fn rounded_quotients_and_averages_are_those_of_postgresql() {
-    let mut random = Random::from_env();
-    let site = Mirrored::start();
-    site.commit(&[create("t", COLUMNS)]);
-    for first in [0, 1_000, 2_000] {
-        let rows = Vec::from_iter((first..first + 1_000).map(|k| row(k, &mut random)));
-        site.commit(&[put_texts("t", COLUMNS, &Vec::from_iter(rows.iter().map(String::as_str)))]);
-    }
-    let halves = site.sql("SELECT count(*) FROM containers.t WHERE net < 0 AND net * rate % 1 = -0.5");
-    assert!(halves.parse::<u64>().unwrap() > 20, "{halves}");
+mod long {
+    use super::*;
 
-    let of_rows = OF_ROWS.map(|term| format!("SELECT {term} FROM t ORDER BY k"));
-    let of_groups = OF_GROUPS.map(|term| format!("SELECT {term} FROM t GROUP BY part ORDER BY part"));
-    for sql in of_rows.into_iter().chain(of_groups) {
-        let expected = site.sql(&format!("SET search_path = containers; {sql}"));
-        let found = site.user().ok(&format!("dgt query -F csv '{sql}' | tail -n +2"));
-        assert_eq!(found.lines().count(), expected.lines().count(), "{sql}");
-        for (at, (found, expected)) in found.lines().zip(expected.lines()).enumerate() {
-            assert_eq!(found.parse::<f64>(), expected.parse(), "row {at} of {sql}");
+    #[test]
+    #[ignore = "needs PostgreSQL"]
+    fn rounded_quotients_and_averages_are_those_of_postgresql() {
+        let mut random = Random::from_env();
+        let site = Mirrored::start();
+        site.commit(&[create("t", COLUMNS)]);
+        for first in [0, 1_000, 2_000] {
+            let rows = Vec::from_iter((first..first + 1_000).map(|k| row(k, &mut random)));
+            site.commit(&[put_texts("t", COLUMNS, &Vec::from_iter(rows.iter().map(String::as_str)))]);
+        }
+        let halves = site.sql("SELECT count(*) FROM containers.t WHERE net < 0 AND net * rate % 1 = -0.5");
+        assert!(halves.parse::<u64>().unwrap() > 20, "{halves}");
+
+        let of_rows = OF_ROWS.map(|term| format!("SELECT {term} FROM t ORDER BY k"));
+        let of_groups = OF_GROUPS.map(|term| format!("SELECT {term} FROM t GROUP BY part ORDER BY part"));
+        for sql in of_rows.into_iter().chain(of_groups) {
+            let expected = site.sql(&format!("SET search_path = containers; {sql}"));
+            let found = site.user().ok(&format!("dgt query -F csv '{sql}' | tail -n +2"));
+            assert_eq!(found.lines().count(), expected.lines().count(), "{sql}");
+            for (at, (found, expected)) in found.lines().zip(expected.lines()).enumerate() {
+                assert_eq!(found.parse::<f64>(), expected.parse(), "row {at} of {sql}");
+            }
         }
     }
 }

@@ -104,30 +104,6 @@ fn names_and_sizes_do_not_stop_the_feed() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn a_block_may_create_more_tables_than_one_transaction_can_lock() {
-    let mut site = Mirrored::start();
-    site.postgres.configure("max_connections = 5\nmax_locks_per_transaction = 10");
-    site.postgres.restart();
-    let count: usize = number_from_env("DGT_FEED_TABLES", 800);
-    let all_at_once = format!(
-        r"BEGIN; SELECT format('CREATE TABLE t%s (k text PRIMARY KEY)', generate_series(1, {count})) \gexec"
-    );
-    site.assert_refuses(&all_at_once, "out of shared memory");
-
-    site.commit(&[create("first", "k LONG")]);
-    let agreed = site.client.head();
-    let creates = Vec::from_iter((0..count).map(|number| create(&format!("t{number}"), "k STRING")));
-    creates.chunks(1000).for_each(|chunk| site.client.commit(&batch(chunk)));
-    site.sync();
-    let tables = "SELECT count(*) FROM pg_tables WHERE schemaname = 'containers'";
-    assert_eq!(site.sql(tables), (count + 1).to_string());
-    site.roll_back(&agreed);
-    site.sync();
-    assert_eq!(site.sql(tables), "1");
-}
-
-#[test]
-#[ignore = "needs PostgreSQL"]
 fn a_members_table_gets_all_rows_that_it_accepts() {
     let site = Mirrored::start();
     site.commit(&[
@@ -167,4 +143,32 @@ fn a_members_table_gets_all_rows_that_it_accepts() {
     site.sql("SELECT ledger.detach('mine'); SELECT ledger.receive('mine', 't')");
     site.sync();
     assert_eq!(site.sql("SELECT max(k) FROM mine"), "9");
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "needs PostgreSQL"]
+    fn a_block_may_create_more_tables_than_one_transaction_can_lock() {
+        let mut site = Mirrored::start();
+        site.postgres.configure("max_connections = 5\nmax_locks_per_transaction = 10");
+        site.postgres.restart();
+        let count: usize = number_from_env("DGT_FEED_TABLES", 800);
+        let all_at_once = format!(
+            r"BEGIN; SELECT format('CREATE TABLE t%s (k text PRIMARY KEY)', generate_series(1, {count})) \gexec"
+        );
+        site.assert_refuses(&all_at_once, "out of shared memory");
+
+        site.commit(&[create("first", "k LONG")]);
+        let agreed = site.client.head();
+        let creates = Vec::from_iter((0..count).map(|number| create(&format!("t{number}"), "k STRING")));
+        creates.chunks(1000).for_each(|chunk| site.client.commit(&batch(chunk)));
+        site.sync();
+        let tables = "SELECT count(*) FROM pg_tables WHERE schemaname = 'containers'";
+        assert_eq!(site.sql(tables), (count + 1).to_string());
+        site.roll_back(&agreed);
+        site.sync();
+        assert_eq!(site.sql(tables), "1");
+    }
 }

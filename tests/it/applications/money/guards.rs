@@ -49,36 +49,6 @@ fn without_records(network: &Testnet) -> User {
 
 #[test]
 #[ignore = "slow"]
-fn a_forgotten_by_is_noticed_behind_5000_other_accounts() {
-    let (network, user) = with_keys("alice bob carol dave a b c d");
-    issue(&user);
-    let address = |account| RecordName::Account(account).address();
-    let address_of = |name: &str| address(AccountId::of_text(user.read(&format!("{name}.pub")).trim()));
-    let firm = ["a", "b", "c", "d"].into_iter().max_by_key(|name| address_of(name)).unwrap();
-    let (admin, last) = (Payer::voter_of(&network), address_of(firm));
-    let others = (0..).map(|number| AccountId::of_text(&format!("customer {number}")));
-    let earlier = others.filter(|account| address(*account) < last).take(5_000);
-    commit_everywhere(&network, &batches(earlier.map(|account| admin.gives(payout(account, 1)))));
-    user.ok(&format!(
-        "dgt dec account open --owners 2 alice.pub carol.pub dave.pub --key {firm}.priv
-        for name in {firm} carol; do dgt dec payout sale 100 --to $name.pub {ADMIN}; done
-        for id in pending paid; do dgt dec send bob.pub 10 --by {firm}.pub --tid $id --once --key alice.priv; done
-        dgt dec approve paid --by {firm}.pub --key dave.priv"
-    ));
-    let slip = |id: &str| format!("dgt dec send bob.pub 10 --tid {id} --once --key carol.priv");
-    let strict = |id: &str| slip(id) + " --strict";
-    user.refused(&strict("pending"), "this key is a signer of a pending command");
-    user.refused(&strict("paid"), "The other account has already executed this order");
-
-    without_records(&network).refused(&slip("paid"), "not found");
-    assert_eq!(user.ok("dgt dec balance carol.pub"), "100\n");
-
-    user.ok(&strict("own"));
-    assert_eq!(user.ok("dgt dec balance carol.pub"), "90\n");
-}
-
-#[test]
-#[ignore = "slow"]
 fn every_revocation_lists_what_the_key_has_left_open() {
     let (_network, user) = with_keys("alice dealer successor joint");
     issue(&user);
@@ -246,5 +216,39 @@ fn an_error_names_its_cause_and_advises_only_what_works() {
     for command in ["verify-proof", "verify-certificate"] {
         let line = format!("dgt {command} proof.json --network net/network.toml");
         user.refused(&line, "proof.json contains the node's error 72: There is no such transaction");
+    }
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_forgotten_by_is_noticed_behind_5000_other_accounts() {
+        let (network, user) = with_keys("alice bob carol dave a b c d");
+        issue(&user);
+        let address = |account| RecordName::Account(account).address();
+        let address_of = |name: &str| address(AccountId::of_text(user.read(&format!("{name}.pub")).trim()));
+        let firm = ["a", "b", "c", "d"].into_iter().max_by_key(|name| address_of(name)).unwrap();
+        let (admin, last) = (Payer::voter_of(&network), address_of(firm));
+        let others = (0..).map(|number| AccountId::of_text(&format!("customer {number}")));
+        let earlier = others.filter(|account| address(*account) < last).take(5_000);
+        commit_everywhere(&network, &batches(earlier.map(|account| admin.gives(payout(account, 1)))));
+        user.ok(&format!(
+        "dgt dec account open --owners 2 alice.pub carol.pub dave.pub --key {firm}.priv
+        for name in {firm} carol; do dgt dec payout sale 100 --to $name.pub {ADMIN}; done
+        for id in pending paid; do dgt dec send bob.pub 10 --by {firm}.pub --tid $id --once --key alice.priv; done
+        dgt dec approve paid --by {firm}.pub --key dave.priv"
+    ));
+        let slip = |id: &str| format!("dgt dec send bob.pub 10 --tid {id} --once --key carol.priv");
+        let strict = |id: &str| slip(id) + " --strict";
+        user.refused(&strict("pending"), "this key is a signer of a pending command");
+        user.refused(&strict("paid"), "The other account has already executed this order");
+
+        without_records(&network).refused(&slip("paid"), "not found");
+        assert_eq!(user.ok("dgt dec balance carol.pub"), "100\n");
+
+        user.ok(&strict("own"));
+        assert_eq!(user.ok("dgt dec balance carol.pub"), "90\n");
     }
 }

@@ -187,11 +187,14 @@ fn worker_requests(node: i32) -> BTreeMap<i32, u64> {
     children(node).filter_map(|worker| Some((worker.pid, process::io(worker.pid)?.syscw))).collect()
 }
 
-#[test]
-#[ignore = "slow"]
-fn private_sql_answers_like_public_sql_in_any_order_and_with_few_requests() {
-    let members = Members::start(1);
-    members.at(0).ok("for table in 'open ' 'shut PRIVATE'; do
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn private_sql_answers_like_public_sql_in_any_order_and_with_few_requests() {
+        let members = Members::start(1);
+        members.at(0).ok("for table in 'open ' 'shut PRIVATE'; do
             set -- $table
             dgt container create $1 \"id STRING PRIMARY KEY, rank LONG, v LONG ${2-}, paid BOOL ${2-}, fee DECIMAL(6,2) ${2-}\" \\
                 --index rank --key m0.priv
@@ -199,22 +202,23 @@ fn private_sql_answers_like_public_sql_in_any_order_and_with_few_requests() {
                 { print \"invoice-\" $1 \",\" $1 * 7 % 3001 \",\" $1 % 1000 \",\" $1 % 2 \",\" $1 % 50 \".50\" }' |
                 dgt container import $1 - --key m0.priv
         done");
-    let (client, node) = (members.client(0), members.network.pids()[0]);
-    for sql in [
-        "SELECT id, v FROM T ORDER BY id DESC",
-        "SELECT id, v, paid FROM T WHERE rank > 10 ORDER BY rank",
-        "SELECT sum(a.v - b.v), sum(b.fee) FROM T a JOIN T b USING (id)",
-        "SELECT a.id, b.id, b.paid, b.fee FROM T a JOIN T b ON a.v = b.v + 1 ORDER BY 1, 2",
-        "SELECT count(*), count(b.id), sum(b.fee) FROM T a LEFT JOIN T b ON a.v = b.v + 500",
-        "SELECT sum((SELECT max(b.v) FROM T b WHERE b.fee = a.fee)) FROM T a WHERE a.rank < 300",
-    ] {
-        let public = client.query(&sql.replace(" T ", " open "), &[]).unwrap();
-        let before = worker_requests(node);
-        let private = client.complete().private_query(&sql.replace(" T ", " shut "), &[]).unwrap();
-        // The client sends a slow query a second time, and the worker of the copy that loses is killed.
-        let added =
-            worker_requests(node).into_iter().map(|(pid, count)| count - before.get(&pid).unwrap_or(&0));
-        assert!(added.sum::<u64>() < 100, "{sql}");
-        assert!(private.rows == public.rows && !public.rows.is_empty(), "{sql}");
+        let (client, node) = (members.client(0), members.network.pids()[0]);
+        for sql in [
+            "SELECT id, v FROM T ORDER BY id DESC",
+            "SELECT id, v, paid FROM T WHERE rank > 10 ORDER BY rank",
+            "SELECT sum(a.v - b.v), sum(b.fee) FROM T a JOIN T b USING (id)",
+            "SELECT a.id, b.id, b.paid, b.fee FROM T a JOIN T b ON a.v = b.v + 1 ORDER BY 1, 2",
+            "SELECT count(*), count(b.id), sum(b.fee) FROM T a LEFT JOIN T b ON a.v = b.v + 500",
+            "SELECT sum((SELECT max(b.v) FROM T b WHERE b.fee = a.fee)) FROM T a WHERE a.rank < 300",
+        ] {
+            let public = client.query(&sql.replace(" T ", " open "), &[]).unwrap();
+            let before = worker_requests(node);
+            let private = client.complete().private_query(&sql.replace(" T ", " shut "), &[]).unwrap();
+            // The client sends a slow query a second time, and the worker of the copy that loses is killed.
+            let added =
+                worker_requests(node).into_iter().map(|(pid, count)| count - before.get(&pid).unwrap_or(&0));
+            assert!(added.sum::<u64>() < 100, "{sql}");
+            assert!(private.rows == public.rows && !public.rows.is_empty(), "{sql}");
+        }
     }
 }

@@ -131,34 +131,6 @@ fn every_committed_row_has_its_body_after_kills_during_writes_and_purges() {
 }
 
 #[test]
-#[ignore = "slow"]
-fn a_node_with_a_damaged_store_keeps_voting() {
-    let mut members = Members::with_deals(4, "--holder m1.pub");
-    members.put("D-1", MARKER);
-    members.wait_counts(1, [1, 0, 0]);
-    // Without the fourth node, each block needs the vote of the damaged one.
-    members.network.stop(3);
-    members.network.stop(1);
-    let file = members.network.home(1).file(STORE);
-    let whole = std::fs::read(&file).unwrap();
-    let pages = [&whole[..8_192], &vec![0xa5; whole.len() - 8_192]].concat();
-    for (name, damaged) in [("pages", &pages[..]), ("end", &whole[..8_192]), ("text", b"no database")] {
-        std::fs::write(&file, damaged).unwrap();
-        members.network.start_node(1);
-        members.network.wait_ready();
-        members.network.commit(1, &batch(name));
-        members.at(1).refused("dgt container put deals id=D-2 note=x --key m0.priv --wait 2", STORE);
-        let mistyped = "import dealz <(printf 'id,note\\nD-2,x\\n') --create --key m1.priv --wait 1";
-        members.at(1).refused(&format!("dgt container {mistyped}"), "is private in deals");
-        members.network.stop(1);
-        assert_eq!(std::fs::read(&file).unwrap(), damaged, "it may have the only copy of a value");
-    }
-    lmdb::remove(&file);
-    members.network.start_node(1);
-    members.wait_counts(1, [1, 0, 0]);
-}
-
-#[test]
 #[ignore = "needs root"]
 fn a_nearly_full_disk_stops_private_writes_but_neither_a_purge_nor_the_ledger() {
     let mut members = Members::with_deals(1, "");
@@ -180,4 +152,36 @@ fn a_nearly_full_disk_stops_private_writes_but_neither_a_purge_nor_the_ledger() 
     disk.fill_but(15_000);
     members.at(0).refused(PURGE, "MiB of free space");
     members.network.stop(0);
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_node_with_a_damaged_store_keeps_voting() {
+        let mut members = Members::with_deals(4, "--holder m1.pub");
+        members.put("D-1", MARKER);
+        members.wait_counts(1, [1, 0, 0]);
+        // Without the fourth node, each block needs the vote of the damaged one.
+        members.network.stop(3);
+        members.network.stop(1);
+        let file = members.network.home(1).file(STORE);
+        let whole = std::fs::read(&file).unwrap();
+        let pages = [&whole[..8_192], &vec![0xa5; whole.len() - 8_192]].concat();
+        for (name, damaged) in [("pages", &pages[..]), ("end", &whole[..8_192]), ("text", b"no database")] {
+            std::fs::write(&file, damaged).unwrap();
+            members.network.start_node(1);
+            members.network.wait_ready();
+            members.network.commit(1, &batch(name));
+            members.at(1).refused("dgt container put deals id=D-2 note=x --key m0.priv --wait 2", STORE);
+            let mistyped = "import dealz <(printf 'id,note\\nD-2,x\\n') --create --key m1.priv --wait 1";
+            members.at(1).refused(&format!("dgt container {mistyped}"), "is private in deals");
+            members.network.stop(1);
+            assert_eq!(std::fs::read(&file).unwrap(), damaged, "it may have the only copy of a value");
+        }
+        lmdb::remove(&file);
+        members.network.start_node(1);
+        members.wait_counts(1, [1, 0, 0]);
+    }
 }

@@ -75,12 +75,6 @@ fn stage(home: &Home, id: &str, agreed: u64) -> usize {
 }
 
 #[test]
-#[ignore = "slow"]
-fn a_relaunch_that_is_killed_before_any_commit_can_be_completed() {
-    check_interruptions(Action::Kill, &[Operation::Through]);
-}
-
-#[test]
 #[ignore = "needs root"]
 fn a_relaunch_on_a_full_disk_changes_nothing_and_may_use_the_reserve() {
     let (consortium, agreed) = stopped();
@@ -108,7 +102,7 @@ fn a_relaunch_on_a_full_disk_changes_nothing_and_may_use_the_reserve() {
 }
 
 mod long {
-    use super::{Action, Operation, check_interruptions};
+    use super::*;
 
     #[test]
     #[ignore = "slow"]
@@ -120,5 +114,11 @@ mod long {
     #[ignore = "slow"]
     fn a_relaunch_whose_disk_fills_up_at_any_write_can_be_completed() {
         check_interruptions(Action::Full, &[Operation::Write, Operation::Through, Operation::Sync]);
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_relaunch_that_is_killed_before_any_commit_can_be_completed() {
+        check_interruptions(Action::Kill, &[Operation::Through]);
     }
 }

@@ -65,24 +65,6 @@ fn with_a_login_only_operators_can_fetch() {
 }
 
 #[test]
-#[ignore = "slow"]
-fn fetched_sets_share_closed_files_unless_those_are_damaged() {
-    let site = Administered::start_in(Home::new(), &["store.file_mib=4"]);
-    while pairs::count(&site.home) < 2 {
-        site.node.client().commit(&pairs::filling(&site.node.client().head().height.to_string()));
-    }
-    let closed = |set: &str| site.home.scratch("sets").join(set).join("block-01.lmdb.dump");
-    site.dgt("", "backup create first --fetch sets").ok();
-    site.dgt("", "backup create second --fetch sets").ok();
-    let shared = closed("second").metadata().unwrap();
-    assert!(shared.nlink() == 2 && shared.len() > 4 << 20, "it must take several requests: {shared:?}");
-
-    fs::write(closed("first"), "damaged").unwrap();
-    assert_says(&site.dgt("", "backup create third --fetch sets").stderr, "may be damaged");
-    site.home.user().ok("dgt backup verify sets/third");
-}
-
-#[test]
 #[ignore = "needs root"]
 fn a_full_disk_keeps_the_earlier_sets_and_leaves_nothing_on_either_side() {
     let site = Administered::start();
@@ -93,4 +75,26 @@ fn a_full_disk_keeps_the_earlier_sets_and_leaves_nothing_on_either_side() {
     assert_says(&site.dgt("", "backup create second --fetch sets --keep 1").failed(1), "No space left");
     assert_eq!(names(&site.home.scratch("sets")), ["filler", "first"]);
     assert!(names(&set_in(&site.home, "")).is_empty());
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn fetched_sets_share_closed_files_unless_those_are_damaged() {
+        let site = Administered::start_in(Home::new(), &["store.file_mib=4"]);
+        while pairs::count(&site.home) < 2 {
+            site.node.client().commit(&pairs::filling(&site.node.client().head().height.to_string()));
+        }
+        let closed = |set: &str| site.home.scratch("sets").join(set).join("block-01.lmdb.dump");
+        site.dgt("", "backup create first --fetch sets").ok();
+        site.dgt("", "backup create second --fetch sets").ok();
+        let shared = closed("second").metadata().unwrap();
+        assert!(shared.nlink() == 2 && shared.len() > 4 << 20, "it must take several requests: {shared:?}");
+
+        fs::write(closed("first"), "damaged").unwrap();
+        assert_says(&site.dgt("", "backup create third --fetch sets").stderr, "may be damaged");
+        site.home.user().ok("dgt backup verify sets/third");
+    }
 }

@@ -183,29 +183,6 @@ fn no_verified_chunk_is_fetched_twice_after_a_kill_or_a_move_to_a_newer_snapshot
 }
 
 #[test]
-#[ignore = "slow"]
-fn a_busy_source_is_asked_again_and_one_with_tiny_chunks_loses_its_turn() {
-    const TURN_PARTS: u64 = 100;
-    let home = Home::new();
-    let node = home.start();
-    let client = node.client();
-    add_blocks(client, (TURN_PARTS + 5) * LISTS);
-    let operator = Operator::of(&home, client);
-    let relay = Relay::to(client.url());
-    let mut since = None;
-    // Longer than an unreachable source is waited for.
-    let mut is_busy = move || since.get_or_insert_with(Instant::now).elapsed() < Duration::from_secs(3);
-    relay.lie("/snapshot/", Box::new(move |body| if is_busy() { Reply::Busy } else { Reply::Body(body) }));
-    let ran = operator.save("patient", &relay.url);
-    assert!(!ran.stderr.contains("warning"), "{ran:?}");
-    ran.ok();
-    assert!(relay.take_served().len() as u64 > TURN_PARTS + 5);
-
-    operator.save("shared", &format!("{},{}", relay.url, client.url())).ok();
-    assert!((1..=TURN_PARTS).contains(&(relay.take_served().len() as u64)));
-}
-
-#[test]
 #[ignore = "needs faketime"]
 fn a_snapshot_that_is_much_older_than_the_trusted_block_is_refused() {
     let home = Home::new();
@@ -238,4 +215,32 @@ fn a_source_with_a_login_gets_the_token_of_the_credentials() {
     assert_says(&operator.save("snapshot", &closed.url).failed(1), "needs a valid token");
     closed.save(format!("{} {}\n", closed.url, closed.add("reader", "read")));
     operator.save("snapshot", &closed.url).ok();
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_busy_source_is_asked_again_and_one_with_tiny_chunks_loses_its_turn() {
+        const TURN_PARTS: u64 = 100;
+        let home = Home::new();
+        let node = home.start();
+        let client = node.client();
+        add_blocks(client, (TURN_PARTS + 5) * LISTS);
+        let operator = Operator::of(&home, client);
+        let relay = Relay::to(client.url());
+        let mut since = None;
+        // Longer than an unreachable source is waited for.
+        let mut is_busy = move || since.get_or_insert_with(Instant::now).elapsed() < Duration::from_secs(3);
+        relay
+            .lie("/snapshot/", Box::new(move |body| if is_busy() { Reply::Busy } else { Reply::Body(body) }));
+        let ran = operator.save("patient", &relay.url);
+        assert!(!ran.stderr.contains("warning"), "{ran:?}");
+        ran.ok();
+        assert!(relay.take_served().len() as u64 > TURN_PARTS + 5);
+
+        operator.save("shared", &format!("{},{}", relay.url, client.url())).ok();
+        assert!((1..=TURN_PARTS).contains(&(relay.take_served().len() as u64)));
+    }
 }

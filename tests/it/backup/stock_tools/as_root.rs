@@ -54,41 +54,6 @@ impl Lent {
 }
 
 #[test]
-#[ignore = "needs the LMDB tools, root, openssl and ssh-agent"]
-fn the_lock_files_of_every_store_are_taken_over() {
-    let site = FullSite::create(Form::Folders);
-    let node = Lent::new(site.alpha.home());
-    let digests = node.root.ok("$AS_NODE digest");
-    let pairs = FileName::pairs_in(&node.home.data());
-    let leave = |tool: &str| {
-        node.root.ok(&format!(
-            "cd $DGT_HOME; rm -f data/*-lock; for file in data/*.lmdb; do {tool} -n $file | cat > /dev/null; done
-             touch data/node.lock keys/vote.lock"
-        ));
-    };
-    for (tool, command) in [
-        ("umask 077; mdb_dump", "$AS_NODE verify --quick"),
-        ("umask 022; mdb_copy", "$AS_NODE backup create set"),
-        ("umask 077; mdb_stat", "$AS_NODE backup restore set --replace --no-verify --private set"),
-    ] {
-        leave(tool);
-        node.root.ok(command);
-    }
-    leave("umask 022; mdb_stat");
-    assert_eq!(node.root.ok(&format!("{CONTAINED} $AS_NODE digest")), digests);
-    leave("umask 077; mdb_stat");
-    assert!(!node.root.run("$AS_NODE doctor").stdout.contains("another user"));
-    for tool in ["umask 022; mdb_dump", "umask 077; mdb_dump"] {
-        leave(tool);
-        assert!(!node.start().serve().stop().contains("another user"));
-        // Nothing writes to a closed file, so it is read without a lock file.
-        let left = node.root.ok("find $DGT_HOME -user 0 -printf '%f\\n' | sort");
-        let closed = |store| (1..pairs).map(move |number| format!("{store}-{number:02}.lmdb-lock\n"));
-        assert_eq!(left, String::from_iter(closed("block").chain(closed("txn-receipts"))));
-    }
-}
-
-#[test]
 #[ignore = "needs the LMDB tools and root"]
 fn a_lock_file_stays_while_its_program_runs() {
     let node = Lent::new(&stopped::node().0);
@@ -154,7 +119,7 @@ mod long {
     use tests::docker::{HOME, Release, compose_program, image};
     use tests::node::{Node, names};
 
-    use super::{Form, FullSite, Lent, USER, assert_says, assert_says_all};
+    use super::*;
 
     /// Replaces `$file` with a file of root's.
     const RELOAD: &str = "mdb_dump -n $file > dump; rm $file $file-lock; mdb_load -n -f dump $file";
@@ -221,6 +186,41 @@ mod long {
             assert_says_all(&alpha.on_node("doctor -F json").stdout, &["another user", fix]);
             root.ok(&fix.replace("CONTAINER", container).replace("IMAGE", image(Release::This)));
             comes_back();
+        }
+    }
+
+    #[test]
+    #[ignore = "needs the LMDB tools, root, openssl and ssh-agent"]
+    fn the_lock_files_of_every_store_are_taken_over() {
+        let site = FullSite::create(Form::Folders);
+        let node = Lent::new(site.alpha.home());
+        let digests = node.root.ok("$AS_NODE digest");
+        let pairs = FileName::pairs_in(&node.home.data());
+        let leave = |tool: &str| {
+            node.root.ok(&format!(
+            "cd $DGT_HOME; rm -f data/*-lock; for file in data/*.lmdb; do {tool} -n $file | cat > /dev/null; done
+             touch data/node.lock keys/vote.lock"
+        ));
+        };
+        for (tool, command) in [
+            ("umask 077; mdb_dump", "$AS_NODE verify --quick"),
+            ("umask 022; mdb_copy", "$AS_NODE backup create set"),
+            ("umask 077; mdb_stat", "$AS_NODE backup restore set --replace --no-verify --private set"),
+        ] {
+            leave(tool);
+            node.root.ok(command);
+        }
+        leave("umask 022; mdb_stat");
+        assert_eq!(node.root.ok(&format!("{CONTAINED} $AS_NODE digest")), digests);
+        leave("umask 077; mdb_stat");
+        assert!(!node.root.run("$AS_NODE doctor").stdout.contains("another user"));
+        for tool in ["umask 022; mdb_dump", "umask 077; mdb_dump"] {
+            leave(tool);
+            assert!(!node.start().serve().stop().contains("another user"));
+            // Nothing writes to a closed file, so it is read without a lock file.
+            let left = node.root.ok("find $DGT_HOME -user 0 -printf '%f\\n' | sort");
+            let closed = |store| (1..pairs).map(move |number| format!("{store}-{number:02}.lmdb-lock\n"));
+            assert_eq!(left, String::from_iter(closed("block").chain(closed("txn-receipts"))));
         }
     }
 }

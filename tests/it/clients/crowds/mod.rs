@@ -37,12 +37,6 @@ fn forty_python_workers_are_served_after_their_bursts() {
     workers_are_served(40);
 }
 
-#[test]
-#[ignore = "needs Node.js; timed"]
-fn a_node_serves_more_promises_at_once_than_it_has_connections() {
-    promises_are_served(&Testnet::start(1, 1), 600);
-}
-
 mod long {
     use super::*;
 
@@ -56,5 +50,11 @@ mod long {
     #[ignore = "needs Node.js; timed"]
     fn five_thousand_promises_at_once_are_served() {
         promises_are_served(&Testnet::start(1, 1), 5_000);
+    }
+
+    #[test]
+    #[ignore = "needs Node.js; timed"]
+    fn a_node_serves_more_promises_at_once_than_it_has_connections() {
+        promises_are_served(&Testnet::start(1, 1), 600);
     }
 }

@@ -62,8 +62,12 @@ pub(super) fn all_play_after(bank: &Bank, file: &str, prepare: impl FnOnce(&Bank
     assert!(failures.is_empty(), "{}", failures.join("\n"));
 }
 
-#[test]
-#[ignore = "needs the libraries' tools"]
-fn the_libraries_do_a_back_offices_work() {
-    all_play(&Bank::under_protocol_7(), "office/scenarios.json");
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "needs the libraries' tools"]
+    fn the_libraries_do_a_back_offices_work() {
+        all_play(&Bank::under_protocol_7(), "office/scenarios.json");
+    }
 }

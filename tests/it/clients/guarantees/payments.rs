@@ -91,18 +91,6 @@ fn all_clients_report_the_payments_outcome() {
 
 #[test]
 #[ignore = "needs the libraries' tools"]
-fn all_clients_report_rejections_and_runs_alike() {
-    all_play(&Bank::under_protocol_7(), &[REJECTIONS, RUNS]);
-}
-
-#[test]
-#[ignore = "needs the libraries' tools"]
-fn all_clients_report_it_behind_gateways() {
-    all_play(&Bank::under_protocol_7(), &[GATEWAYS]);
-}
-
-#[test]
-#[ignore = "needs the libraries' tools"]
 fn under_protocol_6_all_clients_refuse_writes_but_cancel_and_read() {
     let bank = Bank::under_protocol_6();
     all_play(&bank, &[BEFORE_PROTOCOL_7]);
@@ -110,10 +98,7 @@ fn under_protocol_6_all_clients_refuse_writes_but_cancel_and_read() {
 }
 
 mod long {
-    use super::{
-        BUSY, Bank, COSTLY_PROTOCOL_7, LOOKUPS, ONCE, OUTCOMES, PRUNED, REJECTIONS, RUNS, SOME_PAYMENTS,
-        STATES, all_play,
-    };
+    use super::*;
 
     const MANY_PAYMENTS: usize = 10_100;
 
@@ -146,5 +131,17 @@ mod long {
         bank.freeze_shop_after(1);
         bank.prune();
         all_play(&bank, &[PRUNED]);
+    }
+
+    #[test]
+    #[ignore = "needs the libraries' tools"]
+    fn all_clients_report_it_behind_gateways() {
+        all_play(&Bank::under_protocol_7(), &[GATEWAYS]);
+    }
+
+    #[test]
+    #[ignore = "needs the libraries' tools"]
+    fn all_clients_report_rejections_and_runs_alike() {
+        all_play(&Bank::under_protocol_7(), &[REJECTIONS, RUNS]);
     }
 }

@@ -42,36 +42,44 @@ fn race(maker: &mut Driver, checker: &mut Driver, order: &Value) -> bool {
     is_paid
 }
 
-#[test]
-#[ignore = "needs the libraries' tools"]
-fn a_rejection_that_races_the_last_approval_ends_paid_or_void_for_both_clients() {
-    let network = Testnet::start(1, 1);
-    let (admin, node) = (Payer::voter_of(&network), network.client(0));
-    commit_everywhere(&network, &batches([admin.gives(emission(admin.account))]));
-    let customers = CLIENTS.map(|_| Customer::at(node));
-    let options = Options { urls: vec![node.url().to_owned()], ..Options::default() };
-    let start = |(kind, customer): (_, &Customer)| drivers::start(kind, &customer.user, &options);
-    let mut clients = Vec::from_iter(CLIENTS.into_iter().zip(&customers).map(start));
+mod long {
+    use super::*;
 
-    let places = 0..CLIENTS.len();
-    let pairs = places.clone().flat_map(|maker| places.clone().map(move |checker| [maker, checker]));
-    let (payee, mut paid) = (AccountId::of_text("payee").to_string(), 0);
-    for (number, pair) in pairs.filter(|[maker, checker]| maker != checker).enumerate() {
-        let firm = Payer::numbered(number);
-        let owners = Some(Signers { needed: 2, members: pair.map(|at| customers[at].payer.account).into() });
-        let open = Command::Open { options: AccountOptions::default(), owners };
-        commit_everywhere(&network, &batches([firm.gives(open), admin.gives(payout(firm.account, COINS))]));
-        let (account, id) = (firm.account.to_string(), format!("{:?}", pair.map(|at| CLIENTS[at])));
-        let line = json!({"to": payee, "amount": 1, "id": "line"});
-        let [maker, checker] = clients.get_disjoint_mut(pair).unwrap();
-        for order in [
-            json!({"op": "approve", "account": account, "id": id, "to": payee, "amount": 1}),
-            json!({"op": "approve_run", "account": account, "id": format!("run {id}"), "lines": [line]}),
-        ] {
-            paid += u64::from(race(maker, checker, &order));
+    #[test]
+    #[ignore = "needs the libraries' tools"]
+    fn a_rejection_that_races_the_last_approval_ends_paid_or_void_for_both_clients() {
+        let network = Testnet::start(1, 1);
+        let (admin, node) = (Payer::voter_of(&network), network.client(0));
+        commit_everywhere(&network, &batches([admin.gives(emission(admin.account))]));
+        let customers = CLIENTS.map(|_| Customer::at(node));
+        let options = Options { urls: vec![node.url().to_owned()], ..Options::default() };
+        let start = |(kind, customer): (_, &Customer)| drivers::start(kind, &customer.user, &options);
+        let mut clients = Vec::from_iter(CLIENTS.into_iter().zip(&customers).map(start));
+
+        let places = 0..CLIENTS.len();
+        let pairs = places.clone().flat_map(|maker| places.clone().map(move |checker| [maker, checker]));
+        let (payee, mut paid) = (AccountId::of_text("payee").to_string(), 0);
+        for (number, pair) in pairs.filter(|[maker, checker]| maker != checker).enumerate() {
+            let firm = Payer::numbered(number);
+            let owners =
+                Some(Signers { needed: 2, members: pair.map(|at| customers[at].payer.account).into() });
+            let open = Command::Open { options: AccountOptions::default(), owners };
+            commit_everywhere(
+                &network,
+                &batches([firm.gives(open), admin.gives(payout(firm.account, COINS))]),
+            );
+            let (account, id) = (firm.account.to_string(), format!("{:?}", pair.map(|at| CLIENTS[at])));
+            let line = json!({"to": payee, "amount": 1, "id": "line"});
+            let [maker, checker] = clients.get_disjoint_mut(pair).unwrap();
+            for order in [
+                json!({"op": "approve", "account": account, "id": id, "to": payee, "amount": 1}),
+                json!({"op": "approve_run", "account": account, "id": format!("run {id}"), "lines": [line]}),
+            ] {
+                paid += u64::from(race(maker, checker, &order));
+            }
         }
+        println!("{paid} orders have paid");
+        let history = node.get(&format!("/dec/accounts/{payee}/history"));
+        assert_eq!(history["data"].as_array().unwrap().len() as u64, paid);
     }
-    println!("{paid} orders have paid");
-    let history = node.get(&format!("/dec/accounts/{payee}/history"));
-    assert_eq!(history["data"].as_array().unwrap().len() as u64, paid);
 }

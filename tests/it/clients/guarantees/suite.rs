@@ -240,34 +240,8 @@ fn the_javascript_library_plays_all_scenarios() {
     plays_all_scenarios(Kind::JavaScript, "suite.json");
 }
 
-#[test]
-#[ignore = "timed; mostly idle"]
-fn the_rust_library_copes_with_its_surroundings() {
-    plays_all_scenarios(Kind::Rust, "surroundings.json");
-}
-
-#[test]
-#[ignore = "needs the Python client's dependencies; timed; mostly idle"]
-fn the_python_library_copes_with_its_surroundings() {
-    plays_all_scenarios(Kind::Python, "surroundings.json");
-}
-
-#[test]
-#[ignore = "needs Node.js; timed; mostly idle"]
-fn the_javascript_library_copes_with_its_surroundings() {
-    plays_all_scenarios(Kind::JavaScript, "surroundings.json");
-}
-
-#[test]
-#[ignore = "needs the libraries' tools; timed"]
-fn all_libraries_cope_with_bursts_of_calls() {
-    for kind in drivers::LIBRARIES {
-        plays_all_scenarios(kind, "bursts.json");
-    }
-}
-
 mod long {
-    use super::{Kind, plays_all_scenarios};
+    use super::*;
 
     /// Each of these runs alone, and varies a scenario of `surroundings.json` or `bursts.json`.
     #[test]
@@ -276,5 +250,31 @@ mod long {
         for kind in [Kind::Rust, Kind::Python, Kind::JavaScript] {
             plays_all_scenarios(kind, "variations.json");
         }
+    }
+
+    #[test]
+    #[ignore = "needs the libraries' tools; timed"]
+    fn all_libraries_cope_with_bursts_of_calls() {
+        for kind in drivers::LIBRARIES {
+            plays_all_scenarios(kind, "bursts.json");
+        }
+    }
+
+    #[test]
+    #[ignore = "needs Node.js; timed; mostly idle"]
+    fn the_javascript_library_copes_with_its_surroundings() {
+        plays_all_scenarios(Kind::JavaScript, "surroundings.json");
+    }
+
+    #[test]
+    #[ignore = "needs the Python client's dependencies; timed; mostly idle"]
+    fn the_python_library_copes_with_its_surroundings() {
+        plays_all_scenarios(Kind::Python, "surroundings.json");
+    }
+
+    #[test]
+    #[ignore = "timed; mostly idle"]
+    fn the_rust_library_copes_with_its_surroundings() {
+        plays_all_scenarios(Kind::Rust, "surroundings.json");
     }
 }

@@ -67,34 +67,6 @@ fn save_picture(tab: &mut Chromium, name: &str) {
     std::fs::write(folder.join(name), png).unwrap();
 }
 
-/// A browser runs nothing if one module is missing.
-#[test]
-#[ignore = "needs Node.js, npm and curl"]
-fn the_server_has_each_module_of_the_client() {
-    let home = Home::new();
-    let user = home.user();
-    install(&user, false);
-    let (_server, url) = Server::start(&user, "http://127.0.0.1:1");
-    let modules = user.ok("find app/node_modules/dgt-client/src -name '*.js' -printf '%P\\n'");
-    assert!(modules.contains("index.js"), "{modules}");
-    for module in modules.lines() {
-        user.ok(&format!(
-            "curl -fsS {url}dgt-client/{module} | cmp - app/node_modules/dgt-client/src/{module}"
-        ));
-    }
-}
-
-#[test]
-#[ignore = "needs Node.js, npm and curl"]
-fn a_request_that_announces_trailers_is_passed_on() {
-    let home = Home::new();
-    let (node, user) = (home.start(), home.user());
-    install(&user, false);
-    let (_server, url) = Server::start(&user, node.client().url());
-    let answer = user.ok(&format!("curl -fsS -H 'Trailer: x' {url}node/blocks"));
-    assert!(answer.contains("header_signature"), "{answer}");
-}
-
 mod long {
     use super::*;
 
@@ -154,5 +126,33 @@ mod long {
         pay(tab, &payee, "7");
         see(tab, "Paid 7.");
         assert_eq!(tab.events.iter().find(|event| event["method"] == "Runtime.exceptionThrown"), None);
+    }
+
+    #[test]
+    #[ignore = "needs Node.js, npm and curl"]
+    fn a_request_that_announces_trailers_is_passed_on() {
+        let home = Home::new();
+        let (node, user) = (home.start(), home.user());
+        install(&user, false);
+        let (_server, url) = Server::start(&user, node.client().url());
+        let answer = user.ok(&format!("curl -fsS -H 'Trailer: x' {url}node/blocks"));
+        assert!(answer.contains("header_signature"), "{answer}");
+    }
+
+    /// A browser runs nothing if one module is missing.
+    #[test]
+    #[ignore = "needs Node.js, npm and curl"]
+    fn the_server_has_each_module_of_the_client() {
+        let home = Home::new();
+        let user = home.user();
+        install(&user, false);
+        let (_server, url) = Server::start(&user, "http://127.0.0.1:1");
+        let modules = user.ok("find app/node_modules/dgt-client/src -name '*.js' -printf '%P\\n'");
+        assert!(modules.contains("index.js"), "{modules}");
+        for module in modules.lines() {
+            user.ok(&format!(
+                "curl -fsS {url}dgt-client/{module} | cmp - app/node_modules/dgt-client/src/{module}"
+            ));
+        }
     }
 }

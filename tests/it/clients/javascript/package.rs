@@ -57,14 +57,6 @@ fn a_key_from_openssl_has_the_same_account_as_in_the_command() {
 }
 
 #[test]
-#[ignore = "needs Node.js; timed"]
-fn the_unit_tests_of_timeouts_pass() {
-    tools::require("node");
-    let user = tests::node::Home::new().user().with("PACKAGE", workspace::root().join("api/javascript"));
-    user.ok(r#"node --test "$PACKAGE/test/patience.test.js" >&2"#);
-}
-
-#[test]
 #[ignore = "needs Node.js, npm, TypeScript and the WebAssembly target"]
 fn the_installed_package_works_in_node_while_a_node_is_killed() {
     assert!(!install_and_run(&mut Testnet::create(1, 4)).passed.is_empty());
@@ -87,14 +79,6 @@ fn install_and_run(network: &mut Testnet) -> Installed {
     let site = prepare(network, &user, &origin);
     run_manual(&user, &site);
     Installed { passed: run_in_node(network, &user, &site), origin, site }
-}
-
-#[test]
-#[ignore = "needs Node.js, npm and TypeScript"]
-fn a_current_typescript_packs_the_package() {
-    let home = tests::node::Home::new();
-    install(&home.user().with_programs(tools::current_typescript()), true);
-    check_types(&home.user());
 }
 
 /// Whichever compiler has packed the package, a strict project may use it with the old and with the current one.
@@ -232,5 +216,21 @@ mod long {
         network.start_node(0);
         await_health(&network);
         assert_eq!(run_in_chromium(&mut network, &origin, &site), passed);
+    }
+
+    #[test]
+    #[ignore = "needs Node.js, npm and TypeScript"]
+    fn a_current_typescript_packs_the_package() {
+        let home = tests::node::Home::new();
+        install(&home.user().with_programs(tools::current_typescript()), true);
+        check_types(&home.user());
+    }
+
+    #[test]
+    #[ignore = "needs Node.js; timed"]
+    fn the_unit_tests_of_timeouts_pass() {
+        tools::require("node");
+        let user = tests::node::Home::new().user().with("PACKAGE", workspace::root().join("api/javascript"));
+        user.ok(r#"node --test "$PACKAGE/test/patience.test.js" >&2"#);
     }
 }

@@ -34,33 +34,37 @@ fn interrupt((file, operation, skip): Step, action: Action, check: impl Fn(Node,
 
 #[test]
 #[ignore = "slow"]
-fn a_kill_at_any_step_of_beginning_a_pair_loses_nothing() {
-    for step in [
-        // Kill the node at three points: while the new block file is empty, after the file's records are written, and
-        // after the file is renamed.
-        (NEXT_BLOCK, Write, 0),
-        (NEXT_BLOCK, Sync, 1),
-        ("data", Sync, 0),
-        // Kill the node while the old block file is being marked as closed, and just after that.
-        (BLOCK, Through, 0),
-        (NEXT_RECEIPTS, Open, 0),
-        // Kill the node at two points: while the new receipts file is incomplete, and just before the old one is marked
-        // as closed.
-        (NEXT_RECEIPTS, Sync, 0),
-        (RECEIPTS, Write, 0),
-        // Kill the node while it writes the new pair's first block, and while it writes that block's receipts.
-        (NEXT_BLOCK, Through, 1),
-        (NEXT_RECEIPTS, Sync, 2),
-    ] {
-        interrupt(step, Action::Kill, |node, _| assert_eq!(node.await_end().code, None, "{step:?}"));
-    }
-}
-
-#[test]
-#[ignore = "slow"]
 fn a_disk_that_fills_up_while_a_pair_begins_stops_only_the_writes() {
     for file in [NEXT_BLOCK, BLOCK, NEXT_RECEIPTS, RECEIPTS] {
         let check = |node, rig: &Rig| check_only_reads(node, &rig.committed, &[file, "No space left"]);
         interrupt((file, Write, 0), Action::Full, check);
+    }
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_kill_at_any_step_of_beginning_a_pair_loses_nothing() {
+        for step in [
+            // Kill the node at three points: while the new block file is empty, after the file's records are written, and
+            // after the file is renamed.
+            (NEXT_BLOCK, Write, 0),
+            (NEXT_BLOCK, Sync, 1),
+            ("data", Sync, 0),
+            // Kill the node while the old block file is being marked as closed, and just after that.
+            (BLOCK, Through, 0),
+            (NEXT_RECEIPTS, Open, 0),
+            // Kill the node at two points: while the new receipts file is incomplete, and just before the old one is marked
+            // as closed.
+            (NEXT_RECEIPTS, Sync, 0),
+            (RECEIPTS, Write, 0),
+            // Kill the node while it writes the new pair's first block, and while it writes that block's receipts.
+            (NEXT_BLOCK, Through, 1),
+            (NEXT_RECEIPTS, Sync, 2),
+        ] {
+            interrupt(step, Action::Kill, |node, _| assert_eq!(node.await_end().code, None, "{step:?}"));
+        }
     }
 }

@@ -43,30 +43,35 @@ fn the_last_holder_of_a_call_passes_it_on() {
     }
 }
 
-#[test]
-#[ignore = "slow"]
-fn stuck_batches_of_other_queues_leave_room_for_calls() {
-    let network = Testnet::start(1, 4);
-    deploy(&network, &["notes"], DEFAULT_FUEL);
-    ["absent", "missing"].iter().for_each(|family| enable(&network, family, &["1.0"]));
-    let large = |family| raw(family, "1.0", vec![0; 1 << 20]);
-    let waiting = UnsignedTransaction { dependencies: vec!["0".repeat(128)], ..large("intkey") };
-    // Each queue takes half of what the earlier ones have left.
-    for (stuck, mib) in [(waiting, 32), (large("absent"), 16), (large("missing"), 8)] {
-        let stuck: Vec<proto::Batch> = (0..mib).map(|key| batch(&key.to_string(), [stuck.clone()])).collect();
-        for node in (0..3).map(|index| network.client(index)) {
-            for batch in stuck.chunks(1).filter(|batch| count(node, batch, &Outcome::Unknown) > 0) {
-                assert!([202, 429].contains(&node.try_submit(batch).unwrap().status));
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn stuck_batches_of_other_queues_leave_room_for_calls() {
+        let network = Testnet::start(1, 4);
+        deploy(&network, &["notes"], DEFAULT_FUEL);
+        ["absent", "missing"].iter().for_each(|family| enable(&network, family, &["1.0"]));
+        let large = |family| raw(family, "1.0", vec![0; 1 << 20]);
+        let waiting = UnsignedTransaction { dependencies: vec!["0".repeat(128)], ..large("intkey") };
+        // Each queue takes half of what the earlier ones have left.
+        for (stuck, mib) in [(waiting, 32), (large("absent"), 16), (large("missing"), 8)] {
+            let stuck: Vec<proto::Batch> =
+                (0..mib).map(|key| batch(&key.to_string(), [stuck.clone()])).collect();
+            for node in (0..3).map(|index| network.client(index)) {
+                for batch in stuck.chunks(1).filter(|batch| count(node, batch, &Outcome::Unknown) > 0) {
+                    assert!([202, 429].contains(&node.try_submit(batch).unwrap().status));
+                }
             }
         }
-    }
-    for node in (0..3).map(|index| network.client(index)) {
-        let mib = node.metric("dgt_pool_bytes") / f64::from(1 << 20);
-        assert!(mib > 48.0, "{mib} MiB leave room for batches of peers");
-    }
+        for node in (0..3).map(|index| network.client(index)) {
+            let mib = node.metric("dgt_pool_bytes") / f64::from(1 << 20);
+            assert!(mib > 48.0, "{mib} MiB leave room for batches of peers");
+        }
 
-    for _ in 0..2 {
-        network.commit(3, &batch("customer", [quick("notes")]));
-        assert_ready(&network, 3);
+        for _ in 0..2 {
+            network.commit(3, &batch("customer", [quick("notes")]));
+            assert_ready(&network, 3);
+        }
     }
 }

@@ -247,27 +247,35 @@ served = sum(call.result()['data'][0]['status'] == 'UNKNOWN' for call in calls)
 print(served, sum('data' in worker.get('/blocks') for worker in workers))
 ";
 
-#[test]
-#[ignore = "needs Python; timed"]
-fn a_hundred_workers_keep_their_connections_and_all_are_served() {
-    let home = Home::new();
-    let node = home.start();
-    let library = workspace::root().join("api/python/src");
-    let user = node.user().with_programs(tools::installed("python-client/bin")).with("PYTHONPATH", library);
-    user.save("workers.py", WORKERS);
-    let line = format!("timeout 60 python -B workers.py {}", node.client().url());
-    let mut slowest = Duration::ZERO;
-    std::thread::scope(|scope| {
-        let workers = scope.spawn(|| user.ok(&line));
-        let probe = || {
-            let begun = Instant::now();
-            kept(address_of(node.client().url()));
-            slowest = slowest.max(begun.elapsed());
-            workers.is_finished()
-        };
-        until("the workers end", probe, |has_ended| *has_ended);
-        assert_eq!(workers.join().unwrap().trim(), "1600 100");
-    });
-    eprintln!("the slowest /healthz took {slowest:.1?}");
-    assert!(node.client().metric("dgt_port_evictions_total{port=\"api\"}") > 0.0, "the port was never full");
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "needs Python; timed"]
+    fn a_hundred_workers_keep_their_connections_and_all_are_served() {
+        let home = Home::new();
+        let node = home.start();
+        let library = workspace::root().join("api/python/src");
+        let user =
+            node.user().with_programs(tools::installed("python-client/bin")).with("PYTHONPATH", library);
+        user.save("workers.py", WORKERS);
+        let line = format!("timeout 60 python -B workers.py {}", node.client().url());
+        let mut slowest = Duration::ZERO;
+        std::thread::scope(|scope| {
+            let workers = scope.spawn(|| user.ok(&line));
+            let probe = || {
+                let begun = Instant::now();
+                kept(address_of(node.client().url()));
+                slowest = slowest.max(begun.elapsed());
+                workers.is_finished()
+            };
+            until("the workers end", probe, |has_ended| *has_ended);
+            assert_eq!(workers.join().unwrap().trim(), "1600 100");
+        });
+        eprintln!("the slowest /healthz took {slowest:.1?}");
+        assert!(
+            node.client().metric("dgt_port_evictions_total{port=\"api\"}") > 0.0,
+            "the port was never full"
+        );
+    }
 }

@@ -4,7 +4,6 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use tests::load::{set, signed_by};
-use tokio::io::AsyncWriteExt as _;
 use tokio::net::{TcpSocket, TcpStream};
 use tokio::runtime::Runtime;
 use tokio::task::JoinSet;
@@ -24,52 +23,6 @@ pub(crate) async fn connect(address: SocketAddr) -> TcpStream {
     socket.connect(address).await.unwrap()
 }
 
-#[test]
-#[ignore = "timed"]
-fn waiting_clients_do_not_delay_others() {
-    const WAITING: usize = 400;
-    /// The number of batch ids in each request.
-    const IDS: usize = 40;
-    let mut victim = Victim::start(&[]);
-    let never = set("never", 1).after("ab".repeat(64));
-    let pending = signed_by("bob", &[never]);
-    assert_eq!(victim.submit(std::slice::from_ref(&pending)).status, 202);
-    let address = victim.address();
-    let runtime = Runtime::new().unwrap();
-    let mut waiting = JoinSet::new();
-    for _ in 0..WAITING {
-        let ids = vec![pending.header_signature.as_str(); IDS].join(",");
-        let path = format!("GET /batch_statuses?id={ids}&wait=300");
-        let task = async move {
-            let mut socket = TcpStream::connect(address).await.unwrap();
-            socket.write_all(&request(&path, "", b"")).await.unwrap();
-            answer(&mut socket).await
-        };
-        waiting.spawn_on(task, runtime.handle());
-    }
-    // Other clients must still be served, even though each new block wakes all the long polls.
-    for number in 0..20 {
-        let batch = signed_by("bob", &[set(&format!("beside {number}"), 1)]);
-        victim.client().commit(&batch);
-        victim.keep(&batch);
-    }
-    assert!(waiting.try_join_next().is_none(), "a long poll returned while its batch was pending");
-    victim.survived("long waits");
-    // All long polls return when the node stops.
-    let mut answers = Answers::default();
-    victim.stop();
-    runtime.block_on(async {
-        while let Some(ended) = timeout(PATIENCE, waiting.join_next())
-            .await
-            .expect("every long poll should end when the node stops")
-        {
-            answers.count(ended.unwrap());
-        }
-    });
-    assert_eq!(answers.of("closed") + answers.of("200"), WAITING, "{answers:?}");
-    eprintln!("long polls that ended when the node stopped: {answers:?}");
-}
-
 mod long {
     use std::sync::Arc;
     use std::time::Instant;
@@ -77,9 +30,7 @@ mod long {
     use serde_json::json;
     use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 
-    use super::{
-        Answers, JoinSet, PATIENCE, Runtime, SocketAddr, TcpStream, Victim, connect, set, signed_by, timeout,
-    };
+    use super::*;
 
     /// Builds a client-to-server WebSocket text frame with an all-zero mask.
     fn frame(text: &str) -> Vec<u8> {
@@ -174,5 +125,51 @@ mod long {
         let received = received.expect("the node did not close its connections");
         assert!(received.iter().all(|bytes| *bytes > 0), "{received:?}");
         drop(never_read);
+    }
+
+    #[test]
+    #[ignore = "timed"]
+    fn waiting_clients_do_not_delay_others() {
+        const WAITING: usize = 400;
+        /// The number of batch ids in each request.
+        const IDS: usize = 40;
+        let mut victim = Victim::start(&[]);
+        let never = set("never", 1).after("ab".repeat(64));
+        let pending = signed_by("bob", &[never]);
+        assert_eq!(victim.submit(std::slice::from_ref(&pending)).status, 202);
+        let address = victim.address();
+        let runtime = Runtime::new().unwrap();
+        let mut waiting = JoinSet::new();
+        for _ in 0..WAITING {
+            let ids = vec![pending.header_signature.as_str(); IDS].join(",");
+            let path = format!("GET /batch_statuses?id={ids}&wait=300");
+            let task = async move {
+                let mut socket = TcpStream::connect(address).await.unwrap();
+                socket.write_all(&request(&path, "", b"")).await.unwrap();
+                answer(&mut socket).await
+            };
+            waiting.spawn_on(task, runtime.handle());
+        }
+        // Other clients must still be served, even though each new block wakes all the long polls.
+        for number in 0..20 {
+            let batch = signed_by("bob", &[set(&format!("beside {number}"), 1)]);
+            victim.client().commit(&batch);
+            victim.keep(&batch);
+        }
+        assert!(waiting.try_join_next().is_none(), "a long poll returned while its batch was pending");
+        victim.survived("long waits");
+        // All long polls return when the node stops.
+        let mut answers = Answers::default();
+        victim.stop();
+        runtime.block_on(async {
+            while let Some(ended) = timeout(PATIENCE, waiting.join_next())
+                .await
+                .expect("every long poll should end when the node stops")
+            {
+                answers.count(ended.unwrap());
+            }
+        });
+        assert_eq!(answers.of("closed") + answers.of("200"), WAITING, "{answers:?}");
+        eprintln!("long polls that ended when the node stopped: {answers:?}");
     }
 }

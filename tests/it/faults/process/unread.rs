@@ -81,16 +81,6 @@ fn full_pipe() -> (PipeReader, PipeWriter) {
 }
 
 #[test]
-#[ignore = "timed"]
-fn a_node_keeps_running_when_its_output_pipe_is_never_read() {
-    let home = Home::new();
-    let (_reader, writer) = full_pipe();
-    let node = Unread::start(&home, &writer.into());
-    node.check_progress();
-    node.stop();
-}
-
-#[test]
 #[ignore = "slow"]
 fn a_node_reports_how_many_log_lines_a_slow_reader_missed() {
     let home = Home::new();
@@ -112,17 +102,31 @@ fn a_node_reports_how_many_log_lines_a_slow_reader_missed() {
     assert!(report.contains("SIGTERM: stopping"), "logging did not resume");
 }
 
-#[test]
-#[ignore = "timed"]
-fn a_node_keeps_running_in_a_paused_terminal() {
-    let home = Home::new();
-    let terminal = openpt(OpenptFlags::RDWR | OpenptFlags::NOCTTY | OpenptFlags::CLOEXEC).unwrap();
-    grantpt(&terminal).unwrap();
-    unlockpt(&terminal).unwrap();
-    let screen = ioctl_tiocgptpeer(&terminal, OpenptFlags::RDWR | OpenptFlags::NOCTTY).unwrap();
-    let mut terminal = File::from(terminal);
-    terminal.write_all(PAUSE).unwrap();
-    let node = Unread::start(&home, &screen);
-    node.check_progress();
-    node.stop();
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "timed"]
+    fn a_node_keeps_running_in_a_paused_terminal() {
+        let home = Home::new();
+        let terminal = openpt(OpenptFlags::RDWR | OpenptFlags::NOCTTY | OpenptFlags::CLOEXEC).unwrap();
+        grantpt(&terminal).unwrap();
+        unlockpt(&terminal).unwrap();
+        let screen = ioctl_tiocgptpeer(&terminal, OpenptFlags::RDWR | OpenptFlags::NOCTTY).unwrap();
+        let mut terminal = File::from(terminal);
+        terminal.write_all(PAUSE).unwrap();
+        let node = Unread::start(&home, &screen);
+        node.check_progress();
+        node.stop();
+    }
+
+    #[test]
+    #[ignore = "timed"]
+    fn a_node_keeps_running_when_its_output_pipe_is_never_read() {
+        let home = Home::new();
+        let (_reader, writer) = full_pipe();
+        let node = Unread::start(&home, &writer.into());
+        node.check_progress();
+        node.stop();
+    }
 }

@@ -40,24 +40,29 @@ impl Probed {
     }
 }
 
-#[test]
-#[ignore = "needs iproute2, Python and root"]
-fn uplinks_have_their_rate_delay_buffer_and_loss() {
-    // Two laboratories at once. In the first, a packet takes 10 ms, so the buffer holds 20.
-    let slow = Probed::behind(Links { mbit: 1.0, delay_ms: 100.0, loss_percent: 0.0, is_per_cluster: true });
-    let lossy = Probed::behind(Links { mbit: 0.0, loss_percent: 20.0, ..Links::SLOW });
+mod long {
+    use super::*;
 
-    let arrived = slow.burst(&[0, 1], 2, 100);
-    let gaps = Spread::of(arrived.windows(2).map(|pair| pair[1][1] - pair[0][1]).collect()).unwrap();
-    assert!((8.5..11.5).contains(&gaps.median), "a cluster shares one rate: {gaps:?}");
-    let took = Spread::of(arrived.iter().map(|[sent, received]| received - sent).collect()).unwrap();
-    assert!((110.0..200.0).contains(&took.min), "the first packet only has the delay: {took:?}");
-    assert!(took.max >= 300.0 && arrived.len() < 100, "the buffer fills and overflows: {took:?}");
-    assert_eq!(slow.burst(&[0], 1, 100).len(), 100, "within a cluster nothing is dropped");
-    assert_eq!(slow.counted(), [100, 100, 0, 0, 0]);
+    #[test]
+    #[ignore = "needs iproute2, Python and root"]
+    fn uplinks_have_their_rate_delay_buffer_and_loss() {
+        // Two laboratories at once. In the first, a packet takes 10 ms, so the buffer holds 20.
+        let slow =
+            Probed::behind(Links { mbit: 1.0, delay_ms: 100.0, loss_percent: 0.0, is_per_cluster: true });
+        let lossy = Probed::behind(Links { mbit: 0.0, loss_percent: 20.0, ..Links::SLOW });
 
-    // 1,600 are expected, with a standard deviation of 18.
-    let arrived = lossy.burst(&[4], 0, 2_000).len();
-    assert!((1_490..1_710).contains(&arrived), "{arrived}");
-    assert_eq!(lossy.counted(), [0, 0, 0, 0, 2_000]);
+        let arrived = slow.burst(&[0, 1], 2, 100);
+        let gaps = Spread::of(arrived.windows(2).map(|pair| pair[1][1] - pair[0][1]).collect()).unwrap();
+        assert!((8.5..11.5).contains(&gaps.median), "a cluster shares one rate: {gaps:?}");
+        let took = Spread::of(arrived.iter().map(|[sent, received]| received - sent).collect()).unwrap();
+        assert!((110.0..200.0).contains(&took.min), "the first packet only has the delay: {took:?}");
+        assert!(took.max >= 300.0 && arrived.len() < 100, "the buffer fills and overflows: {took:?}");
+        assert_eq!(slow.burst(&[0], 1, 100).len(), 100, "within a cluster nothing is dropped");
+        assert_eq!(slow.counted(), [100, 100, 0, 0, 0]);
+
+        // 1,600 are expected, with a standard deviation of 18.
+        let arrived = lossy.burst(&[4], 0, 2_000).len();
+        assert!((1_490..1_710).contains(&arrived), "{arrived}");
+        assert_eq!(lossy.counted(), [0, 0, 0, 0, 2_000]);
+    }
 }

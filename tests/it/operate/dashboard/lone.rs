@@ -25,109 +25,6 @@ fn column(node: &Node, command: &str, name: &str) -> Value {
 
 #[test]
 #[ignore = "needs Chromium"]
-fn markup_control_characters_and_a_mebibyte_of_text_stay_text() {
-    const MARKUP: &str = "<img src=x onerror=console.error(1)>";
-    let (mut browser, node) = lone();
-    let client = node.client();
-    let name = "=<i>\u{202e}a\u{0}\u{1b}[2J";
-    let shown = r"=<i>\u{202e}a\u{0}\u{1b}[2J";
-    // Stay 256 bytes below the limit of 1 MiB, to leave room for the game's board and the receipt.
-    let huge = MARKUP.repeat(((1 << 20) - 256) / MARKUP.len());
-    let batch = signed(&[wallet(name, 1).with_nonce(MARKUP), game(&huge, xo::Action::Create)]);
-    client.commit(&batch);
-    let mut unknown = pay(1);
-    unknown.family_name = MARKUP.into();
-    let rejected = signed(&[unknown]);
-    client.decide(&rejected);
-    for (page, text) in [
-        ("block/1".into(), MARKUP),
-        ("state/449095".into(), shown),
-        ("state/5b7349".into(), MARKUP),
-        (format!("search/{MARKUP}"), MARKUP),
-        (format!("transactions?family={MARKUP}"), MARKUP),
-        (format!("batch/{}", rejected.header_signature), MARKUP),
-        (format!("value/{}", xo::address(&huge)), MARKUP),
-        (format!("transaction/{}", batch.transactions[0].header_signature), shown),
-        (format!("transaction/{}", batch.transactions[1].header_signature), MARKUP),
-    ] {
-        browser.go(&page).see(text);
-        assert_eq!(browser.count("img, i"), 0, "{page}");
-        assert_eq!(browser.eval(r"/[\0\x1b\u202e]/.test(document.body.textContent)"), false, "{page}");
-    }
-    browser.screenshots("hostile-text");
-    browser.click("Check payload").see("Consistent");
-    browser
-        .click("Show all")
-        .until(&format!("document.querySelector('.whole').textContent.length > {}", huge.len()));
-    // Chromium logs every download over plain HTTP as an error.
-    browser.requests_may_fail = true;
-    let csv = browser.go("state/449095").click("CSV").downloaded("dgt.csv");
-    assert!(csv.contains(&format!("\r\n\"'{name}\",\"1\",\"{}\"", bgt::address(name))), "{csv}");
-    browser.requests_may_fail = false;
-    super::calls::contracts_and_their_calls(&mut browser, &node, MARKUP);
-
-    let flood = Vec::from_iter((0..10).map(|number| signed(&[raw(MARKUP, "1.0", vec![number])])));
-    client.submit(&flood);
-    browser.open(client.url());
-    browser.see(&format!("rejected {}…", &alice().public_key().to_string()[..10]));
-}
-
-#[test]
-#[ignore = "needs Chromium"]
-fn a_ledger_is_followed_from_empty_to_pruned() {
-    let (mut browser, node) = lone();
-    let client = node.client();
-    assert!(node.greeting().contains(&format!("Dashboard: {}/dashboard/", client.url())));
-    browser.see("dgt container create parts");
-    browser.screenshots("network-empty");
-    browser.go("state/449095").see("There are no values here");
-    browser.screenshots("state-empty");
-
-    Sample::commit(client);
-    assert_eq!(column(&node, "dgt bgt history alice", "balance"), json!([64, 67, 69, 70, 100]));
-    assert_eq!(
-        column(&node, &format!("dgt transaction list --family xo --signer {}", signer()), "family"),
-        json!(["xo", "xo"])
-    );
-    client.commit(&signed(&[game("lunch", xo::Action::Delete)]));
-    assert_eq!(
-        column(&node, &format!("dgt state history {}", xo::address("lunch")), "type"),
-        json!(["DELETE", "SET", "SET"])
-    );
-    for page in ["block/1", "state/1cf126"] {
-        browser
-            .go(page)
-            .click("Next")
-            .until("probe.text().match(/meter-/g)?.length === 10 && !/Next|propose/.test(probe.text())");
-    }
-    browser.search(&signer()).see("delete game lunch");
-    browser.search("dgt.protocol").see("Value 7");
-    browser.search("449095").see("bob 36");
-    let waiting = signed(&[pay(4).after("1".repeat(128))]);
-    client.submit(std::slice::from_ref(&waiting));
-    browser
-        .search(&waiting.header_signature[..12])
-        .see("PENDING The batch is waiting for a block. Reason The dependency");
-    browser.screenshots("batch-pending");
-
-    node.operator().ok("dgt proposal create dgt.state.keep_versions=64");
-    (0..70).for_each(|n| client.commit(&signed(&[set(&format!("filler-{n}"), n)])));
-    browser.go("blocks").click("Older").until("probe.control('Newer') && probe.control('0')");
-    // The node answers such a date with an error.
-    browser.requests_may_fail = true;
-    browser.fill("[name=at]", "1999-03-01").see("did not exist at that time");
-    browser.requests_may_fail = false;
-    browser.search("alice").see("The history ends here");
-    assert_eq!(column(&node, "dgt bgt history alice", "balance"), json!([64, 67, 69]));
-    assert!(node.operator().run("dgt bgt history alice").stderr.contains("no longer kept"));
-    browser.requests_may_fail = true;
-    browser.fill("[name=at]", "3").see("(code 113)");
-    browser.screenshots("value-pruned");
-    browser.click("Show the state after block").see("Value 64");
-}
-
-#[test]
-#[ignore = "needs Chromium"]
 fn proposals_and_replicas_are_shown() {
     let (mut browser, node) = lone();
     let admin = std::fs::read_to_string(node.home().path().join("keys/admin.pub")).unwrap();
@@ -184,9 +81,10 @@ fn the_network_page_shows_which_member_runs_a_validator() {
 }
 
 mod long {
-    use super::{Sample, bgt, json, lone, signer};
     use crate::operate::dashboard::proxy::{Proxy, Reply};
     use crate::operate::dashboard::sample::genesis;
+
+    use super::*;
 
     #[test]
     #[ignore = "needs Chromium"]
@@ -228,5 +126,108 @@ mod long {
             .go(&format!("transaction/{}", "0".repeat(128)))
             .until("/Transaction Not Found There is no.*code 72/.test(probe.text())");
         browser.screenshots("error");
+    }
+
+    #[test]
+    #[ignore = "needs Chromium"]
+    fn a_ledger_is_followed_from_empty_to_pruned() {
+        let (mut browser, node) = lone();
+        let client = node.client();
+        assert!(node.greeting().contains(&format!("Dashboard: {}/dashboard/", client.url())));
+        browser.see("dgt container create parts");
+        browser.screenshots("network-empty");
+        browser.go("state/449095").see("There are no values here");
+        browser.screenshots("state-empty");
+
+        Sample::commit(client);
+        assert_eq!(column(&node, "dgt bgt history alice", "balance"), json!([64, 67, 69, 70, 100]));
+        assert_eq!(
+            column(&node, &format!("dgt transaction list --family xo --signer {}", signer()), "family"),
+            json!(["xo", "xo"])
+        );
+        client.commit(&signed(&[game("lunch", xo::Action::Delete)]));
+        assert_eq!(
+            column(&node, &format!("dgt state history {}", xo::address("lunch")), "type"),
+            json!(["DELETE", "SET", "SET"])
+        );
+        for page in ["block/1", "state/1cf126"] {
+            browser
+                .go(page)
+                .click("Next")
+                .until("probe.text().match(/meter-/g)?.length === 10 && !/Next|propose/.test(probe.text())");
+        }
+        browser.search(&signer()).see("delete game lunch");
+        browser.search("dgt.protocol").see("Value 7");
+        browser.search("449095").see("bob 36");
+        let waiting = signed(&[pay(4).after("1".repeat(128))]);
+        client.submit(std::slice::from_ref(&waiting));
+        browser
+            .search(&waiting.header_signature[..12])
+            .see("PENDING The batch is waiting for a block. Reason The dependency");
+        browser.screenshots("batch-pending");
+
+        node.operator().ok("dgt proposal create dgt.state.keep_versions=64");
+        (0..70).for_each(|n| client.commit(&signed(&[set(&format!("filler-{n}"), n)])));
+        browser.go("blocks").click("Older").until("probe.control('Newer') && probe.control('0')");
+        // The node answers such a date with an error.
+        browser.requests_may_fail = true;
+        browser.fill("[name=at]", "1999-03-01").see("did not exist at that time");
+        browser.requests_may_fail = false;
+        browser.search("alice").see("The history ends here");
+        assert_eq!(column(&node, "dgt bgt history alice", "balance"), json!([64, 67, 69]));
+        assert!(node.operator().run("dgt bgt history alice").stderr.contains("no longer kept"));
+        browser.requests_may_fail = true;
+        browser.fill("[name=at]", "3").see("(code 113)");
+        browser.screenshots("value-pruned");
+        browser.click("Show the state after block").see("Value 64");
+    }
+
+    #[test]
+    #[ignore = "needs Chromium"]
+    fn markup_control_characters_and_a_mebibyte_of_text_stay_text() {
+        const MARKUP: &str = "<img src=x onerror=console.error(1)>";
+        let (mut browser, node) = lone();
+        let client = node.client();
+        let name = "=<i>\u{202e}a\u{0}\u{1b}[2J";
+        let shown = r"=<i>\u{202e}a\u{0}\u{1b}[2J";
+        // Stay 256 bytes below the limit of 1 MiB, to leave room for the game's board and the receipt.
+        let huge = MARKUP.repeat(((1 << 20) - 256) / MARKUP.len());
+        let batch = signed(&[wallet(name, 1).with_nonce(MARKUP), game(&huge, xo::Action::Create)]);
+        client.commit(&batch);
+        let mut unknown = pay(1);
+        unknown.family_name = MARKUP.into();
+        let rejected = signed(&[unknown]);
+        client.decide(&rejected);
+        for (page, text) in [
+            ("block/1".into(), MARKUP),
+            ("state/449095".into(), shown),
+            ("state/5b7349".into(), MARKUP),
+            (format!("search/{MARKUP}"), MARKUP),
+            (format!("transactions?family={MARKUP}"), MARKUP),
+            (format!("batch/{}", rejected.header_signature), MARKUP),
+            (format!("value/{}", xo::address(&huge)), MARKUP),
+            (format!("transaction/{}", batch.transactions[0].header_signature), shown),
+            (format!("transaction/{}", batch.transactions[1].header_signature), MARKUP),
+        ] {
+            browser.go(&page).see(text);
+            assert_eq!(browser.count("img, i"), 0, "{page}");
+            assert_eq!(browser.eval(r"/[\0\x1b\u202e]/.test(document.body.textContent)"), false, "{page}");
+        }
+        browser.screenshots("hostile-text");
+        browser.click("Check payload").see("Consistent");
+        browser
+            .click("Show all")
+            .until(&format!("document.querySelector('.whole').textContent.length > {}", huge.len()));
+        // Chromium logs every download over plain HTTP as an error.
+        browser.requests_may_fail = true;
+        let csv = browser.go("state/449095").click("CSV").downloaded("dgt.csv");
+        assert!(csv.contains(&format!("\r\n\"'{name}\",\"1\",\"{}\"", bgt::address(name))), "{csv}");
+        browser.requests_may_fail = false;
+        super::super::calls::contracts_and_their_calls(&mut browser, &node, MARKUP);
+
+        let flood = Vec::from_iter((0..10).map(|number| signed(&[raw(MARKUP, "1.0", vec![number])])));
+        client.submit(&flood);
+        browser.open(client.url());
+        browser.see(&format!("rejected {}…", &alice().public_key().to_string()[..10]));
     }
 }

@@ -84,51 +84,6 @@ fn salaries(part: u8, employees: std::ops::Range<u64>) -> Run {
 
 #[test]
 #[ignore = "needs Chromium"]
-fn o3_a_run_shows_its_parts_and_lines_and_looks_paid_only_when_all_parts_are() {
-    let (mut browser, firm) = (Browser::start(), Firm::open());
-    let parts = [("may", salaries(1, 0..60)), ("may.2", salaries(2, 60..72)), ("may.3", salaries(3, 72..73))];
-    let sign = |name, part: usize| firm.sign(name, parts[part].0, parts[part].1.clone());
-    let page = format!("run/{}?id=may", firm.account);
-    let approval = sign("anna", 0);
-    let payment = sign("ben", 0);
-    sign("anna", 1);
-
-    browser.open(firm.network.client(0).url());
-    browser.go(&approval).see("approval 1 of 2, nothing paid");
-    browser.see("Amount 120,442.5 Payment run may");
-    browser.click("may").see("Incomplete.");
-    browser.see("may.3 missing");
-    sign("anna", 2);
-    browser.go(&format!("account/{}?id=may", firm.account)).see("done This is the status of only one part");
-    browser.click("run of 12 payments, part 2 of 3").see("Pending. A part pays nothing");
-    browser.see("Payments 73 Sum 146,657 Paid 120,442.5");
-    browser.until("/may paid 60 120,442.5 (alpha.(anna as member:alpha:maker|ben as member:alpha:checker) ){2}/.test(probe.text())");
-    browser.see("alpha/ben as member:alpha:checker");
-    browser.see("may.2 approval 1 of 2 12 24,196.5 alpha/anna as member:alpha:maker may.3");
-    browser.see("Payments of part 2 of 3 This part has paid nothing.");
-    browser.see(ODD);
-    assert_eq!(browser.count("main i"), 0);
-    browser.screenshots("run");
-
-    browser.click("60").see("salary-49");
-    assert_eq!(browser.eval("probe.text().includes('salary-50')"), false);
-    browser.click("Next").see("salary-59");
-    browser.click("salary-59").see("Status done Executed pay 2014.75");
-    browser.go(&payment).see("Outcome paid");
-    browser.go(&firm.record("may")).see("paid 120,442.5 in a run of 60 payments, part 1 of 3, approved by");
-
-    sign("cleo", 1);
-    sign("cleo", 2);
-    let employee = AccountId::of_text("employee 72");
-    browser.go(&format!("account/{employee}")).click("send, transfer id salary-72, run may.3");
-    browser.see("Paid. Every payment was made.");
-    browser.see("Payments 73 Sum 146,657 Paid 146,657");
-    browser.see("Payments of part 3 of 3 Transfer id");
-    browser.go(&page.replace("may", "june")).see("No run with this id");
-}
-
-#[test]
-#[ignore = "needs Chromium"]
 fn o2_a_rejected_order_shows_who_rejected_it_when_and_why() {
     let (mut browser, firm) = (Browser::start(), Firm::open());
     let because = |reason| Reject::order().because(reason).unwrap();
@@ -207,4 +162,58 @@ fn o6_o7_an_account_s_holds_tokens_and_items_are_paged_and_its_history_names_the
     browser.go(&format!("account/{shop}")).see("Incoming holds Nothing is paid until");
     browser.screenshots("account-lists");
     browser.go("token/ART0").see(&format!("Items Name Token Holder {ODD} ART0 {}", &shop.to_string()[..8]));
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "needs Chromium"]
+    fn o3_a_run_shows_its_parts_and_lines_and_looks_paid_only_when_all_parts_are() {
+        let (mut browser, firm) = (Browser::start(), Firm::open());
+        let parts =
+            [("may", salaries(1, 0..60)), ("may.2", salaries(2, 60..72)), ("may.3", salaries(3, 72..73))];
+        let sign = |name, part: usize| firm.sign(name, parts[part].0, parts[part].1.clone());
+        let page = format!("run/{}?id=may", firm.account);
+        let approval = sign("anna", 0);
+        let payment = sign("ben", 0);
+        sign("anna", 1);
+
+        browser.open(firm.network.client(0).url());
+        browser.go(&approval).see("approval 1 of 2, nothing paid");
+        browser.see("Amount 120,442.5 Payment run may");
+        browser.click("may").see("Incomplete.");
+        browser.see("may.3 missing");
+        sign("anna", 2);
+        browser
+            .go(&format!("account/{}?id=may", firm.account))
+            .see("done This is the status of only one part");
+        browser.click("run of 12 payments, part 2 of 3").see("Pending. A part pays nothing");
+        browser.see("Payments 73 Sum 146,657 Paid 120,442.5");
+        browser.until("/may paid 60 120,442.5 (alpha.(anna as member:alpha:maker|ben as member:alpha:checker) ){2}/.test(probe.text())");
+        browser.see("alpha/ben as member:alpha:checker");
+        browser.see("may.2 approval 1 of 2 12 24,196.5 alpha/anna as member:alpha:maker may.3");
+        browser.see("Payments of part 2 of 3 This part has paid nothing.");
+        browser.see(ODD);
+        assert_eq!(browser.count("main i"), 0);
+        browser.screenshots("run");
+
+        browser.click("60").see("salary-49");
+        assert_eq!(browser.eval("probe.text().includes('salary-50')"), false);
+        browser.click("Next").see("salary-59");
+        browser.click("salary-59").see("Status done Executed pay 2014.75");
+        browser.go(&payment).see("Outcome paid");
+        browser
+            .go(&firm.record("may"))
+            .see("paid 120,442.5 in a run of 60 payments, part 1 of 3, approved by");
+
+        sign("cleo", 1);
+        sign("cleo", 2);
+        let employee = AccountId::of_text("employee 72");
+        browser.go(&format!("account/{employee}")).click("send, transfer id salary-72, run may.3");
+        browser.see("Paid. Every payment was made.");
+        browser.see("Payments 73 Sum 146,657 Paid 146,657");
+        browser.see("Payments of part 3 of 3 Transfer id");
+        browser.go(&page.replace("may", "june")).see("No run with this id");
+    }
 }

@@ -138,177 +138,6 @@ fn assert_amounts_line_up(browser: &mut Browser) {
 
 #[test]
 #[ignore = "needs Chromium"]
-fn two_banks_settle_a_bond_and_nothing_looks_paid_before_it_is() {
-    let mut browser = Browser::start();
-    let network = &Testnet::start(1, 1);
-    let [alpha, beta] = &two_banks(network);
-    let offer = |terms, until_ms| Trade::Offer { buyer: beta.account(), terms, until_ms };
-    let (terms, tomorrow) = (bonds("40.5", "40100.25"), now_ms() + DAY_MS);
-    let item = Quantity::Item(ODD.parse().unwrap());
-    let art = TradeTerms { token: "ART".parse().unwrap(), quantity: item, price: 900.into() };
-    let [half_offered, offered] = alpha.order("sale-1", offer(terms.clone(), tomorrow));
-    alpha.order(ODD, offer(art, tomorrow + 1_000));
-    let accept = Trade::Accept { seller: alpha.account(), offer: "sale-1".parse().unwrap(), terms };
-    let purchase = beta.ticket("purchase-1", accept);
-    let half_accepted = beta.make(&purchase);
-    let payload = br#"{"open":{"beneficiary":"<i>Pumps AG"}}"#.to_vec();
-    let call = ContractCall { contract: "credit".into(), version: "1.0".into(), payload };
-    let hold = call.hold(250_000.into(), tomorrow);
-    beta.make(&Ticket { call: Some(call), ..beta.ticket("credit-1", hold.clone()) });
-    beta.make(&beta.ticket("credit-2", hold));
-    beta.make(&beta.ticket(ODD, pay(alpha.account(), 120_050)));
-
-    browser.open(network.client(0).url());
-    browser.go(&format!("account/{}", beta.account()));
-    for text in [
-        "purchase-1 approval 1 of 2 beta/maker beta alpha 40,100.25 buy 40.5 BOND27 for 40,100.25",
-        r#"250,000 hold for a call call credit 1.0 with {"open":{"beneficiary":"<i>Pumps AG"}}"#,
-        "250,000 hold for a call the call is not shown",
-        &format!("{ODD} approval 1 of 2 beta/maker beta alpha 1,200.5 send"),
-        "sale-1 alpha beta BOND27 40.5 40,100.25",
-        &format!("{ODD} alpha beta ART {ODD} 1 900"),
-    ] {
-        browser.see(text);
-    }
-    assert_eq!(browser.count("main i"), 0);
-    assert_amounts_line_up(&mut browser);
-    browser.screenshots("trades-account");
-    browser.click("credit-1").until("/Status pending .* call credit 1.0 with .* Address/.test(probe.text())");
-    browser.click("sale-1").see("Status offered Nothing moves until");
-    browser.see("Approved by alpha/");
-    browser.click("Money").click("Pending orders").see("purchase-1 approval 1 of 2");
-    browser.screenshots("trades-orders");
-    browser.click("Open offers").click(ODD).see("Status offered");
-    for (page, outcome) in [
-        (&half_offered, "approval 1 of 2, nothing offered"),
-        (&half_accepted, "approval 1 of 2, nothing paid"),
-        (&offered, "offered, nothing paid"),
-    ] {
-        browser.go(page).see(&format!("Details Outcome {outcome} From"));
-        for button in ["Check", "Check payload"] {
-            browser
-                .click(button)
-                .until("/to prove it Outcome (approval 1 of 2|offered), nothing/.test(probe.text())");
-        }
-    }
-    browser.see("alpha offers 40.5 BOND27 to beta for 40,100.25 until 20");
-    browser.click("State").click("Side records").see("offer sale-1 alpha offers 40.5 BOND27 to beta");
-    browser.see("BOND27 the holding of alpha last changed in transaction");
-    let record = |bank: &Bank<'_>, id: &str| {
-        format!("value/{}", TransferRecord::address(bank.account(), &id.parse().unwrap()))
-    };
-    let sale = format!("40.5 BOND27 to {} for 40,100.25", beta.account());
-    browser.go(&record(alpha, "sale-1")).see(&format!("Value not executed, once, offered {sale} until"));
-
-    let settled = commit(network, &beta.checker, [purchase.transaction(beta.checker.account)]);
-    browser.go(&settled).see("Details Outcome paid From beta");
-    for text in [
-        "beta alpha 40,100.25 paid",
-        "alpha beta 40.5 BOND27 paid",
-        "alpha gave 40.5 BOND27 to beta, and now has 959.5",
-        "beta gave 40,100.25 coins to alpha, and now has 10,029,899.75",
-        "alpha has sold 40.5 BOND27 to beta for 40,100.25",
-    ] {
-        browser.see(text);
-    }
-    assert_amounts_line_up(&mut browser);
-    browser.screenshots("trades-transaction");
-    browser.go(&record(alpha, "sale-1")).see(&format!(", once, sold {sale}, approved by 0x"));
-    browser.go(&record(beta, "purchase-1")).see("for 40,100.25, offer sale-1, approved by 0x");
-    browser.go("money").see("beta 10,029,899.75");
-    browser.see("beta alpha 40,100.25 paid buy 40.5 BOND27 for 40,100.25, transfer id purchase-1");
-    assert_amounts_line_up(&mut browser);
-    browser.screenshots("trades-money");
-    browser.click("Tokens").see("BOND27 fungible");
-    browser.screenshots("trades-tokens");
-    browser.search("BOND27").see("Supply 1,000 Cap 1,000,000");
-    browser.see("alpha 959.5 History");
-    browser.screenshots("trades-token");
-    browser.go(&alpha.page("")).see("BOND27 959.5 History");
-    browser.screenshots("trades-seller");
-    browser.fill("[name=token]", "bond27");
-    browser.see("alpha beta -40.5 BOND27 paid 959.5 trade, transfer id sale-1");
-    browser.see("supply alpha 1,000 BOND27 done 1,000 token mint");
-    browser.screenshots("trades-history");
-    browser
-        .click("trade, transfer id")
-        .until("/Status done Offered .*Approved by .* Accepted/.test(probe.text())");
-    browser.screenshots("trades-transfer");
-
-    let route = format!("/dec/accounts/{}/transfer", alpha.account());
-    alpha.order("late", offer(bonds("1", "990"), tomorrow));
-    let mut transfer = network.client(0).get(&format!("{route}?id=late"));
-    transfer["data"]["status"] = json!("expired");
-    let proxy = Proxy::to(network.client(0).url());
-    proxy.answer(&route, Reply::Json(transfer));
-    browser.open(&proxy.url);
-    browser.go(&alpha.page("late")).see("Status expired The buyer did not accept in time");
-}
-
-#[test]
-#[ignore = "needs Chromium"]
-fn a_claim_is_shown_to_the_owners_and_lists_are_paged() {
-    let mut browser = Browser::start();
-    let network = &Testnet::start(1, 1);
-    let client = network.client(0);
-    let [alpha, beta] = &two_banks(network);
-    let verb = ClaimVerb::Claim(Some(Signers::only(beta.maker.account)));
-    let claim = ClaimPayload { member: beta.member.key.public_key(), role: None, verb }.transaction();
-    let claimed = commit(network, &beta.member, [claim.clone()]);
-
-    browser.open(client.url());
-    browser.go(&beta.page("")).see("Account Its member has claimed this account.");
-    browser.see("New owners 1 of 1 must sign: beta/maker Votes 1 of 2: beta Without more votes");
-    browser.screenshots("claim-account");
-    browser
-        .go("state/00d004")
-        .see("beta claims the account beta for the owners beta/maker, of whom 1 must sign, since");
-    browser.screenshots("claim-state");
-    browser.go(&claimed).see("Outcome claim pending, owners unchanged To beta");
-    browser.see("the claim to beta is pending, votes so far: 1");
-    browser.go(&commit(network, &alpha.member, [claim])).see("the claim has given beta new owners");
-    browser.go(&beta.page("")).see("Owners 1 of 1 must sign: beta/maker");
-    assert_eq!(browser.count(".notice"), 0);
-
-    let holders = (0..55).map(|it| Payer::numbered(it).account);
-    let cent = || Quantity::Amount(Decimal::of(1, 2));
-    give(network, &Payer::voter_of(network), holders.map(|to| mint("BOND27", to, cent())));
-    let orders = (0..12).map(|it| alpha.ticket(&format!("R-{it}"), pay(beta.account(), 100)));
-    commit(network, &alpha.maker, orders.map(|it| it.transaction(alpha.maker.account)));
-    let orders_or_holders =
-        "document.querySelectorAll('td:is([data-label=Lapses], [data-label=Account])').length";
-    let rows = |count: usize| format!("probe.text() && {orders_or_holders} === {count}");
-    browser.go("token/BOND27").until(&rows(50));
-    browser.click("Next").until(&rows(6));
-    browser.go(&alpha.page("")).until(&rows(10));
-    browser.click("Next").until(&rows(2));
-    browser.click("First").until(&rows(12));
-    browser.go(&format!("offers?account={}", alpha.account())).see("There are none");
-    for page in ["token/..".into(), "token/BOND27?account=..".into(), format!("token/{ODD}")] {
-        browser.go(&page).see("Not found");
-    }
-
-    // A long search ends with an empty page.
-    let proxy = Proxy::to(client.url());
-    browser.open(&proxy.url);
-    for (page, route) in
-        [(alpha.page(""), "/dec/pending"), ("token/BOND27".into(), "/dec/tokens/BOND27/holders")]
-    {
-        let mut empty = client.get(&format!("{route}?limit=1"));
-        empty["data"] = json!([]);
-        proxy.answer(route, Reply::Json(empty));
-        browser.go(&page).see("None so far");
-        proxy.forward_all();
-        browser.click("Search on").until(&format!("probe.text() && {orders_or_holders} > 0"));
-    }
-    browser.requests_may_fail = true;
-    browser.go("token/GOLD").see("No account has defined this token");
-    browser.go("orders?account=<i>").see("(code ");
-    assert_eq!(browser.count("main i"), 0);
-}
-
-#[test]
-#[ignore = "needs Chromium"]
 fn before_protocol_6_all_is_shown_but_a_tokens_history() {
     let mut browser = Browser::start();
     let mut network = Testnet::create(1, 1);
@@ -327,4 +156,181 @@ fn before_protocol_6_all_is_shown_but_a_tokens_history() {
     browser.click("History").see("for which the members have not voted yet");
     assert_eq!(browser.count(".notice.bad"), 0);
     browser.screenshots("trades-older");
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "needs Chromium"]
+    fn a_claim_is_shown_to_the_owners_and_lists_are_paged() {
+        let mut browser = Browser::start();
+        let network = &Testnet::start(1, 1);
+        let client = network.client(0);
+        let [alpha, beta] = &two_banks(network);
+        let verb = ClaimVerb::Claim(Some(Signers::only(beta.maker.account)));
+        let claim = ClaimPayload { member: beta.member.key.public_key(), role: None, verb }.transaction();
+        let claimed = commit(network, &beta.member, [claim.clone()]);
+
+        browser.open(client.url());
+        browser.go(&beta.page("")).see("Account Its member has claimed this account.");
+        browser.see("New owners 1 of 1 must sign: beta/maker Votes 1 of 2: beta Without more votes");
+        browser.screenshots("claim-account");
+        browser
+            .go("state/00d004")
+            .see("beta claims the account beta for the owners beta/maker, of whom 1 must sign, since");
+        browser.screenshots("claim-state");
+        browser.go(&claimed).see("Outcome claim pending, owners unchanged To beta");
+        browser.see("the claim to beta is pending, votes so far: 1");
+        browser.go(&commit(network, &alpha.member, [claim])).see("the claim has given beta new owners");
+        browser.go(&beta.page("")).see("Owners 1 of 1 must sign: beta/maker");
+        assert_eq!(browser.count(".notice"), 0);
+
+        let holders = (0..55).map(|it| Payer::numbered(it).account);
+        let cent = || Quantity::Amount(Decimal::of(1, 2));
+        give(network, &Payer::voter_of(network), holders.map(|to| mint("BOND27", to, cent())));
+        let orders = (0..12).map(|it| alpha.ticket(&format!("R-{it}"), pay(beta.account(), 100)));
+        commit(network, &alpha.maker, orders.map(|it| it.transaction(alpha.maker.account)));
+        let orders_or_holders =
+            "document.querySelectorAll('td:is([data-label=Lapses], [data-label=Account])').length";
+        let rows = |count: usize| format!("probe.text() && {orders_or_holders} === {count}");
+        browser.go("token/BOND27").until(&rows(50));
+        browser.click("Next").until(&rows(6));
+        browser.go(&alpha.page("")).until(&rows(10));
+        browser.click("Next").until(&rows(2));
+        browser.click("First").until(&rows(12));
+        browser.go(&format!("offers?account={}", alpha.account())).see("There are none");
+        for page in ["token/..".into(), "token/BOND27?account=..".into(), format!("token/{ODD}")] {
+            browser.go(&page).see("Not found");
+        }
+
+        // A long search ends with an empty page.
+        let proxy = Proxy::to(client.url());
+        browser.open(&proxy.url);
+        for (page, route) in
+            [(alpha.page(""), "/dec/pending"), ("token/BOND27".into(), "/dec/tokens/BOND27/holders")]
+        {
+            let mut empty = client.get(&format!("{route}?limit=1"));
+            empty["data"] = json!([]);
+            proxy.answer(route, Reply::Json(empty));
+            browser.go(&page).see("None so far");
+            proxy.forward_all();
+            browser.click("Search on").until(&format!("probe.text() && {orders_or_holders} > 0"));
+        }
+        browser.requests_may_fail = true;
+        browser.go("token/GOLD").see("No account has defined this token");
+        browser.go("orders?account=<i>").see("(code ");
+        assert_eq!(browser.count("main i"), 0);
+    }
+
+    #[test]
+    #[ignore = "needs Chromium"]
+    fn two_banks_settle_a_bond_and_nothing_looks_paid_before_it_is() {
+        let mut browser = Browser::start();
+        let network = &Testnet::start(1, 1);
+        let [alpha, beta] = &two_banks(network);
+        let offer = |terms, until_ms| Trade::Offer { buyer: beta.account(), terms, until_ms };
+        let (terms, tomorrow) = (bonds("40.5", "40100.25"), now_ms() + DAY_MS);
+        let item = Quantity::Item(ODD.parse().unwrap());
+        let art = TradeTerms { token: "ART".parse().unwrap(), quantity: item, price: 900.into() };
+        let [half_offered, offered] = alpha.order("sale-1", offer(terms.clone(), tomorrow));
+        alpha.order(ODD, offer(art, tomorrow + 1_000));
+        let accept = Trade::Accept { seller: alpha.account(), offer: "sale-1".parse().unwrap(), terms };
+        let purchase = beta.ticket("purchase-1", accept);
+        let half_accepted = beta.make(&purchase);
+        let payload = br#"{"open":{"beneficiary":"<i>Pumps AG"}}"#.to_vec();
+        let call = ContractCall { contract: "credit".into(), version: "1.0".into(), payload };
+        let hold = call.hold(250_000.into(), tomorrow);
+        beta.make(&Ticket { call: Some(call), ..beta.ticket("credit-1", hold.clone()) });
+        beta.make(&beta.ticket("credit-2", hold));
+        beta.make(&beta.ticket(ODD, pay(alpha.account(), 120_050)));
+
+        browser.open(network.client(0).url());
+        browser.go(&format!("account/{}", beta.account()));
+        for text in [
+            "purchase-1 approval 1 of 2 beta/maker beta alpha 40,100.25 buy 40.5 BOND27 for 40,100.25",
+            r#"250,000 hold for a call call credit 1.0 with {"open":{"beneficiary":"<i>Pumps AG"}}"#,
+            "250,000 hold for a call the call is not shown",
+            &format!("{ODD} approval 1 of 2 beta/maker beta alpha 1,200.5 send"),
+            "sale-1 alpha beta BOND27 40.5 40,100.25",
+            &format!("{ODD} alpha beta ART {ODD} 1 900"),
+        ] {
+            browser.see(text);
+        }
+        assert_eq!(browser.count("main i"), 0);
+        assert_amounts_line_up(&mut browser);
+        browser.screenshots("trades-account");
+        browser
+            .click("credit-1")
+            .until("/Status pending .* call credit 1.0 with .* Address/.test(probe.text())");
+        browser.click("sale-1").see("Status offered Nothing moves until");
+        browser.see("Approved by alpha/");
+        browser.click("Money").click("Pending orders").see("purchase-1 approval 1 of 2");
+        browser.screenshots("trades-orders");
+        browser.click("Open offers").click(ODD).see("Status offered");
+        for (page, outcome) in [
+            (&half_offered, "approval 1 of 2, nothing offered"),
+            (&half_accepted, "approval 1 of 2, nothing paid"),
+            (&offered, "offered, nothing paid"),
+        ] {
+            browser.go(page).see(&format!("Details Outcome {outcome} From"));
+            for button in ["Check", "Check payload"] {
+                browser
+                    .click(button)
+                    .until("/to prove it Outcome (approval 1 of 2|offered), nothing/.test(probe.text())");
+            }
+        }
+        browser.see("alpha offers 40.5 BOND27 to beta for 40,100.25 until 20");
+        browser.click("State").click("Side records").see("offer sale-1 alpha offers 40.5 BOND27 to beta");
+        browser.see("BOND27 the holding of alpha last changed in transaction");
+        let record = |bank: &Bank<'_>, id: &str| {
+            format!("value/{}", TransferRecord::address(bank.account(), &id.parse().unwrap()))
+        };
+        let sale = format!("40.5 BOND27 to {} for 40,100.25", beta.account());
+        browser.go(&record(alpha, "sale-1")).see(&format!("Value not executed, once, offered {sale} until"));
+
+        let settled = commit(network, &beta.checker, [purchase.transaction(beta.checker.account)]);
+        browser.go(&settled).see("Details Outcome paid From beta");
+        for text in [
+            "beta alpha 40,100.25 paid",
+            "alpha beta 40.5 BOND27 paid",
+            "alpha gave 40.5 BOND27 to beta, and now has 959.5",
+            "beta gave 40,100.25 coins to alpha, and now has 10,029,899.75",
+            "alpha has sold 40.5 BOND27 to beta for 40,100.25",
+        ] {
+            browser.see(text);
+        }
+        assert_amounts_line_up(&mut browser);
+        browser.screenshots("trades-transaction");
+        browser.go(&record(alpha, "sale-1")).see(&format!(", once, sold {sale}, approved by 0x"));
+        browser.go(&record(beta, "purchase-1")).see("for 40,100.25, offer sale-1, approved by 0x");
+        browser.go("money").see("beta 10,029,899.75");
+        browser.see("beta alpha 40,100.25 paid buy 40.5 BOND27 for 40,100.25, transfer id purchase-1");
+        assert_amounts_line_up(&mut browser);
+        browser.screenshots("trades-money");
+        browser.click("Tokens").see("BOND27 fungible");
+        browser.screenshots("trades-tokens");
+        browser.search("BOND27").see("Supply 1,000 Cap 1,000,000");
+        browser.see("alpha 959.5 History");
+        browser.screenshots("trades-token");
+        browser.go(&alpha.page("")).see("BOND27 959.5 History");
+        browser.screenshots("trades-seller");
+        browser.fill("[name=token]", "bond27");
+        browser.see("alpha beta -40.5 BOND27 paid 959.5 trade, transfer id sale-1");
+        browser.see("supply alpha 1,000 BOND27 done 1,000 token mint");
+        browser.screenshots("trades-history");
+        browser
+            .click("trade, transfer id")
+            .until("/Status done Offered .*Approved by .* Accepted/.test(probe.text())");
+        browser.screenshots("trades-transfer");
+
+        let route = format!("/dec/accounts/{}/transfer", alpha.account());
+        alpha.order("late", offer(bonds("1", "990"), tomorrow));
+        let mut transfer = network.client(0).get(&format!("{route}?id=late"));
+        transfer["data"]["status"] = json!("expired");
+        let proxy = Proxy::to(network.client(0).url());
+        proxy.answer(&route, Reply::Json(transfer));
+        browser.open(&proxy.url);
+        browser.go(&alpha.page("late")).see("Status expired The buyer did not accept in time");
+    }
 }

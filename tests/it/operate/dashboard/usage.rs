@@ -6,39 +6,6 @@ use tests::user::{assert_says, assert_says_all};
 use crate::operate::dashboard::lone::lone;
 use crate::operate::dashboard::proxy::{Proxy, Reply};
 
-#[test]
-#[ignore = "needs Chromium"]
-fn the_page_shows_a_real_nodes_usage_and_saves_the_csv_of_the_command() {
-    let (mut browser, node) = lone();
-    let operator = node.operator();
-    operator.ok(r#"
-        cp "$DGT_HOME"/keys/admin.{priv,pub} .
-        dgt keygen job --key-dir .
-        dgt member set alpha --no-nodes --key admin.priv
-        dgt member enrol job.priv --key admin.priv
-        dgt member budget set alpha "10GB/day 1GB" --key admin.priv
-        dgt container create readings "id LONG PRIMARY KEY" --key job.priv
-    "#);
-    operator.wait_for("dgt member usage --validators", "c1-1");
-    let usage = node.client().get("/usage")["data"].take();
-    browser.click("Usage").see("so far");
-    for text in ["10GB/day 1GB", "alpha/job", "c1-1"] {
-        browser.see(text);
-    }
-    assert_eq!(browser.count(".notice"), 0);
-    browser.click("Save as CSV");
-    let name = format!("usage_{}_{}.csv", usage["from"].as_str().unwrap(), usage["to"].as_str().unwrap());
-    let saved = browser.downloaded(&name).replace(['"', '\r'], "");
-    assert_eq!(saved, operator.ok("dgt member usage -F csv").replace('\r', ""));
-
-    browser.click("Previous month").see("No cost in this period");
-    browser.eval("document.querySelector('[name=from]').value = '2024-02-28'");
-    browser.eval("document.querySelector('[name=to]').value = '2024-03-01'");
-    browser.click("Go").see("2024-02-28 to 2024-03-01");
-    browser.requests_may_fail = true;
-    browser.go("usage?from=2024-03-01&to=2024-02-01").until("document.querySelector('.notice.bad')");
-}
-
 fn totals(cost: u64) -> Value {
     let [cost, stored, computation, batches] =
         [cost, cost / 10 * 9, cost / 10, cost / 9_000].map(|sum| sum.to_string());
@@ -116,4 +83,41 @@ fn a_month_has_charts_a_gap_is_announced_and_names_stay_text() {
     browser.screenshots("usage-partial");
     browser.click("Save as CSV");
     assert_says_all(&browser.downloaded("usage_2027-01-01_2027-01-31.csv"), &["\"'=<img", "\"partial\""]);
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "needs Chromium"]
+    fn the_page_shows_a_real_nodes_usage_and_saves_the_csv_of_the_command() {
+        let (mut browser, node) = lone();
+        let operator = node.operator();
+        operator.ok(r#"
+        cp "$DGT_HOME"/keys/admin.{priv,pub} .
+        dgt keygen job --key-dir .
+        dgt member set alpha --no-nodes --key admin.priv
+        dgt member enrol job.priv --key admin.priv
+        dgt member budget set alpha "10GB/day 1GB" --key admin.priv
+        dgt container create readings "id LONG PRIMARY KEY" --key job.priv
+    "#);
+        operator.wait_for("dgt member usage --validators", "c1-1");
+        let usage = node.client().get("/usage")["data"].take();
+        browser.click("Usage").see("so far");
+        for text in ["10GB/day 1GB", "alpha/job", "c1-1"] {
+            browser.see(text);
+        }
+        assert_eq!(browser.count(".notice"), 0);
+        browser.click("Save as CSV");
+        let name = format!("usage_{}_{}.csv", usage["from"].as_str().unwrap(), usage["to"].as_str().unwrap());
+        let saved = browser.downloaded(&name).replace(['"', '\r'], "");
+        assert_eq!(saved, operator.ok("dgt member usage -F csv").replace('\r', ""));
+
+        browser.click("Previous month").see("No cost in this period");
+        browser.eval("document.querySelector('[name=from]').value = '2024-02-28'");
+        browser.eval("document.querySelector('[name=to]').value = '2024-03-01'");
+        browser.click("Go").see("2024-02-28 to 2024-03-01");
+        browser.requests_may_fail = true;
+        browser.go("usage?from=2024-03-01&to=2024-02-01").until("document.querySelector('.notice.bad')");
+    }
 }

@@ -5,61 +5,15 @@ use tests::docker::{Containers, HOME, docker, try_docker};
 use tests::node;
 use tests::user::assert_says;
 
-#[test]
-#[ignore = "needs Docker"]
-fn a_container_has_minimal_privileges_and_stops_cleanly() {
-    tests::docker::require_docker();
-    let network = Containers::up(1, 1);
-    for (format, expected) in [
-        ("{{.Config.User}}", "65532:65532"),
-        (
-            "{{.HostConfig.ReadonlyRootfs}} {{.HostConfig.CapDrop}} {{.HostConfig.Privileged}}",
-            "true [ALL] false",
-        ),
-        (
-            "{{.HostConfig.SecurityOpt}} {{.HostConfig.RestartPolicy.Name}}",
-            "[no-new-privileges:true] unless-stopped",
-        ),
-        ("{{.Config.StopSignal}} {{len .Mounts}}", "SIGTERM 1"),
-        ("{{.HostConfig.LogConfig.Config}}", "map[max-file:5 max-size:10m]"),
-    ] {
-        assert_eq!(network.inspect(0, format), expected, "{format}");
-    }
-    let limits =
-        network.inspect(0, "{{.HostConfig.Memory}} {{.HostConfig.NanoCpus}} {{.HostConfig.PidsLimit}}");
-    assert!(limits.split(' ').all(|limit| limit.parse::<u64>().unwrap() > 0), "{limits}");
-    let project = network.project();
-    let printed =
-        project.compose(&["exec", "-T", "c1-1", "dgt", "bgt", "set", "carol", "100", "--wait", "20"]);
-    assert_says(&printed, "COMMITTED");
-    assert!(project.compose(&["exec", "-T", "c1-1", "dgt", "bgt", "show", "carol"]).contains("100"));
-
-    // The image has no shell.
-    let container = project.container("c1-1");
-    assert_ne!(try_docker(&["exec", &container, "/bin/sh"]).code, Some(0));
-    let files = |network: &Containers| {
-        let copy = node::folder();
-        network.project().copy_out("c1-1", &format!("{HOME}/."), copy.path());
-        let of = |folder: &str| std::fs::read_dir(copy.path().join(folder)).unwrap();
-        let names = ["data", "keys"].into_iter().flat_map(of);
-        names.map(|entry| entry.unwrap().file_name().into_string().unwrap()).collect::<Vec<_>>()
-    };
-    let is_lock = |name: &String| name.ends_with(".lock") || name.ends_with("-lock");
-    assert!(files(&network).iter().any(is_lock));
-    docker(&["stop", &container]);
-    assert_eq!(network.inspect(0, "{{.State.ExitCode}}"), "0");
-    let left = files(&network);
-    assert!(!left.iter().any(is_lock) && left.iter().any(|name| name == "block-01.lmdb"), "{left:?}");
-}
-
 mod long {
     use std::fs::File;
 
     use tests::docker::Project;
     use tests::wait::wait;
 
-    use super::{Containers, docker, node};
     use crate::operate::docker::new_batch;
+
+    use super::*;
 
     /// More than the reserve for governance. With less, the node refuses writes until its peers have reported their disks.
     const VOLUME_MIB: u64 = 80;
@@ -132,5 +86,52 @@ mod long {
             let links = status["links"].as_array().cloned().unwrap_or_default();
             assert!(links.iter().all(|link| link["is_up"] == true), "{status}");
         }
+    }
+
+    #[test]
+    #[ignore = "needs Docker"]
+    fn a_container_has_minimal_privileges_and_stops_cleanly() {
+        tests::docker::require_docker();
+        let network = Containers::up(1, 1);
+        for (format, expected) in [
+            ("{{.Config.User}}", "65532:65532"),
+            (
+                "{{.HostConfig.ReadonlyRootfs}} {{.HostConfig.CapDrop}} {{.HostConfig.Privileged}}",
+                "true [ALL] false",
+            ),
+            (
+                "{{.HostConfig.SecurityOpt}} {{.HostConfig.RestartPolicy.Name}}",
+                "[no-new-privileges:true] unless-stopped",
+            ),
+            ("{{.Config.StopSignal}} {{len .Mounts}}", "SIGTERM 1"),
+            ("{{.HostConfig.LogConfig.Config}}", "map[max-file:5 max-size:10m]"),
+        ] {
+            assert_eq!(network.inspect(0, format), expected, "{format}");
+        }
+        let limits =
+            network.inspect(0, "{{.HostConfig.Memory}} {{.HostConfig.NanoCpus}} {{.HostConfig.PidsLimit}}");
+        assert!(limits.split(' ').all(|limit| limit.parse::<u64>().unwrap() > 0), "{limits}");
+        let project = network.project();
+        let printed =
+            project.compose(&["exec", "-T", "c1-1", "dgt", "bgt", "set", "carol", "100", "--wait", "20"]);
+        assert_says(&printed, "COMMITTED");
+        assert!(project.compose(&["exec", "-T", "c1-1", "dgt", "bgt", "show", "carol"]).contains("100"));
+
+        // The image has no shell.
+        let container = project.container("c1-1");
+        assert_ne!(try_docker(&["exec", &container, "/bin/sh"]).code, Some(0));
+        let files = |network: &Containers| {
+            let copy = node::folder();
+            network.project().copy_out("c1-1", &format!("{HOME}/."), copy.path());
+            let of = |folder: &str| std::fs::read_dir(copy.path().join(folder)).unwrap();
+            let names = ["data", "keys"].into_iter().flat_map(of);
+            names.map(|entry| entry.unwrap().file_name().into_string().unwrap()).collect::<Vec<_>>()
+        };
+        let is_lock = |name: &String| name.ends_with(".lock") || name.ends_with("-lock");
+        assert!(files(&network).iter().any(is_lock));
+        docker(&["stop", &container]);
+        assert_eq!(network.inspect(0, "{{.State.ExitCode}}"), "0");
+        let left = files(&network);
+        assert!(!left.iter().any(is_lock) && left.iter().any(|name| name == "block-01.lmdb"), "{left:?}");
     }
 }

@@ -10,17 +10,6 @@ fn in_folders_every_feature_is_on_and_a_holder_is_restored() {
     tour(&FullSite::start(Form::Folders));
 }
 
-#[test]
-#[ignore = "needs openssl and ssh-agent"]
-fn two_copies_run_at_once_and_share_only_their_past() {
-    let sites = [FullSite::start(Form::Folders), FullSite::start(Form::Folders)];
-    let [first, second] = sites.each_ref().map(|site| site.alpha.client().head().unwrap().id);
-    assert_eq!(first, second);
-    for site in &sites {
-        assert_says(&post(&site.alpha, "new"), NOTICE);
-    }
-}
-
 fn tour(site: &FullSite) {
     for company in site.companies() {
         needs_tls_and_a_token(company);
@@ -102,5 +91,16 @@ mod long {
     #[ignore = "needs Docker, root, openssl and ssh-agent"]
     fn with_compose_every_feature_is_on_and_a_holder_is_restored() {
         tour(&FullSite::start(Form::Compose));
+    }
+
+    #[test]
+    #[ignore = "needs openssl and ssh-agent"]
+    fn two_copies_run_at_once_and_share_only_their_past() {
+        let sites = [FullSite::start(Form::Folders), FullSite::start(Form::Folders)];
+        let [first, second] = sites.each_ref().map(|site| site.alpha.client().head().unwrap().id);
+        assert_eq!(first, second);
+        for site in &sites {
+            assert_says(&post(&site.alpha, "new"), NOTICE);
+        }
     }
 }

@@ -176,43 +176,6 @@ fn retried_calls_take_effect_once() {
 
 #[test]
 #[ignore = "needs SoftHSM"]
-fn a_retry_that_cannot_sign_never_passes_for_the_outcome_of_the_first_run() {
-    let shop = Shop::open();
-    let ((append, address), countdown) = (shop.appending_call(), shop.flaky_key());
-    shop.user
-        .ok(&format!("dgt proposal create dgt.dec.faucet=100 {ADMIN}; dgt bgt set till 0 --key till.priv"));
-    let payments =
-        ["dgt dec send bob.pub 1", "dgt dec send bob.pub 10 --tid R-1", "dgt dec faucet bob.pub 100"];
-    for command in payments.into_iter().chain([append, "dgt bgt inc till 7"]) {
-        let (url, kept) = shop.withholding();
-        let withheld = format!("{command} --key flaky.priv --wait 1 --url {url}");
-        shop.user.refused(&withheld, "may still be");
-        // Each signature fails once, until a run gets all that it needs.
-        for failing in 1.. {
-            countdown.store(failing, Ordering::SeqCst);
-            let error = shop.user.fails(&withheld);
-            if countdown.swap(0, Ordering::SeqCst) > 0 {
-                assert!(failing > 2, "{command}: {error}");
-                break;
-            }
-            assert_says(&error, "has refused to sign");
-            let is_warned =
-                ["may have taken effect", "may still be made"].iter().any(|words| error.contains(words));
-            assert!(
-                is_warned && !error.contains("nothing was paid"),
-                "{command}, signature {failing}: {error}"
-            );
-        }
-        shop.user.ok(&format!("{command} --key flaky.priv"));
-        kept.try_iter().for_each(|batch| drop(shop.network.client(0).decide(&batch)));
-    }
-    assert_eq!([shop.balance("till"), shop.balance("bob")], ["89", "111"]);
-    assert_eq!(shop.network.client(0).value(address).unwrap(), "1.0");
-    assert_says(&shop.user.ok("dgt bgt show till"), "7");
-}
-
-#[test]
-#[ignore = "needs SoftHSM"]
 fn whatever_needs_the_same_signature_twice_refuses_the_key() {
     let network = Testnet::start(1, 1);
     let hsm = with_till(network.home(0));
@@ -237,4 +200,46 @@ fn whatever_needs_the_same_signature_twice_refuses_the_key() {
 
     hsm.pkcs11_tool("--keypairgen --key-type EC:prime256v1 --label nist");
     hsm.user.refused(&dgt_hsm("--token dgt --key nist --socket nist.sock"), "its curve is not secp256k1");
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "needs SoftHSM"]
+    fn a_retry_that_cannot_sign_never_passes_for_the_outcome_of_the_first_run() {
+        let shop = Shop::open();
+        let ((append, address), countdown) = (shop.appending_call(), shop.flaky_key());
+        shop.user.ok(&format!(
+            "dgt proposal create dgt.dec.faucet=100 {ADMIN}; dgt bgt set till 0 --key till.priv"
+        ));
+        let payments =
+            ["dgt dec send bob.pub 1", "dgt dec send bob.pub 10 --tid R-1", "dgt dec faucet bob.pub 100"];
+        for command in payments.into_iter().chain([append, "dgt bgt inc till 7"]) {
+            let (url, kept) = shop.withholding();
+            let withheld = format!("{command} --key flaky.priv --wait 1 --url {url}");
+            shop.user.refused(&withheld, "may still be");
+            // Each signature fails once, until a run gets all that it needs.
+            for failing in 1.. {
+                countdown.store(failing, Ordering::SeqCst);
+                let error = shop.user.fails(&withheld);
+                if countdown.swap(0, Ordering::SeqCst) > 0 {
+                    assert!(failing > 2, "{command}: {error}");
+                    break;
+                }
+                assert_says(&error, "has refused to sign");
+                let is_warned =
+                    ["may have taken effect", "may still be made"].iter().any(|words| error.contains(words));
+                assert!(
+                    is_warned && !error.contains("nothing was paid"),
+                    "{command}, signature {failing}: {error}"
+                );
+            }
+            shop.user.ok(&format!("{command} --key flaky.priv"));
+            kept.try_iter().for_each(|batch| drop(shop.network.client(0).decide(&batch)));
+        }
+        assert_eq!([shop.balance("till"), shop.balance("bob")], ["89", "111"]);
+        assert_eq!(shop.network.client(0).value(address).unwrap(), "1.0");
+        assert_says(&shop.user.ok("dgt bgt show till"), "7");
+    }
 }

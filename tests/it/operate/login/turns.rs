@@ -127,42 +127,6 @@ impl Drop for Running<'_> {
 }
 
 #[test]
-#[ignore = "slow"]
-fn a_payment_does_not_queue_behind_the_report_of_another_token() {
-    const CONNECTIONS: usize = 64;
-    let node = Neighbours::start(&[]);
-    node.put_rows(0..1_000, 900);
-    node.pay(0);
-    let (pages, is_running) = (AtomicUsize::new(0), AtomicBool::new(true));
-    let served = || pages.load(Ordering::Relaxed);
-    let (url, reporter) = (node.url(), &node.reporter);
-    let report = || {
-        while is_running.load(Ordering::Relaxed) {
-            let route = "GET /containers/documents/rows?limit=1000";
-            let (status, mut page) = send(url, reporter, route, "Connection: close\r\n");
-            assert_eq!(status, 200);
-            pages.fetch_add(1, Ordering::Relaxed);
-            page.read_to_end(&mut Vec::new()).unwrap();
-        }
-    };
-    // Each connection waits for its page, so one request of the report lasts as long as 64 pages take.
-    let mut pages_per_payment = std::thread::scope(|scope| {
-        let _running = Running(&is_running);
-        (0..CONNECTIONS).for_each(|_| drop(scope.spawn(report)));
-        until("the report is under way", served, |pages| *pages >= 8);
-        [1, 2, 3].map(|number| {
-            let before = served();
-            node.pay(number);
-            node.wallet.balance().unwrap();
-            served() - before
-        })
-    });
-    pages_per_payment.sort_unstable();
-    println!("pages during each payment: {pages_per_payment:?}");
-    assert!(pages_per_payment[1] < CONNECTIONS * 3 / 4, "{pages_per_payment:?}");
-}
-
-#[test]
 fn a_token_with_all_streams_gives_way_and_its_subscribers_resume_without_a_gap() {
     const STREAMS: usize = 128;
     let node = Neighbours::start(&[]);
@@ -256,4 +220,44 @@ fn unread_messages_give_their_memory_to_another_token() {
         let awaited = lines.by_ref().map(Result::unwrap).filter(|line| line == ":" || *line == id);
         assert!(awaited.take(4).any(|line| line == id), "no message with {id}");
     });
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_payment_does_not_queue_behind_the_report_of_another_token() {
+        const CONNECTIONS: usize = 64;
+        let node = Neighbours::start(&[]);
+        node.put_rows(0..1_000, 900);
+        node.pay(0);
+        let (pages, is_running) = (AtomicUsize::new(0), AtomicBool::new(true));
+        let served = || pages.load(Ordering::Relaxed);
+        let (url, reporter) = (node.url(), &node.reporter);
+        let report = || {
+            while is_running.load(Ordering::Relaxed) {
+                let route = "GET /containers/documents/rows?limit=1000";
+                let (status, mut page) = send(url, reporter, route, "Connection: close\r\n");
+                assert_eq!(status, 200);
+                pages.fetch_add(1, Ordering::Relaxed);
+                page.read_to_end(&mut Vec::new()).unwrap();
+            }
+        };
+        // Each connection waits for its page, so one request of the report lasts as long as 64 pages take.
+        let mut pages_per_payment = std::thread::scope(|scope| {
+            let _running = Running(&is_running);
+            (0..CONNECTIONS).for_each(|_| drop(scope.spawn(report)));
+            until("the report is under way", served, |pages| *pages >= 8);
+            [1, 2, 3].map(|number| {
+                let before = served();
+                node.pay(number);
+                node.wallet.balance().unwrap();
+                served() - before
+            })
+        });
+        pages_per_payment.sort_unstable();
+        println!("pages during each payment: {pages_per_payment:?}");
+        assert!(pages_per_payment[1] < CONNECTIONS * 3 / 4, "{pages_per_payment:?}");
+    }
 }

@@ -117,25 +117,6 @@ fn two_sites(is_cut: &Arc<AtomicBool>) -> Testnet {
 
 #[test]
 #[ignore = "needs promtool"]
-fn a_cluster_that_is_cut_off_raises_at_most_two_kinds_of_page() {
-    let is_cut = Arc::new(AtomicBool::new(false));
-    let network = two_sites(&is_cut);
-    wait_voting(&network, 0..8, 8);
-    let healthy = scrape_all(&network);
-    is_cut.store(true, Relaxed);
-    wait_voting(&network, 0..8, 4);
-    let mut outage = scrape_all(&network);
-    drop(network);
-
-    let all = &[0, 1, 2, 3, 4, 5, 6, 7];
-    assert_pages(&healthy, &outage, &[(all, &["DgtNoQuorum"]), (&[5], &["DgtNoQuorum"])]);
-    // A Prometheus at the first site is cut off from the second, too.
-    outage.retain(|node, _| *node < 4);
-    assert_pages(&healthy, &outage, &[(all, &["DgtNoQuorum", "DgtNodeDown"])]);
-}
-
-#[test]
-#[ignore = "needs promtool"]
 fn stopped_nodes_page_their_own_operator_once_and_still_page_the_other_members() {
     let mut network = Testnet::start(1, 4);
     wait_voting(&network, 0..4, 4);
@@ -155,33 +136,56 @@ fn stopped_nodes_page_their_own_operator_once_and_still_page_the_other_members()
     assert_pages(&healthy, &halted, &[(all, &["DgtNoQuorum", "DgtNodeDown"]), (&[0], &["DgtNoQuorum"])]);
 }
 
-#[test]
-#[ignore = "needs promtool and root"]
-fn a_full_disk_pages_its_operator_once_and_still_pages_the_other_members() {
-    let mut network = Testnet::create(1, 4);
-    let disk = Mount::large_disk(&network.home(3).data());
-    network.start_all();
-    network.wait_linked();
-    wait_voting(&network, 0..4, 4);
-    let healthy = scrape_all(&network);
+mod long {
+    use super::*;
 
-    disk.leave_free(16);
-    // A node notices a full disk when it writes.
-    let mut number = 0;
-    let write = || {
-        number += 1;
-        network.client(0).commit(&batch(&format!("write-{number}")));
-        network.status(3)
-    };
-    until("the node has stopped", write, |status| status["obstacle"]["kind"] == "fault");
-    wait_voting(&network, 0..3, 3);
-    let outage = scrape_all(&network);
-    network.kill_all();
+    #[test]
+    #[ignore = "needs promtool"]
+    fn a_cluster_that_is_cut_off_raises_at_most_two_kinds_of_page() {
+        let is_cut = Arc::new(AtomicBool::new(false));
+        let network = two_sites(&is_cut);
+        wait_voting(&network, 0..8, 8);
+        let healthy = scrape_all(&network);
+        is_cut.store(true, Relaxed);
+        wait_voting(&network, 0..8, 4);
+        let mut outage = scrape_all(&network);
+        drop(network);
 
-    let full = &["DgtDiskFull"];
-    assert_pages(
-        &healthy,
-        &outage,
-        &[(&[0, 1, 2, 3], full), (&[3], full), (&[0], &["DgtLastSpareValidator"])],
-    );
+        let all = &[0, 1, 2, 3, 4, 5, 6, 7];
+        assert_pages(&healthy, &outage, &[(all, &["DgtNoQuorum"]), (&[5], &["DgtNoQuorum"])]);
+        // A Prometheus at the first site is cut off from the second, too.
+        outage.retain(|node, _| *node < 4);
+        assert_pages(&healthy, &outage, &[(all, &["DgtNoQuorum", "DgtNodeDown"])]);
+    }
+
+    #[test]
+    #[ignore = "needs promtool and root"]
+    fn a_full_disk_pages_its_operator_once_and_still_pages_the_other_members() {
+        let mut network = Testnet::create(1, 4);
+        let disk = Mount::large_disk(&network.home(3).data());
+        network.start_all();
+        network.wait_linked();
+        wait_voting(&network, 0..4, 4);
+        let healthy = scrape_all(&network);
+
+        disk.leave_free(16);
+        // A node notices a full disk when it writes.
+        let mut number = 0;
+        let write = || {
+            number += 1;
+            network.client(0).commit(&batch(&format!("write-{number}")));
+            network.status(3)
+        };
+        until("the node has stopped", write, |status| status["obstacle"]["kind"] == "fault");
+        wait_voting(&network, 0..3, 3);
+        let outage = scrape_all(&network);
+        network.kill_all();
+
+        let full = &["DgtDiskFull"];
+        assert_pages(
+            &healthy,
+            &outage,
+            &[(&[0, 1, 2, 3], full), (&[3], full), (&[0], &["DgtLastSpareValidator"])],
+        );
+    }
 }

@@ -9,36 +9,6 @@ use super::common::{ALPHA, closed};
 
 #[test]
 #[ignore = "slow"]
-fn one_command_enrols_500_keys_and_can_be_repeated() {
-    let (_network, user) = closed(1);
-    user.ok("mkdir keys");
-    for number in 0..500 {
-        let key = key([Curve::Ed25519, Curve::Secp256k1][number % 2], &number.to_string());
-        user.save(&format!("keys/atm-{number}.priv"), data_encoding::HEXLOWER.encode(key.secret_bytes()));
-        user.save(&format!("keys/atm-{number}.pub"), key.public_key().to_string());
-    }
-    let enrol = |files: &str| format!("dgt member enrol {files} --role atm --expires 1y {ALPHA}");
-    assert_eq!(user.ok(&enrol("keys/atm-1?.priv")).lines().count(), 10);
-    // A reader that goes away does not stop it.
-    user.ok(&format!("{} | head -n 1", enrol("keys/*.priv")));
-    assert_eq!(user.ok(&enrol("keys/*.priv")), "");
-    let corrected = user.ok(&format!("{} 2>&1", enrol("keys/atm-1.priv").replace("1y", "1d")));
-    assert!(corrected.contains("keeps that expiry; `dgt member change`"), "{corrected}");
-    let listed = user.json("dgt member users alpha");
-    assert_eq!(listed.as_array().unwrap().iter().filter(|it| it["roles"][0] == "atm").count(), 500);
-    user.ok("dgt bgt set cash 1 --key keys/atm-499.priv");
-
-    // The same command must not bring back a user who was removed since.
-    user.ok(&format!("dgt member remove keys/atm-7.pub alpha/atm-8 {ALPHA}"));
-    user.refused(
-        &enrol("keys/*.priv"),
-        "nothing was sent: atm-7 in keys/atm-7.priv: you have removed this key",
-    );
-    assert_eq!(user.ok(&enrol("keys/*.priv --force")).lines().count(), 2);
-}
-
-#[test]
-#[ignore = "slow"]
 fn mistakes_are_named_before_anything_is_sent() {
     let (network, user) = closed(1);
     user.ok("dgt keygen ann --key-dir . && dgt keygen bob --key-dir . && dgt keygen other --key-dir .
@@ -184,4 +154,38 @@ fn a_policy_that_defeats_its_purpose_gets_a_warning() {
         assert_says(&said(words), "The admin key then cannot enrol or change those users");
     }
     assert!(!said("policy create p 'PERMIT_KEY member:*'").contains("warning"));
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn one_command_enrols_500_keys_and_can_be_repeated() {
+        let (_network, user) = closed(1);
+        user.ok("mkdir keys");
+        for number in 0..500 {
+            let key = key([Curve::Ed25519, Curve::Secp256k1][number % 2], &number.to_string());
+            user.save(&format!("keys/atm-{number}.priv"), data_encoding::HEXLOWER.encode(key.secret_bytes()));
+            user.save(&format!("keys/atm-{number}.pub"), key.public_key().to_string());
+        }
+        let enrol = |files: &str| format!("dgt member enrol {files} --role atm --expires 1y {ALPHA}");
+        assert_eq!(user.ok(&enrol("keys/atm-1?.priv")).lines().count(), 10);
+        // A reader that goes away does not stop it.
+        user.ok(&format!("{} | head -n 1", enrol("keys/*.priv")));
+        assert_eq!(user.ok(&enrol("keys/*.priv")), "");
+        let corrected = user.ok(&format!("{} 2>&1", enrol("keys/atm-1.priv").replace("1y", "1d")));
+        assert!(corrected.contains("keeps that expiry; `dgt member change`"), "{corrected}");
+        let listed = user.json("dgt member users alpha");
+        assert_eq!(listed.as_array().unwrap().iter().filter(|it| it["roles"][0] == "atm").count(), 500);
+        user.ok("dgt bgt set cash 1 --key keys/atm-499.priv");
+
+        // The same command must not bring back a user who was removed since.
+        user.ok(&format!("dgt member remove keys/atm-7.pub alpha/atm-8 {ALPHA}"));
+        user.refused(
+            &enrol("keys/*.priv"),
+            "nothing was sent: atm-7 in keys/atm-7.priv: you have removed this key",
+        );
+        assert_eq!(user.ok(&enrol("keys/*.priv --force")).lines().count(), 2);
+    }
 }

@@ -74,21 +74,6 @@ fn an_imitator_does_not_inherit_a_name_whose_spelling_changes() {
 
 #[test]
 #[ignore = "slow"]
-fn a_member_gets_sql_although_another_has_filled_the_file() {
-    let (network, user) = closed(1);
-    create_meters(&user, 125, 1_000);
-    user.ok(&format!("dgt container create invoices 'id LONG PRIMARY KEY' {ALPHA}"));
-    user.wait_for("dgt query -F csv 'SELECT count(*) AS rows FROM invoices'", "rows");
-
-    user.ok("dgt container create late 'id LONG PRIMARY KEY' --key job.priv");
-    let cause = "the file is full, and the member beta has used its share (2000 tables or 20000 columns)";
-    user.wait_for("dgt query 'SELECT * FROM late' 2>&1 || true", cause);
-    let report = user.ok(&format!("dgt doctor --home {} || true", network.home(0).path().display()));
-    assert_says_all(&report, &["containers have no SQL", cause]);
-}
-
-#[test]
-#[ignore = "slow"]
 fn the_members_find_and_drop_the_containers_of_another() {
     let (_network, user) = closed(1);
     create_meters(&user, 120, 2);
@@ -125,4 +110,23 @@ fn the_members_find_and_drop_the_containers_of_another() {
     assert_says(&user.ok(&format!("dgt container sweep {ALPHA}")), "299 rows swept");
     user.ok(&drop("--member beta"));
     assert_eq!(user.json("dgt container list --sizes").as_array().unwrap().len(), 1);
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_member_gets_sql_although_another_has_filled_the_file() {
+        let (network, user) = closed(1);
+        create_meters(&user, 125, 1_000);
+        user.ok(&format!("dgt container create invoices 'id LONG PRIMARY KEY' {ALPHA}"));
+        user.wait_for("dgt query -F csv 'SELECT count(*) AS rows FROM invoices'", "rows");
+
+        user.ok("dgt container create late 'id LONG PRIMARY KEY' --key job.priv");
+        let cause = "the file is full, and the member beta has used its share (2000 tables or 20000 columns)";
+        user.wait_for("dgt query 'SELECT * FROM late' 2>&1 || true", cause);
+        let report = user.ok(&format!("dgt doctor --home {} || true", network.home(0).path().display()));
+        assert_says_all(&report, &["containers have no SQL", cause]);
+    }
 }

@@ -139,31 +139,6 @@ fn a_batch_of_millions_of_values_is_stopped_at_its_limit() {
 }
 
 #[test]
-#[ignore = "slow"]
-fn the_largest_batches_of_the_feed_and_of_a_sweep_are_within_the_limits() {
-    let mut tables = tables();
-    tables.commit("wide", create_wide());
-    // The feed takes 6 MiB of text, in which a value needs two bytes. The second time, it also reads the stored rows.
-    for nonce in ["new", "repeated"] {
-        let puts = batch("wide", nonce, (0..4).map(|index| put_full_rows(787 * index..787 * (index + 1))));
-        tables.chain.commit(std::slice::from_ref(&puts));
-        assert_eq!(tables.chain.rejection(&puts), None, "{nonce}");
-    }
-    // A sweep reads 1,000 rows of the largest size, and so does an import that replaces them.
-    let columns: String = (2..1000).map(|index| format!(", c{index} LONG")).collect();
-    tables.commit("large", create(&format!("k LONG PRIMARY KEY, data BLOB{columns}")));
-    let row = |key| {
-        [vec![Value::Integer(key), Value::Blob(vec![0; 64_500])], vec![Value::Integer(1); 998]].concat()
-    };
-    let rows: Vec<_> = (0..1000).map(row).collect();
-    for rows in rows.chunks(100) {
-        let puts = batch("large", "", rows.chunks(10).map(|rows| Verb::Put(rows.to_vec())));
-        tables.chain.commit_at(tables.chain.header().time_ms + 1, &[puts]);
-    }
-    tables.commit("large", put_keys(0..1000));
-}
-
-#[test]
 fn small_transactions_cannot_read_unlimited_bytes() {
     let mut tables = tables_with_protocol(2);
     tables.commit("large", create("k LONG PRIMARY KEY, data BLOB"));
@@ -185,4 +160,34 @@ fn a_batch_that_waits_for_a_dependency_does_not_fill_the_block() {
     let batches = [signed(&waiting), one(&put(11))];
     assert_eq!(chain.build_new(&batches).len(), 1);
     assert!(chain.is_committed(&batches[1]));
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn the_largest_batches_of_the_feed_and_of_a_sweep_are_within_the_limits() {
+        let mut tables = tables();
+        tables.commit("wide", create_wide());
+        // The feed takes 6 MiB of text, in which a value needs two bytes. The second time, it also reads the stored rows.
+        for nonce in ["new", "repeated"] {
+            let puts =
+                batch("wide", nonce, (0..4).map(|index| put_full_rows(787 * index..787 * (index + 1))));
+            tables.chain.commit(std::slice::from_ref(&puts));
+            assert_eq!(tables.chain.rejection(&puts), None, "{nonce}");
+        }
+        // A sweep reads 1,000 rows of the largest size, and so does an import that replaces them.
+        let columns: String = (2..1000).map(|index| format!(", c{index} LONG")).collect();
+        tables.commit("large", create(&format!("k LONG PRIMARY KEY, data BLOB{columns}")));
+        let row = |key| {
+            [vec![Value::Integer(key), Value::Blob(vec![0; 64_500])], vec![Value::Integer(1); 998]].concat()
+        };
+        let rows: Vec<_> = (0..1000).map(row).collect();
+        for rows in rows.chunks(100) {
+            let puts = batch("large", "", rows.chunks(10).map(|rows| Verb::Put(rows.to_vec())));
+            tables.chain.commit_at(tables.chain.header().time_ms + 1, &[puts]);
+        }
+        tables.commit("large", put_keys(0..1000));
+    }
 }

@@ -61,56 +61,6 @@ fn address(item: &Json) -> String {
     item["address"].as_str().unwrap().to_owned()
 }
 
-#[test]
-fn a_list_that_goes_on_at_a_newer_block_has_each_lasting_item_once() {
-    let site = keeping_few_states();
-    let client = Client::new(site.client().url()).unwrap();
-    let mut requests = Vec::new();
-    for Table { name, count, key, .. } in TABLES {
-        site.commit(name, [create("id STRING", 1, None)]);
-        site.put(name, &rows((0..count).map(key)));
-        requests.push(Request::get(format!("/containers/{name}/rows")));
-        requests.push(Request::get("/state").query("address", tables::name(name).prefix()));
-    }
-    requests.extend(requests.clone().into_iter().map(|request| request.query("reverse", "")));
-    let whole = |request: &Request| {
-        Vec::from_iter(in_pages_of(1_000, client.list(request.clone())).map(|it| address(&it.unwrap())))
-    };
-    let short_pages = |request: &Request| in_pages_of(7, client.list(request.clone()));
-    let before = Vec::from_iter(requests.iter().map(whole));
-    let begun = Vec::from_iter(requests.iter().map(|request| {
-        let mut items = short_pages(request).allow_newer();
-        let addresses = items.next_page().unwrap().unwrap().items.iter().map(address).collect();
-        assert!(items.is_snapshot());
-        Begun { request: request.clone(), items, addresses }
-    }));
-    let mut strict: Items<Json> = short_pages(&requests[0]);
-    strict.next_page().unwrap().unwrap();
-
-    for Table { name, count, key, added } in TABLES {
-        site.commit(name, [Verb::Delete(rows((0..count).filter(|at| at % 5 != 0).map(key)))]);
-        site.put(
-            name,
-            &rows((0..count).flat_map(|at| (0..added).map(move |new| format!("{}+{new}", key(at))))),
-        );
-    }
-    delete_the_present_state(&site);
-
-    assert!(strict.next_page().unwrap().unwrap_err().is(ErrorKind::StateNotKept));
-    for (at, (Begun { request, items, mut addresses }, before)) in begun.into_iter().zip(before).enumerate() {
-        let mut items = in_pages_of(500, items);
-        addresses.extend(
-            items.by_ref().map(|item| address(&item.unwrap_or_else(|error| panic!("{at}: {error}")))),
-        );
-        assert!(!items.is_snapshot(), "{at}");
-        assert_eq!(BTreeSet::from_iter(&addresses).len(), addresses.len(), "list {at} repeats an item");
-        let after = BTreeSet::from_iter(whole(&request));
-        let lasting = Vec::from_iter(before.into_iter().filter(|it| after.contains(it)));
-        addresses.retain(|it| lasting.contains(it));
-        assert!(lasting.len() >= 10 && addresses == lasting, "list {at} loses an item, or its order");
-    }
-}
-
 /// A command that waits for its reader, who has taken only its first line.
 struct Held {
     command: Child,
@@ -179,4 +129,61 @@ fn an_outlived_export_names_the_flag_with_which_it_goes_on() {
     );
     let too_old = user.run(&format!("dgt export state --url {url} --to 1 --allow-newer"));
     assert_says(&too_old.failed(1), "keeps only the state of its newest blocks");
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_list_that_goes_on_at_a_newer_block_has_each_lasting_item_once() {
+        let site = keeping_few_states();
+        let client = Client::new(site.client().url()).unwrap();
+        let mut requests = Vec::new();
+        for Table { name, count, key, .. } in TABLES {
+            site.commit(name, [create("id STRING", 1, None)]);
+            site.put(name, &rows((0..count).map(key)));
+            requests.push(Request::get(format!("/containers/{name}/rows")));
+            requests.push(Request::get("/state").query("address", tables::name(name).prefix()));
+        }
+        requests.extend(requests.clone().into_iter().map(|request| request.query("reverse", "")));
+        let whole = |request: &Request| {
+            Vec::from_iter(in_pages_of(1_000, client.list(request.clone())).map(|it| address(&it.unwrap())))
+        };
+        let short_pages = |request: &Request| in_pages_of(7, client.list(request.clone()));
+        let before = Vec::from_iter(requests.iter().map(whole));
+        let begun = Vec::from_iter(requests.iter().map(|request| {
+            let mut items = short_pages(request).allow_newer();
+            let addresses = items.next_page().unwrap().unwrap().items.iter().map(address).collect();
+            assert!(items.is_snapshot());
+            Begun { request: request.clone(), items, addresses }
+        }));
+        let mut strict: Items<Json> = short_pages(&requests[0]);
+        strict.next_page().unwrap().unwrap();
+
+        for Table { name, count, key, added } in TABLES {
+            site.commit(name, [Verb::Delete(rows((0..count).filter(|at| at % 5 != 0).map(key)))]);
+            site.put(
+                name,
+                &rows((0..count).flat_map(|at| (0..added).map(move |new| format!("{}+{new}", key(at))))),
+            );
+        }
+        delete_the_present_state(&site);
+
+        assert!(strict.next_page().unwrap().unwrap_err().is(ErrorKind::StateNotKept));
+        for (at, (Begun { request, items, mut addresses }, before)) in
+            begun.into_iter().zip(before).enumerate()
+        {
+            let mut items = in_pages_of(500, items);
+            addresses.extend(
+                items.by_ref().map(|item| address(&item.unwrap_or_else(|error| panic!("{at}: {error}")))),
+            );
+            assert!(!items.is_snapshot(), "{at}");
+            assert_eq!(BTreeSet::from_iter(&addresses).len(), addresses.len(), "list {at} repeats an item");
+            let after = BTreeSet::from_iter(whole(&request));
+            let lasting = Vec::from_iter(before.into_iter().filter(|it| after.contains(it)));
+            addresses.retain(|it| lasting.contains(it));
+            assert!(lasting.len() >= 10 && addresses == lasting, "list {at} loses an item, or its order");
+        }
+    }
 }

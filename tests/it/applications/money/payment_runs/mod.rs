@@ -93,20 +93,6 @@ fn german_workbook(employees: u32) -> Vec<u8> {
 }
 
 #[test]
-#[ignore = "slow"]
-fn o3_a_payroll_of_2000_from_a_german_workbook_takes_one_command_each_of_maker_and_checker() {
-    let bank = firm(30_000);
-    bank.0.user().save("Löhne.xlsx", german_workbook(2_000));
-    let figures = "run januar from <firm>: 2000 payments, sum 21990\n";
-    let entered = bank.says(&format!("dgt dec run Löhne.xlsx --tid januar {MAKER} --strict"));
-    assert_says_all(&entered, &[figures, "part 4 of 4", "line 2005 is a total, and agrees"]);
-    assert_eq!(bank.balance("firm"), "30000");
-    assert_says(&bank.says(&format!("dgt dec approve januar {CHECKER}")), figures);
-    assert_eq!(bank.balance("firm"), "8010");
-    assert_paid_once(&bank, 2_000);
-}
-
-#[test]
 fn o3_a_payroll_that_exceeds_the_balance_pays_nobody_although_its_first_part_would_fit() {
     let bank = Bank::new();
     let lines = (0..600).map(|number| format!("{},1.8,L-{number}\n", employee(number)));
@@ -129,4 +115,22 @@ fn the_guide_works() {
     let before = ["issue", "users", "company", "approve"].map(|name| money.block(name)).concat();
     network.user().follow(&(before + &Page::read("docs/build/payment-runs.md").all("console")));
     assert_eq!(network.user().ok("dgt dec balance bob.pub"), "1025.5\n");
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn o3_a_payroll_of_2000_from_a_german_workbook_takes_one_command_each_of_maker_and_checker() {
+        let bank = firm(30_000);
+        bank.0.user().save("Löhne.xlsx", german_workbook(2_000));
+        let figures = "run januar from <firm>: 2000 payments, sum 21990\n";
+        let entered = bank.says(&format!("dgt dec run Löhne.xlsx --tid januar {MAKER} --strict"));
+        assert_says_all(&entered, &[figures, "part 4 of 4", "line 2005 is a total, and agrees"]);
+        assert_eq!(bank.balance("firm"), "30000");
+        assert_says(&bank.says(&format!("dgt dec approve januar {CHECKER}")), figures);
+        assert_eq!(bank.balance("firm"), "8010");
+        assert_paid_once(&bank, 2_000);
+    }
 }

@@ -27,33 +27,6 @@ fn hand_back(company: &Company, node: Node) {
     company.wait_ready();
 }
 
-#[test]
-#[ignore = "needs openssl and ssh-agent"]
-fn machines_die_and_something_is_missing() {
-    let site = FullSite::start(Form::Folders);
-    let FullSite { alpha, beta, gamma, delta, .. } = &site;
-    let install =
-        format!("dgt snapshot install {} --block {} --network network.toml", alpha.url(), head(&site).1);
-    for (company, first) in [(gamma, ""), (beta, &install)] {
-        lose_configuration(company);
-        run(company, &format!("dgt keys import alpha/a1.keys; {first}"), &[]);
-        add_teller(company);
-        let flags = quoted(REFERENCE, BY_HAND, "dgt start --restored").replace("FILE", "network.toml");
-        hand_back(company, start_with(company, &flags));
-    }
-
-    write_own_value(&site);
-    for company in [beta, delta] {
-        company.user().ok("dgt backup create node/backup/set; cp -r node/backup/set .");
-    }
-    replace_lost_keys(&site);
-
-    // The committee has changed since delta's set.
-    come_back(delta, "set");
-    join(&site, delta);
-    hand_back(delta, start_with(delta, ""));
-}
-
 /// Loses the machine, and writes the settings and the certificate again on an empty one.
 fn lose_configuration(company: &Company) {
     company.user().ok("cp node/etc/{dgt.toml,api.*} .");
@@ -97,11 +70,9 @@ mod long {
     use tests::lmdb::{self, CONSENSUS};
     use tests::user::assert_says;
 
-    use super::{
-        Company, Form, FullSite, Start, come_back, hand_back, has_own_value, head, id_of, quoted, run,
-        start_with, takes_part, write_own_value,
-    };
     use crate::backup::restoring::tours::{fill, lines};
+
+    use super::*;
 
     fn set_aside(heading: &str) -> String {
         quoted("recovery", heading, "dgt doctor --set-aside")
@@ -234,5 +205,32 @@ mod long {
         }
         site.start_all();
         site.companies().into_iter().for_each(takes_part);
+    }
+
+    #[test]
+    #[ignore = "needs openssl and ssh-agent"]
+    fn machines_die_and_something_is_missing() {
+        let site = FullSite::start(Form::Folders);
+        let FullSite { alpha, beta, gamma, delta, .. } = &site;
+        let install =
+            format!("dgt snapshot install {} --block {} --network network.toml", alpha.url(), head(&site).1);
+        for (company, first) in [(gamma, ""), (beta, &install)] {
+            lose_configuration(company);
+            run(company, &format!("dgt keys import alpha/a1.keys; {first}"), &[]);
+            add_teller(company);
+            let flags = quoted(REFERENCE, BY_HAND, "dgt start --restored").replace("FILE", "network.toml");
+            hand_back(company, start_with(company, &flags));
+        }
+
+        write_own_value(&site);
+        for company in [beta, delta] {
+            company.user().ok("dgt backup create node/backup/set; cp -r node/backup/set .");
+        }
+        replace_lost_keys(&site);
+
+        // The committee has changed since delta's set.
+        come_back(delta, "set");
+        join(&site, delta);
+        hand_back(delta, start_with(delta, ""));
     }
 }
