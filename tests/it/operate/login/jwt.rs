@@ -487,10 +487,10 @@ fn doctors_advice_makes_the_provider_trusted() {
 
 #[test]
 #[ignore = "needs openssl"]
-fn an_authority_that_signs_with_sha_1_is_named_as_the_cause() {
+fn an_authority_that_signs_with_a_short_hash_is_named_as_the_cause() {
     const CAUSE: &str = "an algorithm that dgt cannot verify, such as SHA-1";
     for (curve, digest, is_supported) in
-        [("P-384", "sha512", true), ("P-521", "sha384", true), ("P-384", "sha1", false)]
+        [("P-384", "sha512", true), ("P-521", "sha384", true), ("P-384", "sha224", false)]
     {
         let home = Home::new();
         let (user, key) = (home.user().with("SSL_CERT_FILE", "ca.pem"), TestKey::p256(&home, "p256"));
