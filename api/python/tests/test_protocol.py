@@ -124,7 +124,7 @@ def test_the_protocol_is_read_again_after_a_rollback(proxy: Any, key: dgt.Key, n
     client = dgt.Client(proxy.url)
     set_intkey(client, key, name)
     height, _, network = (client.position or "").split(":")
-    client.see(f"{height}:{'0' * 64}:{network}")
+    client.see(f"{height}:{'0' * 128}:{network}")
     with pytest.raises(dgt.NodeError, match="not part of this chain"):
         client.state("0" * 70)
     set_intkey(client, key, name[:-1] + "_")
