@@ -97,17 +97,23 @@ export async function theTimeIsRememberedOnlyWhileItIsTheClock({ nodes, bank }) 
 export async function aCallDoesNotWaitForTheVerdictsOfEarlierPosts({ nodes }) {
   let [notePost, release] = [() => {}, () => {}];
   const released = new Promise(it => (release = it));
+  let began = 0;
   const { owned, table } = await twoViews(nodes[3], async (url, pass) => {
     if (url.pathname === '/batches') {
       notePost();
       await released;
+      return pass();
     }
-    return pass();
+    // The time that a busy node takes for the reads before a post is no wait of the library.
+    const response = await pass();
+    began = performance.now();
+    return response;
   });
   await owned.create(texts('id'));
   const [puts, delays] = [[], []];
   for (let id = 0; id < 8; id++) {
-    const [began, posted] = [performance.now(), new Promise(it => (notePost = it))];
+    began = performance.now();
+    const posted = new Promise(it => (notePost = it));
     puts.push(table.put([{ id: `${id}` }]));
     await posted;
     delays.push(performance.now() - began);
