@@ -85,7 +85,7 @@ export async function theProtocolIsReadAgainAfterARollback({ nodes }) {
   await token.call(transfer(1n));
   const [height, , network] = client.position.split(':');
   client.see(`${height}:${'0'.repeat(128)}:${network}`);
-  await fails(client.state('0'.repeat(70)), /not part of this chain/);
+  await fails(client.state('1'.repeat(70)), /not part of this chain/);
   await token.call(transfer(1n));
   equal(requests.filter(isCheck).length, 2);
 }
