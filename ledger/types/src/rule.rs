@@ -1,4 +1,4 @@
-//! The rules that each protocol adds. Code asks for a rule by name, as in `protocol.has(Rule::FinalRejections)`, so that
+//! The rules that each protocol adds. Code tests a rule by name, as in `protocol.has(Rule::FinalRejections)`, so that
 //! only this table knows the numbers.
 //!
 //! The rules of a released protocol are frozen. A new rule goes under the newest protocol, if that is still open.
