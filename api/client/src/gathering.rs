@@ -45,6 +45,8 @@ struct Lists {
     waiting: Vec<List>,
     count: u64,
     limit: Option<SizeLimit>,
+    /// The size of a list that was reset, until one as large has passed.
+    reset_bytes: Option<usize>,
 }
 
 /// The callers that have got their verdicts and have not come back.
@@ -142,9 +144,7 @@ impl Gathering {
                 if list.batches.len() == 1 {
                     return Share::Answered(handover);
                 }
-                if handover.answer.as_ref().is_err_and(may_be_too_large) {
-                    self.lock().shrink_below(list.bytes);
-                }
+                self.lock().learn_limit(&handover, list.bytes);
                 for (at, caller) in list.callers.iter().enumerate() {
                     let _ = caller.send(share_of(&handover, at, url));
                 }
@@ -212,6 +212,18 @@ impl Lists {
         self.limit.filter(|limit| limit.since.elapsed() < LIMIT_KEPT).map_or(usize::MAX, |limit| limit.bytes)
     }
 
+    /// A single reset may have any cause, so only the second one limits the lists.
+    fn learn_limit(&mut self, handover: &Handover, list_bytes: usize) {
+        match &handover.answer {
+            Ok(_) => {
+                self.reset_bytes.take_if(|reset_bytes| *reset_bytes <= list_bytes);
+            }
+            Err(error) if is_reset(error) && self.reset_bytes.is_none() => self.reset_bytes = Some(list_bytes),
+            Err(error) if may_be_too_large(error) => self.shrink_below(list_bytes),
+            Err(_) => {}
+        }
+    }
+
     fn shrink_below(&mut self, failed_bytes: usize) {
         self.limit =
             Some(SizeLimit { bytes: self.most_bytes().min(failed_bytes / 2), since: Instant::now() });
@@ -232,7 +244,11 @@ impl List {
 
 /// Some proxies close the connection while a request that they refuse is still being sent.
 fn may_be_too_large(error: &Error) -> bool {
-    error.is_too_large() || matches!(error, Error::NoAnswer { cause, .. } if cause.is_reset())
+    error.is_too_large() || is_reset(error)
+}
+
+fn is_reset(error: &Error) -> bool {
+    matches!(error, Error::NoAnswer { cause, .. } if cause.is_reset())
 }
 
 fn share_of(handover: &Handover, at: usize, url: &str) -> Share {
