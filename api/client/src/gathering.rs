@@ -218,7 +218,9 @@ impl Lists {
             Ok(_) => {
                 self.reset_bytes.take_if(|reset_bytes| *reset_bytes <= list_bytes);
             }
-            Err(error) if is_reset(error) && self.reset_bytes.is_none() => self.reset_bytes = Some(list_bytes),
+            Err(error) if is_reset(error) && self.reset_bytes.is_none() => {
+                self.reset_bytes = Some(list_bytes)
+            }
             Err(error) if may_be_too_large(error) => self.shrink_below(list_bytes),
             Err(_) => {}
         }
@@ -261,4 +263,31 @@ fn share_of(handover: &Handover, at: usize, url: &str) -> Share {
         Err(error) => Err(error.shared(url)),
     };
     Share::Answered(Handover { answer, is_repeated: handover.is_repeated })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn reset() -> Handover {
+        let cause = TransportError::new(io::Error::from(io::ErrorKind::ConnectionReset));
+        Handover { answer: Err(Error::NoAnswer { url: String::new(), cause }), is_repeated: false }
+    }
+
+    fn accepted() -> Handover {
+        Handover { answer: Ok(Vec::new()), is_repeated: false }
+    }
+
+    #[test]
+    fn lists_shrink_only_after_two_resets_with_no_equally_large_list_between() {
+        let mut lists = Lists::default();
+        lists.learn_limit(&reset(), 4000);
+        lists.learn_limit(&accepted(), 4000);
+        lists.learn_limit(&reset(), 4000);
+        assert_eq!(lists.most_bytes(), usize::MAX);
+
+        lists.learn_limit(&accepted(), 1000);
+        lists.learn_limit(&reset(), 4000);
+        assert_eq!(lists.most_bytes(), 2000);
+    }
 }
