@@ -1,4 +1,5 @@
 // The data that the client takes and gives. Inside the package, the types are reached as `Dgt.Name`.
+// A call refuses an option or a field of an order that its type lacks.
 
 export as namespace Dgt;
 
@@ -19,7 +20,7 @@ export interface ClientOptions {
   strict?: boolean;
   /**
    * Pins the network: the client signs only for this id, and skips the nodes of any other. If none is left, it throws
-   * `OtherNetwork`. A rollback changes a network's id.
+   * `OtherNetwork`. A rollback changes a network's id. If present, it must not be undefined.
    */
   networkId?: string;
   /** Lifts the limit of `Client.now`. */
@@ -78,7 +79,7 @@ export interface Draft extends Call {
   outputs: string[];
   /** The ids of transactions that must be committed first. */
   dependencies?: string[];
-  /** With `Client.networkId()`, it is valid on that network only. An `Actor` needs that. */
+  /** With `Client.networkId()`, it is valid on that network only. An `Actor` needs that. It must not be undefined. */
   network?: string;
   /** Random by default. */
   nonce?: string;
@@ -150,7 +151,7 @@ export interface CallOptions extends BatchOptions {
 export interface KeyOption<Key extends string | undefined = string> {
   /**
    * From your own records, such as an order's number. The write takes effect at most once, so repeat it after
-   * `Undecided` or a crash. It may throw an `IdempotencyError`. The key is public.
+   * `Undecided` or a crash. It may throw an `IdempotencyError`. The key is public. It must not be undefined.
    */
   idempotencyKey?: Key;
 }
@@ -316,7 +317,7 @@ export interface RowChange {
 export interface PutOptions {
   /** Writes a public text that looks like private values, without an error or a warning. */
   publish?: boolean;
-  /** None of the rows may exist. A `_version` of null says that of one row. */
+  /** None of the rows may exist. A `_version` of null says that of one row. If present, it must not be undefined. */
   ifAbsent?: boolean;
 }
 export interface EraseOptions {
@@ -324,7 +325,7 @@ export interface EraseOptions {
   erase?: boolean;
 }
 export interface DeleteOptions extends EraseOptions {
-  /** For each key, the `_version` that its row must still have. */
+  /** For each key, the `_version` that its row must still have. If present, it must not be undefined. */
   ifVersions?: string[];
 }
 export interface HistoryOptions {
@@ -355,7 +356,7 @@ export interface Transfer {
   amount: string | bigint;
   /** From your own records, such as an invoice's number. For 7 days, it makes the payment happen only once. */
   transferId: string;
-  /** The transfer id never pays a second time, instead of not for 7 days. */
+  /** The transfer id never pays a second time, instead of not for 7 days. If present, it must not be undefined. */
   once?: boolean;
 }
 /** Coins for a contract. `transferId` is also the hold's name. */

@@ -30,6 +30,8 @@ export const randomBytes = length => crypto.getRandomValues(new Uint8Array(lengt
  */
 export async function signTransaction(signer, draft) {
   checkSigner(signer);
+  const optional = /** @type {const} */ (['dependencies', 'network', 'nonce', 'batcher']);
+  checkedOptions(draft, 'family', 'version', 'payload', 'inputs', 'outputs', ...optional);
   const { network, dependencies = [], nonce = toHex(randomBytes(16)), batcher = signer.publicKey } = draft;
   const actor = isActor(signer) ? `@${signer.member}.${signer.role}` : '';
   if (actor && network === undefined) throw new TypeError('a transaction for a role needs the field network');

@@ -2,7 +2,7 @@
 
 import { signCall } from './client.js';
 import { concat } from './core/codec/bytes.js';
-import { BUILT_IN, TEXT, checked, checkedBytes, checkedOptions } from './forms.js';
+import { BUILT_IN, TEXT, checked, checkedCall, checkedOptions } from './forms.js';
 import { callOperation, requestDigest } from './keyed/digest.js';
 import { KeyedWrite } from './keyed/write.js';
 
@@ -16,6 +16,7 @@ import { KeyedWrite } from './keyed/write.js';
  * @returns {Promise<Dgt.WriteResult<Key, Dgt.Receipt>>}
  */
 export async function call(client, signer, target, options = {}) {
+  checkedCall(target);
   checkedOptions(options, 'exact', 'final', 'simulate', 'idempotencyKey');
   const { exact, final = true, simulate, idempotencyKey } = options;
   if (idempotencyKey === undefined) {
@@ -26,7 +27,7 @@ export async function call(client, signer, target, options = {}) {
     throw new RangeError(`a call with an idempotency key must go to a contract, but ${target.family} is built in`);
   }
   // The caller may use its buffer again, but the digest must be that of the signed bytes.
-  const payload = concat(checkedBytes(target.payload));
+  const payload = concat(target.payload);
   const digest = requestDigest([callOperation(checked(target.family, TEXT), payload)]);
   const sign = async () => {
     const { transaction, timeMs } = await signCall(client, signer, { ...target, payload }, { exact, simulate });

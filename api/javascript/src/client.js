@@ -16,7 +16,7 @@ import {
   PUBLIC_KEY,
   checkSigner,
   checked,
-  checkedBytes,
+  checkedCall,
   checkedInteger,
   checkedOptions,
   isActor,
@@ -235,9 +235,10 @@ export class Client {
   }
 
   /** @type {(signer: string | Dgt.Actor, call: Dgt.Call) => Promise<any>} */
-  async #simulate(signer, { family, version, payload }) {
+  async #simulate(signer, call) {
+    const { family, version, payload } = checkedCall(call);
     const [key, as] = isActor(signer) ? [signer.publicKey, `${signer.member}.${signer.role}`] : [signer];
-    const draft = { family, version, payload: toBase64(checkedBytes(payload)), signer: checked(key, PUBLIC_KEY) };
+    const draft = { family, version, payload: toBase64(payload), signer: checked(key, PUBLIC_KEY) };
     const query = { ...this.#terms(), as };
     const body = { type: 'application/json', bytes: encodeJson(draft) };
     const policy = { behind: [BATCH_NOT_FOUND], sent: body.bytes.length };
@@ -287,7 +288,7 @@ export class Client {
   /** @type {(signer: Dgt.Signer, call: Dgt.Call, options: Dgt.CallOptions) => Promise<SignedCall>} */
   async #signCall(signer, call, { exact = false, simulate = true }) {
     if (exact && !simulate) throw new RangeError('exact needs a simulation to find the addresses');
-    checkedBytes(call.payload);
+    checkedCall(call);
     if (call.family !== VOTING_FAMILY) await requireProtocol(this);
     const caller = isActor(signer) ? signer : signer.publicKey;
     const declared = simulate ? this.#declare(caller, call, exact) : this.#declareUnchecked(caller, call);

@@ -10,7 +10,7 @@ import { decodeCbor } from './core/codec/cbor.js';
 import { sha256 } from './core/proof/sha2.js';
 import { encodeCbor } from './encode.js';
 import { Pruned, Rejected, againIfRejected, reading } from './errors.js';
-import { checkSigner, checked, checkedInteger, checkedOptions } from './forms.js';
+import { checkNoOptions, checkSigner, checked, checkedInteger, checkedOptions } from './forms.js';
 import { requestDigest, rowOperation } from './keyed/digest.js';
 import { KeyedWrite } from './keyed/write.js';
 import { COMMITMENT, STATUS, privateQuery } from './private.js';
@@ -67,8 +67,10 @@ export class Container {
   /**
    * Creates the container, owned by the signer.
    * @param {Dgt.NewContainer} container
+   * @param {never} [surplus]
    */
-  async create(container) {
+  async create(container, surplus) {
+    checkNoOptions(surplus);
     checkedOptions(container, 'columns', 'key', 'writers', 'insertOnly', 'keepMs', 'holders');
     const { columns, key, writers = [], insertOnly = false, keepMs, holders } = container;
     for (const column of columns) checkedOptions(column, 'name', 'type', 'notNull', 'indexed', 'private');
@@ -90,9 +92,11 @@ export class Container {
    * Alters the container, and tells whether that has changed it. What is so already is left out, so the call is safe to
    * repeat.
    * @param {Dgt.ContainerChanges} changes
+   * @param {never} [surplus]
    * @returns {Promise<boolean>}
    */
-  async alter(changes) {
+  async alter(changes, surplus) {
+    checkNoOptions(surplus);
     checkChanges(changes);
     await requireProtocol(this.#client);
     return againIfRejected(async () => {
@@ -172,7 +176,7 @@ export class Container {
    */
   async delete(keys, options = {}) {
     const { ifVersions, idempotencyKey } = checkedOptions(options, 'erase', 'ifVersions', 'idempotencyKey');
-    if (ifVersions && ifVersions.length !== keys.length) {
+    if (ifVersions !== undefined && !(Array.isArray(ifVersions) && ifVersions.length === keys.length)) {
       throw new RangeError('ifVersions needs one version for each key');
     }
     return this.#write(() => this.#encodeDelete(keys, options), idempotencyKey);

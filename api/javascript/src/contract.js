@@ -2,7 +2,7 @@
 
 import { call } from './call.js';
 import { reading } from './errors.js';
-import { checkSigner, checkedOptions, isActor } from './forms.js';
+import { checkNoOptions, checkSigner, checkedOptions, isActor } from './forms.js';
 import { decodeJson, encodeJson, encodeSortedJson } from './json.js';
 
 /** A query needs a signer, but no signature. This is the base point of ed25519. */
@@ -33,9 +33,11 @@ export class Contract {
   /**
    * Executes a command without sending it, and returns the contract's answer, in which each integer is a bigint.
    * @param {unknown} command
+   * @param {never} [surplus]
    * @returns {Promise<any>} Undefined if the contract gave no answer.
    */
-  async query(command) {
+  async query(command, surplus) {
+    checkNoOptions(surplus);
     const caller = isActor(this.#signer) ? this.#signer : (this.#signer?.publicKey ?? ANYBODY);
     const [answer] = (await this.#client.simulate(caller, this.callOf(command))).data;
     return answer && reading(() => decodeJson(answer));

@@ -56,15 +56,38 @@ export const isActor = signer => 'roleKey' in Object(signer);
 export const checkBatch = batch =>
   expect(batch, Array.isArray(batch?.transactions), 'a batch from prepare, signBatch or decodeBatch');
 
+/** A write is less safe without one of these, so a value that got lost on its way must not count as left out. */
+const SAFEGUARDS = ['idempotencyKey', 'once', 'ifAbsent', 'ifVersions', 'networkId', 'network'];
+
 /**
- * A misspelt option would be ignored, which for `private` publishes a column.
+ * Every object of options or of an order passes here. An ignored `token` would pay coins, and a misspelt `private`
+ * would publish a column.
  * @type {<T extends object>(options: T, ...names: (keyof T & string)[]) => T}
  */
 export function checkedOptions(options, ...names) {
   expect(options, isRecord(options), `an object with the options ${names.join(', ')}`);
-  const unknown = Object.keys(options).find(key => !names.some(name => name === key));
-  if (unknown !== undefined) throw new TypeError(`unknown option ${unknown}; expected ${names.join(', ')}`);
+  for (const [key, value] of Object.entries(options)) {
+    if (!names.some(name => name === key)) throw new TypeError(`unknown option ${key}; expected ${names.join(', ')}`);
+    if (value == null && SAFEGUARDS.includes(key)) {
+      throw new TypeError(`${key} is ${value}; give it a value, or leave the field out to write without it`);
+    }
+  }
   return options;
+}
+
+/**
+ * Checks the argument after a call's last one. Other calls take their options there, and JavaScript would drop them.
+ * @type {(surplus: unknown) => void}
+ */
+export function checkNoOptions(surplus) {
+  const [key] = isRecord(surplus) ? Object.keys(surplus) : [];
+  if (key !== undefined) throw new TypeError(`unknown option ${key}; this call takes no separate object of options`);
+}
+
+/** @type {(call: Dgt.Call) => Dgt.Call} */
+export function checkedCall(call) {
+  const { family, version, payload } = checkedOptions(call, 'family', 'version', 'payload');
+  return { family, version, payload: checkedBytes(payload) };
 }
 
 /**

@@ -2,7 +2,7 @@
 
 import { integerOf, listOf, timeOf } from './answers.js';
 import { reading } from './errors.js';
-import { DECIMAL, TEXT, checked, checkedOptions } from './forms.js';
+import { DECIMAL, TEXT, checkNoOptions, checked, checkedOptions } from './forms.js';
 import { checkedAccount, checkedToken } from './wallet/accounts.js';
 import { pendingOf } from './wallet/transfers.js';
 
@@ -10,15 +10,26 @@ import { pendingOf } from './wallet/transfers.js';
 
 /**
  * A token by its id. Throws `NodeError` if there is none.
- * @type {(client: Client, id: string) => Promise<Dgt.TokenState>}
+ * @param {Client} client
+ * @param {string} id
+ * @param {never} [surplus]
+ * @returns {Promise<Dgt.TokenState>}
  */
-export async function token(client, id) {
+export async function token(client, id, surplus) {
+  checkNoOptions(surplus);
   const { data } = await client.get(`/dec/tokens/${checkedToken(id)}`);
   return reading(() => tokenOf(data));
 }
 
-/** @type {(client: Client) => AsyncGenerator<Dgt.TokenState, void>} */
-export const tokens = client => listed(client, '/dec/tokens', {}, tokenOf);
+/**
+ * @param {Client} client
+ * @param {never} [surplus]
+ * @returns {AsyncGenerator<Dgt.TokenState, void>}
+ */
+export function tokens(client, surplus) {
+  checkNoOptions(surplus);
+  return listed(client, '/dec/tokens', {}, tokenOf);
+}
 
 /**
  * The accounts that have some of a token, all as of one block. `head` chooses a past one.

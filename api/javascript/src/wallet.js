@@ -1,13 +1,24 @@
 // An account's coins and tokens, in the family `dec`.
 
 import { listOf } from './answers.js';
-import { isStrict, requireProtocol, signingTime } from './client.js';
+import { requireProtocol, signingTime } from './client.js';
 import { BadAnswer, Rejected, WouldBeRejected, hasCode, reading } from './errors.js';
-import { DECIMAL, TEXT, checkSigner, checked, checkedBytes, checkedInteger, checkedOptions, isActor } from './forms.js';
+import {
+  DECIMAL,
+  ID,
+  TEXT,
+  checkNoOptions,
+  checkSigner,
+  checked,
+  checkedCall,
+  checkedInteger,
+  checkedOptions,
+  isActor,
+} from './forms.js';
 import { holds } from './holds.js';
 import { idOf, seenAs } from './members.js';
 import { listed, offers, pendingOrders, readItems, token as readToken } from './tokens.js';
-import { decimalOf } from './values.js';
+import { decimalOf, within } from './values.js';
 import { ACCOUNT_NOT_FOUND, accountOf, checkedAccount, checkedToken, checkedTransferId } from './wallet/accounts.js';
 import { signCall, signCancel } from './wallet/commands.js';
 import { Giving } from './wallet/giving.js';
@@ -37,7 +48,6 @@ export class Wallet {
   #client;
   #signer;
   #isIdentified;
-  #lastDoubt = '';
   /** @type {Dgt.Draft[]} */
   #companions = [];
 
@@ -87,9 +97,11 @@ export class Wallet {
 
   /**
    * The tokens that the account has.
+   * @param {never} [surplus]
    * @returns {Promise<Dgt.Holding[]>}
    */
-  async holdings() {
+  async holdings(surplus) {
+    checkNoOptions(surplus);
     await this.#identify();
     const { account } = this;
     const found = await this.#read(account);
@@ -105,54 +117,66 @@ export class Wallet {
 
   /**
    * The account's items of all unique tokens.
+   * @param {never} [surplus]
    * @returns {AsyncGenerator<Dgt.TokenItem, void>}
    */
-  async *items() {
+  async *items(surplus) {
+    checkNoOptions(surplus);
     await this.#identify();
     yield* readItems(this.#client, `/dec/accounts/${this.account}`, {});
   }
 
   /**
    * The open holds that the account has made.
+   * @param {never} [surplus]
    * @returns {AsyncGenerator<Dgt.OpenHold, void>}
    */
-  async *holds() {
+  async *holds(surplus) {
+    checkNoOptions(surplus);
     await this.#identify();
     yield* holds(this.#client, { payer: this.account });
   }
 
   /**
    * The open holds whose payee is the account.
+   * @param {never} [surplus]
    * @returns {AsyncGenerator<Dgt.OpenHold, void>}
    */
-  async *incomingHolds() {
+  async *incomingHolds(surplus) {
+    checkNoOptions(surplus);
     await this.#identify();
     yield* holds(this.#client, { payee: this.account });
   }
 
   /**
    * The open offers from and to the account.
+   * @param {never} [surplus]
    * @returns {AsyncGenerator<Dgt.Offer, void>}
    */
-  async *offers() {
+  async *offers(surplus) {
+    checkNoOptions(surplus);
     await this.#identify();
     yield* offers(this.#client, { account: this.account });
   }
 
   /**
    * The account's orders that await approval, also those that this signer has approved.
+   * @param {never} [surplus]
    * @returns {AsyncGenerator<Dgt.PendingOrder, void>}
    */
-  async *pending() {
+  async *pending(surplus) {
+    checkNoOptions(surplus);
     await this.#identify();
     yield* pendingOrders(this.#client, { account: this.account });
   }
 
   /**
    * The account's pending orders that lack this signer's approval, unless the signer has rejected them.
+   * @param {never} [surplus]
    * @returns {AsyncGenerator<Dgt.PendingOrder, void>}
    */
-  async *inbox() {
+  async *inbox(surplus) {
+    checkNoOptions(surplus);
     const own = await this.#owner();
     for await (const pending of this.pending()) {
       if (pending.rejections.some(rejection => rejection.owner === own)) continue;
@@ -215,21 +239,21 @@ export class Wallet {
    * If it throws a `Rejected` that `isFinal`, the id has not paid, and no call that this process has made can still pay
    * it. For the calls of a process that crashed, `reject` the id.
    * @param {Dgt.Transfer} transfer
-   * @param {unknown} [surplus]
+   * @param {never} [surplus]
    * @returns {Promise<Dgt.Payment>}
    */
   async pay(transfer, surplus) {
-    refuseMisplacedOnce(surplus);
+    checkNoOptions(surplus);
     return paid(await this.#send(transfer, true));
   }
 
   /**
    * Approves a payment from an account with several owners. The last approval that is needed pays.
    * @param {Dgt.Transfer} transfer
-   * @param {unknown} [surplus]
+   * @param {never} [surplus]
    */
   async approve(transfer, surplus) {
-    refuseMisplacedOnce(surplus);
+    checkNoOptions(surplus);
     return this.#send(transfer, false);
   }
 
@@ -254,9 +278,11 @@ export class Wallet {
    * Throws `RunRefused` if the plan has bad lines or problems, and `RunIncomplete` if only some parts are paid.
    * @param {string} runId
    * @param {Dgt.RunLine[]} lines
+   * @param {never} [surplus]
    * @returns {Promise<Dgt.RunOutcome>}
    */
-  async payRun(runId, lines) {
+  async payRun(runId, lines, surplus) {
+    checkNoOptions(surplus);
     return this.#giveRun(runId, lines, { now: true });
   }
 
@@ -266,12 +292,15 @@ export class Wallet {
    * Without `lines`, it approves whatever is pending under the id. To approve only what you have checked, pass your own
    * list, or the result of `runLines`.
    * @param {string} runId
-   * @param {Dgt.RunLine[]} [lines]
+   * @param {[] | [lines: Dgt.RunLine[], surplus?: never]} rest
    * @returns {Promise<Dgt.RunOutcome>}
    */
-  async approveRun(runId, lines) {
-    const onlyPending = lines === undefined;
-    return this.#giveRun(runId, onlyPending ? await this.runLines(runId) : lines, { now: false, onlyPending });
+  async approveRun(runId, ...rest) {
+    // A list that is undefined must not approve whatever is pending.
+    if (rest.length === 0) return this.#giveRun(runId, await this.runLines(runId), { now: false, onlyPending: true });
+    const [lines, surplus] = rest;
+    checkNoOptions(surplus);
+    return this.#giveRun(runId, lines, { now: false });
   }
 
   /**
@@ -300,14 +329,16 @@ export class Wallet {
    * Pays a contract: holds the coins for it, and makes the call. Both take effect or neither. Repeats are as for `pay`:
    * they need the same call and duration.
    * @param {Dgt.Hold} hold
-   * @param {Dgt.Call} call See `Contract.callOf`.
+   * @param {Dgt.Call} target See `Contract.callOf`.
+   * @param {never} [surplus]
    * @returns {Promise<Dgt.Payment>}
    */
-  async hold(hold, { family, version, payload }) {
+  async hold(hold, target, surplus) {
+    checkNoOptions(surplus);
     checkedOptions(hold, 'amount', 'transferId', 'lastsMs', 'once');
     const { amount, transferId, lastsMs = HOLD_LASTS_MS, once = false } = hold;
-    const [to, coins] = [accountOfContract(family), decimalOf(amount)];
-    const call = { family, version, payload: checkedBytes(payload) };
+    const call = checkedCall(target);
+    const [to, coins] = [accountOfContract(call.family), decimalOf(amount)];
     const giving = await this.#begin(transferId);
     const order = newOrder('hold', { to, amount: coins, name: transferId, arbiter: to, until: endOf(giving, lastsMs) });
     const terms = { order, now: true, once, paidCall: call, lastsMs };
@@ -320,11 +351,13 @@ export class Wallet {
    * the hold with the SDK's `dec::take_approved`.
    * @param {Dgt.Hold & { lastsMs: number }} hold
    * @param {Dgt.Call} call
+   * @param {never} [surplus]
    */
-  async approveCall(hold, call) {
+  async approveCall(hold, call, surplus) {
+    checkNoOptions(surplus);
     checkedOptions(hold, 'amount', 'transferId', 'lastsMs', 'once');
     const { amount, transferId, lastsMs, once = false } = hold;
-    if (checkedBytes(call.payload).length > APPROVED_CALL_BYTES) {
+    if (checkedCall(call).payload.length > APPROVED_CALL_BYTES) {
       throw new RangeError(`a call that needs approvals is limited to ${APPROVED_CALL_BYTES} bytes`);
     }
     const giving = await this.#begin(transferId);
@@ -346,15 +379,19 @@ export class Wallet {
    */
   async approvePending(pending, options = {}) {
     const { once = false } = checkedOptions(options, 'once');
-    return (await this.#begin(pending.id)).approvePending(pending, once, pending.transactionId);
+    // Without it, the approval would enter the order anew after its withdrawal.
+    const approves = within('pending.transactionId', () => checked(pending.transactionId, ID));
+    return (await this.#begin(pending.id)).approvePending(pending, once, approves);
   }
 
   /**
    * Sets coins aside for a payee, in a hold whose name is `transferId`. The payer can release it, the payee can refund
    * it, and an `arbiter` can do either. After `lastsMs`, the payer can also refund it.
    * @param {Dgt.NewHold} hold
+   * @param {never} [surplus]
    */
-  async holdFor(hold) {
+  async holdFor(hold, surplus) {
+    checkNoOptions(surplus);
     checkedOptions(hold, 'payee', 'amount', 'lastsMs', 'arbiter', 'transferId', 'once');
     const { payee, amount, lastsMs, transferId, once } = hold;
     const arbiter = hold.arbiter === undefined ? null : checkedAccount(hold.arbiter);
@@ -366,24 +403,30 @@ export class Wallet {
   /**
    * Pays a hold to its payee. Throws `WouldBeRejected` if there is no such hold.
    * @param {Dgt.Settlement} settlement
+   * @param {never} [surplus]
    */
-  async release(settlement) {
+  async release(settlement, surplus) {
+    checkNoOptions(surplus);
     return this.#settle('release', settlement);
   }
 
   /**
    * Like `release`, but the coins return to the payer.
    * @param {Dgt.Settlement} settlement
+   * @param {never} [surplus]
    */
-  async refund(settlement) {
+  async refund(settlement, surplus) {
+    checkNoOptions(surplus);
     return this.#settle('refund', settlement);
   }
 
   /**
    * Defines a token, which only this account can mint.
    * @param {Dgt.NewToken} definition
+   * @param {never} [surplus]
    */
-  async defineToken(definition) {
+  async defineToken(definition, surplus) {
+    checkNoOptions(surplus);
     checkedOptions(definition, 'token', 'decimals', 'unique', 'cap', 'transferId', 'once');
     const { token, decimals = 0, unique = false, cap } = definition;
     if (unique && decimals) throw new RangeError('a unique token has no decimals');
@@ -399,8 +442,10 @@ export class Wallet {
   /**
    * Creates tokens in the account `to`.
    * @param {Dgt.TokenOrder & { to: string }} order
+   * @param {never} [surplus]
    */
-  async mintToken(order) {
+  async mintToken(order, surplus) {
+    checkNoOptions(surplus);
     checkedOptions(order, 'token', 'amount', 'item', 'to', 'transferId', 'once');
     return this.#give(ofTokens('token_mint', order, checkedAccount(order.to)), order);
   }
@@ -408,8 +453,10 @@ export class Wallet {
   /**
    * Gives tokens away. To be paid for them, make an `offer`.
    * @param {Dgt.TokenOrder & { to: string }} order
+   * @param {never} [surplus]
    */
-  async transferToken(order) {
+  async transferToken(order, surplus) {
+    checkNoOptions(surplus);
     checkedOptions(order, 'token', 'amount', 'item', 'to', 'transferId', 'once');
     return this.#give(ofTokens('token_transfer', order, checkedAccount(order.to)), order);
   }
@@ -417,8 +464,10 @@ export class Wallet {
   /**
    * Destroys tokens of this account.
    * @param {Dgt.TokenOrder} order
+   * @param {never} [surplus]
    */
-  async burnToken(order) {
+  async burnToken(order, surplus) {
+    checkNoOptions(surplus);
     checkedOptions(order, 'token', 'amount', 'item', 'transferId', 'once');
     return this.#give(ofTokens('token_burn', order, null), order);
   }
@@ -427,8 +476,10 @@ export class Wallet {
    * Offers tokens to one buyer. The last approval opens the offer. That reserves nothing, and any one owner can
    * `reject` it until it is accepted. A repeat says how the offer stands.
    * @param {Dgt.Trade & { buyer: string, lastsMs: number }} offer
+   * @param {never} [surplus]
    */
-  async offer(offer) {
+  async offer(offer, surplus) {
+    checkNoOptions(surplus);
     checkedOptions(offer, 'buyer', 'token', 'amount', 'item', 'price', 'lastsMs', 'transferId');
     const order = { ...ofTokens('offer', offer, checkedAccount(offer.buyer)), price: decimalOf(offer.price) };
     const giving = await this.#begin(offer.transferId);
@@ -439,8 +490,10 @@ export class Wallet {
    * Accepts the offer that the seller has opened under its id `offer`, if it has these terms. The last approval moves
    * the tokens and the coins, or is rejected.
    * @param {Dgt.Trade & { seller: string, offer: string }} trade
+   * @param {never} [surplus]
    */
-  async accept(trade) {
+  async accept(trade, surplus) {
+    checkNoOptions(surplus);
     checkedOptions(trade, 'seller', 'offer', 'token', 'amount', 'item', 'price', 'transferId');
     const { seller, offer, price } = trade;
     const order = ofTokens('accept', trade, checkedAccount(seller));
@@ -500,26 +553,11 @@ export class Wallet {
   }
 
   /** @type {(transfer: Dgt.Transfer, now: boolean) => Promise<Dgt.Payment | Dgt.PendingApproval>} */
-  async #send({ to, amount, transferId, once = false, ...others }, now) {
-    this.#doubtFields(Object.keys(others));
+  async #send(transfer, now) {
+    const { to, amount, transferId, once = false } = checkedOptions(transfer, 'to', 'amount', 'transferId', 'once');
     const order = newOrder('send', { to: checkedAccount(to), amount: decimalOf(amount) });
     const outcome = await (await this.#begin(transferId)).give({ order, now, once });
     return /** @type {Dgt.Payment | Dgt.PendingApproval} */ (outcome);
-  }
-
-  /**
-   * A field such as `by` or `token` means another payment than the one that is made. A program may pass a whole
-   * invoice, so only a strict client refuses.
-   * @param {string[]} names
-   */
-  #doubtFields(names) {
-    if (names.length === 0) return;
-    const doubt =
-      `a payment ignores ${names.join(', ')}: it takes only to, amount, transferId and once, ` +
-      "and moves coins from the wallet's own account";
-    if (isStrict(this.#client)) throw new TypeError(doubt);
-    if (doubt !== this.#lastDoubt) console.warn(`dgt: ${doubt} (a client with the option strict refuses this)`);
-    this.#lastDoubt = doubt;
   }
 
   /**
@@ -624,12 +662,4 @@ const ofTokens = (verb, { token, amount, item }, to) =>
 function paid(outcome) {
   if (outcome.status === 'paid') return outcome;
   throw new BadAnswer(`transaction ${outcome.transactionId} was counted as an approval, but a payment was expected`);
-}
-
-/**
- * Other calls take their options last. Ignoring `once` there would let the id pay again after a week.
- * @param {unknown} surplus
- */
-function refuseMisplacedOnce(surplus) {
-  if ('once' in Object(surplus)) throw new TypeError('pass once in the first argument, beside transferId');
 }

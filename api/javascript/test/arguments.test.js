@@ -7,8 +7,11 @@ import * as dgt from 'dgt-client';
 const url = 'http://127.0.0.1:1';
 const client = new dgt.Client(url, { timeoutMs: 100, fetch: () => assert.fail('a request') });
 const key = await dgt.Key.generate();
-const draft = { family: 'a', version: '1.0', payload: new Uint8Array(), inputs: [], outputs: [] };
+const call = { family: 'a', version: '1.0', payload: new Uint8Array() };
+const draft = { ...call, inputs: [], outputs: [] };
 const batch = await dgt.signBatch(key, [await dgt.signTransaction(key, draft)]);
+const TOKEN_ORDERS = ['defineToken', 'mintToken', 'transferToken', 'burnToken', 'offer', 'accept'];
+const ORDERS = ['pay', 'approve', 'holdFor', 'release', 'refund', ...TOKEN_ORDERS];
 
 async function refused(message, ...actions) {
   for (const action of actions) await assert.rejects(async () => action(), { name: 'TypeError', message }, `${action}`);
@@ -22,7 +25,7 @@ test('what is no key or no batch is refused', async () => {
     () => new dgt.Contract(client, 'a', it),
     () => new dgt.Container(client, 'a', it),
     () => new dgt.Wallet(client, it),
-    () => client.prepare(it, draft),
+    () => client.prepare(it, call),
     () => dgt.signTransaction(it, draft),
     () => dgt.signBatch(it, batch.transactions),
   ];
@@ -60,18 +63,63 @@ test('an unknown option is refused', () => {
   );
 });
 
-test('once is not ignored in a second argument', async () => {
-  const wallet = new dgt.Wallet(client, key);
-  await refused(/pass once/, ...['pay', 'approve'].map(name => () => wallet[name]({}, { once: true })));
+test('an unknown field of an order, a call or a draft is refused', async () => {
+  const [wallet, typo] = [new dgt.Wallet(client, key), { typo: true }];
+  const [target, hold] = [{ ...call, ...typo }, { amount: '1', transferId: 'a', lastsMs: 1 }];
+  await refused(/unknown option token/, ...['pay', 'approve'].map(name => () => wallet[name]({ token: 'BOND' })));
+  await refused(
+    /unknown option typo/,
+    ...ORDERS.map(name => () => wallet[name](typo)),
+    ...['hold', 'approveCall'].flatMap(name => [() => wallet[name](typo, call), () => wallet[name](hold, target)]),
+    () => wallet.payRun('a', [typo]),
+    () => client.simulate(key.publicKey, target),
+    () => client.prepare(key, target),
+    () => dgt.call(client, key, target),
+    () => dgt.call(client, key, target, { idempotencyKey: 'a' }),
+    () => dgt.signTransaction(key, { ...draft, ...typo }),
+  );
 });
 
-test('a payment does not silently ignore another payer or a token', async t => {
-  const transfer = { to: 'nobody', amount: '1', transferId: 'a', by: 'treasury', token: 'BOND' };
-  const strict = new dgt.Wallet(new dgt.Client(url, { strict: true }), key);
-  await refused(/ignores by, token/, ...['pay', 'approve'].map(name => () => strict[name](transfer)));
+test('a call that has no options refuses them', () => {
+  const [wallet, table, options] = [new dgt.Wallet(client, key), new dgt.Container(client, 'a', key), { head: 1 }];
+  const lists = ['items', 'holds', 'incomingHolds', 'offers', 'pending', 'inbox'];
+  return refused(
+    /unknown option head; this call takes no separate object/,
+    ...ORDERS.map(name => () => wallet[name]({}, options)),
+    ...['hold', 'approveCall', 'payRun', 'approveRun'].map(name => () => wallet[name]({}, {}, options)),
+    ...lists.map(name => () => wallet[name](options).next()),
+    ...['create', 'alter'].map(name => () => table[name]({}, options)),
+    () => wallet.holdings(options),
+    () => new dgt.Contract(client, 'a').query({}, options),
+    () => dgt.token(client, 'BOND', options),
+    () => dgt.tokens(client, options),
+  );
+});
 
-  const warn = t.mock.method(console, 'warn', () => {});
-  const wallet = new dgt.Wallet(client, key);
-  for (const name of ['pay', 'approve']) await assert.rejects(wallet[name](transfer), /account/);
-  assert.equal(warn.mock.callCount(), 1);
+test('a safeguard without a value is refused', async () => {
+  const [wallet, table] = [new dgt.Wallet(client, key), new dgt.Container(client, 'a', key)];
+  const transfer = { to: dgt.accountOf(key.publicKey), amount: '1', transferId: 'a' };
+  for (const lost of [undefined, null]) {
+    await refused(
+      new RegExp(`is ${lost}; give it a value`),
+      () => table.put([], { idempotencyKey: lost }),
+      () => table.delete([], { idempotencyKey: lost }),
+      () => new dgt.Contract(client, 'a', key).call({}, { idempotencyKey: lost }),
+      () => dgt.call(client, key, call, { idempotencyKey: lost }),
+      () => table.put([], { ifAbsent: lost }),
+      () => table.preparePut([], { ifAbsent: lost }),
+      () => table.delete([1], { ifVersions: lost }),
+      () => wallet.pay({ ...transfer, once: lost }),
+      () => new dgt.Client(url, { networkId: lost }),
+      () => dgt.signTransaction(key, { ...draft, network: lost }),
+    );
+    await refused(/expected a string/, () => wallet.pay({ ...transfer, transferId: lost }));
+    await refused(/expected a list of lines/, () => wallet.approveRun('a', lost));
+    await refused(/pending.transactionId/, () => wallet.approvePending({ id: 'a', transactionId: lost }));
+  }
+});
+
+test('an ordinary option may be undefined', async () => {
+  new dgt.Wallet(new dgt.Client(url, { timeoutMs: undefined }), key, { account: undefined });
+  await dgt.signTransaction(key, { ...draft, nonce: undefined, dependencies: undefined });
 });

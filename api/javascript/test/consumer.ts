@@ -67,6 +67,13 @@ await new Wallet(client, key).pay({ to: '', amount: 12.5, transferId: 'a' });
 await new Wallet(client, key).payRun('a', [{ to: '', amount: 12.5, id: 'b' }]);
 // @ts-expect-error A payment needs its id.
 await new Wallet(client, key).pay({ to: '', amount: '12.5' });
+// @ts-expect-error A payment moves only coins.
+await new Wallet(client, key).pay({ to: '', amount: '12.5', transferId: 'a', token: 'BOND' });
+// @ts-expect-error An order has no separate options.
+await new Wallet(client, key).pay({ to: '', amount: '12.5', transferId: 'a' }, { once: true });
+await new Wallet(client, key).approveRun('a');
+// @ts-expect-error A list that got lost must not approve whatever is pending.
+await new Wallet(client, key).approveRun('a', undefined);
 // @ts-expect-error There is no such type.
 await new Container(client, 'prices', key).create({ columns: [{ name: 'a', type: 'TEXT' }], key: ['a'] });
 // @ts-expect-error A payload is bytes.

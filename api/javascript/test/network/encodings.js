@@ -13,7 +13,9 @@ export async function theVectorsAreReproduced({ vectors }) {
   for (const expected of vectors.batches) {
     const signing = expected.transactions.map(({ signer, header, payload_hex }) => {
       const { family_name: family, family_version: version, batcher_public_key: batcher } = header;
-      return dgt.signTransaction(keys[signer], { ...header, family, version, batcher, payload: fromHex(payload_hex) });
+      const { inputs, outputs, dependencies, nonce } = header;
+      const draft = { family, version, payload: fromHex(payload_hex), inputs, outputs, dependencies, nonce, batcher };
+      return dgt.signTransaction(keys[signer], draft);
     });
     const batch = await dgt.signBatch(keys[expected.signer], await Promise.all(signing));
     equal(

@@ -55,6 +55,7 @@ export async function aDoubtfulPaymentIsNotSigned({ nodes, bank }) {
   for (const change of [{ amount: 0.1 }, { amount: '1e3' }, { to: mistyped }, { to: bank.publicKey }, ...ids]) {
     await fails(wallet.pay({ to, amount: '1', transferId: 'a', ...change }), /(Type|Range)Error/);
   }
+  await fails(wallet.pay({ to, amount: '1', transferId: 'a', token: 'BOND' }), /TypeError: unknown option token/);
   equal(requests, []);
 }
 

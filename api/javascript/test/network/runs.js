@@ -83,7 +83,8 @@ export async function anInterruptedRunContinues({ nodes, bank }) {
 export async function aLineThatIsPaidMeanwhileIsLeftOut({ nodes, bank }) {
   const [{ wallet, key }, lines] = [await newWallet(new Client(nodes[0]), bank, '1'), await linesOf(3)];
   const overtaken = intercepted(nodes[0], key, async (_, pass) => {
-    await wallet.pay({ ...lines[1], transferId: lines[1].id });
+    const { id, ...payment } = lines[1];
+    await wallet.pay({ ...payment, transferId: id });
     return pass();
   });
   equal([(await overtaken.payRun('run', lines)).leftOut, await overtaken.balance()], [[1], '0.97']);

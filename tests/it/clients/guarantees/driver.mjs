@@ -24,7 +24,8 @@ own.close();
 const { urls, token, timeout_ms, connections, key_file, key_service, network_id } = JSON.parse(process.argv[2]);
 const nodes = urls.map((url, at) => (token && at === 0 ? { url, token } : url));
 const options = { timeoutMs: timeout_ms ?? undefined, ...(connections && { connections }) };
-const connect = (gather = false) => new dgt.Client(nodes, { ...options, gather, networkId: network_id ?? undefined });
+const pin = network_id == null ? {} : { networkId: network_id };
+const connect = (gather = false) => new dgt.Client(nodes, { ...options, ...pin, gather });
 const client = connect();
 const key = key_service
   ? new dgt.ExternalKey(Buffer.from(key_service.public_key, 'hex'), signAtService)
@@ -134,7 +135,7 @@ async function useWallet({ op, id, account, to, amount, once, reason, lines }) {
   if (op === 'seal') return wallet.seal(id).then(() => ({ ok: 'sealed' }));
   if (op.endsWith('run')) return useRun(wallet, op, id, lines?.map(line => ({ ...line, amount: `${line.amount}` })));
   if (op === 'cancel') return wallet.cancel(id).then(() => ({ ok: 'cancelled' }));
-  const outcome = await wallet[op]({ to, amount: `${amount}`, transferId: id, once });
+  const outcome = await wallet[op]({ to, amount: `${amount}`, transferId: id, ...(once != null && { once }) });
   if (outcome.status === 'pending') return { ok: 'pending', tally: `${outcome.approvals} of ${outcome.needed}` };
   return { ok: 'paid', is_repeat: outcome.isRepeat, transaction: outcome.transactionId };
 }
@@ -148,7 +149,8 @@ async function useRun(wallet, op, id, lines) {
     const plan = await wallet.planRun(id, lines);
     return { ok: 'planned', list: findings(plan, plan.notes), parts: plan.parts.length };
   }
-  const { isPaid, parts } = await (op === 'pay_run' ? wallet.payRun(id, lines) : wallet.approveRun(id, lines));
+  const given = lines ? [lines] : [];
+  const { isPaid, parts } = await (op === 'pay_run' ? wallet.payRun(id, lines) : wallet.approveRun(id, ...given));
   if (isPaid) return { ok: 'paid' };
   const { approvals, needed } = parts.find(part => !part.isPaid);
   return { ok: 'pending', tally: `${approvals} of ${needed}` };

@@ -43,13 +43,13 @@ function write(client, key, order) {
   const table = new dgt.Container(client, order.table ?? 'plain', key);
   if (op === 'keyed_delete') {
     const keys = order.keys.map(cells => cells.map(valueOf));
-    return table.delete(keys, { erase: true, ifVersions, idempotencyKey });
+    return table.delete(keys, { erase: true, ...(ifVersions && { ifVersions }), idempotencyKey });
   }
   const rows = order.rows.map((row, at) => ({
     ...Object.fromEntries(Object.entries(row).map(([name, cell]) => [name, valueOf(cell)])),
     ...(ifVersions && { _version: ifVersions[at] }),
   }));
-  return table.put(rows, { ifAbsent: order.if_absent, idempotencyKey });
+  return table.put(rows, { ifAbsent: order.if_absent ?? false, idempotencyKey });
 }
 
 function valueOf(cell) {
