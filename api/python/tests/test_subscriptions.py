@@ -77,6 +77,8 @@ def test_a_position_that_does_not_fit_is_an_error(node, client):
         client.subscribe("*", after=height)
     with pytest.raises(TypeError, match="str"):
         client.subscribe(dgt.Selector("*", {"id": 7}))
+    with pytest.raises(TypeError, match="not a dict"):
+        client.subscribe({"type": "*", "where": {"id": "7"}})
 
 
 def test_a_history_that_ends_at_a_base_warns(client, proxy, key, name):

@@ -66,6 +66,9 @@ def event_of(found: Any, transaction_id: str) -> Event:
 
 def selection_of(select: str | Selector | Iterable[str | Selector]) -> str:
     """The parameter `select`."""
+    # Its keys, such as "type" and "where", would pass for event types, and no event would ever come.
+    if isinstance(select, Mapping):
+        raise TypeError("expected an event type, a Selector or a list of them, not a dict; use Selector(type, where)")
     selectors = []
     for given in [select] if isinstance(select, str | Selector) else select:
         selector = Selector(given) if isinstance(given, str) else given
