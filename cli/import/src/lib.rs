@@ -47,7 +47,7 @@ pub use infer::{InferredSchema, SchemaWishes};
 pub use names::{column_name, gist};
 pub use number::DecimalSign;
 pub use options::{ColumnNotation, CsvOptions};
-pub use payments::{LineFault, PaymentList, PaymentOptions, PaymentRow};
+pub use payments::{AmbiguousAmount, LineFault, PaymentList, PaymentOptions, PaymentRow};
 pub use separator::Separator;
 pub use source::{ImportError, SourceRow};
 pub use staging::{StagedRow, StagedRows, Staging};

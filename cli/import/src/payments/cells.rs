@@ -3,7 +3,7 @@
 use txfamilies::dec::{Decimal, Violation};
 use unicode_normalization::UnicodeNormalization as _;
 
-use super::PaymentOptions;
+use super::{AmbiguousAmount, PaymentOptions};
 use crate::clues::number_readings;
 use crate::number::{DecimalSign, WrittenNumber, is_digits};
 use crate::records::{CellKind, CsvCell};
@@ -123,14 +123,18 @@ pub(super) fn amount(cell: &CsvCell, options: &PaymentOptions) -> Result<CellAmo
         return Err(format!("the amount {text} is formatted as a percentage; format it as a number"));
     }
     let (number, sign) = match number_readings(cell, &options.format) {
-        [Some(point), Some(comma)] if point.plain() != comma.plain() => {
-            return Err(format!(
-                "the amount {text} can be read in two ways; add --decimal point for {}, or --decimal comma for {}",
-                point.plain(),
-                comma.plain()
-            ));
+        [Some(point), Some(comma)] => {
+            if let Some(AmbiguousAmount { smaller, larger }) = AmbiguousAmount::between(&point, &comma) {
+                let smaller = if point.is_grouped { smaller.replace('.', ",") } else { smaller };
+                return Err(format!(
+                    "the amount {text} can be read in two ways; add --decimal point for {}, or --decimal comma for {}, \
+                     or write {smaller} or {larger}",
+                    point.plain(),
+                    comma.plain()
+                ));
+            }
+            (point, None)
         }
-        [Some(number), Some(_)] => (number, None),
         [Some(number), None] => (number, Some(DecimalSign::Point)),
         [None, Some(number)] => (number, Some(DecimalSign::Comma)),
         [None, None] if options.format.decimal.is_some() => {

@@ -3,6 +3,7 @@
 //! A payment cannot be corrected like an imported row. So where an import makes an assumption or prints a warning, this
 //! reader reports a fault that names the option which resolves it. It reads on after a fault, to report all at once.
 
+mod ambiguous;
 mod cells;
 mod columns;
 mod shifted;
@@ -13,6 +14,7 @@ use std::io::{Read, Seek};
 
 use txfamilies::dec::Decimal;
 
+pub use self::ambiguous::AmbiguousAmount;
 use self::cells::CellAmount;
 use self::columns::PaymentColumns;
 use self::totals::{RunningSums, TotalCheck, has_total_word, lacks_payment};

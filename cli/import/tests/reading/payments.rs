@@ -95,6 +95,8 @@ fn a_doubtful_line_is_refused_with_its_value_and_the_fix() {
             "b;1.234;R-2",
             "\"1.234\" can be read in two ways; add --decimal point for 1.234, or --decimal comma for 1234",
         ),
+        ("b;25.000;R-2", "or write 25 or 25000"),
+        ("b;1,234 €;R-2", "or write 1,2340 or 1234"),
         ("b;2.50;R-2", "\"2.50\" has another decimal sign than the amount in line 2"),
         ("b;0,00;R-2", "is zero"),
         ("b;(5);R-2", "is negative"),
@@ -244,6 +246,13 @@ fn a_stray_quote_swallows_no_payment() {
     ] {
         assert_eq!(read(file), "b 10 z1", "{file}");
     }
+}
+
+#[test]
+fn an_amount_that_is_no_group_of_thousands_needs_no_option() {
+    let file = "to,amount,id\na,0.500,R-1\nb,1234.000,R-2\nc,1.2340,R-3";
+    let with_three_decimals = PaymentOptions { decimals: 3, ..options(CsvOptions::default()) };
+    assert_eq!(read_with(file, &with_three_decimals), "a 0.5 R-1|b 1234 R-2|c 1.234 R-3");
 }
 
 #[test]

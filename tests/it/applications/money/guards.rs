@@ -88,18 +88,16 @@ fn every_revocation_lists_what_the_key_has_left_open() {
 
 #[test]
 #[ignore = "slow"]
-fn an_amount_whose_dot_may_separate_thousands_is_refused_by_strict() {
+fn an_amount_whose_dot_may_separate_thousands_is_refused() {
     let (_network, user) = with_keys("alice bob");
+    let refusal = "the amount 25.000 can be read in two ways; write 25 or 25000";
     for (term, typed) in [
         ("total = 500_000", "total = 25.000"),
         ("total = 500_000", "total = '25.000'"),
         ("limit = 0", "limit = 25.000"),
     ] {
         user.save("dotted.toml", COIN.replace(term, typed));
-        user.refused(
-            &format!("dgt dec emission dotted.toml --strict {ADMIN}"),
-            "25.000 is read as 25, not as 25000",
-        );
+        user.refused(&format!("dgt dec emission dotted.toml {ADMIN}"), refusal);
     }
     issue(&user);
     let bob = user.ok("dgt dec account id bob.pub").trim().to_owned();
@@ -123,19 +121,15 @@ fn an_amount_whose_dot_may_separate_thousands_is_refused_by_strict() {
         &format!("trade offer BOND 25 --price 25.000 --to {bob} --until 1d --tid T"),
         "exchange offer BOND 25 --price 25.000 --to bob.pub",
     ] {
-        user.refused(
-            &format!("dgt dec {command} --key alice.priv --strict"),
-            "25.000 is read as 25, not as 25000",
-        );
+        user.refused(&format!("dgt dec {command} --key alice.priv"), refusal);
     }
-    for command in ["send bob.pub 25.00", "send bob.pub 0.500", "token mint GOLD 25.000"] {
-        user.ok(&format!("dgt dec {command} --key alice.priv --strict"));
+    for command in
+        ["send bob.pub 25.00 --tid T", "send bob.pub 0.500 --tid U", "token mint GOLD 25.000 --tid V"]
+    {
+        user.ok(&format!("dgt dec {command} --key alice.priv"));
     }
-    assert_says(
-        &said(&user, "dgt dec send bob.pub 1.500 --key alice.priv"),
-        "warning: 1.500 is read as 1.5, not as 1500",
-    );
-    assert_eq!(user.ok("dgt dec balance bob.pub"), "27\n");
+    user.refused("dgt dec send bob.pub 1,000 --tid T --key alice.priv", "write 1 or 1000");
+    assert_eq!(user.ok("dgt dec balance bob.pub"), "25.5\n");
 }
 
 #[test]

@@ -5,7 +5,7 @@ use std::io::Write;
 use std::path::Path;
 
 use anyhow::{Error, Result, ensure};
-use import::WorkbookWriter;
+use import::{AmbiguousAmount, WorkbookWriter};
 use txfamilies::container::ColumnType;
 use txfamilies::dec::RunLine;
 
@@ -29,6 +29,7 @@ pub(super) fn write(path: &Path, lines: &[RunLine], decimals: u8) -> Result<()> 
     if is_workbook {
         write_workbook(&mut bytes, rows, decimals)?;
     } else {
+        let rows = rows.map(|[to, amount, id]| [to, unambiguous(amount), id]);
         let rows = Vec::from_iter(rows.map(|row| row.map(Cell::Text).into()));
         List::new(&mut bytes, Format::Csv, COLUMNS).print_all(&rows)?;
     }
@@ -41,6 +42,11 @@ pub(super) fn write(path: &Path, lines: &[RunLine], decimals: u8) -> Result<()> 
         path.display()
     );
     Ok(())
+}
+
+/// `dgt dec run` would refuse `1.234` in a CSV file, but reads `1.2340`.
+fn unambiguous(amount: String) -> String {
+    AmbiguousAmount::of(&amount).map_or(amount, |readings| readings.smaller)
 }
 
 fn write_workbook(
