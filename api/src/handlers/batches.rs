@@ -9,6 +9,7 @@ use dgt_api_types::{BODIES_FIELD, ErrorCause};
 use ledger_types::proto::client as proto;
 use ledger_types::{Batch, BatchError, BatchId, PublicKey, TransactionId, limits::TRANSACTIONS_PER_BATCH};
 use prost::Message as _;
+use txfamilies::dec;
 
 use super::json_writes::wrong_content_type;
 use super::statuses::verdicts;
@@ -29,6 +30,9 @@ const INLINE_BODY_BYTES: usize = 64 * 1024;
 /// The field numbers of `BatchList.batches` and `Batch.transactions`.
 const BATCHES_FIELD: u32 = 1;
 const TRANSACTIONS_FIELD: u32 = 3;
+/// A refusal names so many ignored fields, each with so many characters.
+const NAMED_FIELDS: usize = 10;
+const FIELD_CHARACTERS: usize = 100;
 
 /// `POST /batches`. Either all batches of the list are admitted or none.
 pub(crate) async fn submit(State(shared): State<Arc<ApiContext>>, request: Request) -> ApiResult {
@@ -105,8 +109,8 @@ fn with_name(shared: &ApiContext, mut error: IntakeError) -> IntakeError {
     error
 }
 
-/// Decodes a `BatchList` and checks that the role policies permit its signers. This check runs before signature
-/// verification, which is far more expensive.
+/// Decodes a `BatchList`, and checks that the role policies permit its signers and that no new batch has ignored fields.
+/// These checks run before signature verification, which is far more expensive.
 pub(super) fn decode_permitted(shared: &ApiContext, list: Bytes, note: &AuditNote) -> ApiResult<Vec<Batch>> {
     let batches = decode(list, shared.limits.batches_per_list)?;
     note.signers(&batches);
@@ -128,7 +132,57 @@ pub(super) fn decode_permitted(shared: &ApiContext, list: Bytes, note: &AuditNot
             }
         });
     }
+    refuse_ignored_fields(shared, &batches)?;
     Ok(batches)
+}
+
+/// The ledger would execute such a batch, but not as its author means: with a misplaced `tid`, each retry pays again.
+fn refuse_ignored_fields(shared: &ApiContext, batches: &[Batch]) -> ApiResult<()> {
+    for (at, batch) in batches.iter().enumerate() {
+        let Some(reason) = describe_ignored_fields(batch) else { continue };
+        // A client takes a refusal as proof that the batch has no effect.
+        if is_known(shared, &batch.id)? {
+            continue;
+        }
+        return Err(match shared.api.status.status().not_ready() {
+            // The batch may be in a block that this node does not have yet.
+            Some(obstacle) => ApiError::batches_refused(obstacle),
+            None => ApiError::invalid_batches(&format!("{}{reason}", place(at, batches.len()))),
+        });
+    }
+    Ok(())
+}
+
+/// Describes the first transaction that has ignored fields.
+fn describe_ignored_fields(batch: &Batch) -> Option<String> {
+    for (index, transaction) in batch.transactions.iter().enumerate() {
+        let header = &transaction.header;
+        let fields = dec::ignored_fields(&header.family_name, &header.family_version, &transaction.payload);
+        if fields.is_empty() {
+            continue;
+        }
+        let shown = |field: &String| field.escape_debug().take(FIELD_CHARACTERS).collect::<String>();
+        let mut names: Vec<String> = fields.iter().take(NAMED_FIELDS).map(shown).collect();
+        if fields.len() > NAMED_FIELDS {
+            names.push(format!("and {} more", fields.len() - NAMED_FIELDS));
+        }
+        return Some(format!(
+            "transaction {index}: dec would ignore these fields of the payload: {}. Correct their names, places or \
+             values, or remove them",
+            names.join(", ")
+        ));
+    }
+    None
+}
+
+/// Whether the batch is pending, committed or rejected. A batch stays pending until its block is readable, so this order
+/// of lookups cannot miss one that is decided meanwhile.
+fn is_known(shared: &ApiContext, id: &BatchId) -> ApiResult<bool> {
+    let reader = &shared.api.reader;
+    Ok(shared.api.intake.is_pending(id)
+        || reader.batch_place(id)?.is_some()
+        || reader.rejection(id)?.is_some()
+        || reader.final_rejection_height(id)?.is_some())
 }
 
 /// Decodes a `BatchList`, which must not be empty. Batches are decoded one at a time, so that a large invalid list is

@@ -6,7 +6,7 @@ use axum::extract::{Request, State};
 use dgt_api_types::{SimulatedRejection, SimulationRequest, U64};
 use ledger::execute::{Draft, Invalid, Simulation, SimulationError, Simulator};
 use ledger_types::acting::Actor;
-use ledger_types::{AddressPrefix, Protocol, limits, setting};
+use ledger_types::{AddressPrefix, limits};
 use txfamilies::dec;
 
 use crate::body;
@@ -58,16 +58,13 @@ fn run(shared: &ApiContext, draft: &Draft, now_ms: u64) -> ApiResult {
         now_ms,
     };
     match simulator.run(draft) {
-        Ok(simulation) => Ok(envelope::data(shape(simulation, ignored_fields(shared, draft)?), None)),
+        Ok(simulation) => {
+            let ignored_fields = dec::ignored_fields(&draft.family, &draft.version, &draft.payload);
+            Ok(envelope::data(shape(simulation, ignored_fields), None))
+        }
         Err(SimulationError::External) => Err(ApiError::echo(ErrorKind::NotSimulated, &draft.family)),
         Err(SimulationError::Store(error)) => Err(error.into()),
     }
-}
-
-fn ignored_fields(shared: &ApiContext, draft: &Draft) -> ApiResult<Vec<String>> {
-    let stored = shared.api.reader.state_at_head(&setting::address(setting::PROTOCOL))?;
-    let protocol = Protocol::read(stored.as_deref()).unwrap_or(Protocol::NEWEST);
-    Ok(dec::ignored_fields(&draft.family, &draft.version, &draft.payload, protocol))
 }
 
 /// The content type is not needed, so that a plain `curl -d` works.

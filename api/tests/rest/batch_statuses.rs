@@ -3,10 +3,13 @@
 use std::time::Duration;
 
 use api::ApiLimits;
+use ledger_types::signature::Curve;
+use ledger_types::{Batch, PrivateKey};
 use serde_json::json;
 use tokio::io::AsyncWriteExt as _;
 use tokio::net::TcpStream;
 use tokio::time::Instant;
+use txfamilies::dec::{AccountId, Order, Payload};
 
 use crate::client;
 use crate::node::Node;
@@ -178,4 +181,41 @@ async fn the_link_of_a_submission_keeps_its_query() {
     let answer = client::send(node.address, "POST", "/batches?wait=5&a", headers, &body).await;
     let link = format!("http://node:8108/api/batch_statuses?a&id={}&wait=5", batch.id);
     assert_eq!(answer.json(), json!({"link": link}));
+}
+
+/// A payment whose `tid` is misspelt.
+fn with_ignored_field(seed: u8) -> Batch {
+    let key = PrivateKey::from_bytes(Curve::Ed25519, [seed; 32]).unwrap();
+    let account = AccountId::of_key(&key.public_key());
+    let order = Order::Pay { to: account, amount: 1.into(), purchase: None };
+    let mut transaction = Payload { tid: "T".parse().ok(), ..Payload::new(order, 0) }.transaction(account);
+    let mut payload = transaction.payload.to_vec();
+    let at = payload.windows(3).position(|name| name == b"tid").unwrap();
+    payload[at + 1] = b'l';
+    transaction.payload = payload.into();
+    Batch::from_proto(txfamilies::sign_batch(&key, &[transaction])).unwrap()
+}
+
+#[tokio::test]
+async fn a_batch_with_an_ignored_field_is_refused_unless_the_node_knows_it() {
+    let node = Node::start().await;
+    let (good, misspelt) = (batch(1, &[format!("{} x", address(1))]), with_ignored_field(2));
+    let refusal = node.submit(&[&good, &misspelt]).await;
+    assert_eq!(refusal.error(), (400, 30));
+    let reason = "batch 1: transaction 0: dec would ignore these fields of the payload: val.Value.send.tld.";
+    assert!(refusal.body.contains(reason), "{refusal:?}");
+    assert!(!node.api_state.intake.is_pending(&good.id));
+
+    // A peer's batch does not pass through REST.
+    node.api_state.intake.submit(vec![misspelt.clone()]).await.unwrap();
+    node.fill_pool();
+    let pool_is_full = node.submit(&[&good]).await.error();
+    assert_eq!(node.submit(&[&misspelt]).await.error(), pool_is_full, "a pending batch reaches the pool");
+    node.commit();
+    let status = node.get(&format!("/batch_statuses?id={}", misspelt.id)).await;
+    assert_eq!(status.json()["data"][0]["status"], "INVALID");
+    assert_eq!(node.submit(&[&misspelt]).await.error(), pool_is_full, "so does a rejected one");
+
+    node.fail("the disk is broken");
+    assert_eq!(node.submit(&[&with_ignored_field(3)]).await.error(), (503, 15));
 }

@@ -9,7 +9,6 @@ use tests::page::Page;
 use tests::tools;
 use tests::user::assert_says;
 use txfamilies::UnsignedTransaction;
-use txfamilies::dec::{Command, Payload};
 
 use super::bank::Bank;
 
@@ -33,52 +32,48 @@ fn simulate(bank: &Bank, version: &Value, payload: &str) -> Value {
 
 #[test]
 #[ignore = "needs Python with the client's dependencies"]
-fn the_payment_of_the_reference_pays_once_and_a_simulation_names_ignored_fields() {
+fn the_payment_of_the_reference_pays_once_and_ignored_fields_are_refused() {
     let bank = Bank::new();
-    let many = r#""send": {**{f"x{n:03}": 1 for n in range(900)}, "#;
-    for (change, expected) in [
-        (("", ""), json!([])),
-        ((r#""send": {"tid": "invoice-7", "#, r#""tid": "invoice-7", "send": {"#), json!(["val.Value.tid"])),
-        ((r#""tid":"#, r#""tld":"#), json!(["val.Value.send.tld"])),
-        ((r#""record_only": True"#, r#""record_only": "true""#), json!(["val.Value.record_only"])),
-        ((r#""record_only": True"#, r#""record_only": False, "tid": None"#), json!([])),
-        ((r#""Verb":"#, r#""tid": {"a": 1}, "Verb":"#), json!(["val.tid"])),
-    ] {
-        let simulated = simulate(&bank, &json!("1.0"), &BASE64.encode(&payment(&bank, change)));
-        assert_eq!(
-            (&simulated["ignored_fields"], &simulated["rejection"]),
-            (&expected, &Value::Null),
-            "{change:?}"
-        );
-    }
-    let simulated = simulate(&bank, &json!("1.0"), &BASE64.encode(&payment(&bank, (r#""send": {"#, many))));
-    assert_says(&simulated["ignored_fields"].to_string(), "too many fields");
-
-    let transaction = UnsignedTransaction {
+    let unsigned = |payload: Vec<u8>| UnsignedTransaction {
         inputs: vec!["c2939e".to_owned()],
         outputs: vec!["c2939e".to_owned()],
-        ..UnsignedTransaction::new("dec", "1.1", &[], payment(&bank, ("", "")))
+        ..UnsignedTransaction::new("dec", "1.1", &[], payload)
     };
+    let assert_refused = |payload: Vec<u8>, words: &str| {
+        let batch = fresh(&bank.private_key("alice"), [unsigned(payload)]);
+        let response = bank.0.client(0).try_submit(&[batch]).unwrap();
+        assert_eq!((response.status, &response.json()["error"]["code"]), (400, &json!(30)), "{response:?}");
+        assert_says(&response.text, words);
+    };
+    for (change, ignored) in [
+        (("", ""), None),
+        ((r#""send": {"tid": "invoice-7", "#, r#""tid": "invoice-7", "send": {"#), Some("val.Value.tid")),
+        ((r#""tid":"#, r#""tld":"#), Some("val.Value.send.tld")),
+        ((r#""record_only": True"#, r#""record_only": "true""#), Some("val.Value.record_only")),
+        ((r#""record_only": True"#, r#""record_only": False, "tid": None"#), None),
+        ((r#""Verb":"#, r#""tid": {"a": 1}, "Verb":"#), Some("val.tid")),
+    ] {
+        let payload = payment(&bank, change);
+        let simulated = simulate(&bank, &json!("1.0"), &BASE64.encode(&payload));
+        assert_eq!(
+            (&simulated["ignored_fields"], &simulated["rejection"]),
+            (&json!(ignored.as_slice()), &Value::Null),
+            "{change:?}"
+        );
+        if let Some(field) = ignored {
+            assert_refused(payload, &format!("dec would ignore these fields of the payload: {field}."));
+        }
+    }
+    let many = r#""send": {**{f"x{n:03}": 1 for n in range(900)}, "#;
+    assert_refused(payment(&bank, (r#""send": {"#, many)), "val.Value.send.x009, and 890 more");
+
+    let transaction = unsigned(payment(&bank, ("", "")));
     let attempt = || fresh(&bank.private_key("alice"), [transaction.clone()]);
     bank.0.client(0).commit(&attempt());
     assert_says(&bank.0.client(0).rejection(&attempt()), "invoice-7 has already been used");
     assert_eq!(bank.balance("bob").parse(), Ok(10.5));
     let events = bank.0.client(0).get("/events/json?select=dec/balance&from=0&wait=100");
     assert_says(&events["data"].to_string(), r#"{"key":"tid","value":"invoice-7"}"#);
-}
-
-#[test]
-fn the_commands_send_no_ignored_fields_but_record_only_in_a_payout() {
-    let bank = Bank::new();
-    bank.open_joint("joint");
-    for transaction in bank.0.client(0).get("/transactions?family=dec")["data"].as_array().unwrap() {
-        let payload = transaction["payload"].as_str().unwrap();
-        let simulated = simulate(&bank, &transaction["header"]["family_version"], payload);
-        let command = Payload::decode(&BASE64.decode(payload.as_bytes()).unwrap()).unwrap().command;
-        let expected =
-            if matches!(command, Command::Payout { .. }) { vec!["val.Value.record_only"] } else { vec![] };
-        assert_eq!(simulated["ignored_fields"], json!(expected), "{payload}");
-    }
 }
 
 #[test]

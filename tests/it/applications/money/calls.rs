@@ -24,13 +24,20 @@ impl Bank {
     /// Bank 1 gives the first approval of a hold of 5 coins for a call, and shows the others the call `shown`.
     fn begin_hold(&self, (account, tid): (&str, &str), call: &ContractCall, shown: &ContractCall) {
         let hold = Ticket::new(call.hold(5.into(), now_ms() + 3_600_000), now_ms());
-        let ticket = Ticket {
+        let mut ticket = Ticket {
             by: Some(self.account(account)),
             tid: tid.parse().ok(),
             call: Some(shown.clone()),
             ..hold
         };
-        self.0.commit(0, &fresh(&self.private_key("bank1"), [ticket.transaction(self.account("bank1"))]));
+        let signed =
+            |ticket: &Ticket| fresh(&self.private_key("bank1"), [ticket.transaction(self.account("bank1"))]);
+        if !shown.is_for(ticket.instruction.order().unwrap()) {
+            // Only a faulty validator would admit this call, and the decoder would drop it.
+            assert_says(&self.0.client(0).try_submit(&[signed(&ticket)]).unwrap().text, "val.Value.call");
+            ticket.call = None;
+        }
+        self.0.commit(0, &signed(&ticket));
     }
 
     fn has_note(&self, name: &str) -> bool {

@@ -11,7 +11,7 @@ use crate::dec::violation::{Violation, require};
 
 /// The maximum size of a payload. It is much lower than for other families, because a decoded payload takes far more
 /// memory than its encoding.
-const PAYLOAD_BYTES: usize = 32 * 1024;
+pub(super) const PAYLOAD_BYTES: usize = 32 * 1024;
 
 pub(in crate::dec) type Decoded<T> = Result<T, Violation>;
 

@@ -5,6 +5,7 @@ mod attacks;
 mod cbor_json;
 mod exchange;
 mod generator;
+mod ignored_fields;
 mod legacy_client;
 mod malformed;
 mod model;
