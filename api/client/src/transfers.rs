@@ -1,17 +1,29 @@
 //! Asks what has become of a transfer id.
 
-use dgt_api_types as shape;
+use dgt_api_types::{self as shape, ErrorKind};
+use ledger_types::Rule;
 use txfamilies::dec::{
     AccountId, ApprovalSigner, Cancellation, ContractCall, Execution, Instruction, Label, OrderRejection,
-    Payer, PendingTransfer, Reuse, Transfer, Violation,
+    Payer, PendingTransfer, Reuse, Transfer, TransferStatus, Violation,
 };
 
 use crate::client::Client;
 use crate::error::Result;
 
 impl Client {
-    /// What has become of a transfer id of an account, or of the pools.
+    /// What has become of a transfer id of an account, or of the pools. Unless the id is paid for ever, the read is
+    /// [fresh](Self::fresh).
     pub fn transfer(&self, payer: impl Into<Payer>, transfer_id: &Label) -> Result<Transfer> {
+        let payer = payer.into();
+        self.current_status(
+            |client| client.known_transfer(payer, transfer_id),
+            |transfer| transfer.status() == TransferStatus::Done && transfer.is_used_for_ever(),
+        )
+    }
+
+    /// Like [`Self::transfer`], as far as the node knows. For the steps of a write, which the ledger checks.
+    #[doc(hidden)]
+    pub fn known_transfer(&self, payer: impl Into<Payer>, transfer_id: &Label) -> Result<Transfer> {
         let account = payer.into().account();
         let path = format!("/dec/accounts/{account}/transfer");
         let answer = self.data(&self.reading(path.as_str()).query("id", transfer_id.as_str()))?;
@@ -20,10 +32,51 @@ impl Client {
     }
 
     /// The status of all parts of the payment run to which a transfer id belongs. `None` if the id is not that of a run.
+    /// Unless the run is paid, the read is [fresh](Self::fresh).
     pub fn payment_run(&self, account: &AccountId, transfer_id: &Label) -> Result<Option<shape::PaymentRun>> {
-        let request = self.reading(format!("/dec/accounts/{account}/run")).query("id", transfer_id.as_str());
-        let run: shape::PaymentRun = self.data(&request)?;
+        let run = self.current_run(account, transfer_id)?;
         Ok(if run.parts.is_empty() { None } else { Some(run) })
+    }
+
+    pub(crate) fn current_run(&self, account: &AccountId, id: &Label) -> Result<shape::PaymentRun> {
+        self.current_status(
+            |client| client.known_run(account, id, None),
+            |run| run.status == shape::RunStatus::Paid,
+        )
+    }
+
+    /// The status of a run as of the client's position. With `part`, it includes that part's lines.
+    pub(crate) fn known_run(
+        &self,
+        account: &AccountId,
+        id: &Label,
+        part: Option<u8>,
+    ) -> Result<shape::PaymentRun> {
+        let request = self.reading(format!("/dec/accounts/{account}/run")).query("id", id.as_str());
+        self.data(&part.into_iter().fold(request, |request, part| request.query("part", part)))
+    }
+
+    /// Repeats a read as a fresh one, because a node that is behind would report a paid invoice as unpaid. A status
+    /// that `is_final` is true at any node, so it stays readable while the network has no quorum.
+    fn current_status<T>(
+        &self,
+        read: impl Fn(&Self) -> Result<T>,
+        is_final: impl Fn(&T) -> bool,
+    ) -> Result<T> {
+        let known = read(self)?;
+        if self.is_fresh || self.head.is_some() || is_final(&known) {
+            return Ok(known);
+        }
+        match read(&self.fresh()) {
+            // An old network has no fresh reads. On a newer one, this error means that a proxy drops the confirmation.
+            Err(error)
+                if error.is(ErrorKind::FreshUnsupported)
+                    && self.protocol_number()? < Rule::FreshReads.since().number() =>
+            {
+                Ok(known)
+            }
+            confirmed => confirmed,
+        }
     }
 }
 

@@ -55,7 +55,7 @@ impl Client {
         self.has_write_protocol.store(false, Ordering::Relaxed);
     }
 
-    fn protocol_number(&self) -> Result<u64> {
+    pub(crate) fn protocol_number(&self) -> Result<u64> {
         let stored = self.state(&setting::address(setting::PROTOCOL))?;
         Ok(Protocol::read(stored.as_deref()).map_or_else(|newer| newer.needed, Protocol::number))
     }

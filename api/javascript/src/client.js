@@ -70,6 +70,8 @@ export let signingTime;
 export let postRead;
 /** @type {(client: Client) => boolean} */
 export let isStrict;
+/** @type {(client: Client) => boolean} */
+export let isFresh;
 /** @type {(client: Client) => number} */
 export let nodeCount;
 /**
@@ -118,6 +120,7 @@ export class Client {
       return client.#nodes.run((node, limit) => node.ask(limit, path, query, body), policy);
     };
     isStrict = client => client.#isStrict;
+    isFresh = client => client.#isFresh;
     nodeCount = client => client.#nodes.nodes.length;
     requireProtocol = client => client.#protocolCheck.require(client, client.#nodes.session.rollbacks);
     signCall = (client, signer, call, options) => client.#signCall(signer, call, options);

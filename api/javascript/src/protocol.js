@@ -57,7 +57,7 @@ async function checkProtocol(client) {
 }
 
 /** @type {(client: Client) => Promise<number>} */
-async function readProtocol(client) {
+export async function readProtocol(client) {
   const address = `000000${['dgt', 'protocol', '', ''].map(part => shortHash(part, 16)).join('')}`;
   const setting = (await client.state(address)) ?? new Uint8Array();
   return reading(() => {

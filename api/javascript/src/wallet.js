@@ -21,6 +21,7 @@ import { listed, offers, pendingOrders, readItems, token as readToken } from './
 import { decimalOf, within } from './values.js';
 import { ACCOUNT_NOT_FOUND, accountOf, checkedAccount, checkedToken, checkedTransferId } from './wallet/accounts.js';
 import { signCall, signCancel } from './wallet/commands.js';
+import { currentStatus } from './wallet/current-status.js';
 import { Giving } from './wallet/giving.js';
 import { historyOf } from './wallet/history.js';
 import { checkedReason, reject } from './wallet/rejections.js';
@@ -222,13 +223,20 @@ export class Wallet {
 
   /**
    * What has become of a transfer id. For a payment run with several parts, that is only the first part; see `run`.
+   * Unless the id is paid for ever, the read is fresh.
    * @param {string} transferId
+   * @param {never} [surplus]
    * @returns {Promise<Dgt.TransferState>}
    */
-  async transfer(transferId) {
+  async transfer(transferId, surplus) {
+    checkNoOptions(surplus);
     checkedTransferId(transferId);
     await this.#identify();
-    return readTransfer(this.#client, this.account, transferId);
+    return currentStatus(
+      this.#client,
+      client => readTransfer(client, this.account, transferId),
+      transfer => transfer.status === 'done' && transfer.once,
+    );
   }
 
   /**
@@ -304,14 +312,20 @@ export class Wallet {
   }
 
   /**
-   * The status of a payment run and of all its parts.
+   * The status of a payment run and of all its parts. Unless the run is paid, the read is fresh.
    * @param {string} runId
+   * @param {never} [surplus]
    * @returns {Promise<Dgt.PaymentRun>}
    */
-  async run(runId) {
+  async run(runId, surplus) {
+    checkNoOptions(surplus);
     checkedTransferId(runId);
     await this.#identify();
-    return readRun(this.#client, this.account, runId);
+    return currentStatus(
+      this.#client,
+      client => readRun(client, this.account, runId),
+      run => run.status === 'paid',
+    );
   }
 
   /**
@@ -588,8 +602,11 @@ export class Wallet {
   async #payeeOf(payer, name, transferId) {
     const account = await this.#read(payer);
     const hold = account === null ? null : reading(() => listOf(account.holds, it => it).find(it => it.name === name));
-    const payee = hold?.payee ?? (await this.transfer(transferId)).execution?.order.payee;
-    if (payee) return payee;
+    if (hold?.payee) return hold.payee;
+    checkedTransferId(transferId);
+    await this.#identify();
+    const { execution } = await readTransfer(this.#client, this.account, transferId);
+    if (execution?.order.payee) return execution.order.payee;
     for await (const listedHold of account?.truncated ? holds(this.#client, { payer }) : []) {
       if (listedHold.name === name) return listedHold.payee;
     }

@@ -89,6 +89,8 @@ test('a call that has no options refuses them', () => {
     ...['hold', 'approveCall', 'payRun', 'approveRun'].map(name => () => wallet[name]({}, {}, options)),
     ...lists.map(name => () => wallet[name](options).next()),
     ...['create', 'alter'].map(name => () => table[name]({}, options)),
+    ...['transfer', 'run'].map(name => () => wallet[name]('a', options)),
+    () => dgt.writeStatus(client, key, 'a', options),
     () => wallet.holdings(options),
     () => new dgt.Contract(client, 'a').query({}, options),
     () => dgt.token(client, 'BOND', options),

@@ -297,7 +297,7 @@ impl Inventory {
                 Payer::Account(account) => format!("approves the pending order {tid} of {account}"),
             };
             if index < detailed
-                && let Some(pending) = node.ask(|node| node.transfer(payer, &tid))?.pending
+                && let Some(pending) = node.ask(|node| node.known_transfer(payer, &tid))?.pending
             {
                 let run = pending.instruction.as_ref().filter(|order| order.run().is_some());
                 let rejections = pending.rejections.iter().map(|rejection| match &rejection.reason {

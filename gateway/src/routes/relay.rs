@@ -26,6 +26,9 @@ use crate::directory::ListedCaller;
 use crate::error::{GatewayError, read_failure};
 
 const REQUEST_HEADERS: [&str; 3] = ["accept", "content-type", "last-event-id"];
+/// A node that is behind would report a paid invoice or a used key as unused, so these are fresh by default.
+const STATUS_ROUTES: [&str; 3] =
+    ["/dec/accounts/{account}/transfer", "/dec/accounts/{account}/run", "/idempotency_key"];
 const EVENT_STREAM: &str = "text/event-stream";
 const PART_BYTES: usize = 64 * 1024;
 
@@ -49,6 +52,11 @@ async fn relay(
     let is_stream = route.is_stream || request.headers().get_all(ACCEPT).iter().any(accepts_stream);
     let waits = is_stream || query_parameters(&request).iter().any(|(name, _)| name == "wait");
     let mut upstream = upstream_request(&request)?;
+    let chooses_block =
+        |(name, value): &(String, String)| matches!(name.as_str(), "head" | "fresh") && !value.is_empty();
+    if STATUS_ROUTES.contains(&route.path) && !query_parameters(&request).iter().any(chooses_block) {
+        upstream = upstream.query("fresh", "true");
+    }
     if is_stream {
         upstream = upstream.timeout(None);
     }

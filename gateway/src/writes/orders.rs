@@ -69,7 +69,7 @@ fn status_of(wallet: &Wallet, id: &str) -> Result<Reply, Problem> {
 
 /// The id of a split run is also that of its first part. `None` if the status of that part is the whole truth.
 fn status_of_split_run(wallet: &Wallet, first: &Transfer) -> Result<Option<Reply>, Problem> {
-    let run = wallet.run(first.tid.as_str())?;
+    let run = wallet.known_run(first.tid.as_str())?;
     if run.id != first.tid.as_str() || run.parts.len() < 2 {
         return Ok(None);
     }

@@ -65,7 +65,7 @@ impl Wallet {
         if let Some(hold) = self.hold_at(&RecordName::Hold(payer, name.clone()).address())? {
             return Ok(hold.payee);
         }
-        let execution = client.transfer(self.account(), &self.checked(transfer_id)?)?.execution;
+        let execution = client.known_transfer(self.account(), &self.checked(transfer_id)?)?.execution;
         match execution.as_ref().and_then(|it| it.instruction.order()) {
             Some(Order::Settle { payee, .. }) => Ok(*payee),
             _ => Err(client.unsigned(&format_args!("{payer} has no hold {name}"))),

@@ -116,7 +116,8 @@ impl Wallet {
             Err(PaymentError::Rejected { code: RejectionCode::ApprovalsMissing, .. })
                 if order.approves.is_some() =>
             {
-                let transfer = self.client().transfer(self.account(), &transfer.tid).map_err(unknown)?;
+                let transfer =
+                    self.client().known_transfer(self.account(), &transfer.tid).map_err(unknown)?;
                 Err(PaymentError::NotPending(transfer.into()))
             }
             // This very approval may have made the hold.

@@ -137,6 +137,7 @@ impl Wallet {
     }
 
     /// What has become of a transfer id. For a split payment run, that is only the first part: use [`Wallet::run`].
+    /// Unless the id is paid for ever, the read is [fresh](Client::fresh).
     pub fn transfer(&self, transfer_id: &str) -> Result<Transfer> {
         self.reader().transfer(self.account(), &self.checked(transfer_id)?)
     }

@@ -101,7 +101,7 @@ impl Wallet {
     #[doc(hidden)]
     pub fn pending_like(&self, intent: &Intent) -> Result<Option<PendingTransfer>> {
         let Some(tid) = &intent.ticket.tid else { return Ok(None) };
-        let pending = self.client().transfer(self.account(), tid)?.pending;
+        let pending = self.client().known_transfer(self.account(), tid)?.pending;
         Ok(pending
             .filter(|pending| pending.instruction.as_ref().is_some_and(|first| intent.is_pending_as(first))))
     }

@@ -85,7 +85,7 @@ impl Wallet {
         if self.hold_at(&RecordName::Hold(account, tid.clone()).address())?.is_none() {
             return Ok(());
         }
-        let transfer = client.transfer(account, tid)?;
+        let transfer = client.known_transfer(account, tid)?;
         let is_unused = matches!(transfer.status(), TransferStatus::Free | TransferStatus::Cancelled);
         if !is_unused
             || transfer.execution.is_some()
@@ -109,7 +109,7 @@ impl Wallet {
         let mut ids = vec![tid.clone()];
         let Payer::Account(account) = payer else { return Ok(ids) };
         let client = self.client();
-        let Some(run) = client.payment_run(&account, tid)? else { return Ok(ids) };
+        let run = client.known_run(&account, tid, None)?;
         // An unrelated order may have the id of a part that was never begun.
         let is_own = |part: &&RunPart| part.part > 1 && part.state != PartState::Used;
         for part in run.parts.iter().filter(is_own).filter(|_| run.id == tid.as_str()) {

@@ -79,7 +79,7 @@ impl Wallet {
         if let Some(lines) = lines {
             return self.give_run(&tid, lines, Purpose::Approve);
         }
-        let run = self.run(id)?;
+        let run = self.known_run(id)?;
         let refused = |reason: &str| self.signer.client.unsigned(&format_args!("the run {tid} {reason}"));
         match run.status {
             _ if run.id != id => {
@@ -98,9 +98,15 @@ impl Wallet {
         self.give_run(&tid, &lines, Purpose::ApprovePending)
     }
 
-    /// The status of all parts of a run.
+    /// The status of all parts of a run. Unless the run is paid, the read is [fresh](Client::fresh).
     pub fn run(&self, id: &str) -> Result<PaymentRun> {
-        self.run_at(&self.reader(), &self.checked(id)?, None)
+        self.reader().current_run(&self.account(), &self.checked(id)?)
+    }
+
+    /// Like [`Wallet::run`], as far as the node knows. It is for the steps of a write, and after a fresh read.
+    #[doc(hidden)]
+    pub fn known_run(&self, id: &str) -> Result<PaymentRun> {
+        self.reader().known_run(&self.account(), &self.checked(id)?, None)
     }
 
     /// The lines of the parts that are pending or paid, in their order, each part verified against its digest. `None` if
@@ -118,13 +124,6 @@ impl Wallet {
             lines.extend_from_slice(whole.lines().unwrap_or_default());
         }
         Ok(Some(lines))
-    }
-
-    /// The status of a run as of the client's position. With `part`, it includes that part's lines.
-    pub(super) fn run_at(&self, client: &Client, id: &Label, part: Option<u8>) -> Result<PaymentRun> {
-        let request =
-            client.reading(format!("/dec/accounts/{}/run", self.account())).query("id", id.as_str());
-        client.data(&part.into_iter().fold(request, |request, part| request.query("part", part)))
     }
 
     pub(super) fn plan_at(&self, client: &Client, id: &Label, lines: &[RunLine]) -> Result<RunPlan> {
@@ -183,7 +182,9 @@ impl Wallet {
     /// Fetches the lines of a part of which only the summary is known. `id` is that of any part.
     fn with_lines(&self, id: &Label, listed: &Run) -> Result<Option<Run>> {
         let (client, summary) = (self.client(), listed.summary());
-        let Some(lines) = self.run_at(&client, id, Some(summary.part))?.lines else { return Ok(None) };
+        let Some(lines) = client.known_run(&self.account(), id, Some(summary.part))?.lines else {
+            return Ok(None);
+        };
         let typed = |line: &shape::RunLine| {
             Some(RunLine {
                 to: line.to.parse().ok()?,

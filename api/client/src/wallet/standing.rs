@@ -126,7 +126,7 @@ impl Wallet {
         if let Some(verdict) = verdict {
             return decide(self.transfer_after(payer, tid, verdict)?);
         }
-        let known = decide(self.signer.client.transfer(payer, tid)?)?;
+        let known = decide(self.signer.client.known_transfer(payer, tid)?)?;
         if !known.0.is_free() {
             return Ok(known);
         }
@@ -190,7 +190,7 @@ impl Wallet {
             None => self.client().after(verdict.id),
         };
         // The client's position sees to that, unless a proxy drops it.
-        let transfer = client.transfer(payer, tid)?;
+        let transfer = client.known_transfer(payer, tid)?;
         if verdict.block_num.is_some_and(|decided| transfer.height < decided.0) {
             return Err(client.unexpected("/dec", "the node does not have the block that decided the batch"));
         }

@@ -3,7 +3,7 @@
 import { integerOf, listOf, receiptOf, timeOf } from '../answers.js';
 import { shortHash } from '../core/addresses.js';
 import { BadAnswer, reading } from '../errors.js';
-import { ID, PUBLIC_KEY, checkSigner, checked, isActor } from '../forms.js';
+import { ID, PUBLIC_KEY, checkNoOptions, checkSigner, checked, isActor } from '../forms.js';
 import { idOf, seenAs } from '../members.js';
 import { checkedLabel } from '../wallet/accounts.js';
 
@@ -21,9 +21,11 @@ export const recordAddress = (signer, idempotencyKey) =>
  * @param {import('../client.js').Client} client
  * @param {Dgt.Signer | string} signer
  * @param {string} idempotencyKey
+ * @param {never} [surplus]
  * @returns {Promise<Dgt.WriteStatus>}
  */
-export async function writeStatus(client, signer, idempotencyKey) {
+export async function writeStatus(client, signer, idempotencyKey, surplus) {
+  checkNoOptions(surplus);
   const key = checkedIdempotencyKey(idempotencyKey);
   if (typeof signer === 'string') return readStatus(client, checked(signer, PUBLIC_KEY), key);
   checkSigner(signer);

@@ -13,6 +13,7 @@ from ._accounts import ACCOUNT_NOT_FOUND, account_of, address, checked_account, 
 from ._balance_changes import BalanceChange, balance_change_of
 from ._client import Client, _checked_payload
 from ._commands import Signing, Terms, sign_call, sign_cancel
+from ._current_status import current_status
 from ._errors import (
     BadAnswer,
     NodeError,
@@ -177,13 +178,17 @@ class Wallet:
         return statement_of(self._client._pages(f"/dec/accounts/{self.account}/statement", query))
 
     def transfer(self, transfer_id: str) -> Transfer:
-        """What has become of a transfer id.
+        """What has become of a transfer id. Unless the id is paid for ever, the read is fresh.
 
         For a payment run with several parts, that is only the first part; see `run`.
         """
         transfer_id = checked_transfer_id(transfer_id)
         self._identify()
-        return read_transfer(self._client, self.account, transfer_id)
+        return current_status(
+            self._client,
+            lambda client: read_transfer(client, self.account, transfer_id),
+            lambda transfer: transfer.status == "done" and transfer.once,
+        )
 
     def pay(self, to: str, amount: Decimal | int, *, transfer_id: str, once: bool = False) -> Payment:
         """Pays, and returns only if the coins have moved. If more approvals are needed, it is rejected.
@@ -230,10 +235,12 @@ class Wallet:
         return self._give_run(run_id, lines, now=False)
 
     def run(self, run_id: str) -> PaymentRun:
-        """The status of a payment run and of all its parts."""
+        """The status of a payment run and of all its parts. Unless the run is paid, the read is fresh."""
         run_id = checked_transfer_id(run_id)
         self._identify()
-        return _runs.read_run(self._client, self.account, run_id)
+        return current_status(
+            self._client, lambda client: _runs.read_run(client, self.account, run_id), lambda run: run.status == "paid"
+        )
 
     def run_lines(self, run_id: str) -> list[RunLine]:
         """The lines of all parts of a run. Raises `WouldBeRejected` if a part is missing, void or pruned."""
@@ -506,7 +513,7 @@ class Wallet:
             is_truncated = account["truncated"]
         if name in payees:
             return payees[name]
-        execution = self.transfer(transfer_id).execution
+        execution = read_transfer(self._client, self.account, transfer_id).execution
         if execution and execution.order.payee:
             return execution.order.payee
         for hold in _holds.holds(self._client, payer=payer) if is_truncated else ():

@@ -37,19 +37,19 @@ def require_protocol(client: "Client") -> None:
 
 
 def _confirmed_protocol(client: "Client") -> int:
-    protocol = _read_protocol(client)
+    protocol = read_protocol(client)
     if protocol >= _NEEDED:
         return protocol
     # A node that is behind the vote would refuse the retry of a write that is done.
     try:
-        return _read_protocol(client.fresh())
+        return read_protocol(client.fresh())
     except NodeError as error:
         if error.code != FRESH_UNSUPPORTED:
             raise
         return protocol
 
 
-def _read_protocol(client: "Client") -> int:
+def read_protocol(client: "Client") -> int:
     setting = client.state(_ADDRESS) or b""
     with reading_answer():
         entries = map(_fields, _fields(setting).get(1, []))

@@ -69,8 +69,9 @@ impl Lookup<'_> {
         }
     }
 
+    /// As far as the node knows, so that no step of a payment or of its cancellation waits for a quorum.
     pub(super) fn transfer(self, payer: Payer, tid: &Label) -> Result<Transfer> {
-        self.0.ask(|node| node.transfer(payer, tid))
+        self.0.ask(|node| node.known_transfer(payer, tid))
     }
 
     pub(super) fn coin(self) -> Result<Coin> {

@@ -51,10 +51,14 @@ impl ShowTransfer {
         let connection = self.block.pin(&self.whose.connection)?;
         let node = Lookup(&connection);
         let payer = if self.payout { Payer::Pools } else { Payer::Account(self.whose.id()?) };
-        let transfer = node.transfer(payer, &self.tid)?;
+        let current = || connection.ask(|client| client.transfer(payer, &self.tid));
         if self.proof {
+            // The proof of a payment is valid from any node, so only a missing payment needs confirmation.
+            let known = node.transfer(payer, &self.tid)?;
+            let transfer = if known.execution.is_some() { known } else { current()? };
             return print_document(out, DocumentFormat::Json, &proof(node, &transfer)?);
         }
+        let transfer = current()?;
         if transfer.status() == TransferStatus::Free && transfer.execution.is_none() {
             tell(format_args!(
                 "note: no payment of {payer} is known under this id. Transfer ids are separate for each payer; to \

@@ -14,6 +14,7 @@ use tests::page::Page;
 use tests::testnet::free_ports;
 use tests::user::{assert_says, assert_says_all};
 use tests::wait::until;
+use txfamilies::dec::AccountId;
 
 const WRITER: &str = "--key own.priv --container notes";
 const EVENT_STREAM: [(&str, &str); 1] = [("accept", "text/event-stream")];
@@ -59,6 +60,20 @@ fn reads_are_relayed_as_described_and_nothing_else_is() {
         .open("POST", "/query", &[("accept", "text/csv")], r#"{"sql": "SELECT count(*) AS n FROM notes"}"#)
         .unwrap();
     assert_eq!(Vec::from_iter(csv.body_mut().read_to_string().unwrap().lines()), ["\"n\"", "200"]);
+    let account = AccountId::of_key(&node.user().read("own.pub").trim().parse().unwrap());
+    let statuses = [
+        format!("/dec/accounts/{account}/transfer?id=a"),
+        format!("/dec/accounts/{account}/run?id=a"),
+        format!("/idempotency_key?signer={}&key=a", node.user().read("own.pub").trim()),
+    ];
+    for path in &statuses {
+        let is_fresh = |choice: &str| {
+            let response = app.open("GET", &format!("{path}{choice}"), &[], "").unwrap();
+            assert_eq!(response.status().as_u16(), 200, "{path}{choice}");
+            response.headers().contains_key("dgt-fresh")
+        };
+        assert_eq!(["", "&head=1", "&fresh=false"].map(is_fresh), [true, false, false], "{path}");
+    }
     for path in ["/containers/notes?fresh=true", "/containers/missing?fresh=true"] {
         let response = app.open("GET", path, &[], "").unwrap();
         assert!(

@@ -105,7 +105,7 @@ impl Checking {
         is_payer_named: bool,
     ) -> Result<()> {
         let library = wallet.of_library()?;
-        let run = library.run(id.as_str())?;
+        let run = library.known_run(id.as_str())?;
         require_whole(&wallet, id, &run)?;
         if run.status == RunStatus::Paid && !is_payer_named {
             require_own_approval(&wallet, id, &run)?;

@@ -119,7 +119,8 @@ fn after_failure(
                 ];
                 is_repeatable = !lasting.into_iter().any(has);
                 // A plan lacks the parts that do not match the list, and the reasons of rejections.
-                progress = Some(wallet.of_library().and_then(|library| Ok(library.run(review.id.as_str())?)));
+                progress =
+                    Some(wallet.of_library().and_then(|library| Ok(library.known_run(review.id.as_str())?)));
             }
             Err(cause) => {
                 let unknown =

@@ -170,7 +170,7 @@ fn refuse(wallet: &Wallet<'_>, library: &Library, id: &Label, list: &RunList, pl
         hints.extend(left_out::earlier_payments(wallet.node, list, plan));
     }
     // A plan lacks the parts that do not match the list, and the reasons of rejections.
-    match library.run(id.as_str()) {
+    match library.known_run(id.as_str()) {
         Ok(run) => {
             let progress = Progress::of(&run);
             if progress.is_partly_paid() {

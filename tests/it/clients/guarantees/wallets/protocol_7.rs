@@ -83,6 +83,10 @@ pub(super) fn by_command(user: &User, flags: &str, wait: &str, order: &Value) ->
     };
     let user = user.clone().with("REASON", order["reason"].as_str().unwrap_or_default());
     let ran = user.run(&format!("dgt dec {words} {flags} -F json"));
+    // A read that fails prints no JSON.
+    if op == "run" && ran.code == Some(1) {
+        return json!({"error": "undecided", "text": ran.stderr});
+    }
     let printed: Value = serde_json::from_str(&ran.stdout).unwrap_or_else(|_| panic!("{order}: {ran:?}"));
     let mut answer = meaning_of(op, &printed);
     // The repeat of an approval has the exit code 1.
