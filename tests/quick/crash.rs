@@ -102,12 +102,6 @@ fn no_outcome_is_lost_by_kills_under_load() {
     check_kills(Layout::OnePair);
 }
 
-#[test]
-#[ignore = "slow"]
-fn no_outcome_is_lost_by_kills_with_files_that_close_at_every_mib() {
-    check_kills(Layout::PairPerMib);
-}
-
 fn check_kills(layout: Layout) {
     let mut random = Random::from_env();
     let home = layout.new_home();
@@ -197,4 +191,14 @@ fn lost_blocks_are_recovered_from_the_vote_store() {
         assert_eq!(node.client().outcome(&batch.header_signature), Outcome::Committed);
     }
     node.stop();
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn no_outcome_is_lost_by_kills_with_files_that_close_at_every_mib() {
+        check_kills(Layout::PairPerMib);
+    }
 }

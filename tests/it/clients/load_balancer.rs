@@ -13,26 +13,12 @@ fn balancer(network: &Testnet) -> String {
     format!("http://{}", front::forward(move || turns.next().unwrap(), drop))
 }
 
-#[test]
-#[ignore = "needs Sawtooth's SDK"]
-fn the_documented_example_works_behind_a_balancer() {
-    let network = Testnet::start(1, 4);
-    let balancer = balancer(&network);
-    let script = workspace::root().join("docs/examples/first_transaction.py");
-    for _ in 0..EXAMPLES {
-        let python = tools::python_with_sdk();
-        let printed =
-            network.user().ok(&format!("'{}' -B '{}' {balancer}", python.display(), script.display()));
-        assert!(printed.trim().ends_with(" is 42"));
-    }
-}
-
 mod long {
     use tests::client::{Client, Outcome};
     use tests::load::{set, signed};
     use tests::measure::number_from_env;
 
-    use super::{Testnet, balancer};
+    use super::*;
 
     #[test]
     #[ignore = "slow"]
@@ -51,6 +37,20 @@ mod long {
             let address = txfamilies::intkey::address(&name);
             let value = client().get(&format!("/state/{address}?after={id}"));
             assert!(value["data"].is_string(), "{name}: {value}");
+        }
+    }
+
+    #[test]
+    #[ignore = "needs Sawtooth's SDK"]
+    fn the_documented_example_works_behind_a_balancer() {
+        let network = Testnet::start(1, 4);
+        let balancer = balancer(&network);
+        let script = workspace::root().join("docs/examples/first_transaction.py");
+        for _ in 0..EXAMPLES {
+            let python = tools::python_with_sdk();
+            let printed =
+                network.user().ok(&format!("'{}' -B '{}' {balancer}", python.display(), script.display()));
+            assert!(printed.trim().ends_with(" is 42"));
         }
     }
 }

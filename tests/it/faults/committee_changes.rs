@@ -86,42 +86,6 @@ impl Killer {
 }
 
 #[test]
-#[ignore = "slow"]
-fn nodes_that_missed_several_epochs_catch_up_over_their_links_and_vote() {
-    let mut network = Testnet::start(1, 4);
-    network.commit_until_all_vote("before");
-    network.stop(3);
-    let backup = network.home(3).scratch("epoch 0");
-    copy_files(&network.home(3).data(), &backup);
-    (0..3).for_each(|index| cross(&network, &network.rotation(index)));
-    let rejoin = |network: &mut Testnet, name| {
-        network.start_all();
-        network.wait_same_head();
-        network.commit_until_all_vote(name);
-    };
-    rejoin(&mut network, "absent");
-
-    cross(&network, &network.rotation(3));
-    network.commit_until_all_vote("rotated");
-    network.stop(3);
-    copy_files(&backup, &network.home(3).data());
-    rejoin(&mut network, "restored");
-
-    // Wipe the node and delete its retired vote key, so that it has no seat while it catches up on the first epochs.
-    network.wipe(3);
-    for file in ["vote-3.pub", "vote-3.priv"] {
-        std::fs::remove_file(network.home(3).path().join("keys").join(file)).unwrap();
-    }
-    rejoin(&mut network, "emptied");
-    let log = network.stop(3);
-    assert!(
-        log.contains("vote history lost"),
-        "the node must report its lost vote history once it has a seat: {log}"
-    );
-    check_stopped(network);
-}
-
-#[test]
 fn a_removal_waits_while_the_remaining_nodes_would_have_no_quorum() {
     let mut network = Testnet::start(1, 4);
     network.commit_until_all_vote("before");
@@ -187,6 +151,42 @@ mod long {
         assert_eq!(network.status(0)["validators"], 1);
         let head = network.wait_same_head();
         eprintln!("{kills} kills, {} epochs, height {}, {:?}", network.epoch(0), head.height, crowd.check());
+        check_stopped(network);
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn nodes_that_missed_several_epochs_catch_up_over_their_links_and_vote() {
+        let mut network = Testnet::start(1, 4);
+        network.commit_until_all_vote("before");
+        network.stop(3);
+        let backup = network.home(3).scratch("epoch 0");
+        copy_files(&network.home(3).data(), &backup);
+        (0..3).for_each(|index| cross(&network, &network.rotation(index)));
+        let rejoin = |network: &mut Testnet, name| {
+            network.start_all();
+            network.wait_same_head();
+            network.commit_until_all_vote(name);
+        };
+        rejoin(&mut network, "absent");
+
+        cross(&network, &network.rotation(3));
+        network.commit_until_all_vote("rotated");
+        network.stop(3);
+        copy_files(&backup, &network.home(3).data());
+        rejoin(&mut network, "restored");
+
+        // Wipe the node and delete its retired vote key, so that it has no seat while it catches up on the first epochs.
+        network.wipe(3);
+        for file in ["vote-3.pub", "vote-3.priv"] {
+            std::fs::remove_file(network.home(3).path().join("keys").join(file)).unwrap();
+        }
+        rejoin(&mut network, "emptied");
+        let log = network.stop(3);
+        assert!(
+            log.contains("vote history lost"),
+            "the node must report its lost vote history once it has a seat: {log}"
+        );
         check_stopped(network);
     }
 }

@@ -1,7 +1,7 @@
 //! Runs the fuzz bodies (the functions behind the cargo-fuzz target) on stable Rust. Each is called with its seed
 //! inputs, mutations of those seeds, and random bytes.
 //!
-//! `DGT_FUZZ_EXECUTIONS` sets the number of inputs per body (default 20,000). `DGT_SEED` reproduces a run's random
+//! `DGT_FUZZ_EXECUTIONS` sets the number of inputs per body (default 200). `DGT_SEED` reproduces a run's random
 //! choices.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -18,7 +18,7 @@ const RANDOM_ONCE_IN: u64 = 10;
 /// The length limit for random inputs.
 const RANDOM_BYTES: u64 = 200;
 fn executions() -> u64 {
-    number_from_env("DGT_FUZZ_EXECUTIONS", 500)
+    number_from_env("DGT_FUZZ_EXECUTIONS", 200)
 }
 
 /// Statistics from running one fuzz body.

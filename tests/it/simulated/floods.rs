@@ -70,41 +70,6 @@ fn waited_ms(scenario: &Scenario) -> (u64, u64) {
 }
 
 #[test]
-#[ignore = "slow"]
-fn a_flood_delays_another_client_by_a_few_turns_at_most() {
-    let many = Client::MOST_KEYS;
-    let everywhere = Client { nodes: ALL_NODES, ..flood(FamilyA, 1, 0) };
-    let rows = [
-        ("one key, 800 ms calls", flood(ContractC, 1, 800), None, ContractC, 1_500),
-        ("one key, 800 ms calls", flood(ContractC, 1, 800), None, BuiltIn, 1_500),
-        ("one key, 90 ms calls", flood(ContractC, 1, 90), None, ContractC, 1_000),
-        ("one key, 1.7 s calls", flood(ContractC, 1, 1_700), None, BuiltIn, 3_000),
-        ("one key, 6 s calls", flood(ContractC, 1, 6_000), None, ContractC, 10_000),
-        ("one key, 800 ms mixes", flood(BothContracts, 1, 800), None, BothContracts, 1_500),
-        ("one key, slow processor", flood(FamilyA, 1, 0), Some(Defect::Slow), FamilyA, 2_500),
-        ("the same on all nodes", everywhere, Some(Defect::Slow), FamilyA, 2_500),
-        ("one key, 800 ms built-in batches", flood(BuiltIn, 1, 800), None, BuiltIn, 1_500),
-        ("one key, 800 ms built-in batches", flood(BuiltIn, 1, 800), None, ContractC, 1_500),
-        ("20 keys, 130 ms calls", flood(ContractC, 20, 130), None, BuiltIn, 500),
-        ("a new key for each 130 ms call", flood(ContractC, many, 130), None, BuiltIn, 500),
-        ("a new key for each 130 ms call", flood(ContractC, many, 130), None, ContractD, 1_000),
-        ("many keys, stuck processor", flood(FamilyA, many, 0), Some(Defect::Stuck), BuiltIn, 100),
-        ("many keys, stuck processor", flood(FamilyA, many, 0), Some(Defect::Stuck), FamilyB, 100),
-    ];
-    let mut too_long = Vec::new();
-    for (name, flood, defect, callee, limit_ms) in rows {
-        let mut scenario = network(&[other(callee), flood]);
-        if let Some(defect) = defect {
-            scenario = with_processors(scenario, &[(0, defect, None)]);
-        }
-        let (median_ms, most_ms) = waited_ms(&scenario);
-        println!("{name}: {callee:?} waits {median_ms} ms in the median, and {most_ms} ms at most");
-        too_long.extend((median_ms > limit_ms).then_some((name, callee, median_ms)));
-    }
-    assert_eq!(too_long, []);
-}
-
-#[test]
 fn batches_that_are_stuck_leave_room_for_a_call_on_all_nodes() {
     let stuck = |callee, begin_ms| Client {
         nodes: ALL_NODES,
@@ -148,5 +113,44 @@ fn a_quiet_network_keeps_the_order_of_a_list() {
     let scenario = with_processors(network(&[Client { list, nodes: ALL_NODES, ..other(BuiltIn) }]), &[]);
     for waits in waits(&scenario) {
         assert_eq!(Vec::from_iter(waits.iter().map(|wait| wait.index)), Vec::from_iter(0..12 * 8));
+    }
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_flood_delays_another_client_by_a_few_turns_at_most() {
+        let many = Client::MOST_KEYS;
+        let everywhere = Client { nodes: ALL_NODES, ..flood(FamilyA, 1, 0) };
+        let rows = [
+            ("one key, 800 ms calls", flood(ContractC, 1, 800), None, ContractC, 1_500),
+            ("one key, 800 ms calls", flood(ContractC, 1, 800), None, BuiltIn, 1_500),
+            ("one key, 90 ms calls", flood(ContractC, 1, 90), None, ContractC, 1_000),
+            ("one key, 1.7 s calls", flood(ContractC, 1, 1_700), None, BuiltIn, 3_000),
+            ("one key, 6 s calls", flood(ContractC, 1, 6_000), None, ContractC, 10_000),
+            ("one key, 800 ms mixes", flood(BothContracts, 1, 800), None, BothContracts, 1_500),
+            ("one key, slow processor", flood(FamilyA, 1, 0), Some(Defect::Slow), FamilyA, 2_500),
+            ("the same on all nodes", everywhere, Some(Defect::Slow), FamilyA, 2_500),
+            ("one key, 800 ms built-in batches", flood(BuiltIn, 1, 800), None, BuiltIn, 1_500),
+            ("one key, 800 ms built-in batches", flood(BuiltIn, 1, 800), None, ContractC, 1_500),
+            ("20 keys, 130 ms calls", flood(ContractC, 20, 130), None, BuiltIn, 500),
+            ("a new key for each 130 ms call", flood(ContractC, many, 130), None, BuiltIn, 500),
+            ("a new key for each 130 ms call", flood(ContractC, many, 130), None, ContractD, 1_000),
+            ("many keys, stuck processor", flood(FamilyA, many, 0), Some(Defect::Stuck), BuiltIn, 100),
+            ("many keys, stuck processor", flood(FamilyA, many, 0), Some(Defect::Stuck), FamilyB, 100),
+        ];
+        let mut too_long = Vec::new();
+        for (name, flood, defect, callee, limit_ms) in rows {
+            let mut scenario = network(&[other(callee), flood]);
+            if let Some(defect) = defect {
+                scenario = with_processors(scenario, &[(0, defect, None)]);
+            }
+            let (median_ms, most_ms) = waited_ms(&scenario);
+            println!("{name}: {callee:?} waits {median_ms} ms in the median, and {most_ms} ms at most");
+            too_long.extend((median_ms > limit_ms).then_some((name, callee, median_ms)));
+        }
+        assert_eq!(too_long, []);
     }
 }

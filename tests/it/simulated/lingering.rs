@@ -103,19 +103,6 @@ fn with_room(client: Client) -> Vec<Client> {
 }
 
 #[test]
-#[ignore = "slow"]
-fn independent_arrivals_share_their_blocks_and_wait_for_half_of_the_interval() {
-    for (delay_ms, every_ms) in [(2, 7), (2, 5), (20, 17), (20, 7)] {
-        let (with, without) = compare(&network(&[4], delay_ms, with_room(steady(every_ms))));
-        assert!(3 * with.blocks < 2 * without.blocks, "{with:?} {without:?}");
-        let interval_ms = LINGERING.block_interval_ms + 3 * delay_ms;
-        assert!(with.mean_wait_ms <= without.mean_wait_ms + interval_ms / 2, "{with:?} {without:?}");
-        assert!(with.longest_wait_ms <= without.longest_wait_ms + interval_ms, "{with:?} {without:?}");
-        assert_eq!(with.nullifies, 0);
-    }
-}
-
-#[test]
 fn sparse_arrivals_are_not_delayed() {
     for delay_ms in [2, 20] {
         assert_eq!(measure(&network(&[4], delay_ms, with_room(steady(50)))).lingers, 0);
@@ -133,21 +120,6 @@ fn dawdlers(delay_ms: u64) -> impl Iterator<Item = Client> {
 
 #[test]
 #[ignore = "slow"]
-fn lingering_costs_no_view() {
-    for (shape, delay_ms, relays) in [(&[4][..], 40, false), (&[7], 30, false), (&[3, 3, 3], 15, true)] {
-        for crowd in dawdlers(delay_ms) {
-            let mut scenario = network(shape, delay_ms, vec![crowd]);
-            scenario.timing = Timing { linger_ms: Some(500), block_interval_ms: 500, relays, ..LINGERING };
-            scenario.slowness.execution_ms = Timing::LAN.execution_ms - 10;
-            let (with, without) = compare(&scenario);
-            assert!(with.lingers > 0, "{with:?}");
-            assert_eq!((with.nullifies, without.nullifies), (0, 0), "{}", scenario.to_text());
-        }
-    }
-}
-
-#[test]
-#[ignore = "slow"]
 fn a_crowd_delays_another_client_by_the_setting_at_most() {
     for crowd in dawdlers(20) {
         let mut scenario = network(&[4], 20, vec![steady(310), crowd]);
@@ -155,5 +127,38 @@ fn a_crowd_delays_another_client_by_the_setting_at_most() {
         let (with, without) = compare(&scenario);
         assert!(with.lingers > 0, "{with:?}");
         assert!(with.longest_wait_ms <= without.longest_wait_ms + 150, "{with:?} {without:?}");
+    }
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn independent_arrivals_share_their_blocks_and_wait_for_half_of_the_interval() {
+        for (delay_ms, every_ms) in [(2, 7), (2, 5), (20, 17), (20, 7)] {
+            let (with, without) = compare(&network(&[4], delay_ms, with_room(steady(every_ms))));
+            assert!(3 * with.blocks < 2 * without.blocks, "{with:?} {without:?}");
+            let interval_ms = LINGERING.block_interval_ms + 3 * delay_ms;
+            assert!(with.mean_wait_ms <= without.mean_wait_ms + interval_ms / 2, "{with:?} {without:?}");
+            assert!(with.longest_wait_ms <= without.longest_wait_ms + interval_ms, "{with:?} {without:?}");
+            assert_eq!(with.nullifies, 0);
+        }
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn lingering_costs_no_view() {
+        for (shape, delay_ms, relays) in [(&[4][..], 40, false), (&[7], 30, false), (&[3, 3, 3], 15, true)] {
+            for crowd in dawdlers(delay_ms) {
+                let mut scenario = network(shape, delay_ms, vec![crowd]);
+                scenario.timing =
+                    Timing { linger_ms: Some(500), block_interval_ms: 500, relays, ..LINGERING };
+                scenario.slowness.execution_ms = Timing::LAN.execution_ms - 10;
+                let (with, without) = compare(&scenario);
+                assert!(with.lingers > 0, "{with:?}");
+                assert_eq!((with.nullifies, without.nullifies), (0, 0), "{}", scenario.to_text());
+            }
+        }
     }
 }

@@ -7,8 +7,12 @@
 use super::bank::Bank;
 use super::office;
 
-#[test]
-#[ignore = "needs the libraries' tools and OpenSSL"]
-fn all_libraries_pay_once_with_a_key_service() {
-    office::all_play(&Bank::under_protocol_7(), "key-service.json");
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "needs the libraries' tools and OpenSSL"]
+    fn all_libraries_pay_once_with_a_key_service() {
+        office::all_play(&Bank::under_protocol_7(), "key-service.json");
+    }
 }

@@ -190,27 +190,6 @@ fn assert_succeeded(response: &[u8]) {
     assert!(response.starts_with(b"HTTP/1.1 20"), "{}", String::from_utf8_lossy(response));
 }
 
-#[test]
-#[ignore = "needs a JDK and Gson"]
-fn killed_before_the_response_to_each_write_the_program_does_nothing_twice() {
-    let mut registry = Registry::start();
-    let mut interrupted = BTreeSet::new();
-    let output = loop {
-        let is_new_write = |request: &Request| {
-            (request.head.starts_with("PUT") && interrupted.insert(request.head.clone()))
-                .then_some(Fate::Unanswered)
-        };
-        if let Some(output) = registry.run("C-1", is_new_write) {
-            break output;
-        }
-    };
-    assert_eq!(interrupted.len(), 7);
-    assert_eq!(output.matches(": already_done").count(), 5, "{output}");
-    assert_says_all(&output, &[r#""valid":true"#, r#""status":"PRESENT""#]);
-    registry.audit(&["C-1".to_owned()]);
-    registry.stop();
-}
-
 mod long {
     use super::*;
 
@@ -247,6 +226,27 @@ mod long {
         registry.user.follow(&(page.block("run") + &page.block("again")));
         let other = format!(r#"{JAVA} -cp {GSON}:. Registry C-1 "Dale Farm" 12.50 $end"#);
         registry.user.refused(&other, "key_used");
+        registry.audit(&["C-1".to_owned()]);
+        registry.stop();
+    }
+
+    #[test]
+    #[ignore = "needs a JDK and Gson"]
+    fn killed_before_the_response_to_each_write_the_program_does_nothing_twice() {
+        let mut registry = Registry::start();
+        let mut interrupted = BTreeSet::new();
+        let output = loop {
+            let is_new_write = |request: &Request| {
+                (request.head.starts_with("PUT") && interrupted.insert(request.head.clone()))
+                    .then_some(Fate::Unanswered)
+            };
+            if let Some(output) = registry.run("C-1", is_new_write) {
+                break output;
+            }
+        };
+        assert_eq!(interrupted.len(), 7);
+        assert_eq!(output.matches(": already_done").count(), 5, "{output}");
+        assert_says_all(&output, &[r#""valid":true"#, r#""status":"PRESENT""#]);
         registry.audit(&["C-1".to_owned()]);
         registry.stop();
     }

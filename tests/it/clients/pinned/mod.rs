@@ -60,13 +60,6 @@ fn check_libraries(own: &Client, fork: &Client, payer: &Path) {
 }
 
 #[test]
-#[ignore = "needs Node.js and the Python client's dependencies"]
-fn pinned_libraries_neither_write_to_nor_follow_a_rolled_back_node() {
-    let (home, own, fork) = network_and_fork();
-    check_libraries(own.client(), fork.client(), &home.scratch("payer.priv"));
-}
-
-#[test]
 fn a_replica_forwards_no_batch_to_a_fork() {
     let (home, own, fork) = network_and_fork();
     let replica =
@@ -104,5 +97,12 @@ mod long {
         start_together([&mut consortium.alpha]);
         let Consortium { alpha, beta, .. } = &consortium;
         check_libraries(beta.client(), alpha.client(), &alpha.home.scratch("payer.priv"));
+    }
+
+    #[test]
+    #[ignore = "needs Node.js and the Python client's dependencies"]
+    fn pinned_libraries_neither_write_to_nor_follow_a_rolled_back_node() {
+        let (home, own, fork) = network_and_fork();
+        check_libraries(own.client(), fork.client(), &home.scratch("payer.priv"));
     }
 }

@@ -55,56 +55,6 @@ fn wait_for_reserve(client: &Client, is_reached: bool) {
 
 #[test]
 #[ignore = "needs root"]
-fn a_flood_stops_no_validator_and_the_members_can_still_vote() {
-    let (disks, network) = on_own_disks();
-    let replica =
-        follow(&network.home(0).beside("replica"), network.home(0), network.client(0).url()).serve();
-    disks.iter().for_each(|disk| disk.leave_free(128));
-    // Until its next report, a validator counts with the space that it had before.
-    (0..4).for_each(|node| (0..3).for_each(|link| wait_for_report(&network, node, link, 128)));
-    // The flood goes to all nodes, and uses smaller batches whenever the larger ones no longer fit.
-    let mut admitted = Vec::new();
-    for transactions in [15, 15, 6, 6, 3, 3] {
-        let mut is_refused = [false; 4];
-        while is_refused.contains(&false) {
-            for (node, is_refused) in is_refused.iter_mut().enumerate() {
-                let batch = large(&format!("flood{}", admitted.len()), transactions);
-                *is_refused = refusal(network.client(node), &batch).is_some();
-                admitted.extend((!*is_refused).then_some(batch));
-            }
-        }
-        network.wait_same_head();
-    }
-    network.wait_committed(&Vec::from_iter(admitted.iter().map(|batch| batch.header_signature.clone())));
-    let free_mib = network.client(0).metric("dgt_disk_free_bytes") as u64 >> 20;
-    assert!((64..100).contains(&free_mib), "{free_mib} MiB are free after {} batches", admitted.len());
-
-    disks.iter().for_each(|disk| disk.leave_free(IN_RESERVE_MIB));
-    let mut probes = (0..).map(|number| batch(&format!("probe{number}")));
-    replica.client().wait_same_head(network.client(0));
-    for client in [network.client(0), network.client(1), replica.client()] {
-        let look = || refusal(client, &probes.next().unwrap());
-        // The reports of two other validators suffice for a refusal.
-        let names_third =
-            |message: &Option<String>| message.as_ref().is_some_and(|text| text.contains("c1-3 ("));
-        let message = until("small batches are refused", look, names_third).unwrap();
-        assert_says_all(&message, &["reserved for governance", "docs/operate/budgets.md"]);
-        assert_eq!(refusal(client, &admitted[0]), None, "a committed batch");
-        client.wait_ready();
-    }
-    assert_says(&network.home(0).on_folder("doctor").stdout, "reserved for governance");
-    let user = network.user();
-    user.ok("dgt proposal create 'dgt.budget=100GB/day 1GB' --key net/keys/admin.priv --wait 60");
-    assert_says(&user.ok("dgt settings list"), "100GB/day 1GB");
-
-    disks.iter().for_each(Mount::grow);
-    wait_for_reserve(network.client(0), false);
-    network.commit(0, &large("resumed", 15));
-    assert!((0..4).all(|node| network.client(node).metric("dgt_fault") == 0.0));
-}
-
-#[test]
-#[ignore = "needs root"]
 fn one_full_disk_refuses_nothing_until_the_quorum_needs_it() {
     let (disks, mut network) = on_own_disks();
     disks[3].leave_free(IN_RESERVE_MIB);
@@ -122,4 +72,58 @@ fn one_full_disk_refuses_nothing_until_the_quorum_needs_it() {
     network.start_node(1);
     wait_for_reserve(network.client(0), false);
     network.commit(0, &batch("refused"));
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "needs root"]
+    fn a_flood_stops_no_validator_and_the_members_can_still_vote() {
+        let (disks, network) = on_own_disks();
+        let replica =
+            follow(&network.home(0).beside("replica"), network.home(0), network.client(0).url()).serve();
+        disks.iter().for_each(|disk| disk.leave_free(128));
+        // Until its next report, a validator counts with the space that it had before.
+        (0..4).for_each(|node| (0..3).for_each(|link| wait_for_report(&network, node, link, 128)));
+        // The flood goes to all nodes, and uses smaller batches whenever the larger ones no longer fit.
+        let mut admitted = Vec::new();
+        for transactions in [15, 15, 6, 6, 3, 3] {
+            let mut is_refused = [false; 4];
+            while is_refused.contains(&false) {
+                for (node, is_refused) in is_refused.iter_mut().enumerate() {
+                    let batch = large(&format!("flood{}", admitted.len()), transactions);
+                    *is_refused = refusal(network.client(node), &batch).is_some();
+                    admitted.extend((!*is_refused).then_some(batch));
+                }
+            }
+            network.wait_same_head();
+        }
+        network.wait_committed(&Vec::from_iter(admitted.iter().map(|batch| batch.header_signature.clone())));
+        let free_mib = network.client(0).metric("dgt_disk_free_bytes") as u64 >> 20;
+        assert!((64..100).contains(&free_mib), "{free_mib} MiB are free after {} batches", admitted.len());
+
+        disks.iter().for_each(|disk| disk.leave_free(IN_RESERVE_MIB));
+        let mut probes = (0..).map(|number| batch(&format!("probe{number}")));
+        replica.client().wait_same_head(network.client(0));
+        for client in [network.client(0), network.client(1), replica.client()] {
+            let look = || refusal(client, &probes.next().unwrap());
+            // The reports of two other validators suffice for a refusal.
+            let names_third =
+                |message: &Option<String>| message.as_ref().is_some_and(|text| text.contains("c1-3 ("));
+            let message = until("small batches are refused", look, names_third).unwrap();
+            assert_says_all(&message, &["reserved for governance", "docs/operate/budgets.md"]);
+            assert_eq!(refusal(client, &admitted[0]), None, "a committed batch");
+            client.wait_ready();
+        }
+        assert_says(&network.home(0).on_folder("doctor").stdout, "reserved for governance");
+        let user = network.user();
+        user.ok("dgt proposal create 'dgt.budget=100GB/day 1GB' --key net/keys/admin.priv --wait 60");
+        assert_says(&user.ok("dgt settings list"), "100GB/day 1GB");
+
+        disks.iter().for_each(Mount::grow);
+        wait_for_reserve(network.client(0), false);
+        network.commit(0, &large("resumed", 15));
+        assert!((0..4).all(|node| network.client(node).metric("dgt_fault") == 0.0));
+    }
 }

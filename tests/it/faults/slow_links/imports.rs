@@ -12,12 +12,6 @@ fn check(import: &Import, needed: f64, allowed: f64) -> Imported {
     imported
 }
 
-#[test]
-#[ignore = "needs iproute2 and root"]
-fn an_import_reaches_each_peer_once_while_other_writes_commit() {
-    check(&Import::of(1.5, Links { mbit: 8.0, ..Links::SLOW }), 3.0, 4.5);
-}
-
 mod long {
     use tests::measure::Shape;
     use tests::released::PREVIOUS;
@@ -51,5 +45,11 @@ mod long {
         let import =
             Import { shape: Shape { clusters: 2, nodes: 4 }, is_relayed: true, ..Import::of(10.0, links) };
         assert_few_views_lost(&check(&import, 4.0, 6.0));
+    }
+
+    #[test]
+    #[ignore = "needs iproute2 and root"]
+    fn an_import_reaches_each_peer_once_while_other_writes_commit() {
+        check(&Import::of(1.5, Links { mbit: 8.0, ..Links::SLOW }), 3.0, 4.5);
     }
 }

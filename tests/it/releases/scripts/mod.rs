@@ -87,38 +87,8 @@ fn assert_kept(name: &str) {
 
 #[test]
 #[ignore = "needs root"]
-fn the_script_coin_is_kept() {
-    assert_kept("coin");
-}
-
-#[test]
-#[ignore = "needs root"]
-fn the_script_companies_is_kept() {
-    assert_kept("companies");
-}
-
-#[test]
-#[ignore = "needs root"]
-fn the_script_gateway_is_kept() {
-    assert_kept("gateway");
-}
-
-#[test]
-#[ignore = "needs root and PostgreSQL"]
-fn the_script_mirror_is_kept() {
-    assert_kept("mirror");
-}
-
-#[test]
-#[ignore = "needs root"]
 fn the_script_money_is_kept() {
     assert_kept("money");
-}
-
-#[test]
-#[ignore = "needs root and Python"]
-fn the_script_network_is_kept() {
-    assert_kept("network");
 }
 
 #[test]
@@ -134,17 +104,51 @@ fn the_script_start_is_kept() {
 }
 
 #[test]
-#[ignore = "needs root and Python"]
-fn the_script_tables_is_kept() {
-    assert_kept("tables");
-}
-
-#[test]
 fn each_stored_script_has_a_test() {
     let tests = include_str!("mod.rs");
     for file in names(&stored()) {
         if let Some(name) = file.strip_suffix(".txt") {
             assert!(tests.contains(&format!("assert_kept({name:?});")), "{file} has no test");
         }
+    }
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "needs root"]
+    fn the_script_coin_is_kept() {
+        assert_kept("coin");
+    }
+
+    #[test]
+    #[ignore = "needs root"]
+    fn the_script_companies_is_kept() {
+        assert_kept("companies");
+    }
+
+    #[test]
+    #[ignore = "needs root"]
+    fn the_script_gateway_is_kept() {
+        assert_kept("gateway");
+    }
+
+    #[test]
+    #[ignore = "needs root and PostgreSQL"]
+    fn the_script_mirror_is_kept() {
+        assert_kept("mirror");
+    }
+
+    #[test]
+    #[ignore = "needs root and Python"]
+    fn the_script_network_is_kept() {
+        assert_kept("network");
+    }
+
+    #[test]
+    #[ignore = "needs root and Python"]
+    fn the_script_tables_is_kept() {
+        assert_kept("tables");
     }
 }

@@ -375,23 +375,28 @@ fn play(seed: u64, escrow: &[u8]) -> BTreeSet<(Party, &'static str)> {
     executed
 }
 
-#[test]
-#[ignore = "needs the WebAssembly target"]
-fn the_ledger_agrees_with_a_model_of_who_may_move_what() {
-    let seeds = number_from_env("DGT_AUTHORITY_SEEDS", 4);
-    let escrow = escrow_module();
-    let executed = BTreeSet::from_iter((0..seeds).flat_map(|seed| play(seed, &escrow)));
-    let crossed = FUNDED.into_iter().flat_map(|party| VERBS.map(|verb| (party, verb)));
-    let runs = FUNDED.into_iter().filter(|party| *party != TELLER).map(|party| (party, "run"));
-    let special = [
-        ("ann", "target"),
-        ("beta", "pay"),
-        ("admin", "govern"),
-        (POOLS, "payout"),
-        ("ann", "own call"),
-        (TREASURY, "claim"),
-        (VAULT, "claim"),
-    ];
-    let missing = Vec::from_iter(crossed.chain(runs).chain(special).filter(|pair| !executed.contains(pair)));
-    assert_eq!(missing, [], "these orders were never executed");
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "needs the WebAssembly target"]
+    fn the_ledger_agrees_with_a_model_of_who_may_move_what() {
+        let seeds = number_from_env("DGT_AUTHORITY_SEEDS", 4);
+        let escrow = escrow_module();
+        let executed = BTreeSet::from_iter((0..seeds).flat_map(|seed| play(seed, &escrow)));
+        let crossed = FUNDED.into_iter().flat_map(|party| VERBS.map(|verb| (party, verb)));
+        let runs = FUNDED.into_iter().filter(|party| *party != TELLER).map(|party| (party, "run"));
+        let special = [
+            ("ann", "target"),
+            ("beta", "pay"),
+            ("admin", "govern"),
+            (POOLS, "payout"),
+            ("ann", "own call"),
+            (TREASURY, "claim"),
+            (VAULT, "claim"),
+        ];
+        let missing =
+            Vec::from_iter(crossed.chain(runs).chain(special).filter(|pair| !executed.contains(pair)));
+        assert_eq!(missing, [], "these orders were never executed");
+    }
 }

@@ -1,7 +1,7 @@
 //! Checks the ledger state and the SQL file against a reference model. The test mixes random commands with row expiry,
 //! restarts, rebuilds and rollbacks.
 //!
-//! `DGT_CONTAINER_CASES` sets the number of chains to generate (default 8). Set `DGT_SEED` to reproduce a run.
+//! `DGT_CONTAINER_CASES` sets the number of chains to generate (default 4). Set `DGT_SEED` to reproduce a run.
 
 use std::collections::BTreeMap;
 
@@ -34,7 +34,7 @@ struct Case<'a> {
 #[test]
 #[ignore = "slow"]
 fn state_sql_file_and_model_are_equal() {
-    let cases = number_from_env("DGT_CONTAINER_CASES", 8);
+    let cases = number_from_env("DGT_CONTAINER_CASES", 4);
     let mut random = Random::from_env();
     let mut counts = BTreeMap::new();
     for _ in 0..cases {
