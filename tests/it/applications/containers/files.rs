@@ -88,30 +88,6 @@ fn nothing_is_sent_before_the_last_line_is_checked() {
 }
 
 #[test]
-#[ignore = "slow"]
-fn an_export_keeps_every_value() {
-    let (user, _node) =
-        with_container("'s STRING PRIMARY KEY, raw BLOB, l LONG, f FLOAT, d DOUBLE, ts TIMESTAMP'");
-    for values in [
-        "s= raw=",
-        "s=' ' l=-9223372036854775808 f=0.1 d=5e-324 ts=0001-01-01",
-        "s=' \"a\",;\r\nü ' f=3.4028235e38 d=1.7976931348623157e308 ts=9999-12-31T23:59:59.999Z",
-        "s=NULL l=9007199254740993 f=1.234 d=0.21291890726713458",
-    ] {
-        user.ok(&format!("dgt container put t {values}"));
-    }
-    // Together, these rows exceed the maximum payload size.
-    let wide: String = (0..20).map(|key| format!("{key},{}\n", "ab".repeat(60_000))).collect();
-    user.save("wide.csv", wide);
-    user.ok("dgt container import t wide.csv --columns s,raw");
-    assert_eq!(
-        user.ok("dgt container export t | dgt container import t -"),
-        "t: 0 rows written, 24 unchanged\n"
-    );
-    assert_eq!(user.ok("dgt container rows t").lines().count(), 25);
-}
-
-#[test]
 #[ignore = "needs script"]
 fn a_terminal_shows_a_progress_bar() {
     let (user, _node) = with_container("'id LONG PRIMARY KEY'");
@@ -142,4 +118,32 @@ fn the_owner_alters_and_hands_over_a_container() {
     user.refused("dgt container drop t", "is not the owner");
     user.ok("dgt container drop t --key clerk.priv");
     assert_eq!(user.ok("dgt container sweep"), "1 row swept\n");
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn an_export_keeps_every_value() {
+        let (user, _node) =
+            with_container("'s STRING PRIMARY KEY, raw BLOB, l LONG, f FLOAT, d DOUBLE, ts TIMESTAMP'");
+        for values in [
+            "s= raw=",
+            "s=' ' l=-9223372036854775808 f=0.1 d=5e-324 ts=0001-01-01",
+            "s=' \"a\",;\r\nü ' f=3.4028235e38 d=1.7976931348623157e308 ts=9999-12-31T23:59:59.999Z",
+            "s=NULL l=9007199254740993 f=1.234 d=0.21291890726713458",
+        ] {
+            user.ok(&format!("dgt container put t {values}"));
+        }
+        // Together, these rows exceed the maximum payload size.
+        let wide: String = (0..20).map(|key| format!("{key},{}\n", "ab".repeat(60_000))).collect();
+        user.save("wide.csv", wide);
+        user.ok("dgt container import t wide.csv --columns s,raw");
+        assert_eq!(
+            user.ok("dgt container export t | dgt container import t -"),
+            "t: 0 rows written, 24 unchanged\n"
+        );
+        assert_eq!(user.ok("dgt container rows t").lines().count(), 25);
+    }
 }

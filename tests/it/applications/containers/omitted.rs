@@ -22,26 +22,6 @@ fn save_files(user: &User) {
 }
 
 #[test]
-#[ignore = "slow"]
-fn omitted_values_are_kept_or_erased_as_the_flag_says_and_a_script_is_warned() {
-    let (user, _node) = with_container(COLUMNS);
-    save_files(&user);
-    for write in WRITES {
-        for (flag, row, warns) in
-            [("", "1,,5.0,", true), ("--replace", "1,,5.0,", false), ("--merge", "1,Bolt,5.0,", false)]
-        {
-            user.ok("dgt container import t rows.csv");
-            let ran = user.run(&format!("dgt container {write} {flag}"));
-            let warning = "warning: this erases the values of name in 1 existing row of t; add --merge";
-            assert_eq!(ran.stderr.contains(warning), warns, "{write} {flag}: {ran:?}");
-            ran.ok();
-            assert_eq!(user.ok("dgt container export t"), ROWS.replace("1,Bolt,1.0,", row), "{write} {flag}");
-        }
-    }
-    assert_eq!(user.ok("dgt container import t prices.csv --merge"), "t: 0 rows written, 1 unchanged\n");
-}
-
-#[test]
 fn there_is_no_warning_unless_a_value_is_lost() {
     let (user, _node) = with_container(COLUMNS);
     save_files(&user);
@@ -108,4 +88,32 @@ fn a_terminal_is_asked_before_a_value_is_erased() {
     assert_eq!(node.client().head(), head);
     answer("y", WRITES[0]).ok();
     assert_says(&user.ok("dgt container export t"), "\n1,,5.0,\n");
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn omitted_values_are_kept_or_erased_as_the_flag_says_and_a_script_is_warned() {
+        let (user, _node) = with_container(COLUMNS);
+        save_files(&user);
+        for write in WRITES {
+            for (flag, row, warns) in
+                [("", "1,,5.0,", true), ("--replace", "1,,5.0,", false), ("--merge", "1,Bolt,5.0,", false)]
+            {
+                user.ok("dgt container import t rows.csv");
+                let ran = user.run(&format!("dgt container {write} {flag}"));
+                let warning = "warning: this erases the values of name in 1 existing row of t; add --merge";
+                assert_eq!(ran.stderr.contains(warning), warns, "{write} {flag}: {ran:?}");
+                ran.ok();
+                assert_eq!(
+                    user.ok("dgt container export t"),
+                    ROWS.replace("1,Bolt,1.0,", row),
+                    "{write} {flag}"
+                );
+            }
+        }
+        assert_eq!(user.ok("dgt container import t prices.csv --merge"), "t: 0 rows written, 1 unchanged\n");
+    }
 }

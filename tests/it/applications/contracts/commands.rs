@@ -271,61 +271,6 @@ fn two_members_review_an_upgrade_and_vote_with_the_same_commands() {
 }
 
 #[test]
-#[ignore = "slow"]
-fn settings_and_roles_that_block_a_contract_are_named_with_the_way_out() {
-    let home = Home::new();
-    let [admin, clerk] = ["admin", "clerk"].map(|name| keygen(&home, name, "secp256k1"));
-    let node = governed_under("2", &home, &[&admin], "1");
-    let user = node.operator();
-    let by_admin = |line: &str| user.run(&format!("dgt {line} --key keys/admin.priv"));
-    let filler = String::from_iter((0..30_000).map(|number| number.to_string()));
-    let hash = save(&user, "large.wasm", &once("tally", &format!(r#"(data (i32.const 1000) "{filler}")"#)));
-    let deploy = "contract deploy large.wasm --name tally";
-
-    for line in ["contract list", "contract pause tally"] {
-        assert_shows(
-            &user.fails(&format!("dgt {line}")),
-            &["contracts need dgt.protocol 3", "dgt.protocol=3"],
-        );
-    }
-    let early = format!("proposal create dgt.contract.tally='{}'", definition("tally", b"?").to_json());
-    assert_shows(&by_admin(&early).stderr, &["never takes effect"]);
-    for number in 3..=7 {
-        by_admin(&format!("proposal create dgt.protocol={number}")).ok();
-    }
-    assert_shows(
-        &by_admin("proposal create dgt.contracts.tally={}").stderr,
-        &["did you mean dgt.contract.tally?"],
-    );
-
-    let families = r#"sawtooth.validator.transaction_families=[{"family":"intkey","version":"1.0"}]"#;
-    let identity = format!("sawtooth.identity.allowed_keys={admin}");
-    by_admin(&format!("proposal create dgt.consensus.block_max_bytes=65536 '{families}' {identity}")).ok();
-    // Runs the command that a message quotes.
-    let follow =
-        |advice: &str| by_admin(&format!("proposal create '{}'", advice.split('\'').nth(1).unwrap())).ok();
-    let refusal = by_admin(deploy).failed(1);
-    assert_shows(&refusal, &["does not permit dgt_code 1.0"]);
-    follow(&refusal);
-
-    by_admin(&format!("identity policy create clerks 'PERMIT_KEY {clerk}'")).ok();
-    by_admin("identity role create transactor.transaction_signer.dgt_code clerks").ok();
-    assert_shows(&by_admin(deploy).failed(1), &["policy \"clerks\"", "--code-key"]);
-    let deployed = by_admin(&format!("{deploy} --code-key keys/clerk.priv"));
-    assert_shows(&deployed.stderr, &["storing part 3 of 3", "does not permit tally 1.0"]);
-    assert_shows(&doctor(&node), &["calls of the contract tally are rejected"]);
-    assert_shows(&user.fails("dgt contract call tally 1"), &["does not permit tally 1.0"]);
-    follow(&deployed.stderr);
-    assert_shows(&user.ok("dgt contract show tally"), &[&hash]);
-
-    assert_eq!(by_admin("identity role create transactor.transaction_signer.tally clerks").stderr, "");
-    assert_shows(&user.fails("dgt contract call tally 1"), &["policy \"clerks\""]);
-    assert_shows(&user.ok("dgt contract call tally 1 --key keys/clerk.priv"), &["COMMITTED "]);
-    by_admin("proposal create dgt.consensus.block_max_bytes=8000000").ok();
-    assert_shows(&by_admin(deploy).ok(), &["unchanged "]);
-}
-
-#[test]
 fn a_contract_of_the_network_file_runs_once_its_module_is_stored() {
     let home = Home::new();
     let tally = once("tally", "");
@@ -347,4 +292,66 @@ fn a_contract_of_the_network_file_runs_once_its_module_is_stored() {
     assert_shows(&user.ok("dgt contract deploy tally.wasm --name tally"), &["unchanged "]);
     assert_shows(&user.ok("dgt contract call tally 1"), &["COMMITTED "]);
     assert_shows(&doctor(&node), &["ok       contract 1 defined"]);
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn settings_and_roles_that_block_a_contract_are_named_with_the_way_out() {
+        let home = Home::new();
+        let [admin, clerk] = ["admin", "clerk"].map(|name| keygen(&home, name, "secp256k1"));
+        let node = governed_under("2", &home, &[&admin], "1");
+        let user = node.operator();
+        let by_admin = |line: &str| user.run(&format!("dgt {line} --key keys/admin.priv"));
+        let filler = String::from_iter((0..30_000).map(|number| number.to_string()));
+        let hash =
+            save(&user, "large.wasm", &once("tally", &format!(r#"(data (i32.const 1000) "{filler}")"#)));
+        let deploy = "contract deploy large.wasm --name tally";
+
+        for line in ["contract list", "contract pause tally"] {
+            assert_shows(
+                &user.fails(&format!("dgt {line}")),
+                &["contracts need dgt.protocol 3", "dgt.protocol=3"],
+            );
+        }
+        let early = format!("proposal create dgt.contract.tally='{}'", definition("tally", b"?").to_json());
+        assert_shows(&by_admin(&early).stderr, &["never takes effect"]);
+        for number in 3..=7 {
+            by_admin(&format!("proposal create dgt.protocol={number}")).ok();
+        }
+        assert_shows(
+            &by_admin("proposal create dgt.contracts.tally={}").stderr,
+            &["did you mean dgt.contract.tally?"],
+        );
+
+        let families = r#"sawtooth.validator.transaction_families=[{"family":"intkey","version":"1.0"}]"#;
+        let identity = format!("sawtooth.identity.allowed_keys={admin}");
+        by_admin(&format!("proposal create dgt.consensus.block_max_bytes=65536 '{families}' {identity}"))
+            .ok();
+        // Runs the command that a message quotes.
+        let follow = |advice: &str| {
+            by_admin(&format!("proposal create '{}'", advice.split('\'').nth(1).unwrap())).ok()
+        };
+        let refusal = by_admin(deploy).failed(1);
+        assert_shows(&refusal, &["does not permit dgt_code 1.0"]);
+        follow(&refusal);
+
+        by_admin(&format!("identity policy create clerks 'PERMIT_KEY {clerk}'")).ok();
+        by_admin("identity role create transactor.transaction_signer.dgt_code clerks").ok();
+        assert_shows(&by_admin(deploy).failed(1), &["policy \"clerks\"", "--code-key"]);
+        let deployed = by_admin(&format!("{deploy} --code-key keys/clerk.priv"));
+        assert_shows(&deployed.stderr, &["storing part 3 of 3", "does not permit tally 1.0"]);
+        assert_shows(&doctor(&node), &["calls of the contract tally are rejected"]);
+        assert_shows(&user.fails("dgt contract call tally 1"), &["does not permit tally 1.0"]);
+        follow(&deployed.stderr);
+        assert_shows(&user.ok("dgt contract show tally"), &[&hash]);
+
+        assert_eq!(by_admin("identity role create transactor.transaction_signer.tally clerks").stderr, "");
+        assert_shows(&user.fails("dgt contract call tally 1"), &["policy \"clerks\""]);
+        assert_shows(&user.ok("dgt contract call tally 1 --key keys/clerk.priv"), &["COMMITTED "]);
+        by_admin("proposal create dgt.consensus.block_max_bytes=8000000").ok();
+        assert_shows(&by_admin(deploy).ok(), &["unchanged "]);
+    }
 }

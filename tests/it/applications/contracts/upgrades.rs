@@ -79,26 +79,6 @@ fn apply(host: &mut impl Host, add: u32) -> Result {
 
 #[test]
 #[ignore = "slow"]
-fn an_adoption_is_questioned_until_the_container_is_handed_over() {
-    let (_node, user) = network("2");
-    for name in ["a", "b"] {
-        save_module(&user, &format!("{name}.wasm"), &[name]);
-        user.ok(&format!(
-            "dgt container create {name} 'k LONG PRIMARY KEY' --writer $(cat keys/second.pub) {FIRST}"
-        ));
-    }
-    deploy_despite(&user, "a.wasm --name a --adopt a", &["the owner or writers of the container"]);
-
-    let deploy = "dgt contract deploy b.wasm --name b --adopt b";
-    let warning = user.run(&format!("{deploy} {FIRST}")).stderr;
-    user.ok(&format!("{} {FIRST}", warning.split('`').nth(1).unwrap()));
-    let said = user.at_terminal(&format!("{deploy} {SECOND}"), "n\n").stdout;
-    assert_says_all(&said, &["b, adopted with its rows", "set up the tables"]);
-    assert!(!said.contains("warning"), "{said}");
-}
-
-#[test]
-#[ignore = "slow"]
 fn a_table_that_is_no_longer_listed_is_told_and_can_be_adopted() {
     let (_node, user) = network("2");
     for (file, tables) in [("both.wasm", &["a", "b"][..]), ("a.wasm", &["a"]), ("b.wasm", &["b"])] {
@@ -111,20 +91,6 @@ fn a_table_that_is_no_longer_listed_is_told_and_can_be_adopted() {
     user.refused("dgt contract deploy b.wasm --name new --dry-run", "pass --adopt b");
     deploy_despite(&user, "b.wasm --name new --adopt b", &["b, adopted with its rows from the contract old"]);
     assert_eq!(user.json("dgt container show b")["contract"], "new");
-}
-
-#[test]
-#[ignore = "slow"]
-fn a_contract_adopts_more_containers_than_one_definition_lists() {
-    let (node, user) = network("1");
-    let names = Vec::from_iter((0..17).map(|number| format!("t{number}")));
-    node.client().commit(&tests::tables::batch(&Vec::from_iter(names.iter().map(|it| create(it, "k LONG")))));
-    for (listed, adopted) in [(&names[..16], &names[..16]), (&names[..], &names[16..])] {
-        save_module(&user, "c.wasm", listed);
-        let deploy = format!("dgt contract deploy c.wasm --name c --adopt {} {FIRST}", adopted.join(","));
-        assert_says(&user.ok(&deploy), "set up the tables");
-        assert_says(&user.ok(&deploy), "unchanged dgt.contract.c");
-    }
 }
 
 #[test]
@@ -220,5 +186,40 @@ mod long {
             user.ok("dgt query -F csv 'SELECT metal, amount FROM vault'"),
             "metal,amount\ngold,1000\n"
         );
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn an_adoption_is_questioned_until_the_container_is_handed_over() {
+        let (_node, user) = network("2");
+        for name in ["a", "b"] {
+            save_module(&user, &format!("{name}.wasm"), &[name]);
+            user.ok(&format!(
+                "dgt container create {name} 'k LONG PRIMARY KEY' --writer $(cat keys/second.pub) {FIRST}"
+            ));
+        }
+        deploy_despite(&user, "a.wasm --name a --adopt a", &["the owner or writers of the container"]);
+
+        let deploy = "dgt contract deploy b.wasm --name b --adopt b";
+        let warning = user.run(&format!("{deploy} {FIRST}")).stderr;
+        user.ok(&format!("{} {FIRST}", warning.split('`').nth(1).unwrap()));
+        let said = user.at_terminal(&format!("{deploy} {SECOND}"), "n\n").stdout;
+        assert_says_all(&said, &["b, adopted with its rows", "set up the tables"]);
+        assert!(!said.contains("warning"), "{said}");
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_contract_adopts_more_containers_than_one_definition_lists() {
+        let (node, user) = network("1");
+        let names = Vec::from_iter((0..17).map(|number| format!("t{number}")));
+        node.client()
+            .commit(&tests::tables::batch(&Vec::from_iter(names.iter().map(|it| create(it, "k LONG")))));
+        for (listed, adopted) in [(&names[..16], &names[..16]), (&names[..], &names[16..])] {
+            save_module(&user, "c.wasm", listed);
+            let deploy = format!("dgt contract deploy c.wasm --name c --adopt {} {FIRST}", adopted.join(","));
+            assert_says(&user.ok(&deploy), "set up the tables");
+            assert_says(&user.ok(&deploy), "unchanged dgt.contract.c");
+        }
     }
 }

@@ -72,41 +72,46 @@ fn a_numeric_column_receives_floats_with_all_their_digits() {
     assert_says(&site.sql("SELECT problem FROM ledger.containers"), "'0.30000000000000004'");
 }
 
-/// `DGT_FEED_ROWS` sets the number of rows. The limit on memory is the same for any number.
-#[test]
-#[ignore = "needs PostgreSQL"]
-fn many_tenths_add_up_exactly_and_need_little_memory() {
-    const PEAK_MIB: u64 = 128;
-    let count: u64 = number_from_env("DGT_FEED_ROWS", 10_000);
-    let site = Mirrored::start();
-    let user = site.user();
-    let mut file = "id,amount\n".to_owned();
-    (0..count).for_each(|id| writeln!(file, "{id},0.10").unwrap());
-    user.save("tenths.csv", file);
-    user.ok(
-        "dgt container create tenths 'id LONG PRIMARY KEY, amount DECIMAL(12,2)' --key .dgt/keys/member.priv",
-    );
-    user.ok("dgt container import tenths tenths.csv --key .dgt/keys/member.priv");
+mod long {
+    use super::*;
 
-    let mut feed = Feed::start(&mut site.feed(MIRROR));
-    let height = || site.sql("SELECT coalesce(max(height), 0) FROM ledger.cursor").parse::<u64>().unwrap();
-    let (mut reached, goal) = (0, site.client.head().height);
-    while reached < goal {
-        reached = wait("the mirror advances", || {
-            Some(height()).filter(|it| *it > reached).ok_or_else(|| feed.output())
-        });
+    /// `DGT_FEED_ROWS` sets the number of rows. The limit on memory is the same for any number.
+    #[test]
+    #[ignore = "needs PostgreSQL"]
+    fn many_tenths_add_up_exactly_and_need_little_memory() {
+        const PEAK_MIB: u64 = 128;
+        let count: u64 = number_from_env("DGT_FEED_ROWS", 10_000);
+        let site = Mirrored::start();
+        let user = site.user();
+        let mut file = "id,amount\n".to_owned();
+        (0..count).for_each(|id| writeln!(file, "{id},0.10").unwrap());
+        user.save("tenths.csv", file);
+        user.ok(
+            "dgt container create tenths 'id LONG PRIMARY KEY, amount DECIMAL(12,2)' --key .dgt/keys/member.priv",
+        );
+        user.ok("dgt container import tenths tenths.csv --key .dgt/keys/member.priv");
+
+        let mut feed = Feed::start(&mut site.feed(MIRROR));
+        let height =
+            || site.sql("SELECT coalesce(max(height), 0) FROM ledger.cursor").parse::<u64>().unwrap();
+        let (mut reached, goal) = (0, site.client.head().height);
+        while reached < goal {
+            reached = wait("the mirror advances", || {
+                Some(height()).filter(|it| *it > reached).ok_or_else(|| feed.output())
+            });
+        }
+        feed.await_output("in step");
+        let peak = memory::of(feed.pid()).peak >> 20;
+        feed.stop();
+        println!("the feed's peak memory with {count} rows: {peak} MiB");
+        assert!(peak < PEAK_MIB, "{peak} MiB");
+
+        let sum = format!("{}.{}0", count / 10, count % 10);
+        assert_eq!(site.sql("SELECT sum(amount) FROM containers.tenths"), sum);
+        user.wait_for("dgt query -F csv 'SELECT count(*) AS n FROM tenths'", &format!("n\n{count}\n"));
+        assert_eq!(
+            user.ok("dgt query -F csv 'SELECT sum(amount) AS total FROM tenths'"),
+            format!("total\n{sum}\n")
+        );
     }
-    feed.await_output("in step");
-    let peak = memory::of(feed.pid()).peak >> 20;
-    feed.stop();
-    println!("the feed's peak memory with {count} rows: {peak} MiB");
-    assert!(peak < PEAK_MIB, "{peak} MiB");
-
-    let sum = format!("{}.{}0", count / 10, count % 10);
-    assert_eq!(site.sql("SELECT sum(amount) FROM containers.tenths"), sum);
-    user.wait_for("dgt query -F csv 'SELECT count(*) AS n FROM tenths'", &format!("n\n{count}\n"));
-    assert_eq!(
-        user.ok("dgt query -F csv 'SELECT sum(amount) AS total FROM tenths'"),
-        format!("total\n{sum}\n")
-    );
 }

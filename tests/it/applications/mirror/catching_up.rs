@@ -21,46 +21,6 @@ const MEMBERS_OBJECTS: &str = "
     ALTER TABLE containers.u ALTER found TYPE numeric(2, -1);
     CREATE RULE told AS ON UPDATE TO containers.u DO ALSO SELECT pg_notify('u', '')";
 
-#[test]
-#[ignore = "needs PostgreSQL"]
-fn tables_triggers_and_refusals_are_the_same_however_blocks_are_grouped() {
-    const GROUPED: &str = "grouped";
-    let mut site = Mirrored::start();
-    // These columns are named like words of PL/pgSQL.
-    site.commit(&[
-        create("t", "k LONG, v LONG"),
-        create("u", "begin LONG, loop LONG, found LONG, into LONG"),
-    ]);
-    site.postgres.create_database(GROUPED);
-    let catch_up = |site: &Mirrored| run(site.feed(GROUPED).arg("--once")).ok();
-    catch_up(&site);
-    for database in [MIRROR, GROUPED] {
-        site.postgres.psql(database, MEMBERS_OBJECTS);
-    }
-    let feed = Feed::start(&mut site.feed(MIRROR));
-    let mut heads = Vec::new();
-    for n in 0..40 {
-        let mut transactions = vec![
-            put("t", &[&[n % 6, n]]),
-            put("u", &[&[n % 3, n, 5 * n, n], &[10 + n, n, 10, n]]),
-            delete("t", n % 4),
-        ];
-        transactions.extend((n == 20).then(|| add("u", "later LONG")));
-        site.client.commit(&batch(&transactions));
-        heads.push(site.client.head());
-        site.postgres.await_answer(MIRROR, "SELECT block FROM ledger.cursor", &site.client.head().id);
-    }
-    feed.stop();
-    catch_up(&site);
-    assert_eq!(site.sql("SELECT count(DISTINCT relation) FROM ledger.refused"), "3");
-    assert_eq!(digest(&site.postgres, GROUPED), digest(&site.postgres, MIRROR));
-
-    site.roll_back(&heads[10]);
-    site.sync();
-    catch_up(&site);
-    assert_eq!(digest(&site.postgres, GROUPED), digest(&site.postgres, MIRROR));
-}
-
 mod long {
     use super::*;
 
@@ -93,5 +53,45 @@ mod long {
         assert!(plans < BLOCKS / 2, "{plans} plans");
         assert!(statements < 12 * BLOCKS, "{statements} statements");
         assert!(commits < BLOCKS / 25, "{commits} commits");
+    }
+
+    #[test]
+    #[ignore = "needs PostgreSQL"]
+    fn tables_triggers_and_refusals_are_the_same_however_blocks_are_grouped() {
+        const GROUPED: &str = "grouped";
+        let mut site = Mirrored::start();
+        // These columns are named like words of PL/pgSQL.
+        site.commit(&[
+            create("t", "k LONG, v LONG"),
+            create("u", "begin LONG, loop LONG, found LONG, into LONG"),
+        ]);
+        site.postgres.create_database(GROUPED);
+        let catch_up = |site: &Mirrored| run(site.feed(GROUPED).arg("--once")).ok();
+        catch_up(&site);
+        for database in [MIRROR, GROUPED] {
+            site.postgres.psql(database, MEMBERS_OBJECTS);
+        }
+        let feed = Feed::start(&mut site.feed(MIRROR));
+        let mut heads = Vec::new();
+        for n in 0..40 {
+            let mut transactions = vec![
+                put("t", &[&[n % 6, n]]),
+                put("u", &[&[n % 3, n, 5 * n, n], &[10 + n, n, 10, n]]),
+                delete("t", n % 4),
+            ];
+            transactions.extend((n == 20).then(|| add("u", "later LONG")));
+            site.client.commit(&batch(&transactions));
+            heads.push(site.client.head());
+            site.postgres.await_answer(MIRROR, "SELECT block FROM ledger.cursor", &site.client.head().id);
+        }
+        feed.stop();
+        catch_up(&site);
+        assert_eq!(site.sql("SELECT count(DISTINCT relation) FROM ledger.refused"), "3");
+        assert_eq!(digest(&site.postgres, GROUPED), digest(&site.postgres, MIRROR));
+
+        site.roll_back(&heads[10]);
+        site.sync();
+        catch_up(&site);
+        assert_eq!(digest(&site.postgres, GROUPED), digest(&site.postgres, MIRROR));
     }
 }

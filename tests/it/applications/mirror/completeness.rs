@@ -40,46 +40,51 @@ fn rows_at_refuses_a_table_that_would_drop_or_round_a_value() {
     );
 }
 
-#[test]
-#[ignore = "needs PostgreSQL and faketime"]
-fn once_reaches_the_newest_block_despite_a_slow_clock_and_doubts_a_node_without_a_quorum() {
-    let (mut network, postgres) = (Testnet::start(1, 2), Postgres::start());
-    // A run ends with its epoch, so the feed needs several.
-    network.commit(0, &network.rotation(0));
-    until("the next epoch", || network.epoch(0), |epoch| *epoch == 1);
-    network.user().ok("dgt bgt set alice 1");
-    let mut feed = feed_command(network.home(0), network.client(0).url(), &postgres.create_database(MIRROR));
-    feed.arg("--once");
+mod long {
+    use super::*;
 
-    let (clock, newest) = (at_another_time("-2h"), network.client(0).head().height);
-    run(network.home(0).at_home(&clock[0]).args(&clock[1..]).arg(dgt()).args(feed.get_args())).ok();
-    assert_eq!(
-        postgres.psql(MIRROR, &format!("SELECT least(height, {newest}) FROM ledger.cursor")),
-        newest.to_string()
-    );
+    #[test]
+    #[ignore = "needs PostgreSQL and faketime"]
+    fn once_reaches_the_newest_block_despite_a_slow_clock_and_doubts_a_node_without_a_quorum() {
+        let (mut network, postgres) = (Testnet::start(1, 2), Postgres::start());
+        // A run ends with its epoch, so the feed needs several.
+        network.commit(0, &network.rotation(0));
+        until("the next epoch", || network.epoch(0), |epoch| *epoch == 1);
+        network.user().ok("dgt bgt set alice 1");
+        let mut feed =
+            feed_command(network.home(0), network.client(0).url(), &postgres.create_database(MIRROR));
+        feed.arg("--once");
 
-    // While blocks are being committed, a validator often does not count itself as up to date.
-    let (client, is_writing) = (network.client(0), AtomicBool::new(true));
-    let beside_writer = scope(|threads| {
-        threads.spawn(|| {
-            for number in (0..).take_while(|_| is_writing.load(Ordering::Relaxed)) {
-                client.commit(&signed(&[set(&format!("meter-{number}"), 1)]));
-            }
+        let (clock, newest) = (at_another_time("-2h"), network.client(0).head().height);
+        run(network.home(0).at_home(&clock[0]).args(&clock[1..]).arg(dgt()).args(feed.get_args())).ok();
+        assert_eq!(
+            postgres.psql(MIRROR, &format!("SELECT least(height, {newest}) FROM ledger.cursor")),
+            newest.to_string()
+        );
+
+        // While blocks are being committed, a validator often does not count itself as up to date.
+        let (client, is_writing) = (network.client(0), AtomicBool::new(true));
+        let beside_writer = scope(|threads| {
+            threads.spawn(|| {
+                for number in (0..).take_while(|_| is_writing.load(Ordering::Relaxed)) {
+                    client.commit(&signed(&[set(&format!("meter-{number}"), 1)]));
+                }
+            });
+            let runs = [(); 5].map(|()| run(&mut feed));
+            is_writing.store(false, Ordering::Relaxed);
+            runs
         });
-        let runs = [(); 5].map(|()| run(&mut feed));
-        is_writing.store(false, Ordering::Relaxed);
-        runs
-    });
-    assert!(
-        beside_writer.iter().all(|ran| ran.code == Some(0) && ran.stderr.is_empty()),
-        "{beside_writer:?}"
-    );
+        assert!(
+            beside_writer.iter().all(|ran| ran.code == Some(0) && ran.stderr.is_empty()),
+            "{beside_writer:?}"
+        );
 
-    network.stop(1);
-    until(
-        "the node has no quorum",
-        || network.client(0).try_get("/readyz").unwrap().status,
-        |status| *status != 200,
-    );
-    assert_says(&run(feed.arg("--strict")).failed(1), "--strict refuses this: there may be blocks after");
+        network.stop(1);
+        until(
+            "the node has no quorum",
+            || network.client(0).try_get("/readyz").unwrap().status,
+            |status| *status != 200,
+        );
+        assert_says(&run(feed.arg("--strict")).failed(1), "--strict refuses this: there may be blocks after");
+    }
 }

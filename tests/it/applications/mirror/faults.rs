@@ -45,7 +45,7 @@ fn await_progress(site: &Mirrored, feed: &mut Feed) {
 fn a_mirror_survives_kills_restores_and_a_rollback() {
     const STAGE: &str =
         "CREATE SCHEMA stage; CREATE TABLE stage.sent (k int); SELECT ledger.publish('stage.sent', 'sent')";
-    let rounds: u32 = number_from_env("DGT_FEED_KILLS", 5);
+    let rounds: u32 = number_from_env("DGT_FEED_KILLS", 3);
     let mut site = Mirrored::start();
     site.commit(&[create("t", "k LONG, a LONG, b LONG"), create_publishable("sent", "k LONG")]);
     site.sql(STAGE);

@@ -37,29 +37,33 @@ fn a_pinned_feed_publishes_nothing_to_a_source_of_another_network() {
     );
 }
 
-#[test]
-#[ignore = "needs PostgreSQL"]
-fn a_gateways_error_is_no_verdict_on_published_rows() {
-    let site = Mirrored::start();
-    site.commit(&[create_publishable("t", "k LONG, text STRING")]);
-    site.sql("CREATE TABLE stage (k int, text text); SELECT ledger.publish('stage', 't')");
-    (0..3).for_each(|k| _ = site.sql(&format!("INSERT INTO stage VALUES ({k}, repeat('x', 5000))")));
-    let body_limit = Arc::new(AtomicUsize::new(0));
-    let (limit, node) = (body_limit.clone(), site.client.url().to_owned());
-    let gateway = serve(move |request| match request.body.len() > limit.load(Ordering::Relaxed) {
-        true => response("413 Content Too Large"),
-        false => request.pass_to(&node),
-    });
-    let publish = || {
-        let mut feed = feed_command(&site.home, &gateway, &site.postgres.url(MIRROR));
-        run(feed.args(["--once", "--key", ".dgt/keys/member.priv"]))
-    };
-    let decided = || site.sql("SELECT count(height), count(refusal) FROM ledger.outbox");
+mod long {
+    use super::*;
 
-    assert_says(&publish().failed(1), "the source returned 413");
-    assert_eq!(decided(), "0|0");
-    // Now each row passes alone.
-    body_limit.store(8000, Ordering::Relaxed);
-    publish().ok();
-    assert_eq!(decided(), "3|0");
+    #[test]
+    #[ignore = "needs PostgreSQL"]
+    fn a_gateways_error_is_no_verdict_on_published_rows() {
+        let site = Mirrored::start();
+        site.commit(&[create_publishable("t", "k LONG, text STRING")]);
+        site.sql("CREATE TABLE stage (k int, text text); SELECT ledger.publish('stage', 't')");
+        (0..3).for_each(|k| _ = site.sql(&format!("INSERT INTO stage VALUES ({k}, repeat('x', 5000))")));
+        let body_limit = Arc::new(AtomicUsize::new(0));
+        let (limit, node) = (body_limit.clone(), site.client.url().to_owned());
+        let gateway = serve(move |request| match request.body.len() > limit.load(Ordering::Relaxed) {
+            true => response("413 Content Too Large"),
+            false => request.pass_to(&node),
+        });
+        let publish = || {
+            let mut feed = feed_command(&site.home, &gateway, &site.postgres.url(MIRROR));
+            run(feed.args(["--once", "--key", ".dgt/keys/member.priv"]))
+        };
+        let decided = || site.sql("SELECT count(height), count(refusal) FROM ledger.outbox");
+
+        assert_says(&publish().failed(1), "the source returned 413");
+        assert_eq!(decided(), "0|0");
+        // Now each row passes alone.
+        body_limit.store(8000, Ordering::Relaxed);
+        publish().ok();
+        assert_eq!(decided(), "3|0");
+    }
 }

@@ -58,69 +58,6 @@ fn the_history_matches_the_node_and_is_append_only() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn databases_and_sources_are_checked() {
-    let site = Mirrored::start();
-    let postgres = &site.postgres;
-    site.commit(&[create("t", "k LONG"), put("t", &[&[7]])]);
-    let before = digest(postgres, MIRROR);
-
-    // Install the schema by hand, as an administrator would. Then fill the mirror from an archive, running the feed
-    // under an unprivileged role.
-    site.sql("CREATE ROLE feed LOGIN; CREATE DATABASE lean OWNER feed");
-    postgres.psql("lean", &format!("SET ROLE feed; {}", site.user().ok("dgt feed --sql")));
-    site.home.on_folder(&format!("archive files --from {}", site.client.url())).ok();
-    let lean = postgres.url("lean").replace("postgres@", "feed@");
-    run(feed_command(&site.home, "files", &lean).args(["--once", "--no-history"])).ok();
-    assert_eq!(postgres.psql("lean", "TABLE containers.t; TABLE ledger.blocks"), "7");
-
-    site.sql("CREATE DATABASE latin ENCODING LATIN1 LOCALE 'C' TEMPLATE template0; CREATE DATABASE taken");
-    postgres.psql("taken", "CREATE SCHEMA ledger");
-    site.sql("CREATE DATABASE future TEMPLATE lean");
-    postgres.psql("future", "CREATE OR REPLACE FUNCTION ledger.version() RETURNS integer RETURN 99");
-    let stranger = Home::new();
-    let other = stranger.start();
-    (0..2).for_each(|number| other.client().commit(&batch(&[set(&format!("n{number}"), 1)])));
-    for (mut feed, words) in [
-        (
-            site.feed("lean"),
-            "was created with --no-history, and that choice cannot be changed later. Either add the flag",
-        ),
-        (site.feed("future"), "has version 99"),
-        (site.feed("latin"), "has the encoding LATIN1"),
-        (site.feed("taken"), "is not a complete mirror"),
-        (
-            feed_command(&stranger, other.client().url(), &postgres.url(MIRROR)),
-            "the mirror belongs to network",
-        ),
-        (feed_command(&stranger, other.client().url(), &postgres.url(MIRROR)), "in a new database"),
-        (feed_command(&site.home, other.client().url(), &postgres.url(MIRROR)), "another history"),
-    ] {
-        assert_says(&run(feed.arg("--once")).failed(1), words);
-    }
-    assert_eq!(digest(postgres, MIRROR), before);
-
-    // A wrong network file does not bind an empty database, however often it is tried.
-    site.sql("CREATE DATABASE fresh");
-    for _ in 0..2 {
-        let wrong = run(feed_command(&stranger, site.client.url(), &postgres.url("fresh")).arg("--once"));
-        assert_says(&wrong.failed(1), "correct --network or --from");
-    }
-    // A source cannot send the feed elsewhere.
-    let (sender, asked) = std::sync::mpsc::channel();
-    let elsewhere = front::serve(move |request| {
-        sender.send(request.target().to_owned()).unwrap();
-        front::response("404 Not Found")
-    });
-    let moved =
-        front::serve(move |_| front::response(&format!("302 Found\r\nLocation: {elsewhere}/network")));
-    site.sql("CREATE DATABASE moved");
-    run(feed_command(&site.home, &moved, &postgres.url("moved")).arg("--once")).failed(1);
-    assert_eq!(asked.try_recv().ok(), None);
-    run(site.feed("fresh").arg("--once")).ok();
-}
-
-#[test]
-#[ignore = "needs PostgreSQL"]
 fn an_approval_is_not_listed_as_a_payment() {
     let (net, postgres) = (Testnet::start(1, 1), Postgres::start());
     let commit = |payer: &Payer, payload: &Payload| {
@@ -148,34 +85,6 @@ fn an_approval_is_not_listed_as_a_payment() {
     assert_eq!(list("outcome"), "approval 1 of 2, nothing paid\npaid");
 }
 
-#[test]
-#[ignore = "needs PostgreSQL"]
-fn the_mirror_and_an_export_describe_a_payment_with_once() {
-    let (mut net, postgres) = (Testnet::create(1, 1), Postgres::start());
-    net.start_all();
-    let (admin, shop) = (Payer::voter_of(&net), Payer::numbered(1));
-    for command in [emission(admin.account), payout(shop.account, 300)] {
-        net.commit(0, &sign_batch(&admin.key, &[admin.gives(command).1]));
-    }
-    let invoice = Payload { tid: "R-1".parse().ok(), ..Payload::new(pay(admin.account, 725), now_ms()) };
-    net.commit(0, &sign_batch(&shop.key, &[invoice.recorded_transaction(shop.account, Reuse::Never)]));
-    run(feed_command(net.home(0), net.client(0).url(), &postgres.url(SUPERUSER)).arg("--once")).ok();
-
-    let record = TransferRecord::address(shop.account, &invoice.tid.unwrap());
-    let of_its_writer = |column: &str| {
-        let tables = "ledger.transactions JOIN ledger.changes USING (height, position)";
-        postgres.psql(SUPERUSER, &format!("SELECT {column} FROM {tables} WHERE address = '{record}'"))
-    };
-    let summary = of_its_writer("summary");
-    assert!(summary.starts_with("dec: pay 7.25") && summary.ends_with(", once"), "{summary}");
-    assert_eq!(of_its_writer("outcome"), "paid");
-
-    // An export describes them as the mirror does.
-    assert_says(&net.user().ok("dgt export transactions --format csv"), &summary);
-    let executed = format!("transfer id R-1 of {} was executed", shop.account);
-    assert_says(&net.user().ok("dgt export state --format csv"), &executed);
-}
-
 mod long {
     use tests::released::PREVIOUS;
 
@@ -194,5 +103,98 @@ mod long {
         run_previous();
         assert_eq!(site.sql("SELECT k FROM containers.t ORDER BY k"), "1\n2\n3");
         site.assert_equals_fresh("fresh", "SELECT");
+    }
+
+    #[test]
+    #[ignore = "needs PostgreSQL"]
+    fn databases_and_sources_are_checked() {
+        let site = Mirrored::start();
+        let postgres = &site.postgres;
+        site.commit(&[create("t", "k LONG"), put("t", &[&[7]])]);
+        let before = digest(postgres, MIRROR);
+
+        // Install the schema by hand, as an administrator would. Then fill the mirror from an archive, running the feed
+        // under an unprivileged role.
+        site.sql("CREATE ROLE feed LOGIN; CREATE DATABASE lean OWNER feed");
+        postgres.psql("lean", &format!("SET ROLE feed; {}", site.user().ok("dgt feed --sql")));
+        site.home.on_folder(&format!("archive files --from {}", site.client.url())).ok();
+        let lean = postgres.url("lean").replace("postgres@", "feed@");
+        run(feed_command(&site.home, "files", &lean).args(["--once", "--no-history"])).ok();
+        assert_eq!(postgres.psql("lean", "TABLE containers.t; TABLE ledger.blocks"), "7");
+
+        site.sql(
+            "CREATE DATABASE latin ENCODING LATIN1 LOCALE 'C' TEMPLATE template0; CREATE DATABASE taken",
+        );
+        postgres.psql("taken", "CREATE SCHEMA ledger");
+        site.sql("CREATE DATABASE future TEMPLATE lean");
+        postgres.psql("future", "CREATE OR REPLACE FUNCTION ledger.version() RETURNS integer RETURN 99");
+        let stranger = Home::new();
+        let other = stranger.start();
+        (0..2).for_each(|number| other.client().commit(&batch(&[set(&format!("n{number}"), 1)])));
+        for (mut feed, words) in [
+            (
+                site.feed("lean"),
+                "was created with --no-history, and that choice cannot be changed later. Either add the flag",
+            ),
+            (site.feed("future"), "has version 99"),
+            (site.feed("latin"), "has the encoding LATIN1"),
+            (site.feed("taken"), "is not a complete mirror"),
+            (
+                feed_command(&stranger, other.client().url(), &postgres.url(MIRROR)),
+                "the mirror belongs to network",
+            ),
+            (feed_command(&stranger, other.client().url(), &postgres.url(MIRROR)), "in a new database"),
+            (feed_command(&site.home, other.client().url(), &postgres.url(MIRROR)), "another history"),
+        ] {
+            assert_says(&run(feed.arg("--once")).failed(1), words);
+        }
+        assert_eq!(digest(postgres, MIRROR), before);
+
+        // A wrong network file does not bind an empty database, however often it is tried.
+        site.sql("CREATE DATABASE fresh");
+        for _ in 0..2 {
+            let wrong = run(feed_command(&stranger, site.client.url(), &postgres.url("fresh")).arg("--once"));
+            assert_says(&wrong.failed(1), "correct --network or --from");
+        }
+        // A source cannot send the feed elsewhere.
+        let (sender, asked) = std::sync::mpsc::channel();
+        let elsewhere = front::serve(move |request| {
+            sender.send(request.target().to_owned()).unwrap();
+            front::response("404 Not Found")
+        });
+        let moved =
+            front::serve(move |_| front::response(&format!("302 Found\r\nLocation: {elsewhere}/network")));
+        site.sql("CREATE DATABASE moved");
+        run(feed_command(&site.home, &moved, &postgres.url("moved")).arg("--once")).failed(1);
+        assert_eq!(asked.try_recv().ok(), None);
+        run(site.feed("fresh").arg("--once")).ok();
+    }
+
+    #[test]
+    #[ignore = "needs PostgreSQL"]
+    fn the_mirror_and_an_export_describe_a_payment_with_once() {
+        let (mut net, postgres) = (Testnet::create(1, 1), Postgres::start());
+        net.start_all();
+        let (admin, shop) = (Payer::voter_of(&net), Payer::numbered(1));
+        for command in [emission(admin.account), payout(shop.account, 300)] {
+            net.commit(0, &sign_batch(&admin.key, &[admin.gives(command).1]));
+        }
+        let invoice = Payload { tid: "R-1".parse().ok(), ..Payload::new(pay(admin.account, 725), now_ms()) };
+        net.commit(0, &sign_batch(&shop.key, &[invoice.recorded_transaction(shop.account, Reuse::Never)]));
+        run(feed_command(net.home(0), net.client(0).url(), &postgres.url(SUPERUSER)).arg("--once")).ok();
+
+        let record = TransferRecord::address(shop.account, &invoice.tid.unwrap());
+        let of_its_writer = |column: &str| {
+            let tables = "ledger.transactions JOIN ledger.changes USING (height, position)";
+            postgres.psql(SUPERUSER, &format!("SELECT {column} FROM {tables} WHERE address = '{record}'"))
+        };
+        let summary = of_its_writer("summary");
+        assert!(summary.starts_with("dec: pay 7.25") && summary.ends_with(", once"), "{summary}");
+        assert_eq!(of_its_writer("outcome"), "paid");
+
+        // An export describes them as the mirror does.
+        assert_says(&net.user().ok("dgt export transactions --format csv"), &summary);
+        let executed = format!("transfer id R-1 of {} was executed", shop.account);
+        assert_says(&net.user().ok("dgt export state --format csv"), &executed);
     }
 }

@@ -161,27 +161,6 @@ const MANY_EVENTS: &str = "
     FROM generate_series(0, 19999) n, generate_series(0, 1) side;
     ANALYZE ledger.events";
 
-#[test]
-#[ignore = "needs PostgreSQL"]
-fn a_query_for_one_account_or_token_reads_only_its_events() {
-    let postgres = Postgres::start();
-    postgres.psql(SUPERUSER, &tests::node::Home::new().user().ok("dgt feed --sql"));
-    postgres.psql(SUPERUSER, MANY_EVENTS);
-    for (view, condition, indexes) in [
-        ("payments", "'a7' IN (payer, payee)", ["payer", "payee"].as_slice()),
-        ("payments", "'unknown' IN (payer, payee)", &["payer", "payee"]),
-        ("payments", "payer = 'a7' AND transfer_id = 'rent'", &["payer"]),
-        ("token_moves", "'a7' IN (payer, payee)", &["payer", "payee"]),
-        ("token_moves", "token = 'T7'", &["token"]),
-    ] {
-        for order in ["", "ORDER BY height DESC LIMIT 10"] {
-            let query = format!("EXPLAIN SELECT * FROM ledger.{view} WHERE {condition} {order}");
-            let plan = postgres.psql(SUPERUSER, &query);
-            assert!(indexes.iter().all(|it| plan.contains(&format!("{view}_by_{it}"))), "{query}\n{plan}");
-        }
-    }
-}
-
 mod long {
     use super::*;
 
@@ -236,5 +215,29 @@ mod long {
         run(&mut feed_as("feed")).ok();
         let amounts = "SELECT amount FROM ledger.payments ORDER BY height; TABLE ledger.token_moves";
         assert_eq!(sql(&format!("SET ROLE \"the analyst\"; {amounts}")), "300\n1\n1\n7.25");
+    }
+
+    #[test]
+    #[ignore = "needs PostgreSQL"]
+    fn a_query_for_one_account_or_token_reads_only_its_events() {
+        let postgres = Postgres::start();
+        postgres.psql(SUPERUSER, &tests::node::Home::new().user().ok("dgt feed --sql"));
+        postgres.psql(SUPERUSER, MANY_EVENTS);
+        for (view, condition, indexes) in [
+            ("payments", "'a7' IN (payer, payee)", ["payer", "payee"].as_slice()),
+            ("payments", "'unknown' IN (payer, payee)", &["payer", "payee"]),
+            ("payments", "payer = 'a7' AND transfer_id = 'rent'", &["payer"]),
+            ("token_moves", "'a7' IN (payer, payee)", &["payer", "payee"]),
+            ("token_moves", "token = 'T7'", &["token"]),
+        ] {
+            for order in ["", "ORDER BY height DESC LIMIT 10"] {
+                let query = format!("EXPLAIN SELECT * FROM ledger.{view} WHERE {condition} {order}");
+                let plan = postgres.psql(SUPERUSER, &query);
+                assert!(
+                    indexes.iter().all(|it| plan.contains(&format!("{view}_by_{it}"))),
+                    "{query}\n{plan}"
+                );
+            }
+        }
     }
 }

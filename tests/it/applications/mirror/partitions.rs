@@ -186,67 +186,6 @@ fn a_members_table_keeps_what_it_has_or_stays_unchanged() {
     assert!(plan.contains("part_2") && !plan.contains("part_1"), "{plan}");
 }
 
-#[test]
-#[ignore = "needs PostgreSQL"]
-fn the_feed_fills_partitions_on_another_disk_and_another_server() {
-    let (site, mut feed) = start();
-    let mut second = Postgres::start();
-    second.psql(
-        SUPERUSER,
-        "CREATE USER keeper PASSWORD 'test''password'; CREATE DATABASE overflow OWNER keeper",
-    );
-    second.set_access_rules("host all all all scram-sha-256");
-    let disk = site.postgres.create_folder("disk № 2");
-    let configuration = page_block("remote").replace("5432", &second.port().to_string());
-    let configuration = configuration
-        .replace("db2.example", "127.0.0.1")
-        .replace("/mnt/disk2/postgresql", &format!("{}/", disk.display()));
-    let select = || site.sql(&format!("TABLE {DEFAULT_TABLE} ORDER BY 1"));
-    let remote_rows = |second: &Postgres| {
-        second.psql("overflow", r"SELECT format('TABLE partitions.%I ORDER BY 1', tablename) FROM pg_tables WHERE schemaname = 'partitions' \gexec")
-    };
-
-    let before = select();
-    assert_says(
-        &partition(&site, &configuration.replace("keeper", "stranger")).failed(3),
-        "authentication failed",
-    );
-    partition(&site, &configuration).ok();
-    assert_eq!((select(), remote_rows(&second)), (before, "KeyQ|old".to_owned()));
-    let location = "SELECT pg_tablespace_location(reltablespace) FROM pg_class WHERE relname LIKE '%part_2'";
-    assert_eq!(site.sql(location), disk.to_str().unwrap());
-    let older = site.postgres.dump(MIRROR);
-
-    // `add` creates a column in a transaction that has already written to the second server.
-    let delete = act(CONTAINER, Verb::Delete(rows("KeyK Keyx", &[])));
-    commit(
-        &site,
-        &[put("KeyQ Keyx", &["new"]), add(CONTAINER, "city STRING"), put("Keyy", &["a", "b"]), delete],
-    );
-    commit(&site, &[swap(CONTAINER, "name", "city"), index(CONTAINER, &["name"])]);
-    second.kill();
-    site.client.commit(&batch(&[put("Keya Keyz", &["c", "d"])]));
-    feed.await_output("could not connect to server");
-    second.restart();
-    await_in_step(&site);
-    let expected = "KeyP|old|\nKeyQ|new|\nKeya|c|d\nKeyy|a|b\nKeyz|c|d";
-    assert_eq!(select(), expected);
-
-    // Restore the mirror from the older dump, so that it is behind the second server. This simulates a crash after the
-    // second server has committed but before the mirror has.
-    site.postgres.restore(MIRROR, &older);
-    await_in_step(&site);
-    assert_eq!(select(), expected);
-    site.sql("DELETE FROM partitions.reference_location_part_3; SELECT ledger.refill('reference.location')");
-    await_in_step(&site);
-    assert_eq!(remote_rows(&second), "KeyQ|new|\nKeyy|a|b\nKeyz|c|d");
-
-    partition(&site, &format!("[all]\nServer = {}", site.sql("SELECT srvname FROM pg_foreign_server"))).ok();
-    assert_eq!(select(), expected);
-    assert_says(&remote_rows(&second), expected);
-    feed.stop();
-}
-
 mod long {
     use super::*;
 
@@ -267,6 +206,71 @@ mod long {
                 Vec::from_iter(tried.split_whitespace().filter_map(|word| word.strip_prefix("part_")));
             assert_eq!(places(&site, DEFAULT_TABLE, ODD_KEYS), predicted.join(" "));
         }
+        feed.stop();
+    }
+
+    #[test]
+    #[ignore = "needs PostgreSQL"]
+    fn the_feed_fills_partitions_on_another_disk_and_another_server() {
+        let (site, mut feed) = start();
+        let mut second = Postgres::start();
+        second.psql(
+            SUPERUSER,
+            "CREATE USER keeper PASSWORD 'test''password'; CREATE DATABASE overflow OWNER keeper",
+        );
+        second.set_access_rules("host all all all scram-sha-256");
+        let disk = site.postgres.create_folder("disk № 2");
+        let configuration = page_block("remote").replace("5432", &second.port().to_string());
+        let configuration = configuration
+            .replace("db2.example", "127.0.0.1")
+            .replace("/mnt/disk2/postgresql", &format!("{}/", disk.display()));
+        let select = || site.sql(&format!("TABLE {DEFAULT_TABLE} ORDER BY 1"));
+        let remote_rows = |second: &Postgres| {
+            second.psql("overflow", r"SELECT format('TABLE partitions.%I ORDER BY 1', tablename) FROM pg_tables WHERE schemaname = 'partitions' \gexec")
+        };
+
+        let before = select();
+        assert_says(
+            &partition(&site, &configuration.replace("keeper", "stranger")).failed(3),
+            "authentication failed",
+        );
+        partition(&site, &configuration).ok();
+        assert_eq!((select(), remote_rows(&second)), (before, "KeyQ|old".to_owned()));
+        let location =
+            "SELECT pg_tablespace_location(reltablespace) FROM pg_class WHERE relname LIKE '%part_2'";
+        assert_eq!(site.sql(location), disk.to_str().unwrap());
+        let older = site.postgres.dump(MIRROR);
+
+        // `add` creates a column in a transaction that has already written to the second server.
+        let delete = act(CONTAINER, Verb::Delete(rows("KeyK Keyx", &[])));
+        commit(
+            &site,
+            &[put("KeyQ Keyx", &["new"]), add(CONTAINER, "city STRING"), put("Keyy", &["a", "b"]), delete],
+        );
+        commit(&site, &[swap(CONTAINER, "name", "city"), index(CONTAINER, &["name"])]);
+        second.kill();
+        site.client.commit(&batch(&[put("Keya Keyz", &["c", "d"])]));
+        feed.await_output("could not connect to server");
+        second.restart();
+        await_in_step(&site);
+        let expected = "KeyP|old|\nKeyQ|new|\nKeya|c|d\nKeyy|a|b\nKeyz|c|d";
+        assert_eq!(select(), expected);
+
+        // Restore the mirror from the older dump, so that it is behind the second server. This simulates a crash after the
+        // second server has committed but before the mirror has.
+        site.postgres.restore(MIRROR, &older);
+        await_in_step(&site);
+        assert_eq!(select(), expected);
+        site.sql(
+            "DELETE FROM partitions.reference_location_part_3; SELECT ledger.refill('reference.location')",
+        );
+        await_in_step(&site);
+        assert_eq!(remote_rows(&second), "KeyQ|new|\nKeyy|a|b\nKeyz|c|d");
+
+        partition(&site, &format!("[all]\nServer = {}", site.sql("SELECT srvname FROM pg_foreign_server")))
+            .ok();
+        assert_eq!(select(), expected);
+        assert_says(&remote_rows(&second), expected);
         feed.stop();
     }
 }

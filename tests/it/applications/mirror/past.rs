@@ -94,66 +94,78 @@ fn height_at_node(node: &Client, moment: &str) -> Option<i64> {
     response.json()["data"][0]["header"]["block_num"].as_str().map(|height| height.parse().unwrap())
 }
 
-#[test]
-#[ignore = "needs PostgreSQL and faketime"]
-fn node_and_mirror_have_the_same_rows_at_each_instant_and_statements_join_up() {
-    let site = lived();
-    let user = site.user();
-    // The network has been idle since, so the node knows that this day is over. The mirror needs a later block.
-    assert_eq!(user.ok("dgt dec balance bob.pub --at 2026-06-30"), "127.5\n");
-    site.sync();
-    site.assert_refuses("SELECT ledger.height_at('2026-06-30')", "may still get blocks");
-    user.ok("dgt bgt set today 1");
-    site.sync();
+mod long {
+    use super::*;
 
-    let heights =
-        Vec::from_iter(CASES.split_whitespace().map(|text| (text, height_at_node(&site.client, text))));
-    assert_mirror_finds(&site.postgres, MIRROR, SESSIONS[0], &heights);
+    #[test]
+    #[ignore = "needs PostgreSQL and faketime"]
+    fn node_and_mirror_have_the_same_rows_at_each_instant_and_statements_join_up() {
+        let site = lived();
+        let user = site.user();
+        // The network has been idle since, so the node knows that this day is over. The mirror needs a later block.
+        assert_eq!(user.ok("dgt dec balance bob.pub --at 2026-06-30"), "127.5\n");
+        site.sync();
+        site.assert_refuses("SELECT ledger.height_at('2026-06-30')", "may still get blocks");
+        user.ok("dgt bgt set today 1");
+        site.sync();
 
-    let bob = user.ok("dgt dec account id bob.pub").trim().to_owned();
-    for (moment, loans, rates) in INSTANTS {
-        let mirrored = |cells: &str, table: &str| -> Vec<String> {
-            let rows = site.sql(&format!(
-                "SET timezone = 'Asia/Tokyo';
+        let heights =
+            Vec::from_iter(CASES.split_whitespace().map(|text| (text, height_at_node(&site.client, text))));
+        assert_mirror_finds(&site.postgres, MIRROR, SESSIONS[0], &heights);
+
+        let bob = user.ok("dgt dec account id bob.pub").trim().to_owned();
+        for (moment, loans, rates) in INSTANTS {
+            let mirrored = |cells: &str, table: &str| -> Vec<String> {
+                let rows = site.sql(&format!(
+                    "SET timezone = 'Asia/Tokyo';
                  SELECT concat_ws(',', {cells}) FROM ledger.rows_at(NULL::containers.{table}, '{moment}') ORDER BY 1"
-            ));
-            rows.lines().map(str::to_owned).collect()
-        };
-        let found = [node_rows(&user, "loans", moment), node_rows(&user, "rates", moment)];
-        let ts = r#"to_char(ts AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.MS"Z"'), rate"#;
-        assert_eq!(found, [mirrored("id, principal, branch", "loans"), mirrored(ts, "rates")], "{moment}");
-        assert_eq!(found.map(|rows| rows.len()), [loans, rates], "{moment}");
+                ));
+                rows.lines().map(str::to_owned).collect()
+            };
+            let found = [node_rows(&user, "loans", moment), node_rows(&user, "rates", moment)];
+            let ts = r#"to_char(ts AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.MS"Z"'), rate"#;
+            assert_eq!(
+                found,
+                [mirrored("id, principal, branch", "loans"), mirrored(ts, "rates")],
+                "{moment}"
+            );
+            assert_eq!(found.map(|rows| rows.len()), [loans, rates], "{moment}");
 
-        let balance =
-            site.sql(&format!("SELECT balance FROM ledger.balances_at('{moment}') WHERE account = '{bob}'"));
-        assert_eq!(user.ok(&format!("dgt dec balance bob.pub --at '{moment}'")).trim(), balance, "{moment}");
-    }
-
-    let months = ["2025-10-31", "2025-11-30", "2025-12-31", "2026-01-31", "2026-02-28", "2026-03-31"];
-    for (zone, closing) in [
-        ("", ["1", "7.5", "31.5", "63.5", "63.5", "127.5"]),
-        ("[Europe/Berlin]", ["1", "3.5", "15.5", "63.5", "63.5", "127.5"]),
-    ] {
-        let mut balance = Value::from("0");
-        for (last, closing) in months.into_iter().zip(closing) {
-            let first = format!("{}01", &last[..8]);
-            let statement =
-                user.json(&format!("dgt dec statement bob.pub --from '{first}{zone}' --to '{last}{zone}'"));
-            assert_eq!(statement["opening_balance"], balance, "{last}{zone}");
-            balance = statement["closing_balance"].clone();
-            assert_eq!(balance, closing, "{last}{zone}");
+            let balance = site
+                .sql(&format!("SELECT balance FROM ledger.balances_at('{moment}') WHERE account = '{bob}'"));
+            assert_eq!(
+                user.ok(&format!("dgt dec balance bob.pub --at '{moment}'")).trim(),
+                balance,
+                "{moment}"
+            );
         }
+
+        let months = ["2025-10-31", "2025-11-30", "2025-12-31", "2026-01-31", "2026-02-28", "2026-03-31"];
+        for (zone, closing) in [
+            ("", ["1", "7.5", "31.5", "63.5", "63.5", "127.5"]),
+            ("[Europe/Berlin]", ["1", "3.5", "15.5", "63.5", "63.5", "127.5"]),
+        ] {
+            let mut balance = Value::from("0");
+            for (last, closing) in months.into_iter().zip(closing) {
+                let first = format!("{}01", &last[..8]);
+                let statement = user
+                    .json(&format!("dgt dec statement bob.pub --from '{first}{zone}' --to '{last}{zone}'"));
+                assert_eq!(statement["opening_balance"], balance, "{last}{zone}");
+                balance = statement["closing_balance"].clone();
+                assert_eq!(balance, closing, "{last}{zone}");
+            }
+        }
+
+        user.follow(&Page::read("docs/build/past.md").all("console"));
+        assert_says(&site.sql(&Page::read("docs/build/postgresql.md").block("past")), "\n4|16.50\n");
+
+        user.ok("dgt container drop loans && dgt container create loans 'id STRING PRIMARY KEY' && dgt bgt inc today 1");
+        site.sync();
+        assert_eq!(node_rows(&user, "loans", "2025-12-31").len(), 4);
+        site.assert_refuses(
+            "SELECT * FROM ledger.rows_at(NULL::containers.loans, '2025-12-31')",
+            "did not exist at block",
+        );
+        site.assert_refuses("SELECT ledger.height_at('2025-10-19')", "had not begun");
     }
-
-    user.follow(&Page::read("docs/build/past.md").all("console"));
-    assert_says(&site.sql(&Page::read("docs/build/postgresql.md").block("past")), "\n4|16.50\n");
-
-    user.ok("dgt container drop loans && dgt container create loans 'id STRING PRIMARY KEY' && dgt bgt inc today 1");
-    site.sync();
-    assert_eq!(node_rows(&user, "loans", "2025-12-31").len(), 4);
-    site.assert_refuses(
-        "SELECT * FROM ledger.rows_at(NULL::containers.loans, '2025-12-31')",
-        "did not exist at block",
-    );
-    site.assert_refuses("SELECT ledger.height_at('2025-10-19')", "had not begun");
 }

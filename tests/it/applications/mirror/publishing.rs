@@ -19,41 +19,6 @@ fn publishing(columns: &str) -> Mirrored {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn under_an_old_protocol_the_feed_mirrors_and_its_outbox_waits_for_the_vote() {
-    let (home, postgres) = (Home::new(), Postgres::start());
-    let node = governed_under("6", &home, &[&keygen(&home, "admin", "secp256k1")], "1");
-    keygen(&home, "member", "ed25519");
-    postgres.create_database(MIRROR);
-    let feed =
-        |flags: &[&str]| run(feed_command(&home, node.client().url(), &postgres.url(MIRROR)).args(flags));
-    node.client().commit(&batch(&[create_publishable("t", "k LONG"), put("t", &[&[1]])]));
-    feed(&["--once"]).ok();
-    assert_eq!(postgres.psql(MIRROR, "SELECT k FROM containers.t"), "1");
-
-    postgres.psql(
-        MIRROR,
-        "CREATE TABLE stage (k int); SELECT ledger.publish('stage', 't'); INSERT INTO stage VALUES (2)",
-    );
-    let head = node.client().head();
-    let refusal = feed(&["--once", "--key", "keys/member.priv"]).failed(1);
-    assert_says_all(&refusal, &["cannot publish", "dgt proposal create dgt.protocol=7"]);
-    assert_eq!(
-        postgres.psql(MIRROR, "SELECT count(*), count(height), count(refusal) FROM ledger.outbox"),
-        "1|0|0"
-    );
-    assert_eq!(node.client().head(), head);
-
-    let mut running = Feed::start(
-        feed_command(&home, node.client().url(), &postgres.url(MIRROR)).args(["--key", "keys/member.priv"]),
-    );
-    running.await_output("cannot publish");
-    node.user().ok("dgt proposal create dgt.protocol=7 --key keys/admin.priv");
-    postgres.await_answer(MIRROR, "SELECT count(*) FROM containers.t", "2");
-    running.stop();
-}
-
-#[test]
-#[ignore = "needs PostgreSQL"]
 fn the_feed_warns_of_a_table_that_is_published_to_a_private_container() {
     let site = publishing("k LONG");
     site.user().ok(
@@ -67,103 +32,6 @@ fn the_feed_warns_of_a_table_that_is_published_to_a_private_container() {
         "container deals: no holder can read the private values. The feed publishes this container's rows",
     );
     assert_eq!(said.lines().count(), 1, "{said}");
-}
-
-#[test]
-#[ignore = "needs PostgreSQL"]
-fn an_insert_fails_if_the_ledger_would_refuse_or_round_it() {
-    let site = Mirrored::start();
-    site.commit(&[
-        create_publishable("t", "k LONG, y BYTE, f FLOAT, d DOUBLE, at TIMESTAMP, s STRING, b BLOB"),
-        put("t", &[&[1]]),
-    ]);
-    let publish =
-        "CREATE TABLE stage (k numeric(30,2), y int, f numeric, d numeric, at timestamptz, s text, b text);
-        SELECT ledger.publish('stage', 't')";
-    let published = site.postgres.try_psql(MIRROR, publish);
-    site.sql(
-        "INSERT INTO stage (k, f, d, at, b) VALUES (12.00, 0.1, 1 / 3.0, '2024-03-01 00:00:00.123Z', '00FF')",
-    );
-    for (columns, values, words) in [
-        (
-            "k, at",
-            "2, '2024-03-01 00:00:00.123456Z'",
-            "column at: '2024-03-01 00:00:00.123456+00' must be whole milliseconds",
-        ),
-        ("k, at", "2, 'infinity'", "between the years 1 and 9999"),
-        ("k, at", "2, '0044-03-15 BC'", "between the years 1 and 9999"),
-        ("k", "2.5", "column k: 2.50 has no exact value as LONG"),
-        ("k", "9223372036854775808", "out of range for LONG"),
-        ("k", "NULL", "column k: NULL is not allowed"),
-        ("k, y", "2, 128", "out of range for BYTE"),
-        ("k, d", "2, 'NaN'", "not a finite number"),
-        ("k, d", "2, 1e400", "out of range"),
-        ("k, d", "2, 9007199254740993", "would lose digits as a DOUBLE"),
-        ("k, d", "2, 99999999999999.99", "would lose digits as a DOUBLE"),
-        ("k, f", "2, 16777217", "would lose digits as a FLOAT"),
-        ("k, f", "2, 250000.010000", "would lose digits as a FLOAT"),
-        ("k, f", "2, 1234567.187654", "would lose digits as a FLOAT"),
-        ("k, b", "2, 'xy'", "column b: invalid hexadecimal digit"),
-        ("k, s", "2, repeat('x', 70000)", "a row can have at most"),
-        ("k", "2), (2.0", "the key (2) occurs twice"),
-        ("k", "12", "a different row that waits in ledger.outbox"),
-        ("k, s", "1, 'other'", "a different row on the ledger"),
-    ] {
-        site.assert_refuses(&format!("INSERT INTO stage ({columns}) VALUES ({values})"), words);
-    }
-    assert_says(&published.stderr, "timestamptz(3)");
-    site.assert_refuses(
-        "CREATE TABLE other (LIKE stage); ALTER TABLE other ALTER d TYPE money; SELECT ledger.publish('other', 't')",
-        "the type money of public.other.d cannot be published as DOUBLE",
-    );
-
-    let locks =
-        "SELECT count(*) FROM pg_locks WHERE relation = 'containers.t'::regclass AND pid = pg_backend_pid()";
-    assert_eq!(site.sql(&format!("BEGIN; INSERT INTO stage (k, f) VALUES (3, 3e10); {locks}")), "0");
-
-    // Repeating a row does no harm, whether it is on the ledger or waits.
-    site.sql("INSERT INTO stage TABLE stage; INSERT INTO stage (k) VALUES (1)");
-    assert_says(&site.postgres.try_psql(MIRROR, "UPDATE stage SET s = 'new'").stderr, "is not published");
-    site.sync();
-    assert_eq!(
-        site.sql("SET TimeZone = UTC; TABLE containers.t ORDER BY k; SELECT count(height), count(refusal) FROM ledger.outbox"),
-        "1||||||\n12||0.1|0.3333333333333333|2024-03-01 00:00:00.123+00||\\x00ff\n3|0"
-    );
-}
-
-#[test]
-#[ignore = "needs PostgreSQL"]
-fn a_transaction_arrives_whole_or_the_outbox_says_why_not() {
-    let site = publishing("k BYTE, s STRING");
-    site.commit(&[create_publishable("many", "k LONG")]);
-    site.sql(
-        "CREATE FUNCTION echo() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO stage SELECT NEW.*; RETURN NULL; END';
-         CREATE TRIGGER echo AFTER INSERT ON reference FOR EACH ROW EXECUTE FUNCTION echo();
-         CREATE TABLE many (k int); SELECT ledger.publish('many', 'many');
-         BEGIN; INSERT INTO stage VALUES (99); ROLLBACK;
-         BEGIN;
-         INSERT INTO stage SELECT generate_series(1, 20), repeat('x', 60000);
-         INSERT INTO many SELECT generate_series(1, 1500);
-         COMMIT",
-    );
-    site.sync();
-    assert_eq!(
-        site.sql("SELECT count(*), count(height), count(DISTINCT batch) FROM ledger.outbox"),
-        "1520|1520|1"
-    );
-    // The mirror does not know the other writer's row yet, so only the ledger can reject this.
-    site.client.commit(&batch(&[put("t", &[&[51]])]));
-    site.sql("INSERT INTO stage VALUES (50, 'fine'), (51, 'different')");
-    let strict = || run(site.publishing_feed().args(["--once", "--strict"]));
-    let reason = "row 2: a different row with this key exists";
-    assert_says(&strict().failed(1), &format!("2 rows of ledger.outbox could not be published: {reason}"));
-    assert_says(
-        &site.sql("SELECT refusal FROM ledger.outbox WHERE fields[1] = '50' AND height IS NULL"),
-        reason,
-    );
-    let again = strict().failed(1);
-    assert!(again.contains("ledger.outbox contains refused rows") && !again.contains("warning"), "{again}");
-    assert_eq!(site.sql("SELECT count(*) FROM reference; SELECT count(*) FROM containers.many"), "21\n1500");
 }
 
 #[test]
@@ -298,5 +166,146 @@ mod long {
     ] {
         site.assert_refuses(script, words);
     }
+    }
+
+    #[test]
+    #[ignore = "needs PostgreSQL"]
+    fn a_transaction_arrives_whole_or_the_outbox_says_why_not() {
+        let site = publishing("k BYTE, s STRING");
+        site.commit(&[create_publishable("many", "k LONG")]);
+        site.sql(
+            "CREATE FUNCTION echo() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO stage SELECT NEW.*; RETURN NULL; END';
+         CREATE TRIGGER echo AFTER INSERT ON reference FOR EACH ROW EXECUTE FUNCTION echo();
+         CREATE TABLE many (k int); SELECT ledger.publish('many', 'many');
+         BEGIN; INSERT INTO stage VALUES (99); ROLLBACK;
+         BEGIN;
+         INSERT INTO stage SELECT generate_series(1, 20), repeat('x', 60000);
+         INSERT INTO many SELECT generate_series(1, 1500);
+         COMMIT",
+        );
+        site.sync();
+        assert_eq!(
+            site.sql("SELECT count(*), count(height), count(DISTINCT batch) FROM ledger.outbox"),
+            "1520|1520|1"
+        );
+        // The mirror does not know the other writer's row yet, so only the ledger can reject this.
+        site.client.commit(&batch(&[put("t", &[&[51]])]));
+        site.sql("INSERT INTO stage VALUES (50, 'fine'), (51, 'different')");
+        let strict = || run(site.publishing_feed().args(["--once", "--strict"]));
+        let reason = "row 2: a different row with this key exists";
+        assert_says(
+            &strict().failed(1),
+            &format!("2 rows of ledger.outbox could not be published: {reason}"),
+        );
+        assert_says(
+            &site.sql("SELECT refusal FROM ledger.outbox WHERE fields[1] = '50' AND height IS NULL"),
+            reason,
+        );
+        let again = strict().failed(1);
+        assert!(
+            again.contains("ledger.outbox contains refused rows") && !again.contains("warning"),
+            "{again}"
+        );
+        assert_eq!(
+            site.sql("SELECT count(*) FROM reference; SELECT count(*) FROM containers.many"),
+            "21\n1500"
+        );
+    }
+
+    #[test]
+    #[ignore = "needs PostgreSQL"]
+    fn under_an_old_protocol_the_feed_mirrors_and_its_outbox_waits_for_the_vote() {
+        let (home, postgres) = (Home::new(), Postgres::start());
+        let node = governed_under("6", &home, &[&keygen(&home, "admin", "secp256k1")], "1");
+        keygen(&home, "member", "ed25519");
+        postgres.create_database(MIRROR);
+        let feed =
+            |flags: &[&str]| run(feed_command(&home, node.client().url(), &postgres.url(MIRROR)).args(flags));
+        node.client().commit(&batch(&[create_publishable("t", "k LONG"), put("t", &[&[1]])]));
+        feed(&["--once"]).ok();
+        assert_eq!(postgres.psql(MIRROR, "SELECT k FROM containers.t"), "1");
+
+        postgres.psql(
+            MIRROR,
+            "CREATE TABLE stage (k int); SELECT ledger.publish('stage', 't'); INSERT INTO stage VALUES (2)",
+        );
+        let head = node.client().head();
+        let refusal = feed(&["--once", "--key", "keys/member.priv"]).failed(1);
+        assert_says_all(&refusal, &["cannot publish", "dgt proposal create dgt.protocol=7"]);
+        assert_eq!(
+            postgres.psql(MIRROR, "SELECT count(*), count(height), count(refusal) FROM ledger.outbox"),
+            "1|0|0"
+        );
+        assert_eq!(node.client().head(), head);
+
+        let mut running = Feed::start(
+            feed_command(&home, node.client().url(), &postgres.url(MIRROR))
+                .args(["--key", "keys/member.priv"]),
+        );
+        running.await_output("cannot publish");
+        node.user().ok("dgt proposal create dgt.protocol=7 --key keys/admin.priv");
+        postgres.await_answer(MIRROR, "SELECT count(*) FROM containers.t", "2");
+        running.stop();
+    }
+
+    #[test]
+    #[ignore = "needs PostgreSQL"]
+    fn an_insert_fails_if_the_ledger_would_refuse_or_round_it() {
+        let site = Mirrored::start();
+        site.commit(&[
+            create_publishable("t", "k LONG, y BYTE, f FLOAT, d DOUBLE, at TIMESTAMP, s STRING, b BLOB"),
+            put("t", &[&[1]]),
+        ]);
+        let publish =
+            "CREATE TABLE stage (k numeric(30,2), y int, f numeric, d numeric, at timestamptz, s text, b text);
+        SELECT ledger.publish('stage', 't')";
+        let published = site.postgres.try_psql(MIRROR, publish);
+        site.sql(
+            "INSERT INTO stage (k, f, d, at, b) VALUES (12.00, 0.1, 1 / 3.0, '2024-03-01 00:00:00.123Z', '00FF')",
+        );
+        for (columns, values, words) in [
+            (
+                "k, at",
+                "2, '2024-03-01 00:00:00.123456Z'",
+                "column at: '2024-03-01 00:00:00.123456+00' must be whole milliseconds",
+            ),
+            ("k, at", "2, 'infinity'", "between the years 1 and 9999"),
+            ("k, at", "2, '0044-03-15 BC'", "between the years 1 and 9999"),
+            ("k", "2.5", "column k: 2.50 has no exact value as LONG"),
+            ("k", "9223372036854775808", "out of range for LONG"),
+            ("k", "NULL", "column k: NULL is not allowed"),
+            ("k, y", "2, 128", "out of range for BYTE"),
+            ("k, d", "2, 'NaN'", "not a finite number"),
+            ("k, d", "2, 1e400", "out of range"),
+            ("k, d", "2, 9007199254740993", "would lose digits as a DOUBLE"),
+            ("k, d", "2, 99999999999999.99", "would lose digits as a DOUBLE"),
+            ("k, f", "2, 16777217", "would lose digits as a FLOAT"),
+            ("k, f", "2, 250000.010000", "would lose digits as a FLOAT"),
+            ("k, f", "2, 1234567.187654", "would lose digits as a FLOAT"),
+            ("k, b", "2, 'xy'", "column b: invalid hexadecimal digit"),
+            ("k, s", "2, repeat('x', 70000)", "a row can have at most"),
+            ("k", "2), (2.0", "the key (2) occurs twice"),
+            ("k", "12", "a different row that waits in ledger.outbox"),
+            ("k, s", "1, 'other'", "a different row on the ledger"),
+        ] {
+            site.assert_refuses(&format!("INSERT INTO stage ({columns}) VALUES ({values})"), words);
+        }
+        assert_says(&published.stderr, "timestamptz(3)");
+        site.assert_refuses(
+            "CREATE TABLE other (LIKE stage); ALTER TABLE other ALTER d TYPE money; SELECT ledger.publish('other', 't')",
+            "the type money of public.other.d cannot be published as DOUBLE",
+        );
+
+        let locks = "SELECT count(*) FROM pg_locks WHERE relation = 'containers.t'::regclass AND pid = pg_backend_pid()";
+        assert_eq!(site.sql(&format!("BEGIN; INSERT INTO stage (k, f) VALUES (3, 3e10); {locks}")), "0");
+
+        // Repeating a row does no harm, whether it is on the ledger or waits.
+        site.sql("INSERT INTO stage TABLE stage; INSERT INTO stage (k) VALUES (1)");
+        assert_says(&site.postgres.try_psql(MIRROR, "UPDATE stage SET s = 'new'").stderr, "is not published");
+        site.sync();
+        assert_eq!(
+            site.sql("SET TimeZone = UTC; TABLE containers.t ORDER BY k; SELECT count(height), count(refusal) FROM ledger.outbox"),
+            "1||||||\n12||0.1|0.3333333333333333|2024-03-01 00:00:00.123+00||\\x00ff\n3|0"
+        );
     }
 }

@@ -97,62 +97,6 @@ fn payments_of(account: AccountId) -> String {
     )
 }
 
-#[test]
-#[ignore = "needs PostgreSQL"]
-fn o6_node_and_mirror_name_the_holds_invoices_and_runs_also_of_a_contract() {
-    let (shop, postgres) = (&Shop::on(Testnet::start(1, 1)), Postgres::start());
-    let Shop { network, seller, buyer } = shop;
-    let code = module(include_str!("../contracts/relay.wat"));
-    store(network, &code);
-    define(network, "relay", &Contract { calls: Callee::ALL.into(), ..definition("relay", &code) });
-    let relay = AccountId::of_key(&contract::signer("relay"));
-    shop.commit([Payer::voter_of(network).gives(payout(relay, 100))]);
-    shop.trade("'ä\"");
-    let holds = [("a", 10), ("b", 10), ("d", 5), ("e", 5), ("f", 6)];
-    shop.commit(holds.map(|(name, coins)| buyer.gives(shop.hold(name, coins, Some(relay)))));
-    shop.commit([seller.gives(shop.sell("bicycle", "replaced"))]);
-    run(&mut shop.feed(&postgres.url(SUPERUSER))).ok();
-
-    let releases = ["c", "b", "a", "d"].map(|name| shop.settle(Settlement::Release, name));
-    let refunds = ["e", "f"].map(|name| shop.settle(Settlement::Refund, name));
-    let own = [shop.hold("own", 3, None), shop.buy("bicycle", "current")];
-    let commands = releases.into_iter().chain(refunds).chain(own).flat_map(|command| {
-        let payload = Payload::new(command, now_ms()).transaction(relay).payload;
-        [b"d", &u16::try_from(payload.len()).unwrap().to_le_bytes()[..], &payload].concat()
-    });
-    // The hold c and the invoice never reach the state after a block.
-    shop.commit([
-        buyer.gives(shop.hold("c", 7, Some(relay))),
-        seller.gives(Command::Invoice { target: shop.target("bicycle"), invoice: invoice("current") }),
-        (buyer, call("relay", commands.collect::<Vec<u8>>())),
-    ]);
-    let line = |coins: u64| RunLine {
-        to: seller.account,
-        amount: coins.into(),
-        tid: format!("line-{coins}").parse().unwrap(),
-    };
-    let payroll = Run::new(vec![line(20), line(21)], 1, 1).unwrap();
-    let ticket =
-        Ticket { by: Some(buyer.account), tid: "may".parse().ok(), ..Ticket::new(payroll, now_ms()) };
-    shop.commit([(buyer, ticket.transaction(buyer.account))]);
-    run(&mut shop.feed(&postgres.url(SUPERUSER))).ok();
-
-    // The records do not show which of the equal holds d and e was released.
-    let of_seller = "release|1|'ä\"||\npay|12||'ä\"|\nrelease|7|c||\nrelease|10|a||\nrelease|10|b||\nrelease|5|||\n\
-                     pay|12||current|\nsend|20|||may\nsend|21|||may";
-    assert_eq!(shop.history(seller.account), of_seller);
-    assert_eq!(shop.history(relay), "send|100|||\nhold|3|own||\npay|12||current|");
-    let of_buyer = shop.history(buyer.account);
-    assert!(of_buyer.contains("hold|7|c||\nrefund|5|||\nrefund|6|f||\nsend|20|||may"), "{of_buyer}");
-    for account in [seller.account, buyer.account, relay] {
-        assert_eq!(postgres.psql(SUPERUSER, &payments_of(account)), shop.history(account));
-    }
-
-    let after_rollback =
-        "SELECT count(*) FROM ledger.roll_back(1); SELECT count(*) FROM ledger.payment_references";
-    assert_eq!(postgres.psql(SUPERUSER, after_rollback), "1\n0");
-}
-
 mod long {
     use tests::feed::MIRROR;
     use tests::user::{assert_says, assert_says_all};
@@ -221,5 +165,61 @@ mod long {
         assert_says(&run(&mut feed_as("guest")).stderr, "new payments get no hold or invoice");
         assert_eq!(run(&mut feed_as("feed")).stderr, "");
         assert_complete(4);
+    }
+
+    #[test]
+    #[ignore = "needs PostgreSQL"]
+    fn o6_node_and_mirror_name_the_holds_invoices_and_runs_also_of_a_contract() {
+        let (shop, postgres) = (&Shop::on(Testnet::start(1, 1)), Postgres::start());
+        let Shop { network, seller, buyer } = shop;
+        let code = module(include_str!("../contracts/relay.wat"));
+        store(network, &code);
+        define(network, "relay", &Contract { calls: Callee::ALL.into(), ..definition("relay", &code) });
+        let relay = AccountId::of_key(&contract::signer("relay"));
+        shop.commit([Payer::voter_of(network).gives(payout(relay, 100))]);
+        shop.trade("'ä\"");
+        let holds = [("a", 10), ("b", 10), ("d", 5), ("e", 5), ("f", 6)];
+        shop.commit(holds.map(|(name, coins)| buyer.gives(shop.hold(name, coins, Some(relay)))));
+        shop.commit([seller.gives(shop.sell("bicycle", "replaced"))]);
+        run(&mut shop.feed(&postgres.url(SUPERUSER))).ok();
+
+        let releases = ["c", "b", "a", "d"].map(|name| shop.settle(Settlement::Release, name));
+        let refunds = ["e", "f"].map(|name| shop.settle(Settlement::Refund, name));
+        let own = [shop.hold("own", 3, None), shop.buy("bicycle", "current")];
+        let commands = releases.into_iter().chain(refunds).chain(own).flat_map(|command| {
+            let payload = Payload::new(command, now_ms()).transaction(relay).payload;
+            [b"d", &u16::try_from(payload.len()).unwrap().to_le_bytes()[..], &payload].concat()
+        });
+        // The hold c and the invoice never reach the state after a block.
+        shop.commit([
+            buyer.gives(shop.hold("c", 7, Some(relay))),
+            seller.gives(Command::Invoice { target: shop.target("bicycle"), invoice: invoice("current") }),
+            (buyer, call("relay", commands.collect::<Vec<u8>>())),
+        ]);
+        let line = |coins: u64| RunLine {
+            to: seller.account,
+            amount: coins.into(),
+            tid: format!("line-{coins}").parse().unwrap(),
+        };
+        let payroll = Run::new(vec![line(20), line(21)], 1, 1).unwrap();
+        let ticket =
+            Ticket { by: Some(buyer.account), tid: "may".parse().ok(), ..Ticket::new(payroll, now_ms()) };
+        shop.commit([(buyer, ticket.transaction(buyer.account))]);
+        run(&mut shop.feed(&postgres.url(SUPERUSER))).ok();
+
+        // The records do not show which of the equal holds d and e was released.
+        let of_seller = "release|1|'ä\"||\npay|12||'ä\"|\nrelease|7|c||\nrelease|10|a||\nrelease|10|b||\nrelease|5|||\n\
+                     pay|12||current|\nsend|20|||may\nsend|21|||may";
+        assert_eq!(shop.history(seller.account), of_seller);
+        assert_eq!(shop.history(relay), "send|100|||\nhold|3|own||\npay|12||current|");
+        let of_buyer = shop.history(buyer.account);
+        assert!(of_buyer.contains("hold|7|c||\nrefund|5|||\nrefund|6|f||\nsend|20|||may"), "{of_buyer}");
+        for account in [seller.account, buyer.account, relay] {
+            assert_eq!(postgres.psql(SUPERUSER, &payments_of(account)), shop.history(account));
+        }
+
+        let after_rollback =
+            "SELECT count(*) FROM ledger.roll_back(1); SELECT count(*) FROM ledger.payment_references";
+        assert_eq!(postgres.psql(SUPERUSER, after_rollback), "1\n0");
     }
 }

@@ -93,66 +93,74 @@ fn whatever_keeps_a_row_from_its_table_is_reported_until_it_is_mended() {
     assert_eq!(rows, vec!["1|2.5|a\n2|0.9449|b "; cases.len()].join("\n"));
 }
 
-#[test]
-#[ignore = "needs PostgreSQL"]
-fn default_tables_are_watched_even_while_no_rows_arrive() {
-    let site = Mirrored::start();
-    site.commit(&[create("t", COLUMNS), put("t", "1,0.9449,a"), create("spare", COLUMNS)]);
-    let mut feed = Feed::start(&mut site.feed(MIRROR));
-    feed.await_output("in step");
-    site.sql("ALTER TABLE containers.t ALTER v TYPE numeric(12,2)");
-    feed.await_output("the column containers.t.v was altered");
-    feed.await_output("except for 1 table with a problem");
-    feed.stop();
+mod long {
+    use super::*;
 
-    site.sql("ALTER TABLE containers.t ALTER v TYPE integer; ALTER TABLE containers.spare RENAME TO _spare");
-    let ran = once(&site, &[put("t", "2,2.5,a"), put("spare", "1,1,a")]);
-    assert_says(&ran.stderr, "containers.t has refused 1 row: the type integer of containers.t.v");
-    assert_says(&ran.stderr, "missed 1 row: the table containers.spare no longer exists");
-    assert_eq!(site.sql("SELECT k FROM containers.t"), "1");
+    #[test]
+    #[ignore = "needs PostgreSQL"]
+    fn default_tables_are_watched_even_while_no_rows_arrive() {
+        let site = Mirrored::start();
+        site.commit(&[create("t", COLUMNS), put("t", "1,0.9449,a"), create("spare", COLUMNS)]);
+        let mut feed = Feed::start(&mut site.feed(MIRROR));
+        feed.await_output("in step");
+        site.sql("ALTER TABLE containers.t ALTER v TYPE numeric(12,2)");
+        feed.await_output("the column containers.t.v was altered");
+        feed.await_output("except for 1 table with a problem");
+        feed.stop();
 
-    // Undoing the changes brings back neither the digits nor the rows.
-    site.sql("ALTER TABLE containers.t ALTER v TYPE float; ALTER TABLE containers._spare RENAME TO spare");
-    once(&site, &[put("t", "2,2.5,a")]).ok();
-    assert_says(&problem(&site, "t"), "was altered");
-    assert_says(&problem(&site, "spare"), "missed 1 row");
-    site.sql("SELECT ledger.refill(name) FROM ledger.containers");
-    assert_is_mended(&site);
-    assert_eq!(
-        site.sql("SELECT v FROM containers.t ORDER BY k; TABLE containers.spare"),
-        "0.9449\n2.5\n1|1|a"
-    );
+        site.sql(
+            "ALTER TABLE containers.t ALTER v TYPE integer; ALTER TABLE containers.spare RENAME TO _spare",
+        );
+        let ran = once(&site, &[put("t", "2,2.5,a"), put("spare", "1,1,a")]);
+        assert_says(&ran.stderr, "containers.t has refused 1 row: the type integer of containers.t.v");
+        assert_says(&ran.stderr, "missed 1 row: the table containers.spare no longer exists");
+        assert_eq!(site.sql("SELECT k FROM containers.t"), "1");
 
-    site.sql("DROP TABLE containers.spare; SELECT ledger.detach('containers.spare')");
-    site.client.commit(&batch(&[put("spare", "2,2,b")]));
-    assert_is_mended(&site);
-}
+        // Undoing the changes brings back neither the digits nor the rows.
+        site.sql(
+            "ALTER TABLE containers.t ALTER v TYPE float; ALTER TABLE containers._spare RENAME TO spare",
+        );
+        once(&site, &[put("t", "2,2.5,a")]).ok();
+        assert_says(&problem(&site, "t"), "was altered");
+        assert_says(&problem(&site, "spare"), "missed 1 row");
+        site.sql("SELECT ledger.refill(name) FROM ledger.containers");
+        assert_is_mended(&site);
+        assert_eq!(
+            site.sql("SELECT v FROM containers.t ORDER BY k; TABLE containers.spare"),
+            "0.9449\n2.5\n1|1|a"
+        );
 
-#[test]
-#[ignore = "needs PostgreSQL"]
-fn a_refusal_counts_until_its_row_changes_again() {
-    let mut site = Mirrored::start();
-    site.commit(&[create("t", COLUMNS)]);
-    site.sql(
-        "ALTER TABLE containers.t ADD CHECK (v > 0);
+        site.sql("DROP TABLE containers.spare; SELECT ledger.detach('containers.spare')");
+        site.client.commit(&batch(&[put("spare", "2,2,b")]));
+        assert_is_mended(&site);
+    }
+
+    #[test]
+    #[ignore = "needs PostgreSQL"]
+    fn a_refusal_counts_until_its_row_changes_again() {
+        let mut site = Mirrored::start();
+        site.commit(&[create("t", COLUMNS)]);
+        site.sql(
+            "ALTER TABLE containers.t ADD CHECK (v > 0);
          CREATE FUNCTION shout() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN NEW.s := upper(NEW.s); RETURN NEW; END';
          CREATE TRIGGER shout BEFORE INSERT ON containers.t FOR EACH ROW EXECUTE FUNCTION shout()",
-    );
-    site.commit(&[put("t", "1,-1,A"), put("t", "1,-2,A"), put("t", "2,-1,A")]);
-    assert_says(&problem(&site, "t"), "has refused 2 rows");
-    let agreed = site.client.head();
-    site.commit(&[put("t", "1,1,A"), delete("t", 2)]);
-    assert_is_mended(&site);
+        );
+        site.commit(&[put("t", "1,-1,A"), put("t", "1,-2,A"), put("t", "2,-1,A")]);
+        assert_says(&problem(&site, "t"), "has refused 2 rows");
+        let agreed = site.client.head();
+        site.commit(&[put("t", "1,1,A"), delete("t", 2)]);
+        assert_is_mended(&site);
 
-    // The member's trigger keeps its effect, and a rollback removes that row like any other.
-    site.commit(&[put("t", "3,3,quiet")]);
-    assert_eq!(site.sql("SELECT s FROM containers.t WHERE k = 3"), "QUIET");
-    assert_says(&site.sql("SELECT advice FROM ledger.problems"), "ledger.trust_triggers('containers.t')");
-    site.sql("SELECT ledger.trust_triggers('containers.t')");
-    site.client.commit(&batch(&[put("t", "4,4,quiet")]));
-    assert_is_mended(&site);
-    site.roll_back(&agreed);
-    site.sync();
-    assert_eq!(site.sql("TABLE containers.t"), "");
-    assert_says(&problem(&site, "t"), "has refused 2 rows");
+        // The member's trigger keeps its effect, and a rollback removes that row like any other.
+        site.commit(&[put("t", "3,3,quiet")]);
+        assert_eq!(site.sql("SELECT s FROM containers.t WHERE k = 3"), "QUIET");
+        assert_says(&site.sql("SELECT advice FROM ledger.problems"), "ledger.trust_triggers('containers.t')");
+        site.sql("SELECT ledger.trust_triggers('containers.t')");
+        site.client.commit(&batch(&[put("t", "4,4,quiet")]));
+        assert_is_mended(&site);
+        site.roll_back(&agreed);
+        site.sync();
+        assert_eq!(site.sql("TABLE containers.t"), "");
+        assert_says(&problem(&site, "t"), "has refused 2 rows");
+    }
 }

@@ -48,62 +48,6 @@ fn tables_follow_their_containers() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn names_and_sizes_do_not_stop_the_feed() {
-    let site = Mirrored::start();
-    site.commit(&[create("t", "k LONG"), create("gone", "k LONG"), act("gone", Verb::Drop)]);
-    site.sql(
-        "CREATE SCHEMA auth; CREATE TABLE auth.users (k bigint); CREATE TABLE containers.mine (k bigint)",
-    );
-    // PostgreSQL creates an array type for each table, and derives the type's name by truncating the table's name. With
-    // this many long table names that differ only at the end, it runs out of distinct type names.
-    let long = (0..100).map(|number| format!("{}{number:02}", "x".repeat(61)));
-    let names =
-        ["t_pkey", "dropped_1_2", "table_1", "auth.users", "pg_class", "text", "mine"].map(String::from);
-    let filled = names.into_iter().chain(long).flat_map(|it| [create(&it, "k LONG"), put(&it, &[&[1]])]);
-    site.commit(&Vec::from_iter(filled));
-    assert_eq!(site.sql(r"SELECT 'TABLE ' || relation FROM ledger.containers \gexec"), ["1"; 107].join("\n"));
-    assert_eq!(site.sql("TABLE auth.users; TABLE containers.mine"), "");
-    assert_eq!(
-        site.sql("SELECT name FROM ledger.containers WHERE problem IS NOT NULL AND name < 'x'"),
-        "mine"
-    );
-
-    site.sql("ALTER TABLE containers.t ADD note text");
-    site.commit(&[add("t", "note LONG"), put("t", &[&[1, 2]])]);
-    assert_eq!(site.sql("TABLE containers.t"), "1|");
-    site.sql("ALTER TABLE containers.t RENAME note TO _note; SELECT ledger.refill('t')");
-    site.sync();
-    assert_eq!(site.sql("SELECT k, note FROM containers.t"), "1|2");
-
-    // When a container is dropped, the feed renames its table. Make that rename fail by first creating a table with the
-    // target name. Then drop the container's table by hand, as the member would.
-    site.sql("CREATE TABLE containers._dropped_4_0 ()");
-    site.commit(&[act("t", Verb::Drop)]);
-    site.sql("DROP TABLE containers.t");
-    site.commit(&[create("t", "k LONG"), put("t", &[&[3]])]);
-    assert_eq!(site.sql("TABLE containers.t"), "3");
-
-    let noise: String = (0..400_u32).map(|number| sha256(&[&number.to_be_bytes()]).to_string()).collect();
-    let text = |length: usize| Value::Text(noise[..length].to_owned());
-    let wide = Vec::from_iter((0..1000).map(|number| format!("c{number} STRING"))).join(", ");
-    site.commit(&[
-        create("wide", &wide),
-        act("wide", Verb::Put(vec![vec![text(1); 1000], vec![text(20); 1000]])),
-        create("long", "k STRING, s STRING, b BLOB"),
-        act("long", Verb::Put(vec![vec![text(1024), text(noise.len()), Value::Blob(noise.clone().into())]])),
-        index("long", &["s", "b"]),
-    ]);
-    assert_eq!(site.sql("SELECT length(c999) FROM containers.wide"), "1");
-    assert_eq!(
-        site.sql("SELECT relation, left(error, 14) FROM ledger.refused"),
-        "containers.wide|row is too big"
-    );
-    assert_eq!(site.sql("SELECT s FROM containers.long"), noise);
-    assert_eq!(site.sql("SELECT count(*) FROM pg_indexes WHERE tablename = 'long'"), "3");
-}
-
-#[test]
-#[ignore = "needs PostgreSQL"]
 fn a_members_table_gets_all_rows_that_it_accepts() {
     let site = Mirrored::start();
     site.commit(&[
@@ -170,5 +114,67 @@ mod long {
         site.roll_back(&agreed);
         site.sync();
         assert_eq!(site.sql(tables), "1");
+    }
+
+    #[test]
+    #[ignore = "needs PostgreSQL"]
+    fn names_and_sizes_do_not_stop_the_feed() {
+        let site = Mirrored::start();
+        site.commit(&[create("t", "k LONG"), create("gone", "k LONG"), act("gone", Verb::Drop)]);
+        site.sql(
+            "CREATE SCHEMA auth; CREATE TABLE auth.users (k bigint); CREATE TABLE containers.mine (k bigint)",
+        );
+        // PostgreSQL creates an array type for each table, and derives the type's name by truncating the table's name. With
+        // this many long table names that differ only at the end, it runs out of distinct type names.
+        let long = (0..100).map(|number| format!("{}{number:02}", "x".repeat(61)));
+        let names =
+            ["t_pkey", "dropped_1_2", "table_1", "auth.users", "pg_class", "text", "mine"].map(String::from);
+        let filled = names.into_iter().chain(long).flat_map(|it| [create(&it, "k LONG"), put(&it, &[&[1]])]);
+        site.commit(&Vec::from_iter(filled));
+        assert_eq!(
+            site.sql(r"SELECT 'TABLE ' || relation FROM ledger.containers \gexec"),
+            ["1"; 107].join("\n")
+        );
+        assert_eq!(site.sql("TABLE auth.users; TABLE containers.mine"), "");
+        assert_eq!(
+            site.sql("SELECT name FROM ledger.containers WHERE problem IS NOT NULL AND name < 'x'"),
+            "mine"
+        );
+
+        site.sql("ALTER TABLE containers.t ADD note text");
+        site.commit(&[add("t", "note LONG"), put("t", &[&[1, 2]])]);
+        assert_eq!(site.sql("TABLE containers.t"), "1|");
+        site.sql("ALTER TABLE containers.t RENAME note TO _note; SELECT ledger.refill('t')");
+        site.sync();
+        assert_eq!(site.sql("SELECT k, note FROM containers.t"), "1|2");
+
+        // When a container is dropped, the feed renames its table. Make that rename fail by first creating a table with the
+        // target name. Then drop the container's table by hand, as the member would.
+        site.sql("CREATE TABLE containers._dropped_4_0 ()");
+        site.commit(&[act("t", Verb::Drop)]);
+        site.sql("DROP TABLE containers.t");
+        site.commit(&[create("t", "k LONG"), put("t", &[&[3]])]);
+        assert_eq!(site.sql("TABLE containers.t"), "3");
+
+        let noise: String = (0..400_u32).map(|number| sha256(&[&number.to_be_bytes()]).to_string()).collect();
+        let text = |length: usize| Value::Text(noise[..length].to_owned());
+        let wide = Vec::from_iter((0..1000).map(|number| format!("c{number} STRING"))).join(", ");
+        site.commit(&[
+            create("wide", &wide),
+            act("wide", Verb::Put(vec![vec![text(1); 1000], vec![text(20); 1000]])),
+            create("long", "k STRING, s STRING, b BLOB"),
+            act(
+                "long",
+                Verb::Put(vec![vec![text(1024), text(noise.len()), Value::Blob(noise.clone().into())]]),
+            ),
+            index("long", &["s", "b"]),
+        ]);
+        assert_eq!(site.sql("SELECT length(c999) FROM containers.wide"), "1");
+        assert_eq!(
+            site.sql("SELECT relation, left(error, 14) FROM ledger.refused"),
+            "containers.wide|row is too big"
+        );
+        assert_eq!(site.sql("SELECT s FROM containers.long"), noise);
+        assert_eq!(site.sql("SELECT count(*) FROM pg_indexes WHERE tablename = 'long'"), "3");
     }
 }

@@ -91,58 +91,6 @@ fn a_company_regains_the_account_that_left_with_an_employee() {
 
 #[test]
 #[ignore = "slow"]
-fn a_claim_warns_of_the_offers_that_the_earlier_owners_have_made() {
-    let (_network, user) = company();
-    user.ok("dgt dec token define BOND --key bank1.priv
-        dgt dec trade offer BOND 9 --price 1 --to first.pub --until 300d --tid gift --as treasurer --key first.priv");
-    let claim = format!("{CLAIM} --owners 2 member:alpha:maker member:alpha:checker");
-    let done = said(&user, &format!("{claim} {ALPHA}; {claim} --key beta.priv"));
-    assert_says_all(&done, &["the claim has taken effect", "still offers 9 of BOND", "under the id gift"]);
-}
-
-#[test]
-#[ignore = "slow"]
-fn the_reviews_name_accounts_and_roles_without_users() {
-    let (_network, user) = company();
-    let opened = said(
-        &user,
-        "dgt dec account open --owners 2 member:alpha:maker member:alpha:checker --as treasurer --key first.priv",
-    );
-    assert!(!opened.contains("warning"), "{opened}");
-    let account = user.ok("dgt dec account id member:alpha:treasurer").trim().to_owned();
-    let removal = said(&user, &format!("dgt member remove checker first {ALPHA}"));
-    assert_says(
-        &removal,
-        &format!("checker, which has no user left, still is an owner of the account {account}"),
-    );
-    assert!(!removal.contains("250"), "{removal}");
-    let change = said(&user, &format!("dgt member change second --no-roles {ALPHA}"));
-    assert_says(&change, "member:alpha:treasurer, which has no user left, still has 250 coins");
-
-    // No record has this role any more.
-    let leaving = said(
-        &user,
-        &format!(
-            "dgt member change maker --no-roles {ALPHA} 2> /dev/null
-            keys=sawtooth.settings.vote.authorized_keys
-            dgt proposal create $keys=$(cat beta.pub),$(cat gamma.pub) --key beta.priv
-            dgt proposal create $keys=$(cat net/keys/admin.pub beta.pub gamma.pub | paste -sd,) --key beta.priv 2> /dev/null"
-        ),
-    );
-    assert_says(&leaving, &format!("member:alpha:maker still is an owner of the account {account}"));
-
-    user.ok(&format!("dgt member replace-key --open {ALPHA}"));
-    let replaced = said(
-        &user,
-        r#"eval "$(dgt member replace-key new.priv --lost alpha) --key beta.priv"
-        dgt proposal vote $(dgt proposal list -F csv | tail -n 1 | cut -d, -f1) accept --key gamma.priv"#,
-    );
-    let history = format!("dgt dec history {account}");
-    assert_says_all(&replaced, &["the account of member:alpha:treasurer, whose owners are 2 of", &history]);
-}
-
-#[test]
-#[ignore = "slow"]
 fn a_role_for_trades_or_claims_is_said_to_have_no_effect() {
     let network = Testnet::start(1, 1);
     let user = network.user();
@@ -155,6 +103,68 @@ fn a_role_for_trades_or_claims_is_said_to_have_no_effect() {
         assert_says(
             &said(&user, &create),
             "are checked against the role transactor.transaction_signer.dec instead",
+        );
+    }
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn the_reviews_name_accounts_and_roles_without_users() {
+        let (_network, user) = company();
+        let opened = said(
+            &user,
+            "dgt dec account open --owners 2 member:alpha:maker member:alpha:checker --as treasurer --key first.priv",
+        );
+        assert!(!opened.contains("warning"), "{opened}");
+        let account = user.ok("dgt dec account id member:alpha:treasurer").trim().to_owned();
+        let removal = said(&user, &format!("dgt member remove checker first {ALPHA}"));
+        assert_says(
+            &removal,
+            &format!("checker, which has no user left, still is an owner of the account {account}"),
+        );
+        assert!(!removal.contains("250"), "{removal}");
+        let change = said(&user, &format!("dgt member change second --no-roles {ALPHA}"));
+        assert_says(&change, "member:alpha:treasurer, which has no user left, still has 250 coins");
+
+        // No record has this role any more.
+        let leaving = said(
+            &user,
+            &format!(
+                "dgt member change maker --no-roles {ALPHA} 2> /dev/null
+            keys=sawtooth.settings.vote.authorized_keys
+            dgt proposal create $keys=$(cat beta.pub),$(cat gamma.pub) --key beta.priv
+            dgt proposal create $keys=$(cat net/keys/admin.pub beta.pub gamma.pub | paste -sd,) --key beta.priv 2> /dev/null"
+            ),
+        );
+        assert_says(&leaving, &format!("member:alpha:maker still is an owner of the account {account}"));
+
+        user.ok(&format!("dgt member replace-key --open {ALPHA}"));
+        let replaced = said(
+            &user,
+            r#"eval "$(dgt member replace-key new.priv --lost alpha) --key beta.priv"
+        dgt proposal vote $(dgt proposal list -F csv | tail -n 1 | cut -d, -f1) accept --key gamma.priv"#,
+        );
+        let history = format!("dgt dec history {account}");
+        assert_says_all(
+            &replaced,
+            &["the account of member:alpha:treasurer, whose owners are 2 of", &history],
+        );
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_claim_warns_of_the_offers_that_the_earlier_owners_have_made() {
+        let (_network, user) = company();
+        user.ok("dgt dec token define BOND --key bank1.priv
+        dgt dec trade offer BOND 9 --price 1 --to first.pub --until 300d --tid gift --as treasurer --key first.priv");
+        let claim = format!("{CLAIM} --owners 2 member:alpha:maker member:alpha:checker");
+        let done = said(&user, &format!("{claim} {ALPHA}; {claim} --key beta.priv"));
+        assert_says_all(
+            &done,
+            &["the claim has taken effect", "still offers 9 of BOND", "under the id gift"],
         );
     }
 }

@@ -73,85 +73,90 @@ fn o4_a_key_that_is_maker_and_checker_is_doubted_listed_and_named() {
     assert_says(&user.ok(&format!("dgt dec transfer T1 {TREASURY}")), "alpha/spare");
 }
 
-#[test]
-#[ignore = "slow"]
-fn o4_the_signers_are_those_of_the_approvals_that_count() {
-    let (network, user) = company();
-    user.ok(&format!(
-        "dgt member enrol spare.priv --role maker {ADMIN} && dgt keygen fund --key-dir . && \
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn o4_new_signers_that_one_key_controls_are_doubted() {
+        let network = Testnet::start_closed();
+        let user = network.user();
+        user.follow(&Page::read("docs/build/money.md").block("users"));
+        user.ok(&format!(
+            "dgt keygen spare --key-dir . && dgt member enrol spare.priv --role maker,checker {ADMIN}"
+        ));
+        let warning = |noun: &str| format!("one key can give all the approvals of these {noun}");
+        let refused = |command: &str, noun: &str| {
+            assert_says_all(&user.fails(&format!("{command} --strict")), &[&warning(noun), "(alpha/spare)"]);
+        };
+        let roles = r#"{ needed = 2, members = ["member:alpha:maker", "member:alpha:checker"] }"#;
+        let terms = format!(
+            "name = \"Coin\"\ntotal = 1000\ndecimals = 2\nfoundation_share = 20\nminting_share = 70\nburns = 0\nlimit = 0\n\
+         spend_period = 0\nadmin = \"maker-1.pub\"\nconsortium = \"checker-1.pub\"\nissuers = {roles}\nsigners = {roles}\n"
+        );
+        user.save("coin.toml", terms);
+        for noun in ["issuers", "signers"] {
+            refused(&format!("dgt dec emission coin.toml {ADMIN}"), noun);
+        }
+        user.ok(&format!("dgt dec emission --name Coin --total 1000 {ADMIN}"));
+
+        let both = "member:alpha:maker member:alpha:checker";
+        for noun in ["issuers", "signers"] {
+            refused(&format!("dgt dec appoint --{noun} 2 {both} {ADMIN}"), noun);
+        }
+        user.ok(&format!("dgt dec appoint --issuers 3 {both} member:alpha {ADMIN} --strict"));
+
+        // A released script goes on.
+        let open = format!("dgt dec account open --owners 2 {both} --as treasury --key treasury-1.priv");
+        refused(&open, "owners");
+        assert_says(&user.ok(&format!("{open} 2>&1")), &warning("owners"));
+        refused(
+            &format!(
+                "dgt dec account claim member:alpha:treasury --owners 2 spare.pub member:alpha:maker {ADMIN}"
+            ),
+            "owners",
+        );
+
+        user.ok(&format!("dgt member remove spare {ADMIN}"));
+        user.ok(&format!("dgt dec appoint --signers 2 {both} {ADMIN} --strict"));
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn o4_the_signers_are_those_of_the_approvals_that_count() {
+        let (network, user) = company();
+        user.ok(&format!(
+            "dgt member enrol spare.priv --role maker {ADMIN} && dgt keygen fund --key-dir . && \
          dgt member enrol fund.priv {ADMIN} && \
          dgt dec account open --owners 3 member:alpha:maker member:alpha:checker member:alpha --key fund.priv && \
          dgt dec send fund.pub 5 --key alice.priv"
-    ));
-    let send = |signer: &str| user.ok(&format!("dgt dec send alice.pub 1 --tid T2 --by fund.pub {signer}"));
-    let status = || transfer(&network, &user, "fund.pub", "T2");
-    send("--as maker --key maker-1.priv");
-    assert_eq!(signers(&status()["pending"]), ["alpha/maker-1"]);
-    send("--as checker --key checker-1.priv");
-    user.ok("dgt dec cancel T2 --by fund.pub --as maker --key maker-1.priv");
-    assert_eq!(signers(&status()), ["alpha/checker-1"]);
-    send("--as maker --key spare.priv");
-    assert_eq!(signers(&status()), ["alpha/checker-1", "alpha/spare"]);
-    send(ADMIN);
+        ));
+        let send =
+            |signer: &str| user.ok(&format!("dgt dec send alice.pub 1 --tid T2 --by fund.pub {signer}"));
+        let status = || transfer(&network, &user, "fund.pub", "T2");
+        send("--as maker --key maker-1.priv");
+        assert_eq!(signers(&status()["pending"]), ["alpha/maker-1"]);
+        send("--as checker --key checker-1.priv");
+        user.ok("dgt dec cancel T2 --by fund.pub --as maker --key maker-1.priv");
+        assert_eq!(signers(&status()), ["alpha/checker-1"]);
+        send("--as maker --key spare.priv");
+        assert_eq!(signers(&status()), ["alpha/checker-1", "alpha/spare"]);
+        send(ADMIN);
 
-    // Later writes to the id's record and a removal do not change who signed.
-    user.refused("dgt dec reject T2 --by fund.pub --as maker --key maker-1.priv", "too late");
-    user.ok(&format!("dgt member remove spare {ADMIN}"));
-    assert_eq!(status()["status"], "done");
-    assert_eq!(signers(&status()), ["alpha", "alpha/checker-1", "alpha/spare"]);
-    assert_eq!(signers(&transfer(&network, &user, "alice.pub", "alpha-funding")), ["alpha/alice"]);
+        // Later writes to the id's record and a removal do not change who signed.
+        user.refused("dgt dec reject T2 --by fund.pub --as maker --key maker-1.priv", "too late");
+        user.ok(&format!("dgt member remove spare {ADMIN}"));
+        assert_eq!(status()["status"], "done");
+        assert_eq!(signers(&status()), ["alpha", "alpha/checker-1", "alpha/spare"]);
+        assert_eq!(signers(&transfer(&network, &user, "alice.pub", "alpha-funding")), ["alpha/alice"]);
 
-    // The key of a user counts beside its roles.
-    user.ok(
-        "dgt dec account open --owners 2 alice.pub member:alpha:checker --as checker --key checker-1.priv",
-    );
-    user.refused(
-        &format!("dgt member change alice --role checker {ADMIN} --strict"),
-        "alpha/alice can give all",
-    );
-}
-
-#[test]
-#[ignore = "slow"]
-fn o4_new_signers_that_one_key_controls_are_doubted() {
-    let network = Testnet::start_closed();
-    let user = network.user();
-    user.follow(&Page::read("docs/build/money.md").block("users"));
-    user.ok(&format!(
-        "dgt keygen spare --key-dir . && dgt member enrol spare.priv --role maker,checker {ADMIN}"
-    ));
-    let warning = |noun: &str| format!("one key can give all the approvals of these {noun}");
-    let refused = |command: &str, noun: &str| {
-        assert_says_all(&user.fails(&format!("{command} --strict")), &[&warning(noun), "(alpha/spare)"]);
-    };
-    let roles = r#"{ needed = 2, members = ["member:alpha:maker", "member:alpha:checker"] }"#;
-    let terms = format!(
-        "name = \"Coin\"\ntotal = 1000\ndecimals = 2\nfoundation_share = 20\nminting_share = 70\nburns = 0\nlimit = 0\n\
-         spend_period = 0\nadmin = \"maker-1.pub\"\nconsortium = \"checker-1.pub\"\nissuers = {roles}\nsigners = {roles}\n"
-    );
-    user.save("coin.toml", terms);
-    for noun in ["issuers", "signers"] {
-        refused(&format!("dgt dec emission coin.toml {ADMIN}"), noun);
+        // The key of a user counts beside its roles.
+        user.ok(
+            "dgt dec account open --owners 2 alice.pub member:alpha:checker --as checker --key checker-1.priv",
+        );
+        user.refused(
+            &format!("dgt member change alice --role checker {ADMIN} --strict"),
+            "alpha/alice can give all",
+        );
     }
-    user.ok(&format!("dgt dec emission --name Coin --total 1000 {ADMIN}"));
-
-    let both = "member:alpha:maker member:alpha:checker";
-    for noun in ["issuers", "signers"] {
-        refused(&format!("dgt dec appoint --{noun} 2 {both} {ADMIN}"), noun);
-    }
-    user.ok(&format!("dgt dec appoint --issuers 3 {both} member:alpha {ADMIN} --strict"));
-
-    // A released script goes on.
-    let open = format!("dgt dec account open --owners 2 {both} --as treasury --key treasury-1.priv");
-    refused(&open, "owners");
-    assert_says(&user.ok(&format!("{open} 2>&1")), &warning("owners"));
-    refused(
-        &format!(
-            "dgt dec account claim member:alpha:treasury --owners 2 spare.pub member:alpha:maker {ADMIN}"
-        ),
-        "owners",
-    );
-
-    user.ok(&format!("dgt member remove spare {ADMIN}"));
-    user.ok(&format!("dgt dec appoint --signers 2 {both} {ADMIN} --strict"));
 }

@@ -49,45 +49,6 @@ fn without_records(network: &Testnet) -> User {
 
 #[test]
 #[ignore = "slow"]
-fn every_revocation_lists_what_the_key_has_left_open() {
-    let (_network, user) = with_keys("alice dealer successor joint");
-    issue(&user);
-    let desk = "--as desk --key dealer.priv";
-    user.ok(&format!(
-        "dgt member set alpha --no-nodes {ADMIN}
-        dgt member enrol dealer.priv successor.priv --role desk {ADMIN}
-        dgt dec token define BOND --key alice.priv
-        dgt dec account open --owners 2 member:alpha:desk alice.pub --key joint.priv
-        for to in member:alpha:desk joint.pub; do dgt dec send $to 100 --key alice.priv; done
-        dgt dec trade offer BOND 5000 --price 0.01 --to alice.pub --until 365d --tid cheap {desk}
-        dgt dec trade offer BOND 7 --price 1 --to alice.pub --until 1d --tid private --key dealer.priv
-        dgt dec hold deposit alice.pub 5 --until 1d {desk}
-        dgt dec send alice.pub 9 --by joint.pub --tid half-approved {desk}"
-    ));
-    let open = [
-        "warning: member:alpha:desk still approves the pending order half-approved",
-        "gets the coins of the hold deposit back",
-        "offers 5000 of BOND for 0.01 coins",
-        "under the id cheap",
-        "users.md#what-a-key-leaves-open",
-    ];
-    let lost_role = said(&user, &format!("dgt member change successor --no-roles {ADMIN}"));
-    assert_says_all(&lost_role, &open);
-    user.ok(&format!("dgt member change successor --role desk {ADMIN}"));
-
-    let removal = said(&user, &format!("dgt member remove dealer --strict {ADMIN}"));
-    assert_says_all(&removal, &open);
-    assert_says(&removal, "the key of alpha/dealer still offers 7 of BOND");
-    assert!(!removal.contains("95 coins"), "the role keeps a user: {removal}");
-
-    assert_says_all(&said(&user, &format!("dgt member replace-key next.priv {ADMIN}")), &open);
-    user.ok("dgt dec cancel cheap --as desk --key successor.priv");
-    let closed = said(&user, "dgt member remove successor --key next.priv");
-    assert!(closed.contains("has 95 coins") && !closed.contains("cheap"), "{closed}");
-}
-
-#[test]
-#[ignore = "slow"]
 fn an_amount_whose_dot_may_separate_thousands_is_refused() {
     let (_network, user) = with_keys("alice bob");
     let refusal = "the amount 25.000 can be read in two ways; write 25 or 25000";
@@ -244,5 +205,44 @@ mod long {
 
         user.ok(&strict("own"));
         assert_eq!(user.ok("dgt dec balance carol.pub"), "90\n");
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn every_revocation_lists_what_the_key_has_left_open() {
+        let (_network, user) = with_keys("alice dealer successor joint");
+        issue(&user);
+        let desk = "--as desk --key dealer.priv";
+        user.ok(&format!(
+            "dgt member set alpha --no-nodes {ADMIN}
+        dgt member enrol dealer.priv successor.priv --role desk {ADMIN}
+        dgt dec token define BOND --key alice.priv
+        dgt dec account open --owners 2 member:alpha:desk alice.pub --key joint.priv
+        for to in member:alpha:desk joint.pub; do dgt dec send $to 100 --key alice.priv; done
+        dgt dec trade offer BOND 5000 --price 0.01 --to alice.pub --until 365d --tid cheap {desk}
+        dgt dec trade offer BOND 7 --price 1 --to alice.pub --until 1d --tid private --key dealer.priv
+        dgt dec hold deposit alice.pub 5 --until 1d {desk}
+        dgt dec send alice.pub 9 --by joint.pub --tid half-approved {desk}"
+        ));
+        let open = [
+            "warning: member:alpha:desk still approves the pending order half-approved",
+            "gets the coins of the hold deposit back",
+            "offers 5000 of BOND for 0.01 coins",
+            "under the id cheap",
+            "users.md#what-a-key-leaves-open",
+        ];
+        let lost_role = said(&user, &format!("dgt member change successor --no-roles {ADMIN}"));
+        assert_says_all(&lost_role, &open);
+        user.ok(&format!("dgt member change successor --role desk {ADMIN}"));
+
+        let removal = said(&user, &format!("dgt member remove dealer --strict {ADMIN}"));
+        assert_says_all(&removal, &open);
+        assert_says(&removal, "the key of alpha/dealer still offers 7 of BOND");
+        assert!(!removal.contains("95 coins"), "the role keeps a user: {removal}");
+
+        assert_says_all(&said(&user, &format!("dgt member replace-key next.priv {ADMIN}")), &open);
+        user.ok("dgt dec cancel cheap --as desk --key successor.priv");
+        let closed = said(&user, "dgt member remove successor --key next.priv");
+        assert!(closed.contains("has 95 coins") && !closed.contains("cheap"), "{closed}");
     }
 }

@@ -64,41 +64,6 @@ const SEND: &str = "dgt dec send bob.pub 10 --key alice.priv";
 
 #[test]
 #[ignore = "slow"]
-fn the_advice_after_an_interruption_pays_once() {
-    let bank = Bank::new();
-    for (round, signal) in [Some(Signal::INT), Some(Signal::TERM), None].into_iter().enumerate() {
-        let (advice, batch) = Stalled::start(&bank, SEND).end(signal);
-        assert!(advice.starts_with(&format!("posting batch {}: pay 10", batch.header_signature)), "{advice}");
-        assert_eq!(advice.matches("may still be committed").count(), 1, "{advice}");
-        // Another machine has only the advice.
-        let repeat = format!("HOME=$PWD/other {}", suggested(&advice, "dgt dec send"));
-        bank.0.client(0).commit(&batch);
-        assert_says(&bank.run(suggested(&advice, "dgt batch status")).ok(), "COMMITTED");
-        let retried = bank.fails(&repeat);
-        let verdict = retried.split_once('\n').filter(|(progress, _)| progress.starts_with("posting batch"));
-        let (first, rest) = verdict.and_then(|(_, verdict)| verdict.split_once('\n')).expect(&retried);
-        assert!(first.starts_with("already paid at "), "{retried}");
-        assert_says(first, " sent 10 from <alice> to <bob>. This retry changed nothing.");
-        assert!(rest.starts_with("error: ") && !rest.contains("already paid"), "{retried}");
-        let outcome = bank.run(&format!("{repeat} -F json"));
-        assert_eq!(outcome.code, Some(1));
-        assert_says_all(&outcome.stdout, &["\"already_done\"", "\\nalready paid at "]);
-        for other in [repeat.replace(" 10 ", " 11 "), repeat.replace("bob.pub", "bank1.pub")] {
-            let refusal = bank.fails(&other);
-            assert!(refusal.contains("NOT executed") && !refusal.contains("already paid"), "{refusal}");
-        }
-        assert_says(&bank.fails(suggested(&advice, "dgt dec send")), "already paid");
-        assert_eq!(bank.balance("bob"), (10 * round + 10).to_string());
-    }
-    // Every outcome has been reported, so this is a new payment.
-    bank.says(SEND);
-    assert_eq!(bank.balance("bob"), "40");
-    Stalled::start(&bank, SEND).end(Some(Signal::INT));
-    assert_says(&bank.says(&format!("{SEND} --tid chosen-later")), "so this is a second payment");
-}
-
-#[test]
-#[ignore = "slow"]
 fn a_rejected_new_attempt_keeps_the_record_of_an_old_run() {
     let bank = Bank::new();
     bank.0.client(0).commit(&Stalled::start(&bank, SEND).end(Some(Signal::TERM)).1);
@@ -383,4 +348,47 @@ fn a_command_waits_as_long_as_it_was_told() {
         &format!("may still be committed; check it with:\n  dgt batch status {}", waiting.header_signature),
     );
     bank.says(&format!("dgt bgt set anna 1 --wait {}", u64::MAX));
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn the_advice_after_an_interruption_pays_once() {
+        let bank = Bank::new();
+        for (round, signal) in [Some(Signal::INT), Some(Signal::TERM), None].into_iter().enumerate() {
+            let (advice, batch) = Stalled::start(&bank, SEND).end(signal);
+            assert!(
+                advice.starts_with(&format!("posting batch {}: pay 10", batch.header_signature)),
+                "{advice}"
+            );
+            assert_eq!(advice.matches("may still be committed").count(), 1, "{advice}");
+            // Another machine has only the advice.
+            let repeat = format!("HOME=$PWD/other {}", suggested(&advice, "dgt dec send"));
+            bank.0.client(0).commit(&batch);
+            assert_says(&bank.run(suggested(&advice, "dgt batch status")).ok(), "COMMITTED");
+            let retried = bank.fails(&repeat);
+            let verdict =
+                retried.split_once('\n').filter(|(progress, _)| progress.starts_with("posting batch"));
+            let (first, rest) = verdict.and_then(|(_, verdict)| verdict.split_once('\n')).expect(&retried);
+            assert!(first.starts_with("already paid at "), "{retried}");
+            assert_says(first, " sent 10 from <alice> to <bob>. This retry changed nothing.");
+            assert!(rest.starts_with("error: ") && !rest.contains("already paid"), "{retried}");
+            let outcome = bank.run(&format!("{repeat} -F json"));
+            assert_eq!(outcome.code, Some(1));
+            assert_says_all(&outcome.stdout, &["\"already_done\"", "\\nalready paid at "]);
+            for other in [repeat.replace(" 10 ", " 11 "), repeat.replace("bob.pub", "bank1.pub")] {
+                let refusal = bank.fails(&other);
+                assert!(refusal.contains("NOT executed") && !refusal.contains("already paid"), "{refusal}");
+            }
+            assert_says(&bank.fails(suggested(&advice, "dgt dec send")), "already paid");
+            assert_eq!(bank.balance("bob"), (10 * round + 10).to_string());
+        }
+        // Every outcome has been reported, so this is a new payment.
+        bank.says(SEND);
+        assert_eq!(bank.balance("bob"), "40");
+        Stalled::start(&bank, SEND).end(Some(Signal::INT));
+        assert_says(&bank.says(&format!("{SEND} --tid chosen-later")), "so this is a second payment");
+    }
 }

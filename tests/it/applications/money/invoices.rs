@@ -13,22 +13,6 @@ use crate::applications::money::network::{OTHER_COMMANDS, examples};
 
 #[test]
 #[ignore = "slow"]
-fn the_pages_on_money_and_tokens_work() {
-    let network = Testnet::start(1, 1);
-    let user = network.user();
-    user.follow(&examples());
-    assert_says(&user.ok("dgt dec supply --check"), "accounts 1000000 + holds 0");
-    let paid = user.json("dgt dec transfer bob-1042 --by alice.pub");
-    let proof = Page::read("docs/build/proofs.md")
-        .block("prove-transaction")
-        .replace("TRANSACTION_ID", paid["execution"]["transaction"].as_str().unwrap())
-        .replace("NETWORK_ID", &network_id(network.client(0)));
-    user.follow(&proof);
-    user.follow(OTHER_COMMANDS);
-}
-
-#[test]
-#[ignore = "slow"]
 fn the_repeat_of_a_pending_payment_says_that_it_is_pending() {
     let bank = Bank::new();
     bank.open_joint("joint");
@@ -135,5 +119,25 @@ fn a_payment_without_a_record_is_proven_by_its_transaction() {
             .user()
             .json(&format!("dgt dec transfer {id} --proof | dgt verify-proof --network-id {network}"));
         assert_eq!([&claim["kind"], &claim["outcome"]], ["transaction", "paid"]);
+    }
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn the_pages_on_money_and_tokens_work() {
+        let network = Testnet::start(1, 1);
+        let user = network.user();
+        user.follow(&examples());
+        assert_says(&user.ok("dgt dec supply --check"), "accounts 1000000 + holds 0");
+        let paid = user.json("dgt dec transfer bob-1042 --by alice.pub");
+        let proof = Page::read("docs/build/proofs.md")
+            .block("prove-transaction")
+            .replace("TRANSACTION_ID", paid["execution"]["transaction"].as_str().unwrap())
+            .replace("NETWORK_ID", &network_id(network.client(0)));
+        user.follow(&proof);
+        user.follow(OTHER_COMMANDS);
     }
 }

@@ -107,43 +107,6 @@ fn a_command_is_not_done_if_its_id_has_another_end_or_another_payers_hold() {
 
 #[test]
 #[ignore = "slow"]
-fn a_hold_is_done_only_with_its_call() {
-    let bank = Bank::new();
-    bank.deploy_shop(None);
-    let typed = |json: &str| {
-        format!(
-            "dgt dec hold T contract:shop 5 --arbiter contract:shop --call {json} --until 1d --tid T --key alice.priv"
-        )
-    };
-    let approved = "dgt contract call shop 7 --pay 5 --by alice.pub --tid A --until 2s --key alice.priv";
-    let node = bank.0.client(0).url().to_owned();
-    let without_blocks = serve(move |request| {
-        if request.target().starts_with("/blocks/") {
-            response("400 Bad Request")
-        } else {
-            request.pass_to(&node)
-        }
-    });
-    // On a busy machine, the hold's end may come before its block.
-    bank.0.user().wait_for(&hold_without(&shop_call("7"), "A", "2s"), "COMMITTED");
-    bank.expect_outcomes(&[
-        (&typed("1"), "0 committed"),
-        (&typed("1"), DONE),
-        (&typed("2"), ID_USED),
-        (&format!("{} --url {without_blocks}", typed("1")), "1 unknown transfer_id_used"),
-        (approved, "1 incomplete transfer_id_used"),
-        ("dgt dec approve A --key alice.priv", "1 incomplete"),
-        ("dgt dec cancel A --key alice.priv", "1 incomplete transfer_id_used"),
-    ]);
-    bank.0
-        .user()
-        .wait_for(&format!("dgt dec refund {} --key alice.priv", shop_call("7").hold_name()), "COMMITTED");
-    bank.expect_outcomes(&[(approved, ID_USED)]);
-    assert_says(&bank.fails(approved), "to create the same hold, but without this contract call");
-}
-
-#[test]
-#[ignore = "slow"]
 fn a_hold_that_its_call_has_taken_later_is_done() {
     let (bank, call) = (Bank::new(), shop_call("7"));
     let (payer, payee) = (bank.account("alice"), AccountId::of_key(&contract::signer("shop")));
@@ -204,4 +167,46 @@ fn a_strict_retry_of_a_purchase_is_already_done() {
     };
     assert_eq!([buy("a"), buy("a"), buy("b")], ["committed", "already_done", "refused"]);
     assert_eq!(bank.balance("bob"), "12.5");
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_hold_is_done_only_with_its_call() {
+        let bank = Bank::new();
+        bank.deploy_shop(None);
+        let typed = |json: &str| {
+            format!(
+                "dgt dec hold T contract:shop 5 --arbiter contract:shop --call {json} --until 1d --tid T --key alice.priv"
+            )
+        };
+        let approved = "dgt contract call shop 7 --pay 5 --by alice.pub --tid A --until 2s --key alice.priv";
+        let node = bank.0.client(0).url().to_owned();
+        let without_blocks = serve(move |request| {
+            if request.target().starts_with("/blocks/") {
+                response("400 Bad Request")
+            } else {
+                request.pass_to(&node)
+            }
+        });
+        // On a busy machine, the hold's end may come before its block.
+        bank.0.user().wait_for(&hold_without(&shop_call("7"), "A", "2s"), "COMMITTED");
+        bank.expect_outcomes(&[
+            (&typed("1"), "0 committed"),
+            (&typed("1"), DONE),
+            (&typed("2"), ID_USED),
+            (&format!("{} --url {without_blocks}", typed("1")), "1 unknown transfer_id_used"),
+            (approved, "1 incomplete transfer_id_used"),
+            ("dgt dec approve A --key alice.priv", "1 incomplete"),
+            ("dgt dec cancel A --key alice.priv", "1 incomplete transfer_id_used"),
+        ]);
+        bank.0.user().wait_for(
+            &format!("dgt dec refund {} --key alice.priv", shop_call("7").hold_name()),
+            "COMMITTED",
+        );
+        bank.expect_outcomes(&[(approved, ID_USED)]);
+        assert_says(&bank.fails(approved), "to create the same hold, but without this contract call");
+    }
 }

@@ -107,19 +107,6 @@ fn an_unused_account_has_a_statement() {
 }
 
 #[test]
-#[ignore = "slow"]
-fn a_statement_of_many_pages_needs_no_temporary_file() {
-    let mut bank = Bank::new();
-    bank.says("for amount in $(seq 24); do dgt dec send bob.pub $amount --key alice.priv; done");
-    let whole = bank.0.user().ok("dgt dec statement bob.pub -F csv");
-    assert_eq!(whole.lines().count(), 27);
-    bank.0.stop(0);
-    bank.0.start_with(0, &["--set", "api.limits.page_default=1", "--set", "api.limits.page_max=1"]);
-    bank.0.wait_ready();
-    assert_eq!(bank.0.user().ok("TMPDIR=/nonexistent dgt dec statement bob.pub -F csv"), whole);
-}
-
-#[test]
 fn a_hold_ends_at_a_day_or_an_instant_as_a_read_does() {
     let bank = Bank::new();
     let year = &instant(pay(&bank) + 366 * 86_400_000)[..4];
@@ -179,4 +166,21 @@ fn a_history_of_tokens_that_lacks_their_arrival_is_an_error_or_a_doubt() {
     let first = bank.0.client(0).head().height;
     let statement = bank.0.user().json(&format!("dgt dec statement bob.pub --token BOND --from {first}"));
     assert_eq!([&statement["opening_balance"], &statement["closing_balance"]], ["100", "100"]);
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_statement_of_many_pages_needs_no_temporary_file() {
+        let mut bank = Bank::new();
+        bank.says("for amount in $(seq 24); do dgt dec send bob.pub $amount --key alice.priv; done");
+        let whole = bank.0.user().ok("dgt dec statement bob.pub -F csv");
+        assert_eq!(whole.lines().count(), 27);
+        bank.0.stop(0);
+        bank.0.start_with(0, &["--set", "api.limits.page_default=1", "--set", "api.limits.page_max=1"]);
+        bank.0.wait_ready();
+        assert_eq!(bank.0.user().ok("TMPDIR=/nonexistent dgt dec statement bob.pub -F csv"), whole);
+    }
 }

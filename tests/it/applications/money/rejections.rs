@@ -102,42 +102,6 @@ fn o1_a_payout_with_once_does_not_pay_again_on_day_8() {
 }
 
 #[test]
-#[ignore = "needs faketime"]
-fn o1_a_sealed_id_from_before_protocol_6_neither_pays_again_nor_is_called_unpaid() {
-    let mut bank = Bank::under_protocol(5);
-    let nightly = "send bob.pub 100 --tid bob-2001 --by alice.pub --key alice.priv --strict";
-    let by = Some(bank.account("alice"));
-    bank.commit("alice", &Ticket { by, ..ticket("bob-2001", pay(bank.account("bob"), 10_000)) });
-    bank.says(&format!("dgt proposal create dgt.protocol=6 {VOTER}"));
-    let too_early =
-        ["reject bob-2001 --key alice.priv", "payout sale 1 --to bob.pub --tid p --once --key bank1.priv"]
-            .map(|command| bank.run(&format!("dgt dec {command}")));
-    let in_library = wallet(&bank, "alice").seal("bob-2001").unwrap_err().to_string();
-
-    // The account's next order makes its list forget the id.
-    let user = later(&mut bank, "+9d");
-    let timestamp_ms = now_ms() + 9 * 86_400_000;
-    bank.commit("alice", &Ticket { timestamp_ms, ..ticket("next", pay(bank.account("bank1"), 100)) });
-    user.run(&format!("dgt proposal create dgt.protocol=7 {VOTER}"));
-    let ids = String::from_iter((2001..=2150).map(|number| format!("bob-{number}\r\n")));
-    user.save("paid.txt", format!("\u{feff}{ids}\r\n"));
-    let (sealed, object) =
-        outcome(&user, "reject --used --file - < paid.txt --by alice.pub --key alice.priv --strict");
-    let (words, retry) = outcome(&user, &format!("{nightly} --once"));
-    assert_eq!(bank.balance("bob"), "100");
-
-    assert_eq!([&*sealed, &*words], ["0 committed", "1 unknown used"]);
-    assert_eq!(["transfers", "batches"].map(|field| object[field].as_array().unwrap().len()), [150, 2]);
-    let message = retry["message"].as_str().unwrap();
-    assert!(message.contains("sealed as already used") && !message.contains("nothing was paid"), "{message}");
-    assert_eq!(outcome(&user, "reject bob-2001 --key alice.priv").0, "1 unknown used");
-    assert_says_all(&too_early[0].stderr, &["the order can still pay", "dgt dec cancel"]);
-    for refusal in too_early.map(|ran| ran.failed(1)).into_iter().chain([in_library]) {
-        assert_says_all(&refusal, &["writes need dgt.protocol 7", "dgt proposal create dgt.protocol=7"]);
-    }
-}
-
-#[test]
 fn o2_a_checker_stops_an_order_with_reject_and_is_warned_of_cancel() {
     let bank = Bank::new();
     open_firm(&bank);
@@ -266,64 +230,6 @@ fn a_retry_without_once_is_questioned_after_an_outage_of_8_days() {
     let script = user.run(send);
     assert_eq!((script.code, bank.balance("bob").as_str()), (Some(0), "2"), "{script:?}");
     assert_says_all(&script.stderr, &warning);
-}
-
-#[test]
-#[ignore = "needs faketime"]
-fn a_forgotten_by_is_noticed_after_the_other_accounts_id_is_free_again() {
-    let mut bank = Bank::new();
-    bank.open_joint("firm");
-    bank.says(
-        "dgt dec send bank1.pub 5 --key alice.priv
-        for bank in 1 2; do dgt dec send bob.pub 1 --tid inv-1 --by firm.pub --key bank$bank.priv; done",
-    );
-    let user = later(&mut bank, "+8d");
-    user.ok("dgt dec send bank1.pub 5 --key alice.priv");
-    let retry = user.run("dgt dec send bob.pub 1 --tid inv-1 --once --key bank1.priv --strict");
-    assert_says(&retry.failed(1), "was executed for that payer over 7 days ago");
-    assert_says(&user.run("dgt dec reject inv-1 --key bank1.priv").failed(1), "may belong to 2 payers");
-    user.ok("dgt dec send bob.pub 2 --tid inv-1 --key bank1.priv --strict");
-    assert_eq!(bank.balance("bob"), "3");
-}
-
-#[test]
-#[ignore = "needs script"]
-fn a_rejection_never_guesses_its_payer_and_refuses_bad_input() {
-    let bank = Bank::new();
-    open_firm(&bank);
-    bank.says("dgt dec send bob.pub 9 --by firm.pub --tid inv-1 --key bank1.priv");
-    assert_says(&bank.refuses("dgt dec reject inv-1 --key bob.priv"), "name the paying account with --by");
-    let stranger = bank.fails("dgt dec reject inv-1 --by firm.pub --key alice.priv");
-    assert_says_all(&stranger, &["only an owner of the account", "may still pay"]);
-    let of_stranger = wallet(&bank, "alice").of_account(bank.account("firm")).reject("inv-1", None);
-    assert!(matches!(of_stranger, Err(PaymentError::StillPending { .. })), "{of_stranger:?}");
-
-    bank.says("dgt dec send bank2.pub 1 --key alice.priv");
-    let user = bank.0.user();
-    user.save("table.csv", "inv-1;9,00\n");
-    user.save("spaces.txt", "inv-0\ninv-1 \n");
-    user.save("latin.txt", b"M\xe4rz\n");
-    user.save("empty.txt", "\n");
-    for (arguments, words) in [
-        ("inv-1", "inv-1 may belong to 2 payers"),
-        ("inv-1 inv-2", "name the payer with --by or --payout"),
-        ("inv-l --by firm.pub --strict", "These transfer ids are pending or open: inv-1"),
-        ("inv-1 --by firm.pub --reason \"$(printf 'a\\033b')\"", "without control characters"),
-        ("--file table.csv --by firm.pub", "line 1 contains a separator"),
-        ("--file spaces.txt --by firm.pub", "line 2: a transfer id cannot begin or end with a space"),
-        ("--file latin.txt --by firm.pub", "not UTF-8"),
-        ("--file empty.txt --by firm.pub", "no transfer ids"),
-    ] {
-        assert_says(&bank.refuses(&format!("dgt dec reject {arguments} --key bank2.priv")), words);
-    }
-    let declined = user.at_terminal("dgt dec reject inv-1 --by firm.pub --key bank2.priv", "n\n");
-    assert_says_all(&declined.stdout, &["pending: pay 9", "for ever? [y/N]", "cancelled"]);
-    assert_eq!(user.json("dgt dec transfer inv-1 --by firm.pub")["rejections"], json!([]));
-
-    bank.says("dgt dec approve inv-1 --by firm.pub --key bank2.priv");
-    let mixed = bank.fails("dgt dec reject inv-1 inv-2 --by firm.pub --key bank2.priv");
-    assert_says_all(&mixed, &["1 of 2 transfer ids are not void", "too late to reject: already paid"]);
-    assert_eq!(user.json("dgt dec transfer inv-2 --by firm.pub")["void"], true);
 }
 
 #[test]
@@ -502,4 +408,110 @@ fn a_rejection_is_unknown_if_its_result_cannot_be_read() {
     let (words, object) = outcome(&user, &format!("reject B --key alice.priv --url {failing_later}"));
     assert_eq!(words, "1 unknown", "{object}");
     assert_says(object["message"].as_str().unwrap(), "B is not confirmed as closed");
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "needs script"]
+    fn a_rejection_never_guesses_its_payer_and_refuses_bad_input() {
+        let bank = Bank::new();
+        open_firm(&bank);
+        bank.says("dgt dec send bob.pub 9 --by firm.pub --tid inv-1 --key bank1.priv");
+        assert_says(
+            &bank.refuses("dgt dec reject inv-1 --key bob.priv"),
+            "name the paying account with --by",
+        );
+        let stranger = bank.fails("dgt dec reject inv-1 --by firm.pub --key alice.priv");
+        assert_says_all(&stranger, &["only an owner of the account", "may still pay"]);
+        let of_stranger = wallet(&bank, "alice").of_account(bank.account("firm")).reject("inv-1", None);
+        assert!(matches!(of_stranger, Err(PaymentError::StillPending { .. })), "{of_stranger:?}");
+
+        bank.says("dgt dec send bank2.pub 1 --key alice.priv");
+        let user = bank.0.user();
+        user.save("table.csv", "inv-1;9,00\n");
+        user.save("spaces.txt", "inv-0\ninv-1 \n");
+        user.save("latin.txt", b"M\xe4rz\n");
+        user.save("empty.txt", "\n");
+        for (arguments, words) in [
+            ("inv-1", "inv-1 may belong to 2 payers"),
+            ("inv-1 inv-2", "name the payer with --by or --payout"),
+            ("inv-l --by firm.pub --strict", "These transfer ids are pending or open: inv-1"),
+            ("inv-1 --by firm.pub --reason \"$(printf 'a\\033b')\"", "without control characters"),
+            ("--file table.csv --by firm.pub", "line 1 contains a separator"),
+            ("--file spaces.txt --by firm.pub", "line 2: a transfer id cannot begin or end with a space"),
+            ("--file latin.txt --by firm.pub", "not UTF-8"),
+            ("--file empty.txt --by firm.pub", "no transfer ids"),
+        ] {
+            assert_says(&bank.refuses(&format!("dgt dec reject {arguments} --key bank2.priv")), words);
+        }
+        let declined = user.at_terminal("dgt dec reject inv-1 --by firm.pub --key bank2.priv", "n\n");
+        assert_says_all(&declined.stdout, &["pending: pay 9", "for ever? [y/N]", "cancelled"]);
+        assert_eq!(user.json("dgt dec transfer inv-1 --by firm.pub")["rejections"], json!([]));
+
+        bank.says("dgt dec approve inv-1 --by firm.pub --key bank2.priv");
+        let mixed = bank.fails("dgt dec reject inv-1 inv-2 --by firm.pub --key bank2.priv");
+        assert_says_all(&mixed, &["1 of 2 transfer ids are not void", "too late to reject: already paid"]);
+        assert_eq!(user.json("dgt dec transfer inv-2 --by firm.pub")["void"], true);
+    }
+
+    #[test]
+    #[ignore = "needs faketime"]
+    fn o1_a_sealed_id_from_before_protocol_6_neither_pays_again_nor_is_called_unpaid() {
+        let mut bank = Bank::under_protocol(5);
+        let nightly = "send bob.pub 100 --tid bob-2001 --by alice.pub --key alice.priv --strict";
+        let by = Some(bank.account("alice"));
+        bank.commit("alice", &Ticket { by, ..ticket("bob-2001", pay(bank.account("bob"), 10_000)) });
+        bank.says(&format!("dgt proposal create dgt.protocol=6 {VOTER}"));
+        let too_early = [
+            "reject bob-2001 --key alice.priv",
+            "payout sale 1 --to bob.pub --tid p --once --key bank1.priv",
+        ]
+        .map(|command| bank.run(&format!("dgt dec {command}")));
+        let in_library = wallet(&bank, "alice").seal("bob-2001").unwrap_err().to_string();
+
+        // The account's next order makes its list forget the id.
+        let user = later(&mut bank, "+9d");
+        let timestamp_ms = now_ms() + 9 * 86_400_000;
+        bank.commit("alice", &Ticket { timestamp_ms, ..ticket("next", pay(bank.account("bank1"), 100)) });
+        user.run(&format!("dgt proposal create dgt.protocol=7 {VOTER}"));
+        let ids = String::from_iter((2001..=2150).map(|number| format!("bob-{number}\r\n")));
+        user.save("paid.txt", format!("\u{feff}{ids}\r\n"));
+        let (sealed, object) =
+            outcome(&user, "reject --used --file - < paid.txt --by alice.pub --key alice.priv --strict");
+        let (words, retry) = outcome(&user, &format!("{nightly} --once"));
+        assert_eq!(bank.balance("bob"), "100");
+
+        assert_eq!([&*sealed, &*words], ["0 committed", "1 unknown used"]);
+        assert_eq!(["transfers", "batches"].map(|field| object[field].as_array().unwrap().len()), [150, 2]);
+        let message = retry["message"].as_str().unwrap();
+        assert!(
+            message.contains("sealed as already used") && !message.contains("nothing was paid"),
+            "{message}"
+        );
+        assert_eq!(outcome(&user, "reject bob-2001 --key alice.priv").0, "1 unknown used");
+        assert_says_all(&too_early[0].stderr, &["the order can still pay", "dgt dec cancel"]);
+        for refusal in too_early.map(|ran| ran.failed(1)).into_iter().chain([in_library]) {
+            assert_says_all(&refusal, &["writes need dgt.protocol 7", "dgt proposal create dgt.protocol=7"]);
+        }
+    }
+
+    #[test]
+    #[ignore = "needs faketime"]
+    fn a_forgotten_by_is_noticed_after_the_other_accounts_id_is_free_again() {
+        let mut bank = Bank::new();
+        bank.open_joint("firm");
+        bank.says(
+            "dgt dec send bank1.pub 5 --key alice.priv
+        for bank in 1 2; do dgt dec send bob.pub 1 --tid inv-1 --by firm.pub --key bank$bank.priv; done",
+        );
+        let user = later(&mut bank, "+8d");
+        user.ok("dgt dec send bank1.pub 5 --key alice.priv");
+        let retry = user.run("dgt dec send bob.pub 1 --tid inv-1 --once --key bank1.priv --strict");
+        assert_says(&retry.failed(1), "was executed for that payer over 7 days ago");
+        assert_says(&user.run("dgt dec reject inv-1 --key bank1.priv").failed(1), "may belong to 2 payers");
+        user.ok("dgt dec send bob.pub 2 --tid inv-1 --key bank1.priv --strict");
+        assert_eq!(bank.balance("bob"), "3");
+    }
 }

@@ -74,34 +74,6 @@ $ dgt dec send member:alpha:books 5 $role
 
 #[test]
 #[ignore = "slow"]
-fn a_role_and_a_replaced_admin_key_pay_and_are_paid() {
-    let network = Testnet::start_closed();
-    let (user, page, admin) = (network.user(), Page::read("docs/build/money.md"), network.admin_key());
-    let (books, member) = (key(Curve::Ed25519, "books"), admin.public_key());
-    let id = network_id(network.client(0)).parse().unwrap();
-    let enrolment = enrolment((id, member), &books, 1, terms("books", &["books"], None));
-    network.commit(0, &sign_batch(&admin, &[enrolment.transaction()]));
-    user.save("books.priv", data_encoding::HEXLOWER.encode(books.secret_bytes()));
-    user.save("coin.toml", COIN);
-    let company = page.block("company") + &page.block("approve");
-    user.follow(&[&page.block("users"), SET_UP.trim_start(), &company, COMMANDS].concat());
-
-    // A program may leave out `by`. Its command then seems to be for the account of the key that signed it.
-    let role = Actor::Role { member, role: "books".into() };
-    let (name, payee, until_ms) = ("H".parse().unwrap(), AccountId::of_key(&member), now_ms() + 3_600_000);
-    let payload =
-        Payload::new(Order::Hold { name, payee, amount: 2.into(), until_ms, arbiter: None }, now_ms());
-    let hold = Payload { tid: "B1".parse().ok(), ..payload }.transaction(AccountId::of_key(&role.key()));
-    network.commit(0, &sign_batch(&books, &[hold.with_nonce(nonce::acting_as(id, &role, "1"))]));
-    user.ok("dgt dec approve B1 --key new.priv");
-    assert_eq!(user.ok("dgt dec balance member:alpha:books --strict"), "3\n");
-    for command in ["balance", "statement", "transfer T1 --by", "approvals --by", "trade list"] {
-        user.refused(&format!("dgt dec {command} member:alpha:boks --strict"), "may be mistyped");
-    }
-}
-
-#[test]
-#[ignore = "slow"]
 fn a_read_that_fails_never_turns_a_payment_to_the_account_of_a_later_admin_key() {
     let network = Testnet::start_closed();
     let user = network.user();
@@ -128,4 +100,37 @@ fn a_read_that_fails_never_turns_a_payment_to_the_account_of_a_later_admin_key()
     user.refused(&format!("dgt dec balance --key new.priv --url {}", failing(0)), "502");
     let offline = user.ok("dgt dec account id alice.pub --url http://127.0.0.1:1");
     assert_eq!(offline, user.ok("dgt dec account id alice.pub"));
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_role_and_a_replaced_admin_key_pay_and_are_paid() {
+        let network = Testnet::start_closed();
+        let (user, page, admin) = (network.user(), Page::read("docs/build/money.md"), network.admin_key());
+        let (books, member) = (key(Curve::Ed25519, "books"), admin.public_key());
+        let id = network_id(network.client(0)).parse().unwrap();
+        let enrolment = enrolment((id, member), &books, 1, terms("books", &["books"], None));
+        network.commit(0, &sign_batch(&admin, &[enrolment.transaction()]));
+        user.save("books.priv", data_encoding::HEXLOWER.encode(books.secret_bytes()));
+        user.save("coin.toml", COIN);
+        let company = page.block("company") + &page.block("approve");
+        user.follow(&[&page.block("users"), SET_UP.trim_start(), &company, COMMANDS].concat());
+
+        // A program may leave out `by`. Its command then seems to be for the account of the key that signed it.
+        let role = Actor::Role { member, role: "books".into() };
+        let (name, payee, until_ms) =
+            ("H".parse().unwrap(), AccountId::of_key(&member), now_ms() + 3_600_000);
+        let payload =
+            Payload::new(Order::Hold { name, payee, amount: 2.into(), until_ms, arbiter: None }, now_ms());
+        let hold = Payload { tid: "B1".parse().ok(), ..payload }.transaction(AccountId::of_key(&role.key()));
+        network.commit(0, &sign_batch(&books, &[hold.with_nonce(nonce::acting_as(id, &role, "1"))]));
+        user.ok("dgt dec approve B1 --key new.priv");
+        assert_eq!(user.ok("dgt dec balance member:alpha:books --strict"), "3\n");
+        for command in ["balance", "statement", "transfer T1 --by", "approvals --by", "trade list"] {
+            user.refused(&format!("dgt dec {command} member:alpha:boks --strict"), "may be mistyped");
+        }
+    }
 }

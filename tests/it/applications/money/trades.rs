@@ -97,71 +97,6 @@ fn each_step_of_a_trade_says_how_it_stands() {
 }
 
 #[test]
-#[ignore = "slow"]
-fn an_offer_that_has_ended_says_so_to_both_sides() {
-    let bank = Bank::new().with_bonds();
-    bank.says(&format!(
-        "for key in bank1 bank2; do {OFFER} --until 1d --by joint.pub --tid T --key $key.priv; done"
-    ));
-    bank.says(&format!("{ACCEPT} --by buyer.pub --key alice.priv"));
-    let cancel = "dgt dec cancel T --by joint.pub";
-    assert_unpaid(&bank.fails(&format!("{cancel} --key alice.priv")), "the offer T has been open since");
-    bank.says("dgt dec govern joint.pub --freeze --key admin.priv");
-    assert_unpaid(&bank.says(&format!("{cancel} --key bank3.priv")), "the offer T was cancelled at 2");
-    bank.says("dgt dec govern joint.pub --unfreeze --key admin.priv");
-    let late = bank.fails("dgt dec approve T --key bob.priv");
-    assert_says(&late, "this order can no longer pay, because the offer that it accepts is cancelled");
-    assert!(!late.contains("dgt dec approve"), "{late}");
-    let again = format!("{OFFER} --until 1d --by joint.pub --tid T --key bank1.priv");
-    assert_unpaid(&bank.fails(&again), "a new offer needs another");
-
-    // The token's issuer needs no co-signer, and has none of its tokens.
-    let short = format!("{OFFER} --until 2s --tid=-E --key admin.priv");
-    assert_says_all(
-        &bank.says(&short),
-        &["warning: <admin> does not have 40 of BOND", " -- <admin> -E BOND 40"],
-    );
-    let ask = "dgt dec send bob.pub 0.01 --key alice.priv; dgt dec transfer --by admin.pub -- -E";
-    bank.0.user().wait_for(ask, "status: expired");
-    assert_unpaid(&bank.fails(&short), "the offer -E has expired");
-    assert_unpaid(
-        &bank.fails(&format!("{OFFER} --until 400d --tid L --key admin.priv")),
-        "nothing was offered",
-    );
-    assert_eq!(bank.0.user().json("dgt dec trade list"), json!([]));
-    assert_eq!(bank.of_seller(), ["100", "100"]);
-}
-
-#[test]
-#[ignore = "slow"]
-fn a_co_signer_who_forgets_the_account_trades_nothing() {
-    let bank = Bank::new().with_bonds();
-    bank.says(&format!("{OFFER} --until 1d --by joint.pub --tid T --key bank1.priv"));
-    let slip = format!("{OFFER} --until 1d --tid T --key bank2.priv");
-    assert_says_all(&bank.refuses(&slip), &["--by <joint> is missing", "dgt dec approve T"]);
-    bank.says("dgt dec approve T --key bank3.priv");
-    assert_says(&bank.refuses(&slip), "--by <joint> is missing");
-    assert_says(
-        &bank.says("dgt dec cancel T --key bank1.priv"),
-        "T is an offer of <joint>, but this command cancels the id for the key's own account",
-    );
-    assert_says(
-        &bank.refuses(&format!("{ACCEPT} --key alice.priv")),
-        "add --by <buyer>, or name the buyer's role with --as",
-    );
-    assert_eq!(bank.0.user().json("dgt dec trade list").as_array().unwrap().len(), 1);
-
-    // The buyer has used the offer's id for a payment.
-    bank.says("for key in alice bob; do dgt dec send bob.pub 1 --by buyer.pub --tid T --key $key.priv; done");
-    assert_says(
-        &bank.fails(&format!("{ACCEPT} --by buyer.pub --key alice.priv")),
-        "needs another id in --tid",
-    );
-    bank.says(&format!("for key in alice bob; do {ACCEPT} --by buyer.pub --tid T2 --key $key.priv; done"));
-    assert_eq!(bank.of_seller(), ["60", "190"]);
-}
-
-#[test]
 #[ignore = "needs script"]
 fn an_exchange_by_files_never_advises_to_approve_one_side() {
     let bank = Bank::new().with_bonds();
@@ -190,4 +125,77 @@ fn an_exchange_by_files_never_advises_to_approve_one_side() {
     let declined = bank.asked("dgt dec approve P --key bank2.priv", "true", "n");
     assert_says(&declined.stdout, "names a price of 90, but nobody has to pay that price");
     assert_eq!(bank.of_seller(), ["100", "100"]);
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn an_offer_that_has_ended_says_so_to_both_sides() {
+        let bank = Bank::new().with_bonds();
+        bank.says(&format!(
+            "for key in bank1 bank2; do {OFFER} --until 1d --by joint.pub --tid T --key $key.priv; done"
+        ));
+        bank.says(&format!("{ACCEPT} --by buyer.pub --key alice.priv"));
+        let cancel = "dgt dec cancel T --by joint.pub";
+        assert_unpaid(&bank.fails(&format!("{cancel} --key alice.priv")), "the offer T has been open since");
+        bank.says("dgt dec govern joint.pub --freeze --key admin.priv");
+        assert_unpaid(&bank.says(&format!("{cancel} --key bank3.priv")), "the offer T was cancelled at 2");
+        bank.says("dgt dec govern joint.pub --unfreeze --key admin.priv");
+        let late = bank.fails("dgt dec approve T --key bob.priv");
+        assert_says(&late, "this order can no longer pay, because the offer that it accepts is cancelled");
+        assert!(!late.contains("dgt dec approve"), "{late}");
+        let again = format!("{OFFER} --until 1d --by joint.pub --tid T --key bank1.priv");
+        assert_unpaid(&bank.fails(&again), "a new offer needs another");
+
+        // The token's issuer needs no co-signer, and has none of its tokens.
+        let short = format!("{OFFER} --until 2s --tid=-E --key admin.priv");
+        assert_says_all(
+            &bank.says(&short),
+            &["warning: <admin> does not have 40 of BOND", " -- <admin> -E BOND 40"],
+        );
+        let ask = "dgt dec send bob.pub 0.01 --key alice.priv; dgt dec transfer --by admin.pub -- -E";
+        bank.0.user().wait_for(ask, "status: expired");
+        assert_unpaid(&bank.fails(&short), "the offer -E has expired");
+        assert_unpaid(
+            &bank.fails(&format!("{OFFER} --until 400d --tid L --key admin.priv")),
+            "nothing was offered",
+        );
+        assert_eq!(bank.0.user().json("dgt dec trade list"), json!([]));
+        assert_eq!(bank.of_seller(), ["100", "100"]);
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_co_signer_who_forgets_the_account_trades_nothing() {
+        let bank = Bank::new().with_bonds();
+        bank.says(&format!("{OFFER} --until 1d --by joint.pub --tid T --key bank1.priv"));
+        let slip = format!("{OFFER} --until 1d --tid T --key bank2.priv");
+        assert_says_all(&bank.refuses(&slip), &["--by <joint> is missing", "dgt dec approve T"]);
+        bank.says("dgt dec approve T --key bank3.priv");
+        assert_says(&bank.refuses(&slip), "--by <joint> is missing");
+        assert_says(
+            &bank.says("dgt dec cancel T --key bank1.priv"),
+            "T is an offer of <joint>, but this command cancels the id for the key's own account",
+        );
+        assert_says(
+            &bank.refuses(&format!("{ACCEPT} --key alice.priv")),
+            "add --by <buyer>, or name the buyer's role with --as",
+        );
+        assert_eq!(bank.0.user().json("dgt dec trade list").as_array().unwrap().len(), 1);
+
+        // The buyer has used the offer's id for a payment.
+        bank.says(
+            "for key in alice bob; do dgt dec send bob.pub 1 --by buyer.pub --tid T --key $key.priv; done",
+        );
+        assert_says(
+            &bank.fails(&format!("{ACCEPT} --by buyer.pub --key alice.priv")),
+            "needs another id in --tid",
+        );
+        bank.says(&format!(
+            "for key in alice bob; do {ACCEPT} --by buyer.pub --tid T2 --key $key.priv; done"
+        ));
+        assert_eq!(bank.of_seller(), ["60", "190"]);
+    }
 }

@@ -150,49 +150,6 @@ fn a_co_signer_who_forgets_the_account_pays_nothing() {
 }
 
 #[test]
-#[ignore = "slow"]
-fn approve_finds_the_one_command_or_says_why_not() {
-    let bank = Bank::new();
-    bank.open_joint("one");
-    bank.open_joint("two");
-    let approve = |rest: &str, key: &str| format!("dgt dec approve {rest} --key {key}.priv");
-    let first = bank.run("dgt dec send bob.pub 10 --by one.pub --tid=\"-it's 1\" --key bank1.priv");
-    assert_says(&bank.named(&first.stderr), "approval 1 of 2, nothing paid yet: pay 10 from <one> to <bob>");
-    let odd = suggested(&first.stderr, "dgt dec approve").replace(" -- ", " --key bank2.priv -- ");
-    assert_says(&bank.says(&odd), "\npaid 10 from <one> to <bob>");
-
-    bank.says("dgt dec send bob.pub 1 --by one.pub --tid S --key bank1.priv");
-    assert_says(&bank.refuses(&approve("S", "bank1")), "this key has already approved S");
-    assert_says(&bank.refuses(&approve("S", "alice")), "is not one of that payer's signers");
-    assert_says(&bank.refuses(&approve("s", "bank2")), "no order with the transfer id s is pending");
-    bank.says("dgt dec send bob.pub 2 --by two.pub --tid S --key bank1.priv");
-    let both = bank.refuses(&approve("S", "bank2"));
-    assert_says_all(&both, &["pay 1 from <one>", "pay 2 from <two>", "approve S --by <two>"]);
-    assert_says(&bank.says(&approve("S --by two.pub", "bank2")), "\npaid 2 from <two> to <bob>");
-    assert_says(&bank.refuses(&approve("S --by two.pub", "bank3")), "already paid at 2");
-
-    let listed = bank.0.user().json("dgt dec approvals S");
-    let checked = format!("S --transaction {}", listed[0]["transaction"].as_str().unwrap());
-    assert_says(&bank.says("dgt dec cancel S --by one.pub --key bank1.priv"), "S is not pending for <one>");
-    assert_says(&bank.refuses(&approve("S --by one.pub", "bank2")), "was cancelled");
-    bank.says("dgt dec send bank1.pub 80 --by one.pub --tid S --key bank1.priv");
-    assert_says(&bank.refuses(&approve(&checked, "bank2")), "S now belongs to another order");
-
-    bank.says(
-        "dgt dec payout minting 1 --to bob.pub --tid P --key bank1.priv
-        dgt dec appoint --issuers 2 bank2.pub bank3.pub --key net/keys/admin.priv",
-    );
-    assert_says(&bank.refuses(&approve("P", "bank2")), "the approvals of P for the pools have lapsed");
-
-    // Nobody could retype the end of this hold.
-    bank.says("dgt dec hold H bob.pub 5 --until 14d --by two.pub --tid H1 --key bank1.priv");
-    assert_says(&bank.says(&approve("H1", "bank2")), "\nheld 5 from <two> for <bob>");
-    bank.says("dgt dec release H --by two.pub --tid H2 --key bank1.priv");
-    assert!(bank.says(&approve("H2", "bank2")).starts_with("pay 5 of the hold H from <two> to <bob>"));
-    assert_eq!([bank.balance("bob"), bank.balance("bank1")], ["17", "0"]);
-}
-
-#[test]
 #[ignore = "needs script"]
 fn a_person_approves_only_what_was_shown() {
     let bank = Bank::new();
@@ -282,4 +239,57 @@ fn what_cannot_be_anybodys_key_is_refused_in_every_role() {
     assert_says(&bank.says(&pay), "has no account yet; it would be <bob>");
     assert!(!bank.says(&pay).contains("warning"));
     assert_eq!(bank.balance("bob"), "2");
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn approve_finds_the_one_command_or_says_why_not() {
+        let bank = Bank::new();
+        bank.open_joint("one");
+        bank.open_joint("two");
+        let approve = |rest: &str, key: &str| format!("dgt dec approve {rest} --key {key}.priv");
+        let first = bank.run("dgt dec send bob.pub 10 --by one.pub --tid=\"-it's 1\" --key bank1.priv");
+        assert_says(
+            &bank.named(&first.stderr),
+            "approval 1 of 2, nothing paid yet: pay 10 from <one> to <bob>",
+        );
+        let odd = suggested(&first.stderr, "dgt dec approve").replace(" -- ", " --key bank2.priv -- ");
+        assert_says(&bank.says(&odd), "\npaid 10 from <one> to <bob>");
+
+        bank.says("dgt dec send bob.pub 1 --by one.pub --tid S --key bank1.priv");
+        assert_says(&bank.refuses(&approve("S", "bank1")), "this key has already approved S");
+        assert_says(&bank.refuses(&approve("S", "alice")), "is not one of that payer's signers");
+        assert_says(&bank.refuses(&approve("s", "bank2")), "no order with the transfer id s is pending");
+        bank.says("dgt dec send bob.pub 2 --by two.pub --tid S --key bank1.priv");
+        let both = bank.refuses(&approve("S", "bank2"));
+        assert_says_all(&both, &["pay 1 from <one>", "pay 2 from <two>", "approve S --by <two>"]);
+        assert_says(&bank.says(&approve("S --by two.pub", "bank2")), "\npaid 2 from <two> to <bob>");
+        assert_says(&bank.refuses(&approve("S --by two.pub", "bank3")), "already paid at 2");
+
+        let listed = bank.0.user().json("dgt dec approvals S");
+        let checked = format!("S --transaction {}", listed[0]["transaction"].as_str().unwrap());
+        assert_says(
+            &bank.says("dgt dec cancel S --by one.pub --key bank1.priv"),
+            "S is not pending for <one>",
+        );
+        assert_says(&bank.refuses(&approve("S --by one.pub", "bank2")), "was cancelled");
+        bank.says("dgt dec send bank1.pub 80 --by one.pub --tid S --key bank1.priv");
+        assert_says(&bank.refuses(&approve(&checked, "bank2")), "S now belongs to another order");
+
+        bank.says(
+            "dgt dec payout minting 1 --to bob.pub --tid P --key bank1.priv
+        dgt dec appoint --issuers 2 bank2.pub bank3.pub --key net/keys/admin.priv",
+        );
+        assert_says(&bank.refuses(&approve("P", "bank2")), "the approvals of P for the pools have lapsed");
+
+        // Nobody could retype the end of this hold.
+        bank.says("dgt dec hold H bob.pub 5 --until 14d --by two.pub --tid H1 --key bank1.priv");
+        assert_says(&bank.says(&approve("H1", "bank2")), "\nheld 5 from <two> for <bob>");
+        bank.says("dgt dec release H --by two.pub --tid H2 --key bank1.priv");
+        assert!(bank.says(&approve("H2", "bank2")).starts_with("pay 5 of the hold H from <two> to <bob>"));
+        assert_eq!([bank.balance("bob"), bank.balance("bank1")], ["17", "0"]);
+    }
 }

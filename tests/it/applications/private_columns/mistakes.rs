@@ -71,82 +71,6 @@ fn commands_refuse_what_cannot_be_undone() {
 }
 
 #[test]
-#[ignore = "needs script"]
-fn a_possible_slip_warns_a_script_and_asks_a_person() {
-    let members = Members::with_deals(1, "");
-    let user = members.at(0);
-    user.save("cell.csv", "id,note\nD-1,a\n\"D-2,x\",\n\"D-3,y\",\n");
-    user.save("spaced.csv", "ID,No te\nD-2,x\n");
-    user.save("cells.csv", "\"id,note\"\n\"D-2,x\"\n");
-    for (command, words) in [
-        ("put deals 'id=2024|0017'", "several values"),
-        ("put deals id=CN=gw1,O=Bank", "to write it anyway, add --publish"),
-        ("put deals 'id=https://shop.example/list?foot_note=1' contract=00", "it contains \"note=\""),
-        (
-            "import deals cell.csv --set contract=00",
-            "2 rows may put private values into public columns; line 3, id",
-        ),
-        ("import spaced spaced.csv --create", "note is private in deals"),
-        ("import cells cells.csv --create", "note is private in deals"),
-    ] {
-        let (command, head) =
-            (format!("dgt container {command} --key m0.priv"), members.network.client(0).head());
-        assert_says_all(&user.at_terminal(&command, "n\n").stdout, &[words, "[y/N]", "cancelled"]);
-        assert_eq!(members.network.client(0).head(), head);
-        let ran = user.run(&command);
-        assert_says_all(&ran.stderr, &["warning: ", words]);
-        ran.ok();
-    }
-    assert_eq!(user.ok("dgt container rows deals -F csv | tail -n +2 | wc -l"), "6\n");
-    let meant = user.run("dgt container put deals 'id=2024|0018' --publish --key m0.priv");
-    assert_eq!((meant.code, meant.stderr.as_str()), (Some(0), ""));
-}
-
-#[test]
-#[ignore = "needs script"]
-fn an_erasure_says_what_it_erases_and_asks_a_person_but_not_a_script() {
-    let members = Members::start(1);
-    let user = members.at(0);
-    user.ok("day() { date -u -d \"$1 days ago\" +%F; }
-        printf 'at,note\\n%s,a\\n%s,b\\n%s,c\\n%s,d\\n' $(day 9) $(day 8) $(day 7) $(day -1) > visits.csv
-        sed 's/,[ab]$/,x/' visits.csv > changed.csv");
-    let create =
-        "dgt container create visits 'at TIMESTAMP PRIMARY KEY, note STRING PRIVATE' --keep 6M --key m0.priv";
-    assert_says(&user.run(create).stderr, "at the age of 6 months");
-    user.ok("dgt container import visits visits.csv --key m0.priv");
-    let first = user.read("visits.csv").lines().nth(1).unwrap()[..10].to_owned();
-    for (command, words) in [
-        ("import visits changed.csv".to_owned(), "the old private values of 2 rows of visits"),
-        (format!("put visits at={first} note=y"), "the old private values of 1 row of visits"),
-        (format!("delete visits {first}"), "the private values of 1 row of visits"),
-        (
-            "alter visits --keep 6m".to_owned(),
-            "of 2 rows of visits now, and those of every row at the age of 6 minutes",
-        ),
-        ("drop visits".to_owned(), "the private values of 1 row of visits"),
-    ] {
-        let (command, head) =
-            (format!("dgt container {command} --key m0.priv"), members.network.client(0).head());
-        assert_says_all(&user.at_terminal(&command, "n\n").stdout, &[words, "Erase them?", "cancelled"]);
-        assert_eq!(members.network.client(0).head(), head);
-        let ran = user.run(&command);
-        assert_says(&ran.stderr, words);
-        ran.ok();
-    }
-    members.create("deals", 0, "");
-    let quiet = [
-        "put deals id=D-1 note=a",
-        "put deals id=D-1 note=a",
-        "put deals id=D-1 note=b --replace",
-        "delete deals D-1 --force",
-        "drop deals --force",
-    ];
-    for command in quiet {
-        assert_eq!(user.run(&format!("dgt container {command} --key m0.priv")).stderr, "", "{command}");
-    }
-}
-
-#[test]
 fn an_export_has_no_name_until_it_is_complete() {
     let members = Members::with_deals(1, "");
     members.put("D-1", MARKER);
@@ -285,4 +209,83 @@ fn a_merge_reads_again_if_the_row_changes_before_its_private_values_are_read() {
     });
     user.ok(&format!("dgt container put deals id=D-1 contract=00 --merge --key m0.priv --url {url}"));
     assert_says(&user.ok("dgt container rows deals --private -F csv"), ",second,00,");
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "needs script"]
+    fn a_possible_slip_warns_a_script_and_asks_a_person() {
+        let members = Members::with_deals(1, "");
+        let user = members.at(0);
+        user.save("cell.csv", "id,note\nD-1,a\n\"D-2,x\",\n\"D-3,y\",\n");
+        user.save("spaced.csv", "ID,No te\nD-2,x\n");
+        user.save("cells.csv", "\"id,note\"\n\"D-2,x\"\n");
+        for (command, words) in [
+            ("put deals 'id=2024|0017'", "several values"),
+            ("put deals id=CN=gw1,O=Bank", "to write it anyway, add --publish"),
+            ("put deals 'id=https://shop.example/list?foot_note=1' contract=00", "it contains \"note=\""),
+            (
+                "import deals cell.csv --set contract=00",
+                "2 rows may put private values into public columns; line 3, id",
+            ),
+            ("import spaced spaced.csv --create", "note is private in deals"),
+            ("import cells cells.csv --create", "note is private in deals"),
+        ] {
+            let (command, head) =
+                (format!("dgt container {command} --key m0.priv"), members.network.client(0).head());
+            assert_says_all(&user.at_terminal(&command, "n\n").stdout, &[words, "[y/N]", "cancelled"]);
+            assert_eq!(members.network.client(0).head(), head);
+            let ran = user.run(&command);
+            assert_says_all(&ran.stderr, &["warning: ", words]);
+            ran.ok();
+        }
+        assert_eq!(user.ok("dgt container rows deals -F csv | tail -n +2 | wc -l"), "6\n");
+        let meant = user.run("dgt container put deals 'id=2024|0018' --publish --key m0.priv");
+        assert_eq!((meant.code, meant.stderr.as_str()), (Some(0), ""));
+    }
+
+    #[test]
+    #[ignore = "needs script"]
+    fn an_erasure_says_what_it_erases_and_asks_a_person_but_not_a_script() {
+        let members = Members::start(1);
+        let user = members.at(0);
+        user.ok("day() { date -u -d \"$1 days ago\" +%F; }
+        printf 'at,note\\n%s,a\\n%s,b\\n%s,c\\n%s,d\\n' $(day 9) $(day 8) $(day 7) $(day -1) > visits.csv
+        sed 's/,[ab]$/,x/' visits.csv > changed.csv");
+        let create = "dgt container create visits 'at TIMESTAMP PRIMARY KEY, note STRING PRIVATE' --keep 6M --key m0.priv";
+        assert_says(&user.run(create).stderr, "at the age of 6 months");
+        user.ok("dgt container import visits visits.csv --key m0.priv");
+        let first = user.read("visits.csv").lines().nth(1).unwrap()[..10].to_owned();
+        for (command, words) in [
+            ("import visits changed.csv".to_owned(), "the old private values of 2 rows of visits"),
+            (format!("put visits at={first} note=y"), "the old private values of 1 row of visits"),
+            (format!("delete visits {first}"), "the private values of 1 row of visits"),
+            (
+                "alter visits --keep 6m".to_owned(),
+                "of 2 rows of visits now, and those of every row at the age of 6 minutes",
+            ),
+            ("drop visits".to_owned(), "the private values of 1 row of visits"),
+        ] {
+            let (command, head) =
+                (format!("dgt container {command} --key m0.priv"), members.network.client(0).head());
+            assert_says_all(&user.at_terminal(&command, "n\n").stdout, &[words, "Erase them?", "cancelled"]);
+            assert_eq!(members.network.client(0).head(), head);
+            let ran = user.run(&command);
+            assert_says(&ran.stderr, words);
+            ran.ok();
+        }
+        members.create("deals", 0, "");
+        let quiet = [
+            "put deals id=D-1 note=a",
+            "put deals id=D-1 note=a",
+            "put deals id=D-1 note=b --replace",
+            "delete deals D-1 --force",
+            "drop deals --force",
+        ];
+        for command in quiet {
+            assert_eq!(user.run(&format!("dgt container {command} --key m0.priv")).stderr, "", "{command}");
+        }
+    }
 }

@@ -146,20 +146,6 @@ fn a_stored_body_that_is_not_the_rows_is_not_sent() {
 }
 
 #[test]
-#[ignore = "slow"]
-fn a_holder_that_never_answers_delays_no_row() {
-    let mut members = Members::with_deals(4, "--holder m1.pub --holder m3.pub");
-    members.network.stop(3);
-    let _silent = linked(Liar::instead_of(&members.network, 3), Ears::Open);
-    for row in 1..=4 {
-        members.put(&format!("D-{row}"), MARKER);
-        members.wait_counts(1, [row, 0, 0]);
-    }
-    let put = members.at(0).run("dgt container put deals id=D-5 note=x --key m0.priv");
-    assert_says(&put.stderr, "not confirmed yet by m3");
-}
-
-#[test]
 fn a_forged_body_is_logged_and_one_of_the_wrong_type_is_invalid_everywhere() {
     let mut members = Members::with_deals(4, "--holder m1.pub --holder m3.pub --writer m3.pub");
     members.network.stop(3);
@@ -225,4 +211,22 @@ fn a_holder_that_delivers_slowly_in_many_containers_delays_no_other_row() {
 
     members.at(0).ok("dgt container put deals id=D-1 note=x --key m0.priv --copies 2");
     assert!(counts().missing > CONTAINERS / 2, "{:?}", counts());
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_holder_that_never_answers_delays_no_row() {
+        let mut members = Members::with_deals(4, "--holder m1.pub --holder m3.pub");
+        members.network.stop(3);
+        let _silent = linked(Liar::instead_of(&members.network, 3), Ears::Open);
+        for row in 1..=4 {
+            members.put(&format!("D-{row}"), MARKER);
+            members.wait_counts(1, [row, 0, 0]);
+        }
+        let put = members.at(0).run("dgt container put deals id=D-5 note=x --key m0.priv");
+        assert_says(&put.stderr, "not confirmed yet by m3");
+    }
 }

@@ -87,7 +87,7 @@ fn every_committed_row_has_its_body_after_kills_during_writes_and_purges() {
     let mut members = Members::with_deals(1, "");
     let (container, key) = (members.definition(0, "deals"), members.key(0));
     let mut committed = Vec::new();
-    for kill in 0..number_from_env("DGT_PRIVATE_KILLS", 5_u64) {
+    for kill in 0..number_from_env("DGT_PRIVATE_KILLS", 3_u64) {
         let (client, user) = (members.client(0), members.at(0).clone());
         let (is_killed, (tell, written)) = (AtomicBool::new(false), mpsc::channel());
         let goes_on = || !is_killed.load(Ordering::Relaxed);

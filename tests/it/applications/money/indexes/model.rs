@@ -205,26 +205,30 @@ fn every_list_is_exact_at_its_block_with_and_without_the_index() {
     through_the_index(client, || town.check(client, &client.head().id, &mut seen));
 }
 
-#[test]
-#[ignore = "slow"]
-fn the_lists_are_exact_on_a_replica_from_a_snapshot_and_fail_for_a_deleted_state() {
-    let network = Testnet::start(1, 1);
-    let (mut town, client, mut seen) = (Town::found(&network), network.client(0), BTreeMap::new());
-    network.user().ok("dgt proposal create dgt.state.keep_versions=64 --key net/keys/admin.priv");
-    town.trade(client, 30);
-    end_epoch(&network);
-    let early = client.head().id;
-    through_the_index(client, || town.check(client, &early, &mut seen));
-    let replica = installed(&Home::new(), &network);
-    for _ in 0..2 {
-        town.trade(client, 15);
-        add_blocks(client, 40);
-        replica.client().wait_same_head(client);
-        for node in [client, replica.client()] {
-            through_the_index(node, || town.check(node, &node.head().id, &mut seen));
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn the_lists_are_exact_on_a_replica_from_a_snapshot_and_fail_for_a_deleted_state() {
+        let network = Testnet::start(1, 1);
+        let (mut town, client, mut seen) = (Town::found(&network), network.client(0), BTreeMap::new());
+        network.user().ok("dgt proposal create dgt.state.keep_versions=64 --key net/keys/admin.priv");
+        town.trade(client, 30);
+        end_epoch(&network);
+        let early = client.head().id;
+        through_the_index(client, || town.check(client, &early, &mut seen));
+        let replica = installed(&Home::new(), &network);
+        for _ in 0..2 {
+            town.trade(client, 15);
+            add_blocks(client, 40);
+            replica.client().wait_same_head(client);
+            for node in [client, replica.client()] {
+                through_the_index(node, || town.check(node, &node.head().id, &mut seen));
+            }
         }
+        let nobody = AccountId::of_text("nobody");
+        let error = client.try_get(&format!("/dec/accounts/{nobody}/items?head={early}")).unwrap().json();
+        assert_eq!(error["error"]["code"], dgt_client::api::ErrorKind::StateNotKept.code(), "{error}");
     }
-    let nobody = AccountId::of_text("nobody");
-    let error = client.try_get(&format!("/dec/accounts/{nobody}/items?head={early}")).unwrap().json();
-    assert_eq!(error["error"]["code"], dgt_client::api::ErrorKind::StateNotKept.code(), "{error}");
 }

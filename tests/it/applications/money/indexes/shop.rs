@@ -43,65 +43,6 @@ fn wallet_of(network: &Testnet, name: &str) -> dgt_client::Wallet {
     dgt_client::Wallet::new(reader(network).signer(&person(name).key).unwrap())
 }
 
-#[test]
-#[ignore = "slow"]
-fn o6_more_than_1000_holds_and_tokens_are_all_listed() {
-    let network = Testnet::start(1, 1);
-    let (admin, shop, client, user) =
-        (with_coin(&network), person("shop"), network.client(0), network.user());
-    let (buyer, other) = (admin.account, AccountId::of_text("another shop"));
-    let own = |tid: String, instruction: Order| order(&admin, buyer, &tid, instruction);
-    let mut orders = vec![own("other".into(), hold("other", other, None))];
-    for number in 0..MANY {
-        let token = format!("TOKEN{number}");
-        let quantity = Quantity::Amount(5.into());
-        orders.extend([
-            admin.gives(hold(&format!("order-{number}"), shop.account, None).into()),
-            admin.gives(define(&token, TokenKind::Fungible { decimals: 0 }).into()),
-            admin
-                .gives(Order::TokenMint { token: token.parse().unwrap(), to: shop.account, quantity }.into()),
-        ]);
-    }
-    commit_everywhere(&network, &batches(orders));
-
-    let incoming = rows(&user, &format!("account holds {} --incoming", shop.account));
-    assert_eq!(incoming.len(), MANY);
-    assert!(incoming[0].starts_with("order-0,1,"), "{}", incoming[0]);
-    assert!(incoming[0].ends_with(&format!(",{buyer},{},", shop.account)), "{}", incoming[0]);
-    assert_eq!(rows(&user, &format!("account holds {buyer}")).len(), MANY + 1);
-    let tokens = rows(&user, &format!("account tokens {}", shop.account));
-    assert_eq!((tokens.len(), tokens[0].as_str()), (MANY, "TOKEN0,fungible,5"));
-    user.refused(&format!("dgt dec account show {buyer} --strict"), "use `dgt dec account holds`");
-    let wallet = wallet_of(&network, "shop");
-    assert_eq!(wallet.incoming_holds().map(Result::unwrap).count(), MANY);
-    assert_eq!(wallet.holds().count(), 0);
-    assert_eq!(wallet.holdings().map(Result::unwrap).count(), MANY);
-    assert_described(&network, "/dec/holds", "/dec/holds");
-    assert_described(
-        &network,
-        "/dec/accounts/{account}/holdings",
-        &format!("/dec/accounts/{}/holdings", shop.account),
-    );
-    assert_described(&network, "/dec/accounts/{account}/records", &format!("/dec/accounts/{buyer}/records"));
-
-    // Neither the holds of others nor those that are settled cost a list anything.
-    let cost = |payee: AccountId, open: usize| {
-        through_the_index(client, || {
-            assert_eq!(list(client, &format!("/dec/holds?payee={payee}")).len(), open);
-        })
-    };
-    assert_eq!(cost(other, 1), 1);
-    let refunds = (1..MANY).map(|number| {
-        let name = format!("order-{number}").parse().unwrap();
-        let refund =
-            Order::Settle { how: Settlement::Refund, name, payer: buyer, payee: shop.account, made_by: None };
-        shop.gives(refund.into())
-    });
-    commit_everywhere(&network, &batches(refunds));
-    cost(shop.account, 1);
-    assert_eq!(cost(shop.account, 1), 1);
-}
-
 /// Mints three items and burns one. Returns their holders.
 fn with_items(network: &Testnet, admin: &Payer) -> [Payer; 2] {
     let [ann, ben] = ["ann", "ben"].map(person);
@@ -184,4 +125,77 @@ fn defining_a_token_without_a_coin_says_how_to_get_one() {
     let advice = "dgt dec emission --name COIN --total 1";
     user.refused(&define, advice);
     user.ok(&format!("{advice} {key}; {define}"));
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn o6_more_than_1000_holds_and_tokens_are_all_listed() {
+        let network = Testnet::start(1, 1);
+        let (admin, shop, client, user) =
+            (with_coin(&network), person("shop"), network.client(0), network.user());
+        let (buyer, other) = (admin.account, AccountId::of_text("another shop"));
+        let own = |tid: String, instruction: Order| order(&admin, buyer, &tid, instruction);
+        let mut orders = vec![own("other".into(), hold("other", other, None))];
+        for number in 0..MANY {
+            let token = format!("TOKEN{number}");
+            let quantity = Quantity::Amount(5.into());
+            orders.extend([
+                admin.gives(hold(&format!("order-{number}"), shop.account, None).into()),
+                admin.gives(define(&token, TokenKind::Fungible { decimals: 0 }).into()),
+                admin.gives(
+                    Order::TokenMint { token: token.parse().unwrap(), to: shop.account, quantity }.into(),
+                ),
+            ]);
+        }
+        commit_everywhere(&network, &batches(orders));
+
+        let incoming = rows(&user, &format!("account holds {} --incoming", shop.account));
+        assert_eq!(incoming.len(), MANY);
+        assert!(incoming[0].starts_with("order-0,1,"), "{}", incoming[0]);
+        assert!(incoming[0].ends_with(&format!(",{buyer},{},", shop.account)), "{}", incoming[0]);
+        assert_eq!(rows(&user, &format!("account holds {buyer}")).len(), MANY + 1);
+        let tokens = rows(&user, &format!("account tokens {}", shop.account));
+        assert_eq!((tokens.len(), tokens[0].as_str()), (MANY, "TOKEN0,fungible,5"));
+        user.refused(&format!("dgt dec account show {buyer} --strict"), "use `dgt dec account holds`");
+        let wallet = wallet_of(&network, "shop");
+        assert_eq!(wallet.incoming_holds().map(Result::unwrap).count(), MANY);
+        assert_eq!(wallet.holds().count(), 0);
+        assert_eq!(wallet.holdings().map(Result::unwrap).count(), MANY);
+        assert_described(&network, "/dec/holds", "/dec/holds");
+        assert_described(
+            &network,
+            "/dec/accounts/{account}/holdings",
+            &format!("/dec/accounts/{}/holdings", shop.account),
+        );
+        assert_described(
+            &network,
+            "/dec/accounts/{account}/records",
+            &format!("/dec/accounts/{buyer}/records"),
+        );
+
+        // Neither the holds of others nor those that are settled cost a list anything.
+        let cost = |payee: AccountId, open: usize| {
+            through_the_index(client, || {
+                assert_eq!(list(client, &format!("/dec/holds?payee={payee}")).len(), open);
+            })
+        };
+        assert_eq!(cost(other, 1), 1);
+        let refunds = (1..MANY).map(|number| {
+            let name = format!("order-{number}").parse().unwrap();
+            let refund = Order::Settle {
+                how: Settlement::Refund,
+                name,
+                payer: buyer,
+                payee: shop.account,
+                made_by: None,
+            };
+            shop.gives(refund.into())
+        });
+        commit_everywhere(&network, &batches(refunds));
+        cost(shop.account, 1);
+        assert_eq!(cost(shop.account, 1), 1);
+    }
 }
