@@ -37,37 +37,6 @@ fn continues(network: &mut Testnet, name: &str) {
 
 #[test]
 #[ignore = "slow"]
-fn the_newest_addresses_survive_rollbacks_from_different_heads() {
-    let mut network = Testnet::start(1, 4);
-    network.commit(0, &signed(&[set("kept", 1)]));
-    let agreed = network.wait_same_head();
-    // The first node sees only its own announcement.
-    let mut addresses = vec![move_away(&mut network, 0)];
-    network.stop(0);
-    addresses.extend((1..4).map(|index| move_away(&mut network, index)));
-    network.wait_same_head();
-    network.stop_all();
-    // An older release leaves no record, so the rollback alone must find the addresses.
-    (0..4).for_each(|index| drop(std::fs::remove_file(record_of(&network, index))));
-
-    let user = network.home(0).user();
-    let dry_run = user.ok(&format!("{} --dry-run", rollback(&network, 3, &agreed)));
-    assert!(!record_of(&network, 3).exists());
-    let printed = Vec::from_iter((0..4).map(|index| user.ok(&rollback(&network, index, &agreed))));
-    continues(&mut network, "once");
-    assert_says_all(&dry_run, &Vec::from_iter(addresses.iter().map(String::as_str)));
-    assert_says(&printed[0], &format!("addresses kept  c1-1={}\n", addresses[0]));
-
-    // The ledger has not listed the addresses since.
-    let later = network.wait_same_head();
-    network.commit(0, &signed(&[set("undone", 1)]));
-    network.stop_all();
-    (0..4).for_each(|index| drop(user.ok(&rollback(&network, index, &later))));
-    continues(&mut network, "twice");
-}
-
-#[test]
-#[ignore = "slow"]
 fn a_node_without_links_after_its_rollback_points_to_the_addresses() {
     let mut network = Testnet::start(1, 2);
     network.commit(0, &signed(&[set("kept", 1)]));
@@ -114,5 +83,40 @@ fn nodes_with_emptied_folders_find_each_other_at_their_newest_addresses() {
     // They have fetched the older announcements again.
     for index in 1..4 {
         assert_says(&std::fs::read_to_string(record_of(&network, index)).unwrap(), &addresses[0]);
+    }
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn the_newest_addresses_survive_rollbacks_from_different_heads() {
+        let mut network = Testnet::start(1, 4);
+        network.commit(0, &signed(&[set("kept", 1)]));
+        let agreed = network.wait_same_head();
+        // The first node sees only its own announcement.
+        let mut addresses = vec![move_away(&mut network, 0)];
+        network.stop(0);
+        addresses.extend((1..4).map(|index| move_away(&mut network, index)));
+        network.wait_same_head();
+        network.stop_all();
+        // An older release leaves no record, so the rollback alone must find the addresses.
+        (0..4).for_each(|index| drop(std::fs::remove_file(record_of(&network, index))));
+
+        let user = network.home(0).user();
+        let dry_run = user.ok(&format!("{} --dry-run", rollback(&network, 3, &agreed)));
+        assert!(!record_of(&network, 3).exists());
+        let printed = Vec::from_iter((0..4).map(|index| user.ok(&rollback(&network, index, &agreed))));
+        continues(&mut network, "once");
+        assert_says_all(&dry_run, &Vec::from_iter(addresses.iter().map(String::as_str)));
+        assert_says(&printed[0], &format!("addresses kept  c1-1={}\n", addresses[0]));
+
+        // The ledger has not listed the addresses since.
+        let later = network.wait_same_head();
+        network.commit(0, &signed(&[set("undone", 1)]));
+        network.stop_all();
+        (0..4).for_each(|index| drop(user.ok(&rollback(&network, index, &later))));
+        continues(&mut network, "twice");
     }
 }

@@ -211,12 +211,6 @@ fn a_killed_rollback_has_no_effect_or_can_be_completed() {
     check_killed_rollbacks(Layout::OnePair);
 }
 
-#[test]
-#[ignore = "slow"]
-fn a_killed_rollback_across_pairs_has_no_effect_or_can_be_completed() {
-    check_killed_rollbacks(Layout::PairPerMib);
-}
-
 fn check_killed_rollbacks(layout: Layout) {
     let mut random = Random::from_env();
     let home = layout.new_home();
@@ -321,7 +315,9 @@ fn a_network_can_be_moved_and_a_rolled_back_copy_is_a_separate_network() {
 }
 
 mod long {
-    use super::{Testnet, assert_says, batch, check_stopped, copy_files, roll_all_back};
+    use super::{
+        Layout, Testnet, assert_says, batch, check_killed_rollbacks, check_stopped, copy_files, roll_all_back,
+    };
 
     #[test]
     #[ignore = "slow"]
@@ -362,5 +358,11 @@ mod long {
         network.wait_ready();
         network.commit_until_all_vote("after");
         check_stopped(&mut network);
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_killed_rollback_across_pairs_has_no_effect_or_can_be_completed() {
+        check_killed_rollbacks(Layout::PairPerMib);
     }
 }

@@ -267,32 +267,6 @@ fn files_of_another_user_are_found() {
 }
 
 #[test]
-#[ignore = "needs root"]
-fn mount_points_that_root_lends_to_the_nodes_group_are_accepted() {
-    tools::require_root();
-    let (home, _) = stopped::node();
-    let (root, keys) = (home.path(), home.path().join("keys"));
-    home.user().ok("chown -R 12345:12345 c1/dgt1");
-    for folder in [&root, &keys] {
-        chown(folder, Some(0), None).unwrap();
-        set_mode(folder, 0o2775);
-    }
-    examine(&home).one("keys", "error", &["other users can write"]);
-    let bind = |folder: &Path| Mount::over(folder, &["--bind", folder.to_str().unwrap()]);
-    let _outer = bind(&root);
-    let _inner = bind(&keys);
-    examine(&home).assert_no_findings();
-
-    set_mode(&keys, 0o2777);
-    examine(&home).one("keys", "error", &["other users can write"]);
-    set_mode(&keys, 0o2775);
-    chown(&keys, None, Some(54_321)).unwrap();
-    let found = examine(&home);
-    found.one("keys", "error", &["other users can write"]);
-    assert!(found.one("folder", "error", &["another user"]).fix.starts_with("chown -R 12345:12345"));
-}
-
-#[test]
 fn problems_with_settings_and_ports_are_found() {
     let (home, _) = stopped::node();
     let settings = home.path().join("etc/dgt.toml");
@@ -567,32 +541,6 @@ fn every_reason_for_a_refused_start_is_found() {
 
 #[test]
 #[ignore = "needs root"]
-fn read_only_folders_are_found() {
-    let (home, _) = stopped::node();
-    for folder in ["keys", "data"] {
-        let path = home.path().join(folder);
-        let _mount = Mount::read_only(&path, &path);
-        let refusal = home.refusal();
-        let found = examine(&home);
-        assert_says(&refusal, "Read-only file system");
-        assert!(found.one("folder", "error", &[folder, "Read-only"]).fix.contains("remount the file system"));
-    }
-    examine(&home).assert_no_findings();
-
-    // This is how the sandbox of the systemd unit shows another disk.
-    let disk = home.scratch("disk");
-    let _mount = Mount::read_only(&disk, &disk);
-    let refusal = Start::new(&home).arg(format!("--set=log.audit={}", disk.display())).refusal();
-    assert_says(&refusal, "ReadWritePaths=");
-    std::fs::remove_dir(home.path().join("backup")).unwrap();
-    std::os::unix::fs::symlink(&disk, home.path().join("backup")).unwrap();
-    let admin = format!("127.0.0.1:{}", tests::testnet::free_ports(1));
-    let _node = Start::new(&home).arg("--admin").arg(&admin).serve();
-    assert_says(&home.dgt(["backup", "create", "monday", "--url", &admin]).failed(1), "ReadWritePaths=");
-}
-
-#[test]
-#[ignore = "needs root"]
 fn another_user_learns_who_owns_the_folder() {
     tools::require_root();
     let (home, _) = stopped::node();
@@ -725,5 +673,59 @@ mod long {
         assert_says_all(&home.on_folder("doctor").ok(), &coverage);
         node.stop();
         assert_says_all(&home.on_folder(&format!("doctor {ANY_PORTS}")).ok(), &coverage);
+    }
+
+    #[test]
+    #[ignore = "needs root"]
+    fn read_only_folders_are_found() {
+        let (home, _) = stopped::node();
+        for folder in ["keys", "data"] {
+            let path = home.path().join(folder);
+            let _mount = Mount::read_only(&path, &path);
+            let refusal = home.refusal();
+            let found = examine(&home);
+            assert_says(&refusal, "Read-only file system");
+            assert!(
+                found.one("folder", "error", &[folder, "Read-only"]).fix.contains("remount the file system")
+            );
+        }
+        examine(&home).assert_no_findings();
+
+        // This is how the sandbox of the systemd unit shows another disk.
+        let disk = home.scratch("disk");
+        let _mount = Mount::read_only(&disk, &disk);
+        let refusal = Start::new(&home).arg(format!("--set=log.audit={}", disk.display())).refusal();
+        assert_says(&refusal, "ReadWritePaths=");
+        std::fs::remove_dir(home.path().join("backup")).unwrap();
+        std::os::unix::fs::symlink(&disk, home.path().join("backup")).unwrap();
+        let admin = format!("127.0.0.1:{}", tests::testnet::free_ports(1));
+        let _node = Start::new(&home).arg("--admin").arg(&admin).serve();
+        assert_says(&home.dgt(["backup", "create", "monday", "--url", &admin]).failed(1), "ReadWritePaths=");
+    }
+
+    #[test]
+    #[ignore = "needs root"]
+    fn mount_points_that_root_lends_to_the_nodes_group_are_accepted() {
+        tools::require_root();
+        let (home, _) = stopped::node();
+        let (root, keys) = (home.path(), home.path().join("keys"));
+        home.user().ok("chown -R 12345:12345 c1/dgt1");
+        for folder in [&root, &keys] {
+            chown(folder, Some(0), None).unwrap();
+            set_mode(folder, 0o2775);
+        }
+        examine(&home).one("keys", "error", &["other users can write"]);
+        let bind = |folder: &Path| Mount::over(folder, &["--bind", folder.to_str().unwrap()]);
+        let _outer = bind(&root);
+        let _inner = bind(&keys);
+        examine(&home).assert_no_findings();
+
+        set_mode(&keys, 0o2777);
+        examine(&home).one("keys", "error", &["other users can write"]);
+        set_mode(&keys, 0o2775);
+        chown(&keys, None, Some(54_321)).unwrap();
+        let found = examine(&home);
+        found.one("keys", "error", &["other users can write"]);
+        assert!(found.one("folder", "error", &["another user"]).fix.starts_with("chown -R 12345:12345"));
     }
 }

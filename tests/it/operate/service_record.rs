@@ -34,39 +34,44 @@ impl Record {
     }
 }
 
-#[test]
-#[ignore = "timed; mostly idle"]
-fn an_outage_is_recorded_across_a_restart_and_blames_nobody_else() {
-    let mut network = Testnet::start(1, 4);
-    let mut batches = (0..).map(|number| batch(&format!("b{number}")));
-    let mut write_until = |network: &Testnet, node: usize, what: &str, is_done: &dyn Fn(&Record) -> bool| {
-        let write = || {
-            network.commit(0, &batches.next().unwrap());
-            Record::of(network, node)
-        };
-        until(what, write, is_done)
-    };
-    let names = ["c1-1", "c1-2", "c1-3", "c1-4"];
-    let have_all_led = |record: &Record| names.iter().all(|name| record.get(name, "led_views") > 1);
-    let healthy = write_until(&network, 0, "all have led", &have_all_led);
-    names.iter().for_each(|name| healthy.assert_healthy(name));
+mod long {
+    use super::*;
 
-    network.stop(3);
-    let before = write_until(&network, 0, "the outage is recorded", &|record| {
-        ["lost_views", "missed_views", "unlinked_ms"].iter().all(|field| record.get("c1-4", field) > 0)
-    });
-    network.start_node(3);
-    let observed = Record::of(&network, 3).get("c1-1", "observed_views");
-    let returned = write_until(&network, 3, "the returned node observes", &|record| {
-        record.get("c1-1", "observed_views") > observed + 4
-    });
-    names[..3].iter().for_each(|name| returned.assert_healthy(name));
+    #[test]
+    #[ignore = "timed; mostly idle"]
+    fn an_outage_is_recorded_across_a_restart_and_blames_nobody_else() {
+        let mut network = Testnet::start(1, 4);
+        let mut batches = (0..).map(|number| batch(&format!("b{number}")));
+        let mut write_until =
+            |network: &Testnet, node: usize, what: &str, is_done: &dyn Fn(&Record) -> bool| {
+                let write = || {
+                    network.commit(0, &batches.next().unwrap());
+                    Record::of(network, node)
+                };
+                until(what, write, is_done)
+            };
+        let names = ["c1-1", "c1-2", "c1-3", "c1-4"];
+        let have_all_led = |record: &Record| names.iter().all(|name| record.get(name, "led_views") > 1);
+        let healthy = write_until(&network, 0, "all have led", &have_all_led);
+        names.iter().for_each(|name| healthy.assert_healthy(name));
 
-    network.stop(0);
-    network.start_node(0);
-    let after = Record::of(&network, 0);
-    assert!(before.0.iter().all(|(key, count)| after.0[key] >= *count), "{before:?} {after:?}");
-    names[..3].iter().for_each(|name| after.assert_healthy(name));
-    assert!(returned.get("c1-1", "observed_ms") > 0);
-    assert!(after.get("c1-4", "unlinked_ms") < after.get("c1-4", "observed_ms"));
+        network.stop(3);
+        let before = write_until(&network, 0, "the outage is recorded", &|record| {
+            ["lost_views", "missed_views", "unlinked_ms"].iter().all(|field| record.get("c1-4", field) > 0)
+        });
+        network.start_node(3);
+        let observed = Record::of(&network, 3).get("c1-1", "observed_views");
+        let returned = write_until(&network, 3, "the returned node observes", &|record| {
+            record.get("c1-1", "observed_views") > observed + 4
+        });
+        names[..3].iter().for_each(|name| returned.assert_healthy(name));
+
+        network.stop(0);
+        network.start_node(0);
+        let after = Record::of(&network, 0);
+        assert!(before.0.iter().all(|(key, count)| after.0[key] >= *count), "{before:?} {after:?}");
+        names[..3].iter().for_each(|name| after.assert_healthy(name));
+        assert!(returned.get("c1-1", "observed_ms") > 0);
+        assert!(after.get("c1-4", "unlinked_ms") < after.get("c1-4", "observed_ms"));
+    }
 }

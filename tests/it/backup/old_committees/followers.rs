@@ -39,36 +39,46 @@ fn replicas_and_archives_resume_on_a_boundary_and_after_it() {
     assert_equal(&[&home, &near_home, &far_home]);
 }
 
-#[test]
-#[ignore = "slow"]
-fn an_archive_continues_after_rollbacks_to_a_boundary_and_below_one() {
-    let home = Home::new();
-    let mut node = in_epoch_3(&home);
-    archive(&home, &node);
-    let [second, third] = [2, 3].map(|epoch| boundary(node.client(), epoch));
-    for (height, block) in
-        [(third.height - 1, third.parent), (second.height, second.id()), (second.height - 1, second.parent)]
-    {
-        node.stop();
-        home.on_folder(&format!("rollback --to-height {height} --to-block {block}")).ok();
-        node = home.start();
-        node.client().commit(&batch("after"));
-        // The third boundary was caused by a committee change. Rolling back to that boundary's parent keeps the votes
-        // for the change, so the change takes effect again without a new vote.
-        if block == third.parent {
-            node.client().wait_status("epoch", "3");
-        } else {
-            change_quorum(&home, node.client(), "clusters");
-        }
-        node.client().commit(&batch("last"));
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn an_archive_continues_after_rollbacks_to_a_boundary_and_below_one() {
+        let home = Home::new();
+        let mut node = in_epoch_3(&home);
         archive(&home, &node);
-        let replica_home = Home::new();
-        let replica = follow(&replica_home, &home, home.scratch("runs")).serve();
-        replica.client().wait_same_head(node.client());
-        check_offline(&home, "verify-certificate", &certificate(replica.client(), node.client().head().id))
+        let [second, third] = [2, 3].map(|epoch| boundary(node.client(), epoch));
+        for (height, block) in [
+            (third.height - 1, third.parent),
+            (second.height, second.id()),
+            (second.height - 1, second.parent),
+        ] {
+            node.stop();
+            home.on_folder(&format!("rollback --to-height {height} --to-block {block}")).ok();
+            node = home.start();
+            node.client().commit(&batch("after"));
+            // The third boundary was caused by a committee change. Rolling back to that boundary's parent keeps the votes
+            // for the change, so the change takes effect again without a new vote.
+            if block == third.parent {
+                node.client().wait_status("epoch", "3");
+            } else {
+                change_quorum(&home, node.client(), "clusters");
+            }
+            node.client().commit(&batch("last"));
+            archive(&home, &node);
+            let replica_home = Home::new();
+            let replica = follow(&replica_home, &home, home.scratch("runs")).serve();
+            replica.client().wait_same_head(node.client());
+            check_offline(
+                &home,
+                "verify-certificate",
+                &certificate(replica.client(), node.client().head().id),
+            )
             .ok();
-        replica.stop();
-        replica_home.on_folder("verify").ok();
+            replica.stop();
+            replica_home.on_folder("verify").ok();
+        }
+        node.stop();
     }
-    node.stop();
 }

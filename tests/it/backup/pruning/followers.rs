@@ -70,15 +70,19 @@ fn a_newcomer_and_a_short_id_are_told_of_the_base() {
     assert_says(&user.ok(&join), "You can start the node now");
 }
 
-#[test]
-#[ignore = "needs PostgreSQL"]
-fn a_new_feed_needs_a_source_with_the_whole_chain() {
-    let (network, _) = pruned_beside_an_archive();
-    let (home, client) = (network.home(0), network.client(0));
-    let postgres = Postgres::start();
-    postgres.create_database("mirror");
-    let feed = |sources: &str| run(feed_command(home, sources, &postgres.url("mirror")).arg("--once"));
-    assert_says(&feed(client.url()).failed(1), GONE);
-    feed(&format!("{},{}", client.url(), home.scratch("old").display())).ok();
-    assert_eq!(postgres.psql("mirror", "SELECT block FROM ledger.cursor"), client.head().id);
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "needs PostgreSQL"]
+    fn a_new_feed_needs_a_source_with_the_whole_chain() {
+        let (network, _) = pruned_beside_an_archive();
+        let (home, client) = (network.home(0), network.client(0));
+        let postgres = Postgres::start();
+        postgres.create_database("mirror");
+        let feed = |sources: &str| run(feed_command(home, sources, &postgres.url("mirror")).arg("--once"));
+        assert_says(&feed(client.url()).failed(1), GONE);
+        feed(&format!("{},{}", client.url(), home.scratch("old").display())).ok();
+        assert_eq!(postgres.psql("mirror", "SELECT block FROM ledger.cursor"), client.head().id);
+    }
 }

@@ -43,97 +43,6 @@ fn archive(network: &Testnet, index: usize) -> String {
 }
 
 #[test]
-#[ignore = "slow"]
-fn nodes_and_archives_cross_two_relaunches_below_a_later_rollback() {
-    let mut network = Testnet::start(1, 3);
-    let home = network.home(0).clone();
-    advance(&network, "in the backup");
-    network.stop(1);
-    network.home(1).on_folder("backup create older").ok();
-    start(&mut network, &[1]);
-    let agreed = advance(&network, "agreed");
-    advance(&network, "undone");
-    home.on_folder(&archive(&network, 0)).ok();
-    network.stop_all();
-    keep(&network, &[0, 1], &agreed);
-
-    // The relaunch's block is the head, and no certificate exists under the new id.
-    start(&mut network, &[0, 1]);
-    let first = network.wait_same_head();
-    assert_eq!(first.height, agreed.height + 1);
-    let threshold = format!("/state/{}?proof=true", setting::address(setting::APPROVAL_THRESHOLD));
-    let checked = check_offline(&home, "verify-proof", &network.client(1).get(&threshold));
-    assert_says(&checked.stderr, "no certificate shows that a committee voted");
-    checked.ok();
-    let snapshot_home = Home::new();
-    let from_snapshot = installed(&snapshot_home, &network);
-    let agreed = advance(&network, "between");
-    from_snapshot.client().wait_same_head(network.client(0));
-    from_snapshot.stop();
-    snapshot_home.on_folder("verify").ok();
-    network.stop(1);
-    network.home(1).on_folder("backup restore --replace older").ok();
-    network.start_node(1);
-    assert_eq!(network.wait_same_head(), agreed);
-    network.stop_all();
-    home.on_folder("backup create between").ok();
-    network.check_chain(1);
-
-    keep(&network, &[0], &agreed);
-    start(&mut network, &[0]);
-    let origin = advance(&network, "above");
-    network.stop(0);
-    home.on_folder(&origin.rollback()).ok();
-    start(&mut network, &[0]);
-    advance(&network, "last");
-    home.on_folder(&archive(&network, 0)).ok();
-
-    let homes: [Home; 3] = std::array::from_fn(|_| Home::new());
-    let newcomer = Newcomer::new(&network, "c1-9", "newcomer");
-    network.user().ok(&newcomer.join);
-    let followers = [
-        follow(&homes[0], &home, network.client(0).url()).serve(),
-        follow(&homes[1], &home, home.scratch("runs")).serve(),
-        installed(&homes[2], &network),
-        newcomer.start(),
-    ];
-    for follower in followers {
-        follower.client().wait_same_head(network.client(0));
-        follower.stop();
-    }
-    network.stop(0);
-    for copy in homes.iter().chain([&home, &newcomer.home]) {
-        copy.on_folder("verify").ok();
-    }
-    assert_eq!(homes[0].digests()[1..3], home.digests()[1..3]);
-
-    // This backup contains the first relaunch, and ends below the origin.
-    home.on_folder("backup restore --replace between").ok();
-    home.on_folder("verify").ok();
-}
-
-#[test]
-#[ignore = "slow"]
-fn an_emptied_validator_fetches_a_relaunch_from_its_peer_after_a_later_rollback() {
-    let mut network = Testnet::start(1, 3);
-    let agreed = advance(&network, "agreed");
-    network.stop_all();
-    keep(&network, &[0, 1], &agreed);
-    start(&mut network, &[0, 1]);
-    let origin = advance(&network, "above");
-    network.stop(0);
-    network.wipe(1);
-    network.home(0).on_folder(&origin.rollback()).ok();
-    std::fs::copy(network_file(network.home(0)), network_file(network.home(1))).unwrap();
-    [0, 1].into_iter().for_each(|index| network.start_node(index));
-    network.wait_height(1, origin.height);
-    network.await_warning(1, "no committee voted for the validators");
-    assert_eq!(network.wait_same_head(), origin);
-    network.stop_all();
-    network.check_chain(1);
-}
-
-#[test]
 #[ignore = "needs PostgreSQL"]
 fn mirrors_and_archives_follow_their_own_relaunch_and_refuse_a_rival() {
     let postgres = Postgres::start();
@@ -176,4 +85,99 @@ fn mirrors_and_archives_follow_their_own_relaunch_and_refuse_a_rival() {
     let replica_home = Home::new();
     let replica = follow(&replica_home, &ours, ours.scratch("runs")).serve();
     replica.client().wait_same_head(network.client(0));
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn nodes_and_archives_cross_two_relaunches_below_a_later_rollback() {
+        let mut network = Testnet::start(1, 3);
+        let home = network.home(0).clone();
+        advance(&network, "in the backup");
+        network.stop(1);
+        network.home(1).on_folder("backup create older").ok();
+        start(&mut network, &[1]);
+        let agreed = advance(&network, "agreed");
+        advance(&network, "undone");
+        home.on_folder(&archive(&network, 0)).ok();
+        network.stop_all();
+        keep(&network, &[0, 1], &agreed);
+
+        // The relaunch's block is the head, and no certificate exists under the new id.
+        start(&mut network, &[0, 1]);
+        let first = network.wait_same_head();
+        assert_eq!(first.height, agreed.height + 1);
+        let threshold = format!("/state/{}?proof=true", setting::address(setting::APPROVAL_THRESHOLD));
+        let checked = check_offline(&home, "verify-proof", &network.client(1).get(&threshold));
+        assert_says(&checked.stderr, "no certificate shows that a committee voted");
+        checked.ok();
+        let snapshot_home = Home::new();
+        let from_snapshot = installed(&snapshot_home, &network);
+        let agreed = advance(&network, "between");
+        from_snapshot.client().wait_same_head(network.client(0));
+        from_snapshot.stop();
+        snapshot_home.on_folder("verify").ok();
+        network.stop(1);
+        network.home(1).on_folder("backup restore --replace older").ok();
+        network.start_node(1);
+        assert_eq!(network.wait_same_head(), agreed);
+        network.stop_all();
+        home.on_folder("backup create between").ok();
+        network.check_chain(1);
+
+        keep(&network, &[0], &agreed);
+        start(&mut network, &[0]);
+        let origin = advance(&network, "above");
+        network.stop(0);
+        home.on_folder(&origin.rollback()).ok();
+        start(&mut network, &[0]);
+        advance(&network, "last");
+        home.on_folder(&archive(&network, 0)).ok();
+
+        let homes: [Home; 3] = std::array::from_fn(|_| Home::new());
+        let newcomer = Newcomer::new(&network, "c1-9", "newcomer");
+        network.user().ok(&newcomer.join);
+        let followers = [
+            follow(&homes[0], &home, network.client(0).url()).serve(),
+            follow(&homes[1], &home, home.scratch("runs")).serve(),
+            installed(&homes[2], &network),
+            newcomer.start(),
+        ];
+        for follower in followers {
+            follower.client().wait_same_head(network.client(0));
+            follower.stop();
+        }
+        network.stop(0);
+        for copy in homes.iter().chain([&home, &newcomer.home]) {
+            copy.on_folder("verify").ok();
+        }
+        assert_eq!(homes[0].digests()[1..3], home.digests()[1..3]);
+
+        // This backup contains the first relaunch, and ends below the origin.
+        home.on_folder("backup restore --replace between").ok();
+        home.on_folder("verify").ok();
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn an_emptied_validator_fetches_a_relaunch_from_its_peer_after_a_later_rollback() {
+        let mut network = Testnet::start(1, 3);
+        let agreed = advance(&network, "agreed");
+        network.stop_all();
+        keep(&network, &[0, 1], &agreed);
+        start(&mut network, &[0, 1]);
+        let origin = advance(&network, "above");
+        network.stop(0);
+        network.wipe(1);
+        network.home(0).on_folder(&origin.rollback()).ok();
+        std::fs::copy(network_file(network.home(0)), network_file(network.home(1))).unwrap();
+        [0, 1].into_iter().for_each(|index| network.start_node(index));
+        network.wait_height(1, origin.height);
+        network.await_warning(1, "no committee voted for the validators");
+        assert_eq!(network.wait_same_head(), origin);
+        network.stop_all();
+        network.check_chain(1);
+    }
 }

@@ -74,33 +74,6 @@ fn stage(home: &Home, id: &str, agreed: u64) -> usize {
     }
 }
 
-#[test]
-#[ignore = "needs root"]
-fn a_relaunch_on_a_full_disk_changes_nothing_and_may_use_the_reserve() {
-    let (consortium, agreed) = stopped();
-    let (home, user) = (&consortium.alpha.home, consortium.alpha.user());
-    home.on_folder(&agreed.rollback()).ok();
-    let command =
-        format!("dgt relaunch {TWO_STAY} --to-network {}", shown(&dry_run(home, TWO_STAY).ok(), "network"));
-    let before = contents(home);
-    user.ok("mv a1/data data; mv a1/etc etc");
-    let [data, etc] = ["data", "etc"].map(|folder| Mount::small_disk(&home.path().join(folder)));
-    user.ok("cp -a data etc a1");
-
-    for (disk, pages, words) in [(&data, 4, "free some space"), (&etc, 0, "the ledger was not changed")] {
-        disk.fill_but(pages);
-        user.refused(&command, words);
-        disk.make_room();
-        assert_eq!(contents(home), before);
-    }
-    // What a kill leaves while the network file is being written.
-    user.ok("head -c 100 a1/etc/network.toml > a1/etc/network.toml.tmp");
-    data.fill_but(256);
-    assert_says(&user.ok(&command), "relaunched at height");
-    data.make_room();
-    home.on_folder("verify").ok();
-}
-
 mod long {
     use super::*;
 
@@ -120,5 +93,34 @@ mod long {
     #[ignore = "slow"]
     fn a_relaunch_that_is_killed_before_any_commit_can_be_completed() {
         check_interruptions(Action::Kill, &[Operation::Through]);
+    }
+
+    #[test]
+    #[ignore = "needs root"]
+    fn a_relaunch_on_a_full_disk_changes_nothing_and_may_use_the_reserve() {
+        let (consortium, agreed) = stopped();
+        let (home, user) = (&consortium.alpha.home, consortium.alpha.user());
+        home.on_folder(&agreed.rollback()).ok();
+        let command = format!(
+            "dgt relaunch {TWO_STAY} --to-network {}",
+            shown(&dry_run(home, TWO_STAY).ok(), "network")
+        );
+        let before = contents(home);
+        user.ok("mv a1/data data; mv a1/etc etc");
+        let [data, etc] = ["data", "etc"].map(|folder| Mount::small_disk(&home.path().join(folder)));
+        user.ok("cp -a data etc a1");
+
+        for (disk, pages, words) in [(&data, 4, "free some space"), (&etc, 0, "the ledger was not changed")] {
+            disk.fill_but(pages);
+            user.refused(&command, words);
+            disk.make_room();
+            assert_eq!(contents(home), before);
+        }
+        // What a kill leaves while the network file is being written.
+        user.ok("head -c 100 a1/etc/network.toml > a1/etc/network.toml.tmp");
+        data.fill_but(256);
+        assert_says(&user.ok(&command), "relaunched at height");
+        data.make_room();
+        home.on_folder("verify").ok();
     }
 }

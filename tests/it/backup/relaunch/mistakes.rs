@@ -80,30 +80,6 @@ fn a_folder_without_a_ledger_is_refused_and_gets_none() {
 
 #[test]
 #[ignore = "slow"]
-fn blocks_after_the_rollback_and_a_name_that_changed_hands_are_refused() {
-    let (mut consortium, agreed) = stopped();
-    for partner in consortium.partners() {
-        partner.home.on_folder(&agreed.rollback()).ok();
-    }
-    consortium.start_all();
-    // Gamma also takes the name that beta has given up.
-    consortium.beta.as_admin("dgt member set second --node b1");
-    consortium.wait_same_head();
-    consortium.gamma.as_admin("dgt member set beta --node g1");
-    let newest = consortium.stop_all();
-    let home = &consortium.alpha.home;
-    let before = contents(home);
-    let refused = home.on_folder(&format!("relaunch {TWO_STAY} {ANY_ID}")).failed(1);
-    assert_says_all(&refused, &["blocks were committed after this node's last rollback", &newest.id]);
-    assert_eq!(contents(home), before);
-
-    home.on_folder(&newest.rollback()).ok();
-    assert_says(&dry_run(home, TWO_STAY).failed(1), "or several claim it");
-    relaunch(home, &TWO_STAY.replace("beta", "beta.pub"));
-}
-
-#[test]
-#[ignore = "slow"]
 fn repeating_the_commands_changes_nothing_and_only_a_deliberate_rollback_undoes_a_relaunch() {
     let (mut consortium, done) = Consortium::relaunched();
     consortium.alpha.client().commit(&batch("after the relaunch"));
@@ -135,92 +111,126 @@ fn repeating_the_commands_changes_nothing_and_only_a_deliberate_rollback_undoes_
     assert_eq!(alpha.client().status()["epoch"], "0");
 }
 
-#[test]
-#[ignore = "slow"]
-fn a_node_that_was_relaunched_with_other_flags_gets_no_link_until_it_is_corrected() {
-    let (mut consortium, agreed) = stopped();
-    let Consortium { alpha, beta, .. } = &mut consortium;
-    let id = alpha.relaunch_from(&agreed, TWO_STAY);
-    // Beta confirms its own id, without comparing.
-    assert_ne!(beta.relaunch_from(&agreed, &TWO_STAY.replace("threshold 2", "threshold 1")), id);
-    alpha.start();
-    beta.start();
-    wait_refused_link(alpha, beta);
-    beta.stop();
-    let refused = beta.home.on_folder(&format!("relaunch {TWO_STAY} --to-network {id}")).failed(1);
-    assert_says(&refused, "relaunch.md#the-ids-differ");
+mod long {
+    use super::*;
 
-    beta.user()
-        .ok("find b1/data -mindepth 1 ! -name private-01.lmdb -delete; cp a1/etc/network.toml b1/etc/");
-    start_together([&mut *alpha, &mut *beta]);
-    beta.client().commit(&batch("corrected"));
-}
+    #[test]
+    #[ignore = "slow"]
+    fn repeating_the_guide_from_the_newest_block_ends_with_the_way_back() {
+        let (mut consortium, _) = Consortium::relaunched();
+        consortium.alpha.client().commit(&batch("after the relaunch"));
+        let newest = consortium.stop_all();
+        let Consortium { alpha, beta, .. } = &mut consortium;
+        alpha.home.on_folder(&newest.rollback()).ok();
+        assert_says_all(
+            &dry_run(&alpha.home, TWO_STAY).failed(1),
+            &["no second relaunch", &newest.rollback()],
+        );
+        beta.home.on_folder(&newest.rollback()).ok();
+        start_together([&mut *alpha, &mut *beta]);
+        beta.client().commit(&batch("together again"));
+    }
 
-#[test]
-#[ignore = "slow"]
-fn a_node_with_the_new_network_file_waits_for_both_commands() {
-    let (mut consortium, agreed) = stopped();
-    let Consortium { alpha, beta, .. } = &mut consortium;
-    // Beta has moved, and the founders' file still has its old address.
-    let moved = format!("127.0.0.1:{}", tests::testnet::free_ports(1));
-    let flags = format!("{TWO_STAY} --address b1={moved}");
-    beta.user().ok(&format!("sed -i 's/{}/{moved}/' b1/etc/dgt.toml", beta.address));
-    let id = alpha.relaunch_from(&agreed, &flags);
+    #[test]
+    #[ignore = "slow"]
+    fn a_node_that_is_behind_a_relaunch_is_told_what_the_new_network_file_means() {
+        let mut consortium = Consortium::start();
+        consortium.alpha.client().commit(&batch("before the backup"));
+        let backed_up = consortium.wait_same_head();
+        consortium.beta.stop();
+        consortium.beta.home.on_folder("backup create older").ok();
+        consortium.alpha.client().commit(&batch("after the backup"));
+        let agreed = consortium.stop_all();
+        let Consortium { alpha, beta, gamma, delta } = &consortium;
+        alpha.relaunch_from(&agreed, TWO_STAY);
+        let with_new_file = |home| Start::as_settled(home, &[]).arg("--network").arg(alpha.network_file());
 
-    beta.user().ok("cp a1/etc/network.toml b1/etc/");
-    assert_says(&beta.home.refusal(), "dgt rollback");
-    assert_says(&dry_run(&beta.home, &flags).failed(1), &agreed.rollback());
-    beta.home.on_folder(&agreed.rollback()).ok();
-    assert_says(&beta.home.refusal(), "dgt relaunch");
-    assert_says(&beta.home.on_folder(&agreed.rollback()).failed(1), "dgt relaunch");
-    assert_says(&dry_run(&beta.home, TWO_STAY).failed(1), "these flags produce another");
-    assert_eq!(relaunch(&beta.home, &flags), id);
-    assert_eq!(contents(&beta.home).1, contents(&alpha.home).1);
+        assert_says(&with_new_file(&gamma.home).refusal(), &agreed.rollback());
+        gamma.home.on_folder(&agreed.rollback()).ok();
+        assert_says(&with_new_file(&gamma.home).refusal(), "run `dgt relaunch`");
 
-    start_together([&mut *alpha, &mut *beta]);
-    alpha.client().commit(&batch("at the new address"));
-}
+        delta.user().ok("rm -r d1/data");
+        let notice = "adopting a network file with rollback records";
+        assert_says(&with_new_file(&delta.home).serve().stop(), notice);
+        assert!(
+            !with_new_file(&delta.home).serve().stop().contains(notice),
+            "the second start adopts nothing"
+        );
 
-#[test]
-#[ignore = "slow"]
-fn repeating_the_guide_from_the_newest_block_ends_with_the_way_back() {
-    let (mut consortium, _) = Consortium::relaunched();
-    consortium.alpha.client().commit(&batch("after the relaunch"));
-    let newest = consortium.stop_all();
-    let Consortium { alpha, beta, .. } = &mut consortium;
-    alpha.home.on_folder(&newest.rollback()).ok();
-    assert_says_all(&dry_run(&alpha.home, TWO_STAY).failed(1), &["no second relaunch", &newest.rollback()]);
-    beta.home.on_folder(&newest.rollback()).ok();
-    start_together([&mut *alpha, &mut *beta]);
-    beta.client().commit(&batch("together again"));
-}
+        beta.home.on_folder("backup restore older --replace --network a1/etc/network.toml").ok();
+        let before = contents(&beta.home);
+        let refused = beta.home.on_folder(&format!("{} --strict", backed_up.rollback())).failed(1);
+        assert_says_all(&refused, &["looks like a relaunch", "start this node instead"]);
+        assert_eq!(contents(&beta.home), before);
+    }
 
-#[test]
-#[ignore = "slow"]
-fn a_node_that_is_behind_a_relaunch_is_told_what_the_new_network_file_means() {
-    let mut consortium = Consortium::start();
-    consortium.alpha.client().commit(&batch("before the backup"));
-    let backed_up = consortium.wait_same_head();
-    consortium.beta.stop();
-    consortium.beta.home.on_folder("backup create older").ok();
-    consortium.alpha.client().commit(&batch("after the backup"));
-    let agreed = consortium.stop_all();
-    let Consortium { alpha, beta, gamma, delta } = &consortium;
-    alpha.relaunch_from(&agreed, TWO_STAY);
-    let with_new_file = |home| Start::as_settled(home, &[]).arg("--network").arg(alpha.network_file());
+    #[test]
+    #[ignore = "slow"]
+    fn a_node_with_the_new_network_file_waits_for_both_commands() {
+        let (mut consortium, agreed) = stopped();
+        let Consortium { alpha, beta, .. } = &mut consortium;
+        // Beta has moved, and the founders' file still has its old address.
+        let moved = format!("127.0.0.1:{}", tests::testnet::free_ports(1));
+        let flags = format!("{TWO_STAY} --address b1={moved}");
+        beta.user().ok(&format!("sed -i 's/{}/{moved}/' b1/etc/dgt.toml", beta.address));
+        let id = alpha.relaunch_from(&agreed, &flags);
 
-    assert_says(&with_new_file(&gamma.home).refusal(), &agreed.rollback());
-    gamma.home.on_folder(&agreed.rollback()).ok();
-    assert_says(&with_new_file(&gamma.home).refusal(), "run `dgt relaunch`");
+        beta.user().ok("cp a1/etc/network.toml b1/etc/");
+        assert_says(&beta.home.refusal(), "dgt rollback");
+        assert_says(&dry_run(&beta.home, &flags).failed(1), &agreed.rollback());
+        beta.home.on_folder(&agreed.rollback()).ok();
+        assert_says(&beta.home.refusal(), "dgt relaunch");
+        assert_says(&beta.home.on_folder(&agreed.rollback()).failed(1), "dgt relaunch");
+        assert_says(&dry_run(&beta.home, TWO_STAY).failed(1), "these flags produce another");
+        assert_eq!(relaunch(&beta.home, &flags), id);
+        assert_eq!(contents(&beta.home).1, contents(&alpha.home).1);
 
-    delta.user().ok("rm -r d1/data");
-    let notice = "adopting a network file with rollback records";
-    assert_says(&with_new_file(&delta.home).serve().stop(), notice);
-    assert!(!with_new_file(&delta.home).serve().stop().contains(notice), "the second start adopts nothing");
+        start_together([&mut *alpha, &mut *beta]);
+        alpha.client().commit(&batch("at the new address"));
+    }
 
-    beta.home.on_folder("backup restore older --replace --network a1/etc/network.toml").ok();
-    let before = contents(&beta.home);
-    let refused = beta.home.on_folder(&format!("{} --strict", backed_up.rollback())).failed(1);
-    assert_says_all(&refused, &["looks like a relaunch", "start this node instead"]);
-    assert_eq!(contents(&beta.home), before);
+    #[test]
+    #[ignore = "slow"]
+    fn a_node_that_was_relaunched_with_other_flags_gets_no_link_until_it_is_corrected() {
+        let (mut consortium, agreed) = stopped();
+        let Consortium { alpha, beta, .. } = &mut consortium;
+        let id = alpha.relaunch_from(&agreed, TWO_STAY);
+        // Beta confirms its own id, without comparing.
+        assert_ne!(beta.relaunch_from(&agreed, &TWO_STAY.replace("threshold 2", "threshold 1")), id);
+        alpha.start();
+        beta.start();
+        wait_refused_link(alpha, beta);
+        beta.stop();
+        let refused = beta.home.on_folder(&format!("relaunch {TWO_STAY} --to-network {id}")).failed(1);
+        assert_says(&refused, "relaunch.md#the-ids-differ");
+
+        beta.user()
+            .ok("find b1/data -mindepth 1 ! -name private-01.lmdb -delete; cp a1/etc/network.toml b1/etc/");
+        start_together([&mut *alpha, &mut *beta]);
+        beta.client().commit(&batch("corrected"));
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn blocks_after_the_rollback_and_a_name_that_changed_hands_are_refused() {
+        let (mut consortium, agreed) = stopped();
+        for partner in consortium.partners() {
+            partner.home.on_folder(&agreed.rollback()).ok();
+        }
+        consortium.start_all();
+        // Gamma also takes the name that beta has given up.
+        consortium.beta.as_admin("dgt member set second --node b1");
+        consortium.wait_same_head();
+        consortium.gamma.as_admin("dgt member set beta --node g1");
+        let newest = consortium.stop_all();
+        let home = &consortium.alpha.home;
+        let before = contents(home);
+        let refused = home.on_folder(&format!("relaunch {TWO_STAY} {ANY_ID}")).failed(1);
+        assert_says_all(&refused, &["blocks were committed after this node's last rollback", &newest.id]);
+        assert_eq!(contents(home), before);
+
+        home.on_folder(&newest.rollback()).ok();
+        assert_says(&dry_run(home, TWO_STAY).failed(1), "or several claim it");
+        relaunch(home, &TWO_STAY.replace("beta", "beta.pub"));
+    }
 }

@@ -141,12 +141,6 @@ fn drill(form: Form, recipes: &Recipes) {
 }
 
 #[test]
-#[ignore = "needs openssl and ssh-agent"]
-fn in_folders_one_and_then_all_come_back_from_sets() {
-    drill(Form::Folders, &Recipes::in_folders());
-}
-
-#[test]
 fn the_second_day_needs_two_pages_besides_the_runbook_and_backups() {
     let runbook = Page::read("docs/operate/runbook.md");
     let headings = ["The login", "Key bundles", "Restoring", "If all", "Upgrading"];
@@ -171,5 +165,11 @@ mod long {
     fn with_compose_one_and_then_all_come_back_from_stock_dumps() {
         tests::tools::require("mdb_dump");
         super::drill(super::Form::Compose, &super::Recipes::with_compose_and_stock_tools());
+    }
+
+    #[test]
+    #[ignore = "needs openssl and ssh-agent"]
+    fn in_folders_one_and_then_all_come_back_from_sets() {
+        super::drill(super::Form::Folders, &super::Recipes::in_folders());
     }
 }

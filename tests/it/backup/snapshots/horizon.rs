@@ -65,44 +65,51 @@ fn nodes_that_install_the_agreed_block_vote_unless_they_may_have_voted_since() {
     assert_says(&installed, "every backup of this node must contain ids-01.lmdb");
 }
 
-#[test]
-#[ignore = "slow"]
-fn a_replica_of_the_archive_takes_a_network_past_its_horizon() {
-    let mut network = pruning::start(1);
-    let (home, client) = (network.home(0).clone(), network.client(0).clone());
-    network.user().ok(&format!("dgt proposal create dgt.state.keep_versions=64 {ADMIN}"));
-    close_pair(&client);
-    add_blocks(&client, 2);
-    let agreed = client.head();
-    add_blocks(&client, KEPT_BLOCKS + 2);
-    let horizon = format!("horizon is block {}", client.head().height + 1 - KEPT_BLOCKS);
-    home.on_folder(&format!("archive old --from {}", client.url())).ok();
-    network.stop(0);
-    for flags in ["--dry-run", ""] {
-        let printed = home.on_folder(&format!("{PRUNE_ALL} {flags}")).ok();
-        assert_says_all(&printed, &[&horizon, "dgt.state.keep_versions is 64", "must contain ids-01.lmdb"]);
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_replica_of_the_archive_takes_a_network_past_its_horizon() {
+        let mut network = pruning::start(1);
+        let (home, client) = (network.home(0).clone(), network.client(0).clone());
+        network.user().ok(&format!("dgt proposal create dgt.state.keep_versions=64 {ADMIN}"));
+        close_pair(&client);
+        add_blocks(&client, 2);
+        let agreed = client.head();
+        add_blocks(&client, KEPT_BLOCKS + 2);
+        let horizon = format!("horizon is block {}", client.head().height + 1 - KEPT_BLOCKS);
+        home.on_folder(&format!("archive old --from {}", client.url())).ok();
+        network.stop(0);
+        for flags in ["--dry-run", ""] {
+            let printed = home.on_folder(&format!("{PRUNE_ALL} {flags}")).ok();
+            assert_says_all(
+                &printed,
+                &[&horizon, "dgt.state.keep_versions is 64", "must contain ids-01.lmdb"],
+            );
+        }
+        home.on_folder("backup create set").ok();
+        assert_says_all(
+            &home.on_folder(&agreed.rollback()).failed(1),
+            &[&horizon, "Rolling back past the horizon"],
+        );
+
+        let (replica, install) = serve_rolled_back(&home, (agreed.height, &agreed.id), str::to_owned);
+        let ran = home.user().run(&install);
+        assert!(!ran.stderr.contains("warning"), "{ran:?}");
+        ran.ok();
+        replica.stop();
+        network.start_node(0);
+        assert_eq!(client.head(), agreed);
+        client.commit(&batch("after"));
+
+        let (empty, file) = (home.beside("empty"), network_file(&home));
+        let refusal = empty.on_folder(&format!("backup restore set --network {file:?}")).failed(1);
+        assert_says(&refusal, &horizon);
+        let advice = refusal.split('`').find_map(|part| part.strip_prefix("dgt snapshot")).unwrap();
+        let advice = advice.replace("URL", client.url()).replace("BLOCK", &client.head().id);
+        empty.on_folder(&format!("snapshot {}", advice.replace("FILE", &format!("{file:?}")))).ok();
+        network.stop(0);
+        assert_same_state(&empty, &home);
     }
-    home.on_folder("backup create set").ok();
-    assert_says_all(
-        &home.on_folder(&agreed.rollback()).failed(1),
-        &[&horizon, "Rolling back past the horizon"],
-    );
-
-    let (replica, install) = serve_rolled_back(&home, (agreed.height, &agreed.id), str::to_owned);
-    let ran = home.user().run(&install);
-    assert!(!ran.stderr.contains("warning"), "{ran:?}");
-    ran.ok();
-    replica.stop();
-    network.start_node(0);
-    assert_eq!(client.head(), agreed);
-    client.commit(&batch("after"));
-
-    let (empty, file) = (home.beside("empty"), network_file(&home));
-    let refusal = empty.on_folder(&format!("backup restore set --network {file:?}")).failed(1);
-    assert_says(&refusal, &horizon);
-    let advice = refusal.split('`').find_map(|part| part.strip_prefix("dgt snapshot")).unwrap();
-    let advice = advice.replace("URL", client.url()).replace("BLOCK", &client.head().id);
-    empty.on_folder(&format!("snapshot {}", advice.replace("FILE", &format!("{file:?}")))).ok();
-    network.stop(0);
-    assert_same_state(&empty, &home);
 }

@@ -56,28 +56,6 @@ fn a_node_that_lost_its_state_votes_again_unless_it_also_lost_votes() {
 }
 
 #[test]
-#[ignore = "slow"]
-fn an_emptied_node_finds_the_only_peer_with_old_blocks_though_it_did_not_sign_the_newest() {
-    let mut network = Testnet::start(1, 4);
-    network.commit_until_all_vote("first");
-    network.stop(0);
-    network.commit(1, &batch("newest"));
-    network.start_node(0);
-    let head = network.wait_same_head();
-    let member = network.home(0).beside("net/dgt_clust/c1/dgt1");
-    let operator = Operator::of(&member, network.client(0));
-    operator.save("snap", network.client(0).url()).ok();
-    for node in [1, 2] {
-        network.stop(node);
-        operator.install(network.home(node), "snap --replace").ok();
-        network.start_node(node);
-    }
-    network.wipe(3);
-    network.start_node(3);
-    assert_eq!(network.wait_same_head(), head);
-}
-
-#[test]
 fn a_node_whose_base_is_rolled_back_installs_the_agreed_block() {
     let mut network = Testnet::start(1, 1);
     add_blocks(network.client(0), 2);
@@ -155,4 +133,30 @@ fn a_person_is_asked_before_the_ledger_is_discarded() {
     assert_says(&refused.stdout, "This discards all blocks and receipts");
     assert_eq!((refused.code, home.digests()), (Some(1), digests));
     assert_says(&replace("y\n").ok(), "installed");
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn an_emptied_node_finds_the_only_peer_with_old_blocks_though_it_did_not_sign_the_newest() {
+        let mut network = Testnet::start(1, 4);
+        network.commit_until_all_vote("first");
+        network.stop(0);
+        network.commit(1, &batch("newest"));
+        network.start_node(0);
+        let head = network.wait_same_head();
+        let member = network.home(0).beside("net/dgt_clust/c1/dgt1");
+        let operator = Operator::of(&member, network.client(0));
+        operator.save("snap", network.client(0).url()).ok();
+        for node in [1, 2] {
+            network.stop(node);
+            operator.install(network.home(node), "snap --replace").ok();
+            network.start_node(node);
+        }
+        network.wipe(3);
+        network.start_node(3);
+        assert_eq!(network.wait_same_head(), head);
+    }
 }

@@ -39,47 +39,6 @@ fn put(company: &Company, id: &str) {
         .ok(&format!("dgt container put deals id={id} terms=new --copies 3 --wait 120 --key {key}"));
 }
 
-#[test]
-#[ignore = "needs OpenSSL and ssh-agent"]
-fn every_recipe_works() {
-    let pages = [PAGE, "docs/reference/snapshots.md"].map(Page::read);
-    let commands = pages.iter().flat_map(Page::blocks).flat_map(|(_, code)| code.trim().lines()).count();
-    assert_eq!(commands, 11, "this test must run every command of both pages");
-    let site = FullSite::start(Form::Folders);
-    site.wait_same_head();
-    add_nodes(&site);
-
-    let [replace] = recipe("replace", &site.beta);
-    site.gamma.stop();
-    site.gamma.user().ok(&format!("rm -r node/data; {replace}"));
-    site.start_all();
-    site.gamma.user().wait_for("dgt container rows deals --private", DEALS[0].1);
-
-    // Once alpha has pruned, no node can return to this block.
-    let height = site.beta.client().status().unwrap().node.base.unwrap().0 - 1;
-    let block = site.alpha.user().json(&format!("dgt block show {height}"))["header_signature"].take();
-    let block = block.as_str().unwrap();
-    let [archive, prune] = recipe("prune", &site.alpha);
-    site.alpha.user().ok(&archive);
-    site.stop_all();
-    assert_says(&site.alpha.user().ok(&format!("{prune} --force")), "deleted the blocks 0 to");
-
-    let (replica, install) = serve_rolled_back(site.alpha.home(), (height, block), at_company);
-    for company in site.companies() {
-        let refusal = company.on_node(&format!("rollback --to-height {height} --to-block {block}")).failed(1);
-        assert_says(&refusal, "Rolling back past the horizon");
-        company.user().save("back.toml", site.alpha.user().read("back.toml"));
-        company.user().ok(&install);
-    }
-    replica.stop();
-    site.start_all();
-    put(&site.alpha, "after");
-    for holder in [&site.alpha, &site.beta, &site.gamma] {
-        let rows = holder.user().wait_for("dgt container rows deals --private", DEALS[0].1);
-        assert!(!rows.contains(DEALS[1].0), "{rows}");
-    }
-}
-
 /// Delta makes three new nodes, from a source that has pruned.
 fn add_nodes(site: &FullSite) {
     let (user, home) = (site.delta.user(), site.delta.home());
@@ -99,4 +58,50 @@ fn add_nodes(site: &FullSite) {
         until("the new node has the newest block", || node.client().head().height, |height| *height >= head);
     }
     drop(nodes.map(Node::stop));
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "needs OpenSSL and ssh-agent"]
+    fn every_recipe_works() {
+        let pages = [PAGE, "docs/reference/snapshots.md"].map(Page::read);
+        let commands = pages.iter().flat_map(Page::blocks).flat_map(|(_, code)| code.trim().lines()).count();
+        assert_eq!(commands, 11, "this test must run every command of both pages");
+        let site = FullSite::start(Form::Folders);
+        site.wait_same_head();
+        add_nodes(&site);
+
+        let [replace] = recipe("replace", &site.beta);
+        site.gamma.stop();
+        site.gamma.user().ok(&format!("rm -r node/data; {replace}"));
+        site.start_all();
+        site.gamma.user().wait_for("dgt container rows deals --private", DEALS[0].1);
+
+        // Once alpha has pruned, no node can return to this block.
+        let height = site.beta.client().status().unwrap().node.base.unwrap().0 - 1;
+        let block = site.alpha.user().json(&format!("dgt block show {height}"))["header_signature"].take();
+        let block = block.as_str().unwrap();
+        let [archive, prune] = recipe("prune", &site.alpha);
+        site.alpha.user().ok(&archive);
+        site.stop_all();
+        assert_says(&site.alpha.user().ok(&format!("{prune} --force")), "deleted the blocks 0 to");
+
+        let (replica, install) = serve_rolled_back(site.alpha.home(), (height, block), at_company);
+        for company in site.companies() {
+            let refusal =
+                company.on_node(&format!("rollback --to-height {height} --to-block {block}")).failed(1);
+            assert_says(&refusal, "Rolling back past the horizon");
+            company.user().save("back.toml", site.alpha.user().read("back.toml"));
+            company.user().ok(&install);
+        }
+        replica.stop();
+        site.start_all();
+        put(&site.alpha, "after");
+        for holder in [&site.alpha, &site.beta, &site.gamma] {
+            let rows = holder.user().wait_for("dgt container rows deals --private", DEALS[0].1);
+            assert!(!rows.contains(DEALS[1].0), "{rows}");
+        }
+    }
 }

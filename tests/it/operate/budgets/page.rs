@@ -12,46 +12,6 @@ use super::job::{Job, Load};
 
 const PAGE: &str = "docs/operate/budgets.md";
 
-#[test]
-#[ignore = "slow"]
-fn the_committee_follows_the_page_from_top_to_bottom() {
-    let mut companies = Companies::found_with(&["store.file_mib=1"]);
-    let job = Job::prepare(&companies, Load::LargeRows);
-    (0..2).for_each(|number| companies.beta.client().commit(&job.list(number)[0]));
-    companies.alpha.client().wait_same_head(companies.beta.client());
-    let page = Page::read(PAGE);
-    let status_of_job =
-        |companies: &Companies| companies.gamma.client().try_submit(&job.list(2)).unwrap().status;
-
-    for (language, text) in page.blocks() {
-        let is = |name: &str| text == page.block(name);
-        let user = companies.alpha.user();
-        if is("prune") {
-            companies = prune(companies, text);
-            continue;
-        }
-        if language == "console" {
-            user.follow(text);
-        } else {
-            user.ok(text);
-        }
-        accept_proposals(&user);
-        if is("suspend") {
-            until("the job is refused", || status_of_job(&companies), |status| *status == 429);
-        } else if is("bill") {
-            assert_says(&user.read("usage.csv"), ",beta,");
-        } else if is("drop") {
-            assert!(!user.ok("dgt container list").contains("meter_"));
-        } else if is("remove-validator") {
-            companies.alpha.client().wait_votes_in(1);
-            assert!(!user.ok("dgt topology show").contains(" b1\n"));
-        }
-    }
-    companies.alpha.client().wait_votes_in(2);
-    assert_eq!(companies.alpha.client().metric("dgt_validators"), 3.0);
-    companies.gamma.client().commit(&fresh(&companies.key("beta/admin"), [set("resumed", 1)]));
-}
-
 /// Makes enough blocks, and runs the page's commands while alpha's node is stopped.
 fn prune(companies: Companies, commands: &str) -> Companies {
     let (admin, height) = (companies.key("alpha/admin"), companies.alpha.client().head().height);
@@ -65,4 +25,48 @@ fn prune(companies: Companies, commands: &str) -> Companies {
     alpha.client().wait_ready();
     assert!(base_of(alpha.client()).is_some_and(|base| base > 0));
     Companies { alpha, ..companies }
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn the_committee_follows_the_page_from_top_to_bottom() {
+        let mut companies = Companies::found_with(&["store.file_mib=1"]);
+        let job = Job::prepare(&companies, Load::LargeRows);
+        (0..2).for_each(|number| companies.beta.client().commit(&job.list(number)[0]));
+        companies.alpha.client().wait_same_head(companies.beta.client());
+        let page = Page::read(PAGE);
+        let status_of_job =
+            |companies: &Companies| companies.gamma.client().try_submit(&job.list(2)).unwrap().status;
+
+        for (language, text) in page.blocks() {
+            let is = |name: &str| text == page.block(name);
+            let user = companies.alpha.user();
+            if is("prune") {
+                companies = prune(companies, text);
+                continue;
+            }
+            if language == "console" {
+                user.follow(text);
+            } else {
+                user.ok(text);
+            }
+            accept_proposals(&user);
+            if is("suspend") {
+                until("the job is refused", || status_of_job(&companies), |status| *status == 429);
+            } else if is("bill") {
+                assert_says(&user.read("usage.csv"), ",beta,");
+            } else if is("drop") {
+                assert!(!user.ok("dgt container list").contains("meter_"));
+            } else if is("remove-validator") {
+                companies.alpha.client().wait_votes_in(1);
+                assert!(!user.ok("dgt topology show").contains(" b1\n"));
+            }
+        }
+        companies.alpha.client().wait_votes_in(2);
+        assert_eq!(companies.alpha.client().metric("dgt_validators"), 3.0);
+        companies.gamma.client().commit(&fresh(&companies.key("beta/admin"), [set("resumed", 1)]));
+    }
 }

@@ -216,8 +216,12 @@ impl Figures {
     }
 }
 
-#[test]
-#[ignore = "slow"]
-fn a_job_that_rewrites_large_rows_gets_only_its_budget() {
-    run(Load::LargeRows, Duration::from_secs(10), false).assert_job_was_limited_and_named();
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_job_that_rewrites_large_rows_gets_only_its_budget() {
+        run(Load::LargeRows, Duration::from_secs(10), false).assert_job_was_limited_and_named();
+    }
 }

@@ -64,6 +64,26 @@ mod long {
         let stored = || workspace::root().join("tests/vectors/administrator.txt");
         play_all(&std::env::var_os("DGT_ADMIN_SCENARIOS").map_or_else(stored, PathBuf::from));
     }
+
+    #[test]
+    #[ignore = "needs the LMDB tools, root, openssl and ssh-agent"]
+    fn random_steps_do_no_harm() {
+        let seconds = number_from_env("DGT_ADMIN_SECONDS", 8);
+        let end = Instant::now() + Duration::from_secs(seconds);
+        let mut seeds = Random::from_env();
+        while Instant::now() < end {
+            let mut random = seeds.fork();
+            let mut player = Player::found(draw::network(&mut random, seconds >= LONG_SECONDS));
+            // On a busy machine, switching the features on may use up a short run's time.
+            while player.played() == 0 || player.played() < STEPS_PER_NETWORK && Instant::now() < end {
+                for step in draw::chore(&mut random, player.fleet()) {
+                    // The rest of a chore makes sense without a forbidden step, too.
+                    let _ = player.play(&step);
+                }
+            }
+            player.finish();
+        }
+    }
 }
 
 fn play_all(file: &Path) {
@@ -77,26 +97,6 @@ fn play_all(file: &Path) {
         let mut player = Player::found(scenario);
         for step in steps {
             player.play(&step).unwrap_or_else(|rule| panic!("`{step}` is not allowed here: {rule}"));
-        }
-        player.finish();
-    }
-}
-
-#[test]
-#[ignore = "needs the LMDB tools, root, openssl and ssh-agent"]
-fn random_steps_do_no_harm() {
-    let seconds = number_from_env("DGT_ADMIN_SECONDS", 8);
-    let end = Instant::now() + Duration::from_secs(seconds);
-    let mut seeds = Random::from_env();
-    while Instant::now() < end {
-        let mut random = seeds.fork();
-        let mut player = Player::found(draw::network(&mut random, seconds >= LONG_SECONDS));
-        // On a busy machine, switching the features on may use up a short run's time.
-        while player.played() == 0 || player.played() < STEPS_PER_NETWORK && Instant::now() < end {
-            for step in draw::chore(&mut random, player.fleet()) {
-                // The rest of a chore makes sense without a forbidden step, too.
-                let _ = player.play(&step);
-            }
         }
         player.finish();
     }

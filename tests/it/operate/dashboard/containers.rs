@@ -105,23 +105,29 @@ fn check_hostile_text(browser: &mut Browser, node: &Node) {
     }
 }
 
-#[test]
-#[ignore = "needs Chromium"]
-fn a_download_has_all_rows_or_says_that_it_has_one_page() {
-    let (mut browser, node) = lone();
-    let rows = |ids: std::ops::Range<i64>| Verb::Put(ids.map(|id| vec![Value::Integer(id)]).collect());
-    commit(&node, "trades", [create([("id", Long)], None), rows(0..1_000), rows(1_000..1_120)]);
-    let before = node.client().head().height;
-    commit(&node, "trades", [rows(2_000..2_001)]);
+mod long {
+    use super::*;
 
-    // Chromium logs every download over plain HTTP as an error.
-    browser.requests_may_fail = true;
-    browser.go(&format!("container/trades?at={before}")).see("Download all rows");
-    browser.until(&format!("document.body.textContent.includes('container rows trades --at {before}')"));
-    browser.eval("[...document.querySelectorAll('button')].findLast(it => it.textContent === 'CSV').click()");
-    assert_eq!(browser.downloaded("dgt.csv").lines().count(), 1 + 1_120);
+    #[test]
+    #[ignore = "needs Chromium"]
+    fn a_download_has_all_rows_or_says_that_it_has_one_page() {
+        let (mut browser, node) = lone();
+        let rows = |ids: std::ops::Range<i64>| Verb::Put(ids.map(|id| vec![Value::Integer(id)]).collect());
+        commit(&node, "trades", [create([("id", Long)], None), rows(0..1_000), rows(1_000..1_120)]);
+        let before = node.client().head().height;
+        commit(&node, "trades", [rows(2_000..2_001)]);
 
-    let state = format!("state/{}", "trades".parse::<Identifier>().unwrap().prefix());
-    browser.go(&state).see("Download this page");
-    assert!(browser.click("CSV").downloaded("dgt-one-page.csv").lines().count() < 1_000);
+        // Chromium logs every download over plain HTTP as an error.
+        browser.requests_may_fail = true;
+        browser.go(&format!("container/trades?at={before}")).see("Download all rows");
+        browser.until(&format!("document.body.textContent.includes('container rows trades --at {before}')"));
+        browser.eval(
+            "[...document.querySelectorAll('button')].findLast(it => it.textContent === 'CSV').click()",
+        );
+        assert_eq!(browser.downloaded("dgt.csv").lines().count(), 1 + 1_120);
+
+        let state = format!("state/{}", "trades".parse::<Identifier>().unwrap().prefix());
+        browser.go(&state).see("Download this page");
+        assert!(browser.click("CSV").downloaded("dgt-one-page.csv").lines().count() < 1_000);
+    }
 }

@@ -40,28 +40,6 @@ fn a_limited_token_is_shown_its_limit_instead_of_the_dashboard() {
     until("the refusal is shown", text, |text| text.contains("the token is limited to the containers deals"));
 }
 
-#[test]
-#[ignore = "needs Chromium"]
-fn a_refusal_is_shown_with_its_reason() {
-    let node = Home::new().start();
-    let proxy = Proxy::to(node.client().url());
-    let mut browser = Browser::start();
-    browser.open(&proxy.url);
-    browser.requests_may_fail = true;
-    let expired = json!({"error": {"code": 136, "title": "Login Required", "message": "It has <b>expired"}});
-    for (status, body, words) in [
-        ("401 Unauthorized", expired, "Login Required It has <b>expired"),
-        ("502 Bad Gateway", json!({}), "The node is unreachable"),
-        ("403 Forbidden", json!({}), "HTTP 403"),
-    ] {
-        ["/live", "/status"].iter().for_each(|path| proxy.answer(path, Reply::Error(status, body.clone())));
-        // The page connects again at once.
-        browser.eval("document.dispatchEvent(new Event('visibilitychange'))");
-        browser.see(words);
-        assert_eq!(browser.count(".stale .health"), 1);
-    }
-}
-
 mod long {
     use super::*;
 
@@ -78,5 +56,30 @@ mod long {
         browser.see("Login Required");
         browser.until("!/unreachable|No answer/.test(probe.text())");
         assert_eq!(browser.count(".stale .health"), 1);
+    }
+
+    #[test]
+    #[ignore = "needs Chromium"]
+    fn a_refusal_is_shown_with_its_reason() {
+        let node = Home::new().start();
+        let proxy = Proxy::to(node.client().url());
+        let mut browser = Browser::start();
+        browser.open(&proxy.url);
+        browser.requests_may_fail = true;
+        let expired =
+            json!({"error": {"code": 136, "title": "Login Required", "message": "It has <b>expired"}});
+        for (status, body, words) in [
+            ("401 Unauthorized", expired, "Login Required It has <b>expired"),
+            ("502 Bad Gateway", json!({}), "The node is unreachable"),
+            ("403 Forbidden", json!({}), "HTTP 403"),
+        ] {
+            ["/live", "/status"]
+                .iter()
+                .for_each(|path| proxy.answer(path, Reply::Error(status, body.clone())));
+            // The page connects again at once.
+            browser.eval("document.dispatchEvent(new Event('visibilitychange'))");
+            browser.see(words);
+            assert_eq!(browser.count(".stale .health"), 1);
+        }
     }
 }

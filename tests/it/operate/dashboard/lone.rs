@@ -23,63 +23,6 @@ fn column(node: &Node, command: &str, name: &str) -> Value {
     node.operator().json(command).as_array().unwrap().iter().map(|row| row[name].clone()).collect()
 }
 
-#[test]
-#[ignore = "needs Chromium"]
-fn proposals_and_replicas_are_shown() {
-    let (mut browser, node) = lone();
-    let admin = std::fs::read_to_string(node.home().path().join("keys/admin.pub")).unwrap();
-    let admin = admin.trim().rsplit(':').next().unwrap();
-    node.operator()
-        .ok(&format!("dgt proposal create sawtooth.settings.vote.authorized_keys={admin},{}", signer()));
-    node.operator().ok("dgt proposal create sawtooth.settings.vote.approval_threshold=2");
-    node.operator().ok("dgt proposal create example.fee=3");
-    browser.go("state").until(&format!(
-        "/2 of 2 votes.*propose example.fee = 3 1 of 2 votes {}.*accepts.*How many keys must accept/.test(probe.text())",
-        &admin[..10]
-    ));
-    browser.screenshots("state-proposals");
-
-    let replica = follow(&Home::new(), node.home(), node.client().url()).serve();
-    browser.open(replica.client().url());
-    browser.until("/REPLICA This copy.*Height 3 .*A replica receives no votes/.test(probe.text())");
-    browser.screenshots("network-replica");
-    // The REST documentation page has the same content security policy as the dashboard. The page has no favicon, so
-    // Chromium's favicon request fails.
-    browser.requests_may_fail = true;
-    let docs = browser.eval("probe.control('REST').href");
-    browser.chromium.call("Page.navigate", &json!({"url": docs}));
-    browser.see("/state/{address}/history");
-}
-
-#[test]
-#[ignore = "needs Chromium"]
-fn policies_roles_and_certificates_are_decoded_and_found_by_name() {
-    let (mut browser, node) = lone();
-    node.operator().ok(&format!("dgt proposal create sawtooth.identity.allowed_keys={}", signer()));
-    let rules = [(EntryType::PermitKey, signer()), (EntryType::DenyKey, "*".to_owned())];
-    node.client().commit(&signed(&[
-        identity::Payload::policy("staff", rules).transaction(),
-        identity::Payload::role("transactor.batch_signer", "staff").transaction(),
-        xcert::Payload { verb: xcert::Verb::Set, owner: signer(), value: b"-----BEGIN".to_vec() }
-            .transaction(),
-    ]));
-    browser.search("staff").see(&format!("Value permit {}, deny \"*\"", signer()));
-    browser.search("transactor.batch_signer").see("policy staff role transactor.batch_signer: policy staff");
-    browser.search(&signer()).click(&format!("{}:", signer())).see("-----BEGIN add the certificate of");
-}
-
-#[test]
-#[ignore = "needs Chromium"]
-fn the_network_page_shows_which_member_runs_a_validator() {
-    let (mut browser, node) = lone();
-    let name = node.client().status()["name"].as_str().unwrap().to_owned();
-    let key = node.home().path().join("keys/admin.priv");
-    node.operator().ok(&format!("dgt member set alpha --node {name} --key {}", key.display()));
-    browser
-        .click("Network")
-        .until("document.querySelector('td[data-label=Member] a')?.textContent === 'alpha'");
-}
-
 mod long {
     use crate::operate::dashboard::proxy::{Proxy, Reply};
     use crate::operate::dashboard::sample::genesis;
@@ -229,5 +172,64 @@ mod long {
         client.submit(&flood);
         browser.open(client.url());
         browser.see(&format!("rejected {}…", &alice().public_key().to_string()[..10]));
+    }
+
+    #[test]
+    #[ignore = "needs Chromium"]
+    fn proposals_and_replicas_are_shown() {
+        let (mut browser, node) = lone();
+        let admin = std::fs::read_to_string(node.home().path().join("keys/admin.pub")).unwrap();
+        let admin = admin.trim().rsplit(':').next().unwrap();
+        node.operator()
+            .ok(&format!("dgt proposal create sawtooth.settings.vote.authorized_keys={admin},{}", signer()));
+        node.operator().ok("dgt proposal create sawtooth.settings.vote.approval_threshold=2");
+        node.operator().ok("dgt proposal create example.fee=3");
+        browser.go("state").until(&format!(
+            "/2 of 2 votes.*propose example.fee = 3 1 of 2 votes {}.*accepts.*How many keys must accept/.test(probe.text())",
+            &admin[..10]
+        ));
+        browser.screenshots("state-proposals");
+
+        let replica = follow(&Home::new(), node.home(), node.client().url()).serve();
+        browser.open(replica.client().url());
+        browser.until("/REPLICA This copy.*Height 3 .*A replica receives no votes/.test(probe.text())");
+        browser.screenshots("network-replica");
+        // The REST documentation page has the same content security policy as the dashboard. The page has no favicon, so
+        // Chromium's favicon request fails.
+        browser.requests_may_fail = true;
+        let docs = browser.eval("probe.control('REST').href");
+        browser.chromium.call("Page.navigate", &json!({"url": docs}));
+        browser.see("/state/{address}/history");
+    }
+
+    #[test]
+    #[ignore = "needs Chromium"]
+    fn policies_roles_and_certificates_are_decoded_and_found_by_name() {
+        let (mut browser, node) = lone();
+        node.operator().ok(&format!("dgt proposal create sawtooth.identity.allowed_keys={}", signer()));
+        let rules = [(EntryType::PermitKey, signer()), (EntryType::DenyKey, "*".to_owned())];
+        node.client().commit(&signed(&[
+            identity::Payload::policy("staff", rules).transaction(),
+            identity::Payload::role("transactor.batch_signer", "staff").transaction(),
+            xcert::Payload { verb: xcert::Verb::Set, owner: signer(), value: b"-----BEGIN".to_vec() }
+                .transaction(),
+        ]));
+        browser.search("staff").see(&format!("Value permit {}, deny \"*\"", signer()));
+        browser
+            .search("transactor.batch_signer")
+            .see("policy staff role transactor.batch_signer: policy staff");
+        browser.search(&signer()).click(&format!("{}:", signer())).see("-----BEGIN add the certificate of");
+    }
+
+    #[test]
+    #[ignore = "needs Chromium"]
+    fn the_network_page_shows_which_member_runs_a_validator() {
+        let (mut browser, node) = lone();
+        let name = node.client().status()["name"].as_str().unwrap().to_owned();
+        let key = node.home().path().join("keys/admin.priv");
+        node.operator().ok(&format!("dgt member set alpha --node {name} --key {}", key.display()));
+        browser
+            .click("Network")
+            .until("document.querySelector('td[data-label=Member] a')?.textContent === 'alpha'");
     }
 }

@@ -82,88 +82,6 @@ fn salaries(part: u8, employees: std::ops::Range<u64>) -> Run {
     Run::new(employees.map(line).collect(), part, 3).unwrap()
 }
 
-#[test]
-#[ignore = "needs Chromium"]
-fn o2_a_rejected_order_shows_who_rejected_it_when_and_why() {
-    let (mut browser, firm) = (Browser::start(), Firm::open());
-    let because = |reason| Reject::order().because(reason).unwrap();
-    firm.sign("anna", "invoice-4711", pay(Payer::numbered(1).account, 90_000_000));
-    let first =
-        firm.sign("ben", "invoice-4711", because("The supplier's account has changed; please call them"));
-
-    browser.open(firm.network.client(0).url());
-    browser.go(&first).see("Outcome order still pending");
-    browser.see("Action reject");
-    browser.go("orders").see("invoice-4711 approval 1 of 2 rejected by 1 alpha/anna as member:alpha:maker");
-    browser.screenshots("orders-rejected");
-    browser.click("invoice-4711").see("Rejected, but still pending.");
-
-    let second = firm.sign("cleo", "invoice-4711", because(ODD));
-    browser.go(&format!("transfer/{}?id=invoice-4711", firm.account)).see("Rejected. This id can never pay");
-    browser.see("Status cancelled Order pay 900000 to");
-    browser.until("/member:alpha:checker .*\\d:\\d\\d.* The supplier's account .* member:alpha:director /.test(probe.text())");
-    browser.see(ODD);
-    assert_eq!(browser.count("main i"), 0);
-    browser.screenshots("rejected");
-    browser.go(&second).see("Outcome id void for ever");
-    browser.see("closed for ever");
-    assert_eq!(browser.count("main i"), 0);
-    browser.go("orders").see("There are none.");
-
-    firm.sign("anna", "old", Reject::order().used());
-    browser.go(&format!("account/{}?id=old", firm.account)).see("Sealed. This id may have paid");
-    browser.go(&firm.record("old")).see("sealed, may have paid");
-
-    firm.sign("anna", "june", salaries(1, 0..2));
-    firm.sign("anna", "june", because("Wrong month"));
-    browser.go(&format!("run/{}?id=june", firm.account)).see("Stopped.");
-    browser.see("Wrong month");
-    browser.screenshots("run-rejected");
-}
-
-#[test]
-#[ignore = "needs Chromium"]
-fn o6_o7_an_account_s_holds_tokens_and_items_are_paged_and_its_history_names_the_hold() {
-    let (mut browser, network) = (Browser::start(), &Testnet::start(1, 1));
-    let (admin, shop) = (Payer::voter_of(network), Payer::numbered(1).account);
-    give(network, &admin, [emission(admin.account), payout(admin.account, 1_000)]);
-    let name = |number| if number == 0 { ODD.to_owned() } else { format!("order-{number}") }.parse().unwrap();
-    let twelve = (0..12).flat_map(|number| {
-        let (token, until_ms) = (|| format!("ART{number}").parse().unwrap(), now_ms() + 86_400_000);
-        [
-            Order::Hold { name: name(number), payee: shop, amount: 5.into(), until_ms, arbiter: None },
-            Order::TokenDefine { token: token(), kind: TokenKind::Unique, cap: None },
-            Order::TokenMint { token: token(), to: shop, quantity: Quantity::Item(name(number)) },
-        ]
-    });
-    let release = Order::Settle {
-        how: Settlement::Release,
-        name: name(7),
-        payer: admin.account,
-        payee: shop,
-        made_by: None,
-    };
-    give(network, &admin, twelve.chain([release]).map(Command::from));
-
-    browser.open(network.client(0).url());
-    for (list, all) in [("incoming", 11), ("holdings", 12), ("items", 12)] {
-        browser.go(&format!("account/{shop}")).see("release order-7");
-        let next = format!("a.button[href^='#/{list}?']");
-        let rows = format!(
-            "document.querySelector(\"{next}\").closest('.card').querySelectorAll('tbody tr').length"
-        );
-        assert_eq!(browser.eval(&rows), 10, "{list}");
-        browser.eval(&format!("document.querySelector(\"{next}\").click()"));
-        browser.see("First");
-        assert_eq!(browser.count("main tbody tr"), all - 10, "{list}");
-        browser.click("First").until(&format!("document.querySelectorAll('main tbody tr').length === {all}"));
-        assert_eq!(browser.count("main i"), 0);
-    }
-    browser.go(&format!("account/{shop}")).see("Incoming holds Nothing is paid until");
-    browser.screenshots("account-lists");
-    browser.go("token/ART0").see(&format!("Items Name Token Holder {ODD} ART0 {}", &shop.to_string()[..8]));
-}
-
 mod long {
     use super::*;
 
@@ -215,5 +133,96 @@ mod long {
         browser.see("Payments 73 Sum 146,657 Paid 146,657");
         browser.see("Payments of part 3 of 3 Transfer id");
         browser.go(&page.replace("may", "june")).see("No run with this id");
+    }
+
+    #[test]
+    #[ignore = "needs Chromium"]
+    fn o6_o7_an_account_s_holds_tokens_and_items_are_paged_and_its_history_names_the_hold() {
+        let (mut browser, network) = (Browser::start(), &Testnet::start(1, 1));
+        let (admin, shop) = (Payer::voter_of(network), Payer::numbered(1).account);
+        give(network, &admin, [emission(admin.account), payout(admin.account, 1_000)]);
+        let name =
+            |number| if number == 0 { ODD.to_owned() } else { format!("order-{number}") }.parse().unwrap();
+        let twelve = (0..12).flat_map(|number| {
+            let (token, until_ms) = (|| format!("ART{number}").parse().unwrap(), now_ms() + 86_400_000);
+            [
+                Order::Hold { name: name(number), payee: shop, amount: 5.into(), until_ms, arbiter: None },
+                Order::TokenDefine { token: token(), kind: TokenKind::Unique, cap: None },
+                Order::TokenMint { token: token(), to: shop, quantity: Quantity::Item(name(number)) },
+            ]
+        });
+        let release = Order::Settle {
+            how: Settlement::Release,
+            name: name(7),
+            payer: admin.account,
+            payee: shop,
+            made_by: None,
+        };
+        give(network, &admin, twelve.chain([release]).map(Command::from));
+
+        browser.open(network.client(0).url());
+        for (list, all) in [("incoming", 11), ("holdings", 12), ("items", 12)] {
+            browser.go(&format!("account/{shop}")).see("release order-7");
+            let next = format!("a.button[href^='#/{list}?']");
+            let rows = format!(
+                "document.querySelector(\"{next}\").closest('.card').querySelectorAll('tbody tr').length"
+            );
+            assert_eq!(browser.eval(&rows), 10, "{list}");
+            browser.eval(&format!("document.querySelector(\"{next}\").click()"));
+            browser.see("First");
+            assert_eq!(browser.count("main tbody tr"), all - 10, "{list}");
+            browser
+                .click("First")
+                .until(&format!("document.querySelectorAll('main tbody tr').length === {all}"));
+            assert_eq!(browser.count("main i"), 0);
+        }
+        browser.go(&format!("account/{shop}")).see("Incoming holds Nothing is paid until");
+        browser.screenshots("account-lists");
+        browser
+            .go("token/ART0")
+            .see(&format!("Items Name Token Holder {ODD} ART0 {}", &shop.to_string()[..8]));
+    }
+
+    #[test]
+    #[ignore = "needs Chromium"]
+    fn o2_a_rejected_order_shows_who_rejected_it_when_and_why() {
+        let (mut browser, firm) = (Browser::start(), Firm::open());
+        let because = |reason| Reject::order().because(reason).unwrap();
+        firm.sign("anna", "invoice-4711", pay(Payer::numbered(1).account, 90_000_000));
+        let first =
+            firm.sign("ben", "invoice-4711", because("The supplier's account has changed; please call them"));
+
+        browser.open(firm.network.client(0).url());
+        browser.go(&first).see("Outcome order still pending");
+        browser.see("Action reject");
+        browser
+            .go("orders")
+            .see("invoice-4711 approval 1 of 2 rejected by 1 alpha/anna as member:alpha:maker");
+        browser.screenshots("orders-rejected");
+        browser.click("invoice-4711").see("Rejected, but still pending.");
+
+        let second = firm.sign("cleo", "invoice-4711", because(ODD));
+        browser
+            .go(&format!("transfer/{}?id=invoice-4711", firm.account))
+            .see("Rejected. This id can never pay");
+        browser.see("Status cancelled Order pay 900000 to");
+        browser.until("/member:alpha:checker .*\\d:\\d\\d.* The supplier's account .* member:alpha:director /.test(probe.text())");
+        browser.see(ODD);
+        assert_eq!(browser.count("main i"), 0);
+        browser.screenshots("rejected");
+        browser.go(&second).see("Outcome id void for ever");
+        browser.see("closed for ever");
+        assert_eq!(browser.count("main i"), 0);
+        browser.go("orders").see("There are none.");
+
+        firm.sign("anna", "old", Reject::order().used());
+        browser.go(&format!("account/{}?id=old", firm.account)).see("Sealed. This id may have paid");
+        browser.go(&firm.record("old")).see("sealed, may have paid");
+
+        firm.sign("anna", "june", salaries(1, 0..2));
+        firm.sign("anna", "june", because("Wrong month"));
+        browser.go(&format!("run/{}?id=june", firm.account)).see("Stopped.");
+        browser.see("Wrong month");
+        browser.screenshots("run-rejected");
     }
 }

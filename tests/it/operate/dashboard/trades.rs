@@ -136,28 +136,6 @@ fn assert_amounts_line_up(browser: &mut Browser) {
     assert!(!places.is_empty() && places.iter().all(|it| it == 1), "{places:?}");
 }
 
-#[test]
-#[ignore = "needs Chromium"]
-fn before_protocol_6_all_is_shown_but_a_tokens_history() {
-    let mut browser = Browser::start();
-    let mut network = Testnet::create(1, 1);
-    network_file::begin_with(&network.home(0).path().join("etc/network.toml"), 5);
-    network.start_all();
-    browser.open(network.client(0).url());
-    for page in ["tokens", "offers", "orders"] {
-        browser.go(page).see("There are none");
-    }
-    let [alpha, beta] = &two_banks(&network);
-    alpha.make(&alpha.ticket("rent", pay(beta.account(), 120_050)));
-
-    browser.go(&alpha.page("")).see("rent approval 1 of 2 alpha/maker alpha beta 1,200.5 send");
-    browser.click("BOND27").see("alpha 1,000 History");
-    browser.requests_may_fail = true;
-    browser.click("History").see("for which the members have not voted yet");
-    assert_eq!(browser.count(".notice.bad"), 0);
-    browser.screenshots("trades-older");
-}
-
 mod long {
     use super::*;
 
@@ -332,5 +310,27 @@ mod long {
         proxy.answer(&route, Reply::Json(transfer));
         browser.open(&proxy.url);
         browser.go(&alpha.page("late")).see("Status expired The buyer did not accept in time");
+    }
+
+    #[test]
+    #[ignore = "needs Chromium"]
+    fn before_protocol_6_all_is_shown_but_a_tokens_history() {
+        let mut browser = Browser::start();
+        let mut network = Testnet::create(1, 1);
+        network_file::begin_with(&network.home(0).path().join("etc/network.toml"), 5);
+        network.start_all();
+        browser.open(network.client(0).url());
+        for page in ["tokens", "offers", "orders"] {
+            browser.go(page).see("There are none");
+        }
+        let [alpha, beta] = &two_banks(&network);
+        alpha.make(&alpha.ticket("rent", pay(beta.account(), 120_050)));
+
+        browser.go(&alpha.page("")).see("rent approval 1 of 2 alpha/maker alpha beta 1,200.5 send");
+        browser.click("BOND27").see("alpha 1,000 History");
+        browser.requests_may_fail = true;
+        browser.click("History").see("for which the members have not voted yet");
+        assert_eq!(browser.count(".notice.bad"), 0);
+        browser.screenshots("trades-older");
     }
 }

@@ -65,35 +65,41 @@ fn the_search_finds_a_transfer_id() {
     browser.screenshots("transfer-records");
 }
 
-#[test]
-#[ignore = "needs Chromium"]
-fn an_order_with_once_is_pending_and_then_uses_its_id_for_ever() {
-    let mut browser = Browser::start();
-    let network = Testnet::start(1, 1);
-    let client = network.client(0);
-    let admin = Payer::voter_of(&network);
-    let [firm, maker, checker, supplier] = [0, 1, 2, 3].map(Payer::numbered);
-    let owners = Some(Signers { needed: 2, members: vec![maker.account, checker.account] });
-    give(client, &admin, emission(admin.account));
-    give(client, &firm, Command::Open { options: AccountOptions::default(), owners });
-    give(client, &admin, payout(firm.account, 5_000));
-    let invoice = order(&firm, ODD_ID, pay(supplier.account, 120_050));
-    let record = format!("value/{}", TransferRecord::address(firm.account, &ODD_ID.parse().unwrap()));
-    commit(client, &maker, &invoice, Reuse::Never);
+mod long {
+    use super::*;
 
-    browser.open(client.url());
-    browser.go(&record).see("Value not executed After block");
-    browser.go(&format!("account/{}", firm.account)).see(&format!("{ODD_ID} approval 1 of 2"));
-    browser.click(ODD_ID).see(&format!("Status pending Pending pay 1200.5 to {}, once", supplier.account));
-    assert_eq!(browser.count("main i"), 0);
-    browser.screenshots("transfer-pending");
+    #[test]
+    #[ignore = "needs Chromium"]
+    fn an_order_with_once_is_pending_and_then_uses_its_id_for_ever() {
+        let mut browser = Browser::start();
+        let network = Testnet::start(1, 1);
+        let client = network.client(0);
+        let admin = Payer::voter_of(&network);
+        let [firm, maker, checker, supplier] = [0, 1, 2, 3].map(Payer::numbered);
+        let owners = Some(Signers { needed: 2, members: vec![maker.account, checker.account] });
+        give(client, &admin, emission(admin.account));
+        give(client, &firm, Command::Open { options: AccountOptions::default(), owners });
+        give(client, &admin, payout(firm.account, 5_000));
+        let invoice = order(&firm, ODD_ID, pay(supplier.account, 120_050));
+        let record = format!("value/{}", TransferRecord::address(firm.account, &ODD_ID.parse().unwrap()));
+        commit(client, &maker, &invoice, Reuse::Never);
 
-    commit(client, &checker, &invoice, Reuse::Never);
-    browser.fill("[name=id]", ODD_ID).see("Free again never");
-    assert_eq!(browser.eval("probe.text().includes('Pending')"), false);
-    browser.screenshots("transfer-done");
-    browser.go("money").see(&format!("1,200.5 paid send, transfer id \"{ODD_ID}\", once"));
-    browser.click("send, transfer id").see(", once Status Final");
-    browser.go(&record).see(&format!(", once, paid 1,200.5 to {}", supplier.account));
-    browser.click("Check").see("Consistent");
+        browser.open(client.url());
+        browser.go(&record).see("Value not executed After block");
+        browser.go(&format!("account/{}", firm.account)).see(&format!("{ODD_ID} approval 1 of 2"));
+        browser
+            .click(ODD_ID)
+            .see(&format!("Status pending Pending pay 1200.5 to {}, once", supplier.account));
+        assert_eq!(browser.count("main i"), 0);
+        browser.screenshots("transfer-pending");
+
+        commit(client, &checker, &invoice, Reuse::Never);
+        browser.fill("[name=id]", ODD_ID).see("Free again never");
+        assert_eq!(browser.eval("probe.text().includes('Pending')"), false);
+        browser.screenshots("transfer-done");
+        browser.go("money").see(&format!("1,200.5 paid send, transfer id \"{ODD_ID}\", once"));
+        browser.click("send, transfer id").see(", once Status Final");
+        browser.go(&record).see(&format!(", once, paid 1,200.5 to {}", supplier.account));
+        browser.click("Check").see("Consistent");
+    }
 }

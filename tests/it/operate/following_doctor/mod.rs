@@ -46,12 +46,6 @@ fn the_only_node_continues_under_a_new_id_if_it_ran_after_its_backup() {
 
 #[test]
 #[ignore = "slow"]
-fn the_only_node_keeps_its_id_after_a_move() {
-    recover_by(1, damage::all_nodes_move, &["trust_votes"]);
-}
-
-#[test]
-#[ignore = "slow"]
 fn the_only_node_without_keys_or_without_a_backup_is_lost() {
     let cases: [(fn(&mut Scene), _); 2] = [
         (damage::keys_are_lost, "its current keys are missing"),
@@ -106,5 +100,11 @@ mod long {
         the_founder_of_a_grown_network_dies: founder_dies, 1, [];
         half_of_the_validators_are_gone_for_good: partners_vanish, 4, ["roll_back", "relaunch"];
         a_relaunch_was_interrupted: relaunch_is_interrupted, 4, ["relaunch"];
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn the_only_node_keeps_its_id_after_a_move() {
+        recover_by(1, damage::all_nodes_move, &["trust_votes"]);
     }
 }

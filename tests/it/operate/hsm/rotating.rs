@@ -81,40 +81,6 @@ fn about_to_rotate() -> (Testnet, MockAgent, proto::Batch) {
 
 #[test]
 #[ignore = "slow"]
-fn a_node_reaches_its_rotation_without_the_old_agent() {
-    let (mut network, agent, rotation) = about_to_rotate();
-    network.start_node(0);
-    let copies = |network: &Testnet, name: &str| {
-        network.wait_ready();
-        network.commit_until_all_vote(&format!("before {name}"));
-        agent.set(Defect::Refuses, ALL);
-        // A slow node may get a block without voting for it.
-        let mut number = 0;
-        let obstacle = || {
-            number += 1;
-            network.client(1).commit(&batch(&format!("{name} {number}")));
-            network.status(0)["obstacle"]["kind"].clone()
-        };
-        until("the node misses its key", obstacle, |kind| kind == "no_vote_key");
-        network.client(1).commit(&batch(name));
-        network.client(0).wait_same_head(network.client(1));
-    };
-    // The agent may also come back, after the node has copied blocks.
-    copies(&network, "outage");
-    agent.repair();
-    copies(&network, "death");
-    network.commit(1, &rotation);
-    network.client(0).wait_votes_in(1);
-    assert!(!network.home(0).path().join("keys/vote.next.priv").exists());
-    network.commit_until_all_vote("rotated");
-    network.stop(3);
-    network.commit(0, &batch("needs the new key"));
-    network.start_node(3);
-    check_stopped(network);
-}
-
-#[test]
-#[ignore = "slow"]
 fn copying_blocks_without_the_agent_does_not_hide_lost_votes() {
     let (mut network, agent, _) = about_to_rotate();
     let floor = Record::Floor { epoch: 0, view: 0 };
@@ -130,31 +96,69 @@ fn copying_blocks_without_the_agent_does_not_hide_lost_votes() {
     assert_eq!(network.status(0)["duty"], "forgot");
 }
 
-#[test]
-#[ignore = "needs root"]
-fn mounts_that_would_stop_the_node_are_found_beforehand() {
-    tests::tools::require_root();
-    let mut network = Testnet::create(1, 1);
-    let home = network.home(0).beside(".");
-    std::fs::create_dir(home.scratch("hidden")).unwrap();
-    // Each process gets mounts of its own, which end with it.
-    let hide = "mount -t tmpfs dgt-test hidden && exec \"$@\"";
-    network.run_under(0, ["unshare", "--mount", "sh", "-c", hide, "sh"].map(Into::into).into());
-    network.start_node(0);
-    network.wait_ready();
-    let user = network.user();
-    let keys = "net/dgt_clust/c1/dgt1/keys";
-    for (mounts, words) in [
-        (
-            format!("mount --bind {keys}/vote.pub {keys}/vote.pub"),
-            "vote.pub cannot be replaced: the file is a mount point",
-        ),
-        (format!("mount --bind -o ro {keys} {keys}"), "keys cannot be replaced: Read-only file system"),
-    ] {
-        home.user().refused(&format!("unshare --mount sh -c '{mounts} && exec {ROTATE}'"), words);
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_node_reaches_its_rotation_without_the_old_agent() {
+        let (mut network, agent, rotation) = about_to_rotate();
+        network.start_node(0);
+        let copies = |network: &Testnet, name: &str| {
+            network.wait_ready();
+            network.commit_until_all_vote(&format!("before {name}"));
+            agent.set(Defect::Refuses, ALL);
+            // A slow node may get a block without voting for it.
+            let mut number = 0;
+            let obstacle = || {
+                number += 1;
+                network.client(1).commit(&batch(&format!("{name} {number}")));
+                network.status(0)["obstacle"]["kind"].clone()
+            };
+            until("the node misses its key", obstacle, |kind| kind == "no_vote_key");
+            network.client(1).commit(&batch(name));
+            network.client(0).wait_same_head(network.client(1));
+        };
+        // The agent may also come back, after the node has copied blocks.
+        copies(&network, "outage");
+        agent.repair();
+        copies(&network, "death");
+        network.commit(1, &rotation);
+        network.client(0).wait_votes_in(1);
+        assert!(!network.home(0).path().join("keys/vote.next.priv").exists());
+        network.commit_until_all_vote("rotated");
+        network.stop(3);
+        network.commit(0, &batch("needs the new key"));
+        network.start_node(3);
+        check_stopped(network);
     }
-    user.ok("dgt keygen new --key-dir .");
-    MockAgent::for_file(&home.scratch("new.priv"), &home.scratch("hidden/agent.sock"));
-    user.refused(&format!("{ROTATE} --to new.priv"), "the node's sandbox hides");
-    assert!(!home.scratch(keys).join("vote.next.priv").exists());
+
+    #[test]
+    #[ignore = "needs root"]
+    fn mounts_that_would_stop_the_node_are_found_beforehand() {
+        tests::tools::require_root();
+        let mut network = Testnet::create(1, 1);
+        let home = network.home(0).beside(".");
+        std::fs::create_dir(home.scratch("hidden")).unwrap();
+        // Each process gets mounts of its own, which end with it.
+        let hide = "mount -t tmpfs dgt-test hidden && exec \"$@\"";
+        network.run_under(0, ["unshare", "--mount", "sh", "-c", hide, "sh"].map(Into::into).into());
+        network.start_node(0);
+        network.wait_ready();
+        let user = network.user();
+        let keys = "net/dgt_clust/c1/dgt1/keys";
+        for (mounts, words) in [
+            (
+                format!("mount --bind {keys}/vote.pub {keys}/vote.pub"),
+                "vote.pub cannot be replaced: the file is a mount point",
+            ),
+            (format!("mount --bind -o ro {keys} {keys}"), "keys cannot be replaced: Read-only file system"),
+        ] {
+            home.user().refused(&format!("unshare --mount sh -c '{mounts} && exec {ROTATE}'"), words);
+        }
+        user.ok("dgt keygen new --key-dir .");
+        MockAgent::for_file(&home.scratch("new.priv"), &home.scratch("hidden/agent.sock"));
+        user.refused(&format!("{ROTATE} --to new.priv"), "the node's sandbox hides");
+        assert!(!home.scratch(keys).join("vote.next.priv").exists());
+    }
 }

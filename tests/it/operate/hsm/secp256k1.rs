@@ -162,20 +162,6 @@ fn retried_payments_are_made_once() {
 
 #[test]
 #[ignore = "needs SoftHSM"]
-fn retried_calls_take_effect_once() {
-    let shop = Shop::open();
-    let (append, address) = shop.appending_call();
-    shop.user.ok("dgt bgt set till 0 --key till.priv");
-    for fate in FATES {
-        shop.interrupt_and_retry(append, fate);
-        shop.interrupt_and_retry("dgt bgt inc till 1", fate);
-    }
-    assert_eq!(shop.network.client(0).value(address).unwrap(), "1.0".repeat(3));
-    assert_says(&shop.user.ok("dgt bgt show till"), "3");
-}
-
-#[test]
-#[ignore = "needs SoftHSM"]
 fn whatever_needs_the_same_signature_twice_refuses_the_key() {
     let network = Testnet::start(1, 1);
     let hsm = with_till(network.home(0));
@@ -241,5 +227,19 @@ mod long {
         assert_eq!([shop.balance("till"), shop.balance("bob")], ["89", "111"]);
         assert_eq!(shop.network.client(0).value(address).unwrap(), "1.0");
         assert_says(&shop.user.ok("dgt bgt show till"), "7");
+    }
+
+    #[test]
+    #[ignore = "needs SoftHSM"]
+    fn retried_calls_take_effect_once() {
+        let shop = Shop::open();
+        let (append, address) = shop.appending_call();
+        shop.user.ok("dgt bgt set till 0 --key till.priv");
+        for fate in FATES {
+            shop.interrupt_and_retry(append, fate);
+            shop.interrupt_and_retry("dgt bgt inc till 1", fate);
+        }
+        assert_eq!(shop.network.client(0).value(address).unwrap(), "1.0".repeat(3));
+        assert_says(&shop.user.ok("dgt bgt show till"), "3");
     }
 }

@@ -226,28 +226,6 @@ fn every_new_claim_has_a_pod_that_starts_with_the_release() {
 
 #[test]
 #[ignore = "needs Helm and promtool"]
-fn the_chart_has_the_alerts_and_a_pod_monitor_only_on_request() {
-    for values in ["{}", "monitoring: null"] {
-        assert!(!helm_with_text("template a1", values).ok().contains("monitoring.coreos.com"));
-    }
-    let output =
-        helm_with_text("template a1 -s templates/monitoring.yaml", &pages::kubernetes("monitoring")).ok();
-    assert_says(&output, "kind: PodMonitor");
-    assert_eq!(output.matches(r#""release":"prometheus""#).count(), 2);
-
-    tests::tools::require("promtool");
-    let user = Home::new().user();
-    user.save(
-        "alerts.yml",
-        output.lines().find_map(|line| line.strip_prefix("spec: {")).map(|it| format!("{{{it}")).unwrap(),
-    );
-    std::fs::copy(workspace::root().join("docker/monitoring/alerts_days_test.yml"), user.file("test.yml"))
-        .unwrap();
-    user.ok("promtool test rules test.yml");
-}
-
-#[test]
-#[ignore = "needs Helm and promtool"]
 fn the_alert_for_an_uninstalled_node_ends_once_the_node_is_retired() {
     let values = |rules: bool| json!({"monitoring": {"podMonitor": true, "rules": rules, "retired": ["a2", "test/a3"]}});
     let template = "template a1 --namespace live -s templates/monitoring.yaml";
@@ -409,4 +387,33 @@ fn pods_get_labels_a_priority_a_service_account_and_rules_for_spreading() {
     assert_eq!(pods_with(older), pods_with("{}"));
     let taken = json!({"podLabels": {"app.kubernetes.io/component": "ledger"}});
     assert_says(&helm_with("template a1", &taken).failed(1), "must not contain app.kubernetes.io/component");
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "needs Helm and promtool"]
+    fn the_chart_has_the_alerts_and_a_pod_monitor_only_on_request() {
+        for values in ["{}", "monitoring: null"] {
+            assert!(!helm_with_text("template a1", values).ok().contains("monitoring.coreos.com"));
+        }
+        let output =
+            helm_with_text("template a1 -s templates/monitoring.yaml", &pages::kubernetes("monitoring")).ok();
+        assert_says(&output, "kind: PodMonitor");
+        assert_eq!(output.matches(r#""release":"prometheus""#).count(), 2);
+
+        tests::tools::require("promtool");
+        let user = Home::new().user();
+        user.save(
+            "alerts.yml",
+            output.lines().find_map(|line| line.strip_prefix("spec: {")).map(|it| format!("{{{it}")).unwrap(),
+        );
+        std::fs::copy(
+            workspace::root().join("docker/monitoring/alerts_days_test.yml"),
+            user.file("test.yml"),
+        )
+        .unwrap();
+        user.ok("promtool test rules test.yml");
+    }
 }

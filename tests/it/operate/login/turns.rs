@@ -208,20 +208,6 @@ fn an_unread_response_gives_its_memory_to_another_token() {
     assert!(unread.read_to_end(&mut Vec::new()).unwrap() < 8_000_000, "the connection was cut");
 }
 
-#[test]
-#[ignore = "slow"]
-fn unread_messages_give_their_memory_to_another_token() {
-    let node = Neighbours::start(&[&NO_TIMEOUTS[..], &[("stream_bytes", 3_000_000)]].concat());
-    let _unread = [(); 3].map(|()| node.stream(&node.reporter, "/events"));
-    let mut lines = BufReader::new(node.stream(&node.payer, "/events")).lines();
-    commit_large_blocks(&node, || {
-        let id = format!("id: {}", node.client.head().height);
-        // A quiet stream gets a comment every 9 s.
-        let awaited = lines.by_ref().map(Result::unwrap).filter(|line| line == ":" || *line == id);
-        assert!(awaited.take(4).any(|line| line == id), "no message with {id}");
-    });
-}
-
 mod long {
     use super::*;
 
@@ -259,5 +245,19 @@ mod long {
         pages_per_payment.sort_unstable();
         println!("pages during each payment: {pages_per_payment:?}");
         assert!(pages_per_payment[1] < CONNECTIONS * 3 / 4, "{pages_per_payment:?}");
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn unread_messages_give_their_memory_to_another_token() {
+        let node = Neighbours::start(&[&NO_TIMEOUTS[..], &[("stream_bytes", 3_000_000)]].concat());
+        let _unread = [(); 3].map(|()| node.stream(&node.reporter, "/events"));
+        let mut lines = BufReader::new(node.stream(&node.payer, "/events")).lines();
+        commit_large_blocks(&node, || {
+            let id = format!("id: {}", node.client.head().height);
+            // A quiet stream gets a comment every 9 s.
+            let awaited = lines.by_ref().map(Result::unwrap).filter(|line| line == ":" || *line == id);
+            assert!(awaited.take(4).any(|line| line == id), "no message with {id}");
+        });
     }
 }

@@ -49,50 +49,57 @@ fn two_members_replace_a_machine_and_the_old_one_is_told_when_it_returns() {
     assert_says_all(&deployed, &["c1-3 was retired after epoch 0", "make new keys with `dgt member init`"]);
 }
 
-#[test]
-#[ignore = "slow"]
-fn a_machine_with_saved_keys_needs_no_vote_even_after_a_rotation() {
-    let mut network = Testnet::start(1, 4);
-    let user = network.user();
-    user.ok("dgt keys export old.keys --home net/dgt_clust/c1/dgt3");
-    user.ok("dgt rotate --home net/dgt_clust/c1/dgt3");
-    network.wait_votes_in(1);
-    network.commit(0, &batch("rotated"));
-    network.kill(2);
-    let newcomer = Newcomer::new(&network, "c1-3", "new");
-    user.ok("mkdir -p new/keys; cp net/dgt_clust/c1/dgt3/keys/{vote,net}.priv new/keys");
-    // The node has to take its seat in the middle of the epoch, when it has reached this block.
-    let join = format!("{} --block {}", newcomer.join, network.client(0).head().id);
-    assert_says(&user.ok(&join), "dgt start --home new --restored");
-    user.ok(&format!("dgt topology address {} --home new", newcomer.address));
-    assert_eq!(network.client(0).get("/network")["data"]["addresses"]["c1-3"], *newcomer.address);
-    let node = Start::as_settled(&newcomer.home, &[]).arg("--restored").serve();
-    node.client().wait_votes_in(1);
-    network.stop(3);
-    network.commit(0, &batch("needs the new one"));
+mod long {
+    use super::*;
 
-    // The bundle from before the rotation would bring the retired key back.
-    let stale = Newcomer::new(&network, "c1-3", "stale");
-    user.ok("dgt keys import old.keys --home stale");
-    let declined = user.at_terminal(&stale.join, "n\n");
-    assert_says_all(&declined.stdout, &["Join with the retired key?", "cancelled"]);
-    require_two_votes(&user);
-    let warned = |command: &str| {
-        let ran = user.run(command);
-        assert_eq!(ran.code, Some(0), "{ran:?}");
-        assert_says_all(&ran.stderr, &["c1-3 was retired after epoch 0", "newer key bundle", "empty folder"]);
-        ran.stdout
-    };
-    let joined = warned(&stale.join);
-    let proposed = warned(&format!("{} {ADMIN}", suggested(&joined, "dgt topology replace c1-3")));
-    let url = network.client(0).url().to_owned();
-    let withholding = front::serve(move |request| match request.target().starts_with("/network") {
-        true => front::response("404 Not Found"),
-        false => request.pass_to(&url),
-    });
-    let vote = suggested(&proposed, "dgt proposal vote");
-    let id = vote.split(' ').nth(3).unwrap();
-    let shown = user.ok(&format!("dgt proposal show {id} --url {withholding} 2>&1"));
-    assert_says(&shown, "cannot check whether a vote key was retired");
-    warned(&format!("{vote} {SECOND_ADMIN}"));
+    #[test]
+    #[ignore = "slow"]
+    fn a_machine_with_saved_keys_needs_no_vote_even_after_a_rotation() {
+        let mut network = Testnet::start(1, 4);
+        let user = network.user();
+        user.ok("dgt keys export old.keys --home net/dgt_clust/c1/dgt3");
+        user.ok("dgt rotate --home net/dgt_clust/c1/dgt3");
+        network.wait_votes_in(1);
+        network.commit(0, &batch("rotated"));
+        network.kill(2);
+        let newcomer = Newcomer::new(&network, "c1-3", "new");
+        user.ok("mkdir -p new/keys; cp net/dgt_clust/c1/dgt3/keys/{vote,net}.priv new/keys");
+        // The node has to take its seat in the middle of the epoch, when it has reached this block.
+        let join = format!("{} --block {}", newcomer.join, network.client(0).head().id);
+        assert_says(&user.ok(&join), "dgt start --home new --restored");
+        user.ok(&format!("dgt topology address {} --home new", newcomer.address));
+        assert_eq!(network.client(0).get("/network")["data"]["addresses"]["c1-3"], *newcomer.address);
+        let node = Start::as_settled(&newcomer.home, &[]).arg("--restored").serve();
+        node.client().wait_votes_in(1);
+        network.stop(3);
+        network.commit(0, &batch("needs the new one"));
+
+        // The bundle from before the rotation would bring the retired key back.
+        let stale = Newcomer::new(&network, "c1-3", "stale");
+        user.ok("dgt keys import old.keys --home stale");
+        let declined = user.at_terminal(&stale.join, "n\n");
+        assert_says_all(&declined.stdout, &["Join with the retired key?", "cancelled"]);
+        require_two_votes(&user);
+        let warned = |command: &str| {
+            let ran = user.run(command);
+            assert_eq!(ran.code, Some(0), "{ran:?}");
+            assert_says_all(
+                &ran.stderr,
+                &["c1-3 was retired after epoch 0", "newer key bundle", "empty folder"],
+            );
+            ran.stdout
+        };
+        let joined = warned(&stale.join);
+        let proposed = warned(&format!("{} {ADMIN}", suggested(&joined, "dgt topology replace c1-3")));
+        let url = network.client(0).url().to_owned();
+        let withholding = front::serve(move |request| match request.target().starts_with("/network") {
+            true => front::response("404 Not Found"),
+            false => request.pass_to(&url),
+        });
+        let vote = suggested(&proposed, "dgt proposal vote");
+        let id = vote.split(' ').nth(3).unwrap();
+        let shown = user.ok(&format!("dgt proposal show {id} --url {withholding} 2>&1"));
+        assert_says(&shown, "cannot check whether a vote key was retired");
+        warned(&format!("{vote} {SECOND_ADMIN}"));
+    }
 }

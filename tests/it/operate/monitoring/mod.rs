@@ -301,19 +301,23 @@ fn the_check_finds_queries_that_match_no_metric() {
     }
 }
 
-#[test]
-#[ignore = "needs promtool"]
-fn promtool_accepts_the_configuration_and_the_alerts_fire_as_expected() {
-    tests::tools::require("promtool");
-    let folder = workspace::root().join("docker/monitoring");
-    for arguments in [
-        ["check", "config", "prometheus.yml"],
-        ["test", "rules", "alerts_test.yml"],
-        ["test", "rules", "alerts_days_test.yml"],
-        ["test", "rules", "alerts_members_test.yml"],
-        ["test", "rules", "alerts_outages_test.yml"],
-    ] {
-        let ran = run(Command::new("promtool").args(arguments).current_dir(&folder));
-        assert_eq!(ran.code, Some(0), "{ran:?}");
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "needs promtool"]
+    fn promtool_accepts_the_configuration_and_the_alerts_fire_as_expected() {
+        tests::tools::require("promtool");
+        let folder = workspace::root().join("docker/monitoring");
+        for arguments in [
+            ["check", "config", "prometheus.yml"],
+            ["test", "rules", "alerts_test.yml"],
+            ["test", "rules", "alerts_days_test.yml"],
+            ["test", "rules", "alerts_members_test.yml"],
+            ["test", "rules", "alerts_outages_test.yml"],
+        ] {
+            let ran = run(Command::new("promtool").args(arguments).current_dir(&folder));
+            assert_eq!(ran.code, Some(0), "{ran:?}");
+        }
     }
 }

@@ -21,39 +21,6 @@ fn follow_archive(replica: &Home, home: &Home) -> Node {
 
 #[test]
 #[ignore = "needs the LMDB tools"]
-fn a_truncated_and_a_missing_file_are_named_and_waited_for() {
-    let [home, replica_home] = std::array::from_fn(|_| Home::new());
-    let node = home.start();
-    let names = ["a", "b", "c", "d"].map(|prefix| {
-        let first = node.client().head().height + 1;
-        stopped::fill(&node, prefix);
-        home.user().ok(&archive(&node));
-        format!("{first:012}.run")
-    });
-    let [_, truncated, missing, _] = names.each_ref().map(|name| home.scratch("fifo").join(name));
-    let whole = std::fs::read(&truncated).unwrap();
-    std::fs::write(&truncated, &whole[..whole.len() / 2]).unwrap();
-    std::fs::rename(&missing, home.scratch("away")).unwrap();
-
-    let replica = follow_archive(&replica_home, &home);
-    let problems = format!("{}: truncated in the middle of a run; {} is missing", names[1], names[2]);
-    replica.client().wait_for("/status", &problems);
-    assert_eq!(format!("{:012}.run", replica.client().head().height + 1), names[1]);
-    let refusal = replica.client().try_submit(&[batch("nowhere to go")]).unwrap();
-    assert_eq!((refusal.status, refusal.json()["error"]["code"].as_u64()), (503, Some(108)));
-
-    std::fs::rename(home.scratch("away"), &missing).unwrap();
-    std::fs::write(&truncated, whole).unwrap();
-    replica.client().wait_same_head(node.client());
-    assert_eq!(replica.stop().matches(&problems).count(), 1, "the problems must be logged once");
-    let again = archive(&node);
-    node.stop();
-    home.user().refused(&again, "all sources failed");
-    assert_equal(&replica_home, &home);
-}
-
-#[test]
-#[ignore = "needs the LMDB tools"]
 fn a_running_archive_feeds_a_replica_and_continues_after_a_kill() {
     let [home, replica_home] = std::array::from_fn(|_| Home::new());
     let node = home.start();
@@ -106,5 +73,42 @@ fn archives_and_replicas_continue_after_a_rollback() {
     node.stop();
     for replica in [old_home, new_home, far_home] {
         assert_equal(&replica, &home);
+    }
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "needs the LMDB tools"]
+    fn a_truncated_and_a_missing_file_are_named_and_waited_for() {
+        let [home, replica_home] = std::array::from_fn(|_| Home::new());
+        let node = home.start();
+        let names = ["a", "b", "c", "d"].map(|prefix| {
+            let first = node.client().head().height + 1;
+            stopped::fill(&node, prefix);
+            home.user().ok(&archive(&node));
+            format!("{first:012}.run")
+        });
+        let [_, truncated, missing, _] = names.each_ref().map(|name| home.scratch("fifo").join(name));
+        let whole = std::fs::read(&truncated).unwrap();
+        std::fs::write(&truncated, &whole[..whole.len() / 2]).unwrap();
+        std::fs::rename(&missing, home.scratch("away")).unwrap();
+
+        let replica = follow_archive(&replica_home, &home);
+        let problems = format!("{}: truncated in the middle of a run; {} is missing", names[1], names[2]);
+        replica.client().wait_for("/status", &problems);
+        assert_eq!(format!("{:012}.run", replica.client().head().height + 1), names[1]);
+        let refusal = replica.client().try_submit(&[batch("nowhere to go")]).unwrap();
+        assert_eq!((refusal.status, refusal.json()["error"]["code"].as_u64()), (503, Some(108)));
+
+        std::fs::rename(home.scratch("away"), &missing).unwrap();
+        std::fs::write(&truncated, whole).unwrap();
+        replica.client().wait_same_head(node.client());
+        assert_eq!(replica.stop().matches(&problems).count(), 1, "the problems must be logged once");
+        let again = archive(&node);
+        node.stop();
+        home.user().refused(&again, "all sources failed");
+        assert_equal(&replica_home, &home);
     }
 }

@@ -8,62 +8,6 @@ use tests::user::{assert_says, assert_says_all};
 use super::common::{ALPHA, closed};
 
 #[test]
-#[ignore = "slow"]
-fn mistakes_are_named_before_anything_is_sent() {
-    let (network, user) = closed(1);
-    user.ok("dgt keygen ann --key-dir . && dgt keygen bob --key-dir . && dgt keygen other --key-dir .
-             dgt member request alpha ann --key ann.priv > ann.request
-             dgt member request beta.pub bob --key bob.priv > bob.request
-             dgt member request alpha Ann --key other.priv > twin.request
-             cat ann.request twin.request > two; cp ann.priv secret; touch empty; cut -c -300 ann.request > cut; sed 's/ 1 / 2 /' ann.request > edited");
-    let height = network.client(0).head().height;
-    for (words, error) in [
-        ("ann.request bob.request", "the request is for "),
-        ("ann.request twin.request", "another key already has the name alpha/"),
-        ("ann.pub", "A public key alone is not enough"),
-        ("two", "two contains 2 requests"),
-        ("empty", "it is empty"),
-        ("cut", "the request of ann is damaged"),
-        ("edited", "the request of ann is damaged"),
-        ("ann.request --expires 2020-01-01", "is in the past"),
-        ("ann.request --expires 9999y", "before the year 10000"),
-        ("ann.request twin.request --label x", "for a single user"),
-        ("beta/admin.priv", "is a member"),
-    ] {
-        user.refused(&format!("dgt member enrol {words} {ALPHA}"), error);
-    }
-    assert!(!user.fails(&format!("dgt member enrol secret {ALPHA}")).contains(user.read("secret").trim()));
-    user.save("words", "a ".repeat(30 << 20));
-    user.refused(
-        &format!("ulimit -d 262144; dgt member enrol - {ALPHA} < words"),
-        "request 1 is not the 7 words",
-    );
-    user.refused("dgt member enrol ann.request --key ann.priv", "is not authorized to have users");
-    user.refused("dgt member request alpah ann", "did you mean \"alpha\"?");
-    assert_says(&user.run("dgt member request alpha $(cat bob.pub)").failed(2), "must not look like a key");
-    assert_eq!(network.client(0).head().height, height);
-
-    // As a mail program and an editor on Windows leave it.
-    let mailed = format!("\u{feff}{}\r\n", user.read("ann.request").replace(' ', " \r\n"));
-    user.save("mailed", mailed.encode_utf16().flat_map(u16::to_le_bytes).collect::<Vec<u8>>());
-    user.ok(&format!("dgt member enrol - --role teller {ALPHA} < mailed"));
-    user.refused(
-        &format!("dgt member enrol ann.request --role boss {ALPHA}"),
-        "expiry with `dgt member change`",
-    );
-    user.refused("dgt member request beta ann --key ann.priv", "belongs to another member");
-    for (name, cause) in [("ann", "no user"), ("alpha/ann", "not a user"), ("ann.pub", "no user")] {
-        user.refused(&format!("dgt member remove {name} --key beta/admin.priv"), cause);
-    }
-    user.refused(&format!("dgt member remove ann anne {ALPHA}"), "did you mean \"ann\"?");
-    user.ok(&format!(
-        "dgt bgt set a 1 --key ann.priv && dgt member remove ann {ALPHA} && dgt member remove ann {ALPHA}"
-    ));
-    user.refused(&format!("dgt member enrol ann.request --force {ALPHA}"), "the request is outdated");
-    user.refused(&format!("dgt member change ann --role boss {ALPHA}"), "alpha/ann has been removed");
-}
-
-#[test]
 #[ignore = "needs ssh-agent"]
 fn both_keys_can_be_in_an_agent() {
     let (_network, user) = closed(1);
@@ -187,5 +131,66 @@ mod long {
             "nothing was sent: atm-7 in keys/atm-7.priv: you have removed this key",
         );
         assert_eq!(user.ok(&enrol("keys/*.priv --force")).lines().count(), 2);
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn mistakes_are_named_before_anything_is_sent() {
+        let (network, user) = closed(1);
+        user.ok("dgt keygen ann --key-dir . && dgt keygen bob --key-dir . && dgt keygen other --key-dir .
+             dgt member request alpha ann --key ann.priv > ann.request
+             dgt member request beta.pub bob --key bob.priv > bob.request
+             dgt member request alpha Ann --key other.priv > twin.request
+             cat ann.request twin.request > two; cp ann.priv secret; touch empty; cut -c -300 ann.request > cut; sed 's/ 1 / 2 /' ann.request > edited");
+        let height = network.client(0).head().height;
+        for (words, error) in [
+            ("ann.request bob.request", "the request is for "),
+            ("ann.request twin.request", "another key already has the name alpha/"),
+            ("ann.pub", "A public key alone is not enough"),
+            ("two", "two contains 2 requests"),
+            ("empty", "it is empty"),
+            ("cut", "the request of ann is damaged"),
+            ("edited", "the request of ann is damaged"),
+            ("ann.request --expires 2020-01-01", "is in the past"),
+            ("ann.request --expires 9999y", "before the year 10000"),
+            ("ann.request twin.request --label x", "for a single user"),
+            ("beta/admin.priv", "is a member"),
+        ] {
+            user.refused(&format!("dgt member enrol {words} {ALPHA}"), error);
+        }
+        assert!(
+            !user.fails(&format!("dgt member enrol secret {ALPHA}")).contains(user.read("secret").trim())
+        );
+        user.save("words", "a ".repeat(30 << 20));
+        user.refused(
+            &format!("ulimit -d 262144; dgt member enrol - {ALPHA} < words"),
+            "request 1 is not the 7 words",
+        );
+        user.refused("dgt member enrol ann.request --key ann.priv", "is not authorized to have users");
+        user.refused("dgt member request alpah ann", "did you mean \"alpha\"?");
+        assert_says(
+            &user.run("dgt member request alpha $(cat bob.pub)").failed(2),
+            "must not look like a key",
+        );
+        assert_eq!(network.client(0).head().height, height);
+
+        // As a mail program and an editor on Windows leave it.
+        let mailed = format!("\u{feff}{}\r\n", user.read("ann.request").replace(' ', " \r\n"));
+        user.save("mailed", mailed.encode_utf16().flat_map(u16::to_le_bytes).collect::<Vec<u8>>());
+        user.ok(&format!("dgt member enrol - --role teller {ALPHA} < mailed"));
+        user.refused(
+            &format!("dgt member enrol ann.request --role boss {ALPHA}"),
+            "expiry with `dgt member change`",
+        );
+        user.refused("dgt member request beta ann --key ann.priv", "belongs to another member");
+        for (name, cause) in [("ann", "no user"), ("alpha/ann", "not a user"), ("ann.pub", "no user")] {
+            user.refused(&format!("dgt member remove {name} --key beta/admin.priv"), cause);
+        }
+        user.refused(&format!("dgt member remove ann anne {ALPHA}"), "did you mean \"ann\"?");
+        user.ok(&format!(
+            "dgt bgt set a 1 --key ann.priv && dgt member remove ann {ALPHA} && dgt member remove ann {ALPHA}"
+        ));
+        user.refused(&format!("dgt member enrol ann.request --force {ALPHA}"), "the request is outdated");
+        user.refused(&format!("dgt member change ann --role boss {ALPHA}"), "alpha/ann has been removed");
     }
 }

@@ -17,52 +17,6 @@ fn follow(user: &User, name: &str) {
 
 #[test]
 #[ignore = "slow"]
-fn a_company_hands_everything_over_and_leaves() {
-    let (mut network, _) = closed_with_holders(4, &["alpha", "beta"]);
-    let [alpha, beta] = [0, 1].map(|node| network.user_of(node).with("DGT_HOME", network.home(node).path()));
-    issue_coin(&alpha);
-    alpha.ok(&format!(
-        "dgt member set beta --node c1-2 {BETA}
-         dgt member request alpha ann | dgt member enrol - --role treasurer {ALPHA}
-         dgt keygen bob --key-dir .; dgt member enrol bob.priv --role treasurer {BETA}
-         dgt dec payout sale 40 --to member:alpha --key gamma/admin.priv
-         dgt dec payout sale 250000 --to member:alpha:treasurer --key gamma/admin.priv
-         dgt container create payments {DEALS} --insert-only --holder alpha --holder beta --as treasurer
-         dgt container create deals {DEALS} --holder beta {ALPHA}
-         dgt container put deals id=D-1 price=950 --copies 2 {ALPHA}"
-    ));
-    follow(&alpha, "leave");
-    follow(&alpha, "hand-over");
-    let id = alpha.json("dgt proposal list")[0]["proposal_id"].take();
-    let shown = alpha.run(&format!("dgt proposal show {id}")).stderr;
-    assert_says(&shown, "warning: alpha still holds the private values of payments\n");
-    assert_eq!(
-        shown.matches("warning: alpha still").count() + shown.matches("owns the").count(),
-        1,
-        "{shown}"
-    );
-
-    follow(&alpha, "remove-node");
-    accept(&alpha, "dgt.topology");
-    alpha.wait_for("dgt status", "leaving    done");
-    network.stop(0);
-    network.wait_votes_in(1);
-    accept(&beta, "authorized_keys");
-    beta.refused("dgt bgt set a 1", "no longer a member");
-    beta.refused(&format!("dgt proposal create a.b=c {ALPHA}"), "not authorized");
-
-    assert_eq!(beta.ok("dgt container export deals --private"), "id,price\nD-1,950\n");
-    beta.ok(&format!(
-        "dgt container put deals id=D-2 price=7 {BETA}; dgt container delete deals D-1 --force {BETA}
-         dgt container put payments id=P-1 price=3 --copies 1 --as treasurer --key bob.priv
-         dgt dec send member:beta 250000 --as treasurer --key bob.priv"
-    ));
-    assert_eq!(beta.ok("dgt container export deals --private"), "id,price\nD-2,7\n");
-    assert_eq!(beta.ok("dgt dec balance member:beta"), "250040\n");
-}
-
-#[test]
-#[ignore = "slow"]
 fn the_others_take_over_from_a_company_that_is_gone() {
     let (network, user) = closed_with_holders(1, &["beta"]);
     let user = user.with("DGT_HOME", network.home(0).path());
@@ -78,26 +32,77 @@ fn the_others_take_over_from_a_company_that_is_gone() {
     ));
 }
 
-#[test]
-#[ignore = "slow"]
-fn a_former_member_acts_for_its_roles_once_the_policy_permits_it() {
-    let (_network, user) = closed(1);
-    issue_coin(&user);
-    user.ok(&format!(
-        "dgt member request alpha ann | dgt member enrol - --role treasurer {ALPHA}
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_company_hands_everything_over_and_leaves() {
+        let (mut network, _) = closed_with_holders(4, &["alpha", "beta"]);
+        let [alpha, beta] =
+            [0, 1].map(|node| network.user_of(node).with("DGT_HOME", network.home(node).path()));
+        issue_coin(&alpha);
+        alpha.ok(&format!(
+            "dgt member set beta --node c1-2 {BETA}
+         dgt member request alpha ann | dgt member enrol - --role treasurer {ALPHA}
+         dgt keygen bob --key-dir .; dgt member enrol bob.priv --role treasurer {BETA}
+         dgt dec payout sale 40 --to member:alpha --key gamma/admin.priv
+         dgt dec payout sale 250000 --to member:alpha:treasurer --key gamma/admin.priv
+         dgt container create payments {DEALS} --insert-only --holder alpha --holder beta --as treasurer
+         dgt container create deals {DEALS} --holder beta {ALPHA}
+         dgt container put deals id=D-1 price=950 --copies 2 {ALPHA}"
+        ));
+        follow(&alpha, "leave");
+        follow(&alpha, "hand-over");
+        let id = alpha.json("dgt proposal list")[0]["proposal_id"].take();
+        let shown = alpha.run(&format!("dgt proposal show {id}")).stderr;
+        assert_says(&shown, "warning: alpha still holds the private values of payments\n");
+        assert_eq!(
+            shown.matches("warning: alpha still").count() + shown.matches("owns the").count(),
+            1,
+            "{shown}"
+        );
+
+        follow(&alpha, "remove-node");
+        accept(&alpha, "dgt.topology");
+        alpha.wait_for("dgt status", "leaving    done");
+        network.stop(0);
+        network.wait_votes_in(1);
+        accept(&beta, "authorized_keys");
+        beta.refused("dgt bgt set a 1", "no longer a member");
+        beta.refused(&format!("dgt proposal create a.b=c {ALPHA}"), "not authorized");
+
+        assert_eq!(beta.ok("dgt container export deals --private"), "id,price\nD-1,950\n");
+        beta.ok(&format!(
+            "dgt container put deals id=D-2 price=7 {BETA}; dgt container delete deals D-1 --force {BETA}
+         dgt container put payments id=P-1 price=3 --copies 1 --as treasurer --key bob.priv
+         dgt dec send member:beta 250000 --as treasurer --key bob.priv"
+        ));
+        assert_eq!(beta.ok("dgt container export deals --private"), "id,price\nD-2,7\n");
+        assert_eq!(beta.ok("dgt dec balance member:beta"), "250040\n");
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_former_member_acts_for_its_roles_once_the_policy_permits_it() {
+        let (_network, user) = closed(1);
+        issue_coin(&user);
+        user.ok(&format!(
+            "dgt member request alpha ann | dgt member enrol - --role treasurer {ALPHA}
          dgt dec payout sale 9 --to member:alpha:treasurer --key gamma/admin.priv
          dgt proposal create sawtooth.identity.allowed_keys=$(cat beta/admin.pub) {ALPHA}"
-    ));
-    accept(&user, "allowed_keys");
-    let warned = user.ok(&format!(
-        "dgt proposal create sawtooth.settings.vote.authorized_keys=$(cat {{beta,gamma,delta}}/admin.pub | paste -sd,) {ALPHA} 2>&1"
-    ));
-    assert_says_all(&warned, &["member:alpha:treasurer still has 9 coins", "runbook.md#leaving"]);
-    accept(&user, "authorized_keys");
-    let pay = format!("dgt dec send member:beta 9 --as treasurer {ALPHA}");
-    user.refused(&pay, "is not permitted");
-    user.ok(&format!(
-        "dgt identity policy create members 'PERMIT_KEY member:*' \"PERMIT_KEY $(cat alpha/admin.pub)\" {BETA}; {pay}"
-    ));
-    assert_eq!(user.ok("dgt dec balance member:beta"), "9\n");
+        ));
+        accept(&user, "allowed_keys");
+        let warned = user.ok(&format!(
+            "dgt proposal create sawtooth.settings.vote.authorized_keys=$(cat {{beta,gamma,delta}}/admin.pub | paste -sd,) {ALPHA} 2>&1"
+        ));
+        assert_says_all(&warned, &["member:alpha:treasurer still has 9 coins", "runbook.md#leaving"]);
+        accept(&user, "authorized_keys");
+        let pay = format!("dgt dec send member:beta 9 --as treasurer {ALPHA}");
+        user.refused(&pay, "is not permitted");
+        user.ok(&format!(
+            "dgt identity policy create members 'PERMIT_KEY member:*' \"PERMIT_KEY $(cat alpha/admin.pub)\" {BETA}; {pay}"
+        ));
+        assert_eq!(user.ok("dgt dec balance member:beta"), "9\n");
+    }
 }

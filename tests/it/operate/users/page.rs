@@ -19,15 +19,6 @@ fn the_page_works_word_for_word_on_four_nodes() {
 }
 
 #[test]
-#[ignore = "slow"]
-fn a_new_admin_key_can_become_a_new_member() {
-    let (_network, user) = closed(1);
-    let transcript = Page::read("docs/operate/users.md").all("console");
-    user.follow(transcript.split_once("$ dgt container create cheques").unwrap().0);
-    user.follow(&Page::read("docs/reference/new-member-key.md").all("console").replace("PROPOSAL", PROPOSAL));
-}
-
-#[test]
 #[ignore = "needs script"]
 fn a_running_network_is_closed_and_commands_warn_of_what_outlasts_a_removal() {
     let node = Home::new().beside("dgt_clust/c1/dgt1").start();
@@ -51,4 +42,19 @@ fn a_running_network_is_closed_and_commands_warn_of_what_outlasts_a_removal() {
     node.stop();
     let rollback = format!("dgt rollback --to-height 0 --to-block {} --dry-run 2>&1", first.id);
     assert_says(&user.ok(&rollback), "undoes changes of users (2)");
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_new_admin_key_can_become_a_new_member() {
+        let (_network, user) = closed(1);
+        let transcript = Page::read("docs/operate/users.md").all("console");
+        user.follow(transcript.split_once("$ dgt container create cheques").unwrap().0);
+        user.follow(
+            &Page::read("docs/reference/new-member-key.md").all("console").replace("PROPOSAL", PROPOSAL),
+        );
+    }
 }
