@@ -81,7 +81,8 @@ pub(crate) fn upgrade_advice(protocol: u64) -> String {
         missing.map(|number| format!("`dgt proposal create dgt.protocol={number}`")).collect();
     format!(
         "writes need dgt.protocol {WRITE_PROTOCOL}, but the network runs {protocol}. Upgrade all nodes, then vote with \
-         {}. Until then, `cancel` still stops a payment",
+         {}. Until then, `cancel` still stops a payment. Ids that paid before protocol 6 can pay again, so seal them \
+         after the vote: see docs/operate/upgrading.md",
         votes.join(" and then ")
     )
 }

@@ -48,7 +48,8 @@ export class Unsupported extends DgtError {
     const votes = missing.map(number => `\`dgt proposal create dgt.protocol=${number}\``).join(', then ');
     super(
       `nothing was sent: writes need dgt.protocol ${needed}, but the network runs ${protocol}. ` +
-        `Upgrade all nodes, then vote with ${votes}. Until then, \`cancel\` still stops a payment`,
+        `Upgrade all nodes, then vote with ${votes}. Until then, \`cancel\` still stops a payment. ` +
+        'Ids that paid before protocol 6 can pay again, so seal them after the vote: see docs/operate/upgrading.md',
     );
     this.protocol = protocol;
     this.needed = needed;

@@ -66,7 +66,8 @@ class Unsupported(Error):
         votes = ", then ".join(f"`dgt proposal create dgt.protocol={number}`" for number in missing)
         return (
             f"nothing was sent: writes need dgt.protocol {self.needed}, but the network runs {self.protocol}. "
-            f"Upgrade all nodes, then vote with {votes}. Until then, `cancel` still stops a payment"
+            f"Upgrade all nodes, then vote with {votes}. Until then, `cancel` still stops a payment. "
+            "Ids that paid before protocol 6 can pay again, so seal them after the vote: see docs/operate/upgrading.md"
         )
 
 

@@ -62,7 +62,7 @@ impl ShowTransfer {
         if transfer.status() == TransferStatus::Free && transfer.execution.is_none() {
             tell(format_args!(
                 "note: no payment of {payer} is known under this id. Transfer ids are separate for each payer; to \
-                 look up another payer's id, pass --by"
+                 look up another payer's id, pass --by. The ledger has forgotten ids that paid before protocol 6"
             ));
         }
         if let Payer::Account(account) = payer

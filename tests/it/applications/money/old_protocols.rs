@@ -64,7 +64,8 @@ fn writes_wait_for_the_vote_but_reads_and_cancellations_do_not() {
 #[test]
 fn a_refusal_names_each_missing_vote_and_a_read_names_only_its_own() {
     let bank = Bank::under_protocol(4);
-    assert_says_all(&bank.refuses(SEND), &["runs 4", "dgt.protocol=5", "dgt.protocol=6", "dgt.protocol=7"]);
+    let steps = ["runs 4", "dgt.protocol=5", "dgt.protocol=6", "dgt.protocol=7", "seal them after the vote"];
+    assert_says_all(&bank.refuses(SEND), &steps);
     for command in ["trade list", "history bob.pub --token BOND"] {
         assert_says(&bank.refuses(&format!("dgt dec {command}")), "needs dgt.protocol 6");
     }
