@@ -89,7 +89,8 @@ fn an_amount_whose_dot_may_separate_thousands_is_refused() {
     {
         user.ok(&format!("dgt dec {command} --key alice.priv"));
     }
-    user.refused("dgt dec send bob.pub 1,000 --tid T --key alice.priv", "write 1 or 1000");
+    let with_comma = user.run("dgt dec send bob.pub 1,000 --tid T --key alice.priv");
+    assert_says(&with_comma.failed(2), "write 1 or 1000");
     assert_eq!(user.ok("dgt dec balance bob.pub"), "25.5\n");
 }
 

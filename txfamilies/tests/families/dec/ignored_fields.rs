@@ -82,7 +82,7 @@ fn our_payloads_pass_and_each_added_field_is_reported_unless_the_decoder_reads_i
                 let is_legacy = matches!(
                     (verb.as_str(), name.as_str()),
                     ("account" | "target", "addr")
-                        | ("alias", "addr" | "limit" | "owner_pub_key" | "spend_period" | "status")
+                        | ("alias", "addr" | "alias" | "limit" | "owner_pub_key" | "spend_period" | "status")
                         | ("emission", "sign_min" | "signers_pub_key")
                 );
                 if is_legacy {
