@@ -219,7 +219,7 @@ impl Lists {
                 self.reset_bytes.take_if(|reset_bytes| *reset_bytes <= list_bytes);
             }
             Err(error) if is_reset(error) && self.reset_bytes.is_none() => {
-                self.reset_bytes = Some(list_bytes)
+                self.reset_bytes = Some(list_bytes);
             }
             Err(error) if may_be_too_large(error) => self.shrink_below(list_bytes),
             Err(_) => {}
