@@ -138,8 +138,10 @@ impl Books {
         let with = |payment: Payment| [self.payments.clone(), vec![payment]].concat();
         for report in [Report::Void, Report::IdVoid, Report::Sealed] {
             let call = first(report);
-            let late = Payment { id: call.id().to_owned(), run: None, block_ms: call.ended_ms + 1 };
-            refuses(vec![call.clone()], vec![late], &format!("{report:?} is false"));
+            let late = |id: &str| Payment { id: id.to_owned(), run: None, block_ms: call.ended_ms + 1 };
+            // Without its lines, a forged run would break another rule first.
+            let payments = call.line_ids().chain([call.id()]).map(late).collect();
+            refuses(vec![call.clone()], payments, &format!("{report:?} is false"));
         }
         for report in [Report::Paid, Report::RunPaid, Report::TooLate] {
             refuses(vec![first(report).clone()], Vec::new(), &format!("{report:?} is false"));
