@@ -71,7 +71,8 @@ fn a_table_a_payment_and_both_programs_work_in_order() {
         }
     }
     for program in [".venv/bin/python pay.py", "node pay.mjs"] {
-        user.refused(program, if program.contains("python") { "DGT_NETWORK_ID" } else { "a network's id" });
+        let cause = if program.contains("python") { "DGT_NETWORK_ID" } else { "networkId is undefined" };
+        user.refused(program, cause);
     }
     // Three invoices were paid once each, and running the programs again pays none of them.
     let again = user.ok("export DGT_NETWORK_ID=$(dgt genesis id); .venv/bin/python pay.py; node pay.mjs");
