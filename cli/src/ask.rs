@@ -8,9 +8,9 @@ use std::fmt::Display;
 use std::io::{BufRead as _, IsTerminal as _, Read as _, Write as _, stderr, stdin};
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use anyhow::{Context as _, Result, bail};
+use anyhow::{Context as _, Result};
 
-use crate::outcome::{self, RefusalCode};
+use crate::outcome::{RefusalCode, refusal};
 
 /// The longest answer that is read.
 const ANSWER_BYTES: u64 = 1_024;
@@ -35,14 +35,34 @@ pub(super) fn confirm(question: &str) -> Result<()> {
     if is_strict() || !has_person() {
         return unasked(question);
     }
+    ask_person(question)
+}
+
+/// Asks a person at a terminal, and refuses a script. `message` names the flag that takes the place of the answer.
+pub(super) fn confirm_or_refuse(question: &str, message: impl Display) -> Result<()> {
+    if has_person() { ask_person(question) } else { Err(refusal(RefusalCode::Usage, message)) }
+}
+
+/// Asks a person at a terminal a question that has no safe default. Any answer but yes or no ends the command.
+pub(super) fn choose(question: &str) -> Result<bool> {
+    eprint!("{question} [y/n] ");
+    read_answer()?.ok_or_else(|| refusal(RefusalCode::Cancelled, "cancelled"))
+}
+
+fn ask_person(question: &str) -> Result<()> {
     eprint!("{question} [y/N] ");
+    if read_answer()? == Some(true) { Ok(()) } else { Err(refusal(RefusalCode::Cancelled, "cancelled")) }
+}
+
+/// `None` if the answer is neither yes nor no.
+fn read_answer() -> Result<Option<bool>> {
     let mut answer = String::new();
     stdin().lock().take(ANSWER_BYTES).read_line(&mut answer).context("reading the answer")?;
-    if !["y", "yes"].contains(&answer.trim().to_ascii_lowercase().as_str()) {
-        outcome::note_refusal(RefusalCode::Cancelled);
-        bail!("cancelled");
-    }
-    Ok(())
+    Ok(match answer.trim().to_ascii_lowercase().as_str() {
+        "y" | "yes" => Some(true),
+        "n" | "no" => Some(false),
+        _ => None,
+    })
 }
 
 /// Like [`confirm`], for a step that is no mistake but cannot be undone. A script is told nothing, so that cron sends no mail.
@@ -55,8 +75,10 @@ pub(super) fn require_yes(question: &str) -> Result<()> {
     if has_person() && !is_strict() {
         return confirm(question);
     }
-    outcome::note_refusal(if is_strict() { RefusalCode::Strict } else { RefusalCode::Invalid });
-    bail!("nothing was sent, because nobody has confirmed the prompt \"{question}\" To confirm, add --yes")
+    Err(refusal(
+        if is_strict() { RefusalCode::Strict } else { RefusalCode::Usage },
+        format_args!("nothing was sent, because nobody has confirmed the prompt \"{question}\" To confirm, add --yes"),
+    ))
 }
 
 /// Asks a person at a terminal until `parse` accepts the answer. Returns `None` for an empty answer, and in a script.
@@ -79,7 +101,7 @@ pub(super) fn question<T, E: Display>(
     Ok(None)
 }
 
-fn has_person() -> bool {
+pub(super) fn has_person() -> bool {
     stdin().is_terminal() && stderr().is_terminal()
 }
 
@@ -124,8 +146,7 @@ pub(super) fn warn(_reason: NoDoubt, warning: impl Display) {
 }
 
 fn refuse(reason: impl Display) -> Result<()> {
-    outcome::note_refusal(RefusalCode::Strict);
-    bail!("{reason}. To continue anyway, add --strict=false")
+    Err(refusal(RefusalCode::Strict, format_args!("{reason}. To continue anyway, add --strict=false")))
 }
 
 /// Parses the value of `--strict` or its variable. An empty variable counts as unset, but a typo must not.

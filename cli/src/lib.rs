@@ -1,7 +1,6 @@
 //! The command line: one subcommand for each task. Results go to stdout, everything else to stderr.
 //!
-//! Commands write to the output they are given and return whether they succeeded; only `commands::run` deals with exit codes.
-//! If the reader of stdout closes the pipe early, as `head` does, the command exits without an error.
+//! Commands print to the output that they are given, and return a report or an error. `outcome` decides the exit code.
 #![allow(clippy::print_stderr, reason = "commands print warnings and hints to stderr")]
 #![forbid(unsafe_code)]
 #![cfg_attr(

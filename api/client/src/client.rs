@@ -12,6 +12,7 @@ use serde::de::DeserializeOwned;
 use ureq::http::StatusCode;
 use ureq::tls::{PemItem, parse_pem};
 
+use crate::batch_log::BatchLog;
 use crate::credentials::Credentials;
 use crate::error::{Error, Result};
 use crate::gathering::LINGER;
@@ -53,6 +54,8 @@ pub struct Client {
     pub(crate) all_nodes: usize,
     /// Whether a node has shown a protocol that is new enough for writes, since the last rollback.
     pub(crate) has_write_protocol: Arc<AtomicBool>,
+    pub(crate) batch_log: Option<BatchLog>,
+    pub(crate) awaits_verdicts: bool,
 }
 
 /// The options of a [`Client`].
@@ -63,6 +66,7 @@ pub struct Builder {
     /// By URL.
     tokens: BTreeMap<String, String>,
     session: Option<Session>,
+    batch_log: Option<BatchLog>,
 }
 
 impl Client {
@@ -100,6 +104,7 @@ impl Client {
             rules,
             tokens: BTreeMap::new(),
             session: Some(Session::default()),
+            batch_log: None,
         }
     }
 
@@ -107,6 +112,13 @@ impl Client {
     #[must_use]
     pub fn retrying_for(&self, patience: Duration) -> Self {
         Self { patience, ..self.clone() }
+    }
+
+    /// For `dgt --wait 0`. A write ends with [`Error::Undecided`], or an unknown outcome, as soon as a node has accepted it.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn without_verdicts(&self) -> Self {
+        Self { awaits_verdicts: false, ..self.clone() }
     }
 
     /// A client that reads lists and state as of this block, instead of the newest one. What a node has only for the
@@ -258,6 +270,7 @@ impl Client {
             on_retry: None,
             session: self.session.clone(),
             has_write_protocol: self.has_write_protocol.clone(),
+            batch_log: self.batch_log.clone(),
             ..*self
         }
     }
@@ -476,6 +489,12 @@ impl Builder {
         Self { session: Some(session), ..self }
     }
 
+    /// For the commands, which report their batches even if a signal ends them.
+    #[doc(hidden)]
+    pub fn batch_log(self, log: BatchLog) -> Self {
+        Self { batch_log: Some(log), ..self }
+    }
+
     /// For a node that reads from its sources, and verifies their answers.
     #[doc(hidden)]
     pub fn without_position(self) -> Self {
@@ -510,6 +529,8 @@ impl Builder {
             shares_reads: false,
             seeks_holder: false,
             session: self.session,
+            batch_log: self.batch_log,
+            awaits_verdicts: true,
         })
     }
 }

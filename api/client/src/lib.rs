@@ -3,6 +3,7 @@
 
 #[cfg(unix)]
 mod agent_key;
+mod batch_log;
 mod client;
 mod clock_check;
 mod conditions;
@@ -84,7 +85,9 @@ pub use write_protocol::WRITE_PROTOCOL;
 #[doc(hidden)]
 pub mod url;
 #[doc(hidden)]
-pub use keyed::{JSON_DEPTH, JsonMembers, SignedWrite};
+pub use batch_log::{BatchLog, Delivery, LoggedBatch};
+#[doc(hidden)]
+pub use keyed::{JSON_DEPTH, JsonMembers};
 #[doc(hidden)]
 pub use relay::Relayed;
 #[doc(hidden)]

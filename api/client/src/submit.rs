@@ -19,6 +19,7 @@ use serde::de::DeserializeOwned;
 use txfamilies::container::Identifier;
 use ureq::http::StatusCode;
 
+use crate::batch_log::Delivery;
 use crate::client::Client;
 use crate::error::{Error, Result};
 use crate::lanes::Lane;
@@ -29,6 +30,10 @@ use crate::request::{Request, TimeLimit};
 const POLL: Duration = Duration::from_secs(5);
 /// The same for [`Client::wait_for`], which keeps closer to its time.
 const SHORT_POLL: Duration = Duration::from_secs(2);
+/// The least that a node is asked to wait, even if the caller's time is over.
+const LEAST_POLL: Duration = Duration::from_secs(1);
+/// How long a post that awaits no verdict waits for a node's [backlog](Error::is_backlog).
+const BACKLOG_PATIENCE: Duration = Duration::from_secs(300);
 const IDS_PER_REQUEST: usize = 100;
 
 /// What came of one post to one node.
@@ -41,7 +46,7 @@ pub(crate) struct Handover {
 
 impl Client {
     /// Posts a batch and waits until it is committed. While nodes fail or lose the batch, it is posted again. After
-    /// `patience`, the current round of the nodes is finished, in which each may wait 5 s.
+    /// `patience`, the current round of the nodes is finished, in which each may wait 1 s.
     ///
     /// # Errors
     /// [`Error::Undecided`] if the batch may still be committed. After any other error, such as [`Error::Rejected`],
@@ -84,6 +89,14 @@ impl Client {
         self.decide(batch, bodies, patience, false).and_then(committed).map(|status| status.id)
     }
 
+    /// Like [`Client::commit`], with the bodies of the batch's private rows. A rejection is a status, with its code.
+    ///
+    /// # Errors
+    /// [`Error::Undecided`] if the batch may still be committed.
+    pub fn verdict(&self, batch: &Batch, bodies: &[Bytes], patience: Duration) -> Result<BatchStatus> {
+        self.decide(batch, bodies, patience, false)
+    }
+
     /// Returns the status once the batch is committed or rejected.
     ///
     /// The post itself waits only briefly, so that a node that cannot commit is left almost as soon as without it.
@@ -94,6 +107,10 @@ impl Client {
         patience: Duration,
         receipts: bool,
     ) -> Result<BatchStatus> {
+        if !self.awaits_verdicts {
+            self.post_past_backlog(batch, bodies)?;
+            return Err(undecided(batch, None));
+        }
         let (start, batches) = (Instant::now(), vec![batch.clone()]);
         let wait = SHORT_POLL.min(patience / 2);
         let request = |batches: &[Batch]| {
@@ -116,6 +133,16 @@ impl Client {
             self.nodes.iter().for_each(|node| node.clock_check.forget());
         }
         Ok(status)
+    }
+
+    /// A backlog only sets the pace, so it does not fail a loop that posts without waiting.
+    fn post_past_backlog(&self, batch: &Batch, bodies: &[Bytes]) -> Result<()> {
+        match self.retrying_for(Duration::ZERO).post(vec![batch.clone()], bodies) {
+            Err(error) if error.is_backlog() => {
+                self.retrying_for(BACKLOG_PATIENCE).post(vec![batch.clone()], bodies).map(drop)
+            }
+            posted => posted.map(drop),
+        }
     }
 
     /// Posts batches in one request. Success means only that a node has them in its memory.
@@ -145,10 +172,15 @@ impl Client {
         bodies: &[Bytes],
     ) -> Result<Posted> {
         let mut is_open = false;
+        let was_open = self.batch_log.as_ref().is_some_and(|log| log.is_any_unconfirmed(&batches));
         let attempt = |node: &Self| {
             node.check_holder(containers)?;
+            node.log_attempt(&batches, Delivery::Unconfirmed);
             let Handover { answer, is_repeated } = send(node);
             is_open |= is_repeated || answer.as_ref().is_err_and(Error::may_have_arrived);
+            if answer.is_err() && !is_open && !was_open {
+                node.log_attempt(&batches, Delivery::Unsent);
+            }
             let verdicts = match answer {
                 // Whoever has answered in the node's place may pass a question on.
                 Err(error) if error.may_have_arrived() && !matches!(error, Error::NoAnswer { .. }) => {
@@ -166,13 +198,33 @@ impl Client {
         let mut verdicts = verdicts.into_iter();
         let verdict =
             |batch: &Batch| verdicts.next().filter(|it| it.id.to_string() == batch.header_signature);
-        Ok(Posted {
+        let posted = Posted {
             statuses: batches.iter().map(verdict).collect(),
             batches,
             bodies: bodies.to_vec(),
-            takers: vec![taker],
+            takers: vec![taker.clone()],
             is_repeated: is_open,
-        })
+        };
+        self.log_statuses(&posted, &taker);
+        Ok(posted)
+    }
+
+    fn log_attempt(&self, batches: &[Batch], delivery: Delivery) {
+        if let Some(log) = &self.batch_log {
+            log.note_attempt(batches, delivery, self.url());
+        }
+    }
+
+    /// `url` is the node that has taken the batches, or has last reported on them.
+    fn log_statuses(&self, posted: &Posted, url: &str) {
+        let Some(log) = &self.batch_log else { return };
+        for (batch, status) in posted.batches.iter().zip(&posted.statuses) {
+            let delivery = match status {
+                Some(status) => Delivery::of(status, posted.is_repeated),
+                None => Delivery::Waiting(BatchState::Pending, None),
+            };
+            log.note(batch, delivery, url);
+        }
     }
 
     /// The statuses, if they show that the node has all the batches. A rejection that is not final may be an old one.
@@ -263,7 +315,9 @@ impl Client {
 
     /// Waits for the one batch of a post. `others` are in flight, too.
     fn settle(&self, posted: &mut Posted, others: &VecDeque<Posted>) -> Result<BatchStatus> {
-        self.follow(slice::from_mut(posted), others, || POLL, is_decided)?;
+        let start = Instant::now();
+        let poll = || (self.patience.saturating_sub(start.elapsed()) / 2).clamp(LEAST_POLL, POLL);
+        self.follow(slice::from_mut(posted), others, poll, is_decided)?;
         let batch = &posted.batches[0];
         posted.statuses[0].take().ok_or_else(|| undecided(batch, None))
     }
@@ -281,6 +335,7 @@ impl Client {
             let end = Instant::now() + poll();
             for posted in posts.iter_mut() {
                 let is_lost = posted.ask(node, end)?;
+                node.log_statuses(posted, node.url());
                 if is_lost {
                     others
                         .iter()

@@ -15,6 +15,7 @@ mod deploy;
 mod digest;
 mod doctor;
 mod dumps;
+mod ending;
 mod export;
 mod feed;
 mod gateway;
@@ -63,17 +64,10 @@ use dgt_client::url::masked;
 use self::container::ContainerCommand;
 use self::verify_certificate::VerifyCertificate;
 use self::verify_proof::VerifyProof;
-use super::outcome::RefusalCode;
-use super::output::{DocumentFormat, Stdout};
-use crate::connection::in_flight;
 use crate::connection::network_pin;
 use crate::local::files;
-use crate::local::own_node::OwnNode;
-use crate::output::log;
-use crate::writing::attempt::AlreadyDone;
-use crate::writing::submit::NotCommitted;
-use crate::{ask, help, outcome};
-use dgt::reason::reason;
+use crate::outcome::{Invocation, Report, with_outcome_flags};
+use crate::{ask, help};
 use dgt::sql_worker;
 
 /// A permissioned blockchain ledger node.
@@ -227,53 +221,22 @@ enum Command {
     Version,
 }
 
-/// Runs the command line. Exit codes: 0 for success, 1 for an error, 2 for invalid usage.
+/// Runs the command line.
 pub(crate) fn run() -> ExitCode {
     let mut words = std::env::args_os();
     let program = words.next().unwrap_or_default();
-    let (command, format) = match mdb::Mdb::named(&program, words.collect()) {
-        Some(tool) => (Command::Mdb(tool), None),
+    let (command, invocation) = match mdb::Mdb::named(&program, words.collect()) {
+        Some(tool) => (Command::Mdb(tool), Invocation::default()),
         None => parse().unwrap_or_else(|error| exit_with(&without_passwords(help::with_tips(error)))),
     };
-    let (mut out, mut printed) = (Stdout::new(), Vec::new());
-    let done = match format {
-        None => execute(command, &mut out).and_then(|()| Ok(out.flush()?)),
-        Some(format) => {
-            outcome::promise(format);
-            in_flight::watch_signals().and_then(|()| execute(command, &mut printed))
-        }
-    };
-    let failure = done.err().filter(|error| !out.is_closed() || error.is::<NotCommitted>()).map(|error| {
-        outcome::note_cause(&error);
-        if error.is::<AlreadyDone>() {
-            outcome::declare(outcome::Outcome::AlreadyDone);
-        }
-        explained(&error)
-    });
-    // That nobody reads it is no reason to fail a command that has taken effect.
-    if let Err(error) = outcome::print(&mut out, &printed, failure.as_deref()) {
-        ask::warn(ask::NoDoubt::TooLate, format_args!("cannot print the outcome: {error}"));
-    }
-    failure.iter().for_each(|failure| log::last_words(&format!("error: {failure}")));
-    log::flush();
-    if failure.is_some() { ExitCode::FAILURE } else { ExitCode::SUCCESS }
-}
-
-fn explained(error: &anyhow::Error) -> String {
-    let advice = in_flight::advice().map(|advice| format!("\n{advice}")).unwrap_or_default();
-    let mut reason = reason(error);
-    let owner = OwnNode::noted().and_then(|own| own.home.ownership()?.explain(&reason));
-    reason.extend(owner.map(|cause| format!("; {cause}")));
-    let hints = crate::connection::client::certificate_hint(&reason).to_owned() + &network_pin::hint(error);
-    format!("{reason}{hints}{advice}")
+    ending::run(&invocation, |out| execute(command, out))
 }
 
 fn program() -> clap::Command {
-    network_pin::offered(outcome::flag::offered(Cli::command()))
+    network_pin::offered(with_outcome_flags(Cli::command()))
 }
 
-/// The command, and the format of its outcome if it owes one.
-fn parse() -> Result<(Command, Option<DocumentFormat>), clap::Error> {
+fn parse() -> Result<(Command, Invocation), clap::Error> {
     let mut program = program();
     let mut matches = program.try_get_matches_from_mut(std::env::args_os()).map_err(with_full_help)?;
     if let Some(url) = files::url_among_paths(&matches) {
@@ -289,11 +252,11 @@ fn parse() -> Result<(Command, Option<DocumentFormat>), clap::Error> {
     crate::connection::credentials::note_home(&matches);
     network_pin::note(&matches);
     crate::connection::slowdown::note_flags(&matches);
-    let format = outcome::flag::requested(&program, &matches);
+    let invocation = Invocation::of(&program, &matches);
     let Cli { command, strict } =
         Cli::from_arg_matches_mut(&mut matches).map_err(|error| error.format(&mut program))?;
     ask::set_strict(strict.unwrap_or(false));
-    Ok((command, format))
+    Ok((command, invocation))
 }
 
 /// clap returns help as an error. This replaces its plain help with that of [`help`], which no other run has to build.
@@ -312,14 +275,11 @@ fn with_full_help(error: clap::Error) -> clap::Error {
 
 /// Ends the process with clap's own exit code, for invalid usage, --help or --version.
 fn exit_with(error: &clap::Error) -> ! {
-    let words = Vec::from_iter(std::env::args_os());
-    if error.use_stderr()
-        && let Some(format) = outcome::flag::requested_despite_error(program(), &words)
-    {
-        outcome::promise(format);
-        outcome::note_refusal(RefusalCode::Usage);
+    if error.use_stderr() {
+        let words: Vec<_> = std::env::args_os().collect();
         let text = error.to_string();
-        let _ = outcome::print(&mut Stdout::new(), &[], Some(text.trim_start_matches("error: ").trim_end()));
+        let message = text.trim_start_matches("error: ").trim_end();
+        ending::report_usage(&Invocation::despite_error(program(), &words), message);
     }
     error.exit()
 }
@@ -346,7 +306,7 @@ fn without_passwords(mut error: clap::Error) -> clap::Error {
     error
 }
 
-fn execute(command: Command, out: &mut dyn Write) -> Result<()> {
+fn execute(command: Command, out: &mut dyn Write) -> Result<Report> {
     if let Command::Status(_)
     | Command::Healthcheck(_)
     | Command::Doctor(_)
@@ -357,61 +317,61 @@ fn execute(command: Command, out: &mut dyn Write) -> Result<()> {
         crate::connection::freshness::examine_nodes();
     }
     match command {
-        Command::Init(init) => init.run(out),
-        Command::Join(join) => join.run(out),
-        Command::Start(start) => start.run(),
-        Command::Config(config) => config.run(out),
-        Command::Keygen(keygen) => keygen.run(out),
-        Command::Keys(keys) => keys.run(out),
+        Command::Init(init) => init.run(out).map(Report::from),
+        Command::Join(join) => join.run(out).map(Report::from),
+        Command::Start(start) => start.run().map(Report::from),
+        Command::Config(config) => config.run(out).map(Report::from),
+        Command::Keygen(keygen) => keygen.run(out).map(Report::from),
+        Command::Keys(keys) => keys.run(out).map(Report::from),
         Command::Member(member) => member.run(out),
-        Command::Gateway(gateway) => gateway.run(out),
-        Command::Genesis(genesis) => genesis.run(out),
-        Command::Deploy(deploy) => deploy.run(out),
-        Command::Testnet(testnet) => testnet.run(out),
+        Command::Gateway(gateway) => gateway.run(out).map(Report::from),
+        Command::Genesis(genesis) => genesis.run(out).map(Report::from),
+        Command::Deploy(deploy) => deploy.run(out).map(Report::from),
+        Command::Testnet(testnet) => testnet.run(out).map(Report::from),
         Command::Batch(batch) => batch.run(out),
-        Command::Block(block) => block.run(out),
-        Command::Transaction(transaction) => transaction.run(out),
-        Command::State(state) => state.run(out),
-        Command::Query(query) => query.run(out),
-        Command::QueryWorker { file } => sql_worker::serve(&file, out, || std::process::exit(0)),
-        Command::Receipt(receipt) => receipt.run(out),
-        Command::Peer(peer) => peer.run(out),
-        Command::Settings(settings) => settings.run(out),
+        Command::Block(block) => block.run(out).map(Report::from),
+        Command::Transaction(transaction) => transaction.run(out).map(Report::from),
+        Command::State(state) => state.run(out).map(Report::from),
+        Command::Query(query) => query.run(out).map(Report::from),
+        Command::QueryWorker { file } => sql_worker::serve(&file, out, || std::process::exit(0)).map(Report::from),
+        Command::Receipt(receipt) => receipt.run(out).map(Report::from),
+        Command::Peer(peer) => peer.run(out).map(Report::from),
+        Command::Settings(settings) => settings.run(out).map(Report::from),
         Command::Proposal(proposal) => proposal.run(out),
         Command::Processor(processor) => processor.run(out),
         Command::Identity(identity) => identity.run(out),
         Command::Topology(topology) => topology.run(out),
         Command::Rotate(rotate) => rotate.run(out),
-        Command::Status(status) => status.run(out),
-        Command::Log(log) => log.run(out),
-        Command::Operator(operator) => operator.run(out),
-        Command::Client(client) => client.run(out),
+        Command::Status(status) => status.run(out).map(Report::from),
+        Command::Log(log) => log.run(out).map(Report::from),
+        Command::Operator(operator) => operator.run(out).map(Report::from),
+        Command::Client(client) => client.run(out).map(Report::from),
         Command::Bgt(bgt) => bgt.run(out),
         Command::Container(container) => container.run(out),
-        Command::Private(private) => private.run(out),
+        Command::Private(private) => private.run(out).map(Report::from),
         Command::Contract(contract) => contract.run(out, dec::call_approval::send),
         Command::Dec(dec) => dec.run(out),
-        Command::Digest(digest) => digest.run(out),
-        Command::Dump(dump) => dump.run(out),
-        Command::Load(load) => load.run(out),
-        Command::Backup(backup) => backup.run(out),
-        Command::Archive(archive) => archive.run(out),
-        Command::Snapshot(snapshot) => snapshot.run(out),
-        Command::Feed(feed) => feed.run(out),
-        Command::Export(export) => export.run(out),
-        Command::Mdb(mdb) => mdb.run(out),
-        Command::Verify(verify) => verify.run(out),
-        Command::Prune(prune) => prune.run(out),
-        Command::Rollback(rollback) => rollback.run(out),
-        Command::Relaunch(relaunch) => relaunch.run(out),
-        Command::NextStart(next) => next.run(out),
-        Command::VerifyCertificate(verify) => verify.run(out),
+        Command::Digest(digest) => digest.run(out).map(Report::from),
+        Command::Dump(dump) => dump.run(out).map(Report::from),
+        Command::Load(load) => load.run(out).map(Report::from),
+        Command::Backup(backup) => backup.run(out).map(Report::from),
+        Command::Archive(archive) => archive.run(out).map(Report::from),
+        Command::Snapshot(snapshot) => snapshot.run(out).map(Report::from),
+        Command::Feed(feed) => feed.run(out).map(Report::from),
+        Command::Export(export) => export.run(out).map(Report::from),
+        Command::Mdb(mdb) => mdb.run(out).map(Report::from),
+        Command::Verify(verify) => verify.run(out).map(Report::from),
+        Command::Prune(prune) => prune.run(out).map(Report::from),
+        Command::Rollback(rollback) => rollback.run(out).map(Report::from),
+        Command::Relaunch(relaunch) => relaunch.run(out).map(Report::from),
+        Command::NextStart(next) => next.run(out).map(Report::from),
+        Command::VerifyCertificate(verify) => verify.run(out).map(Report::from),
         Command::VerifyProof(verify) => verify.run(out),
-        Command::Healthcheck(healthcheck) => healthcheck.run(out),
-        Command::Doctor(doctor) => doctor.run(out),
-        Command::Completions(completions) => completions.run(out, program()),
-        Command::Man(man) => man.run(out, help::annotated(program())),
-        Command::Version => Ok(writeln!(out, "dgt {}", env!("CARGO_PKG_VERSION"))?),
+        Command::Healthcheck(healthcheck) => healthcheck.run(out).map(Report::from),
+        Command::Doctor(doctor) => doctor.run(out).map(Report::from),
+        Command::Completions(completions) => completions.run(out, program()).map(Report::from),
+        Command::Man(man) => man.run(out, help::annotated(program())).map(Report::from),
+        Command::Version => Ok(writeln!(out, "dgt {}", env!("CARGO_PKG_VERSION"))?.into()),
     }
 }
 

@@ -16,10 +16,10 @@ use serde_json::Value;
 
 use crate::ask::{NoDoubt, confirm, warn};
 use crate::connection::decodable::is_decodable;
-use crate::connection::in_flight;
 use crate::connection::url_flag::url_flag;
-use crate::connection::{credentials, freshness, network_pin};
+use crate::connection::{credentials, freshness, network_pin, slowdown};
 use crate::local::local_node::{HomeFlag, Port};
+use crate::outcome;
 use dgt::clock::wall_ms;
 use dgt::home::Home;
 
@@ -30,11 +30,6 @@ pub(crate) const PATIENCE: Duration = Duration::from_secs(30);
 
 /// The chain's time as the node first told it. A node that was asked again could make one of two signed times later.
 static TOLD_MS: OnceLock<u64> = OnceLock::new();
-
-/// The time by which this command signs, if that is ahead of the clock. What is rejected now may become valid then.
-pub(crate) fn postdated_ms() -> Option<u64> {
-    TOLD_MS.get().copied().filter(|told_ms| time_ahead_ms(wall_ms(), *told_ms).is_some())
-}
 
 /// Interprets JSON that a command keeps as it is, to print it with the fields that it does not know.
 pub(crate) fn typed<T: DeserializeOwned>(document: &Value) -> Result<T> {
@@ -174,7 +169,8 @@ impl Connection {
         Ok(freshness::of_command(builder, &url)
             .stall_timeout(PATIENCE)
             .repeating_stalled_reads()
-            .on_retry(in_flight::warn_of_retry)
+            .on_retry(slowdown::warn_of_retry)
+            .batch_log(outcome::batch_log().clone())
             .credentials(credentials))
     }
 

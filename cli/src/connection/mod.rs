@@ -7,7 +7,6 @@ pub(super) mod client;
 pub(super) mod credentials;
 pub(super) mod decodable;
 pub(super) mod freshness;
-pub(super) mod in_flight;
 pub(super) mod network_pin;
 pub(super) mod pages;
 pub(super) mod settings;

@@ -15,6 +15,7 @@ use genesis::Genesis;
 use ledger_types::NetworkId;
 
 use crate::local::place::read_network;
+use crate::outcome::Report;
 
 const VARIABLE: &str = "DGT_NETWORK_ID";
 /// The flag's id in the parser. `dgt join` and others have a `--network-id` of their own, which verifies a network file.
@@ -108,8 +109,7 @@ pub(crate) fn repeated_flag() -> String {
 
 /// A line to append to a failure that a forgotten variable may have caused.
 pub(crate) fn hint(failure: &anyhow::Error) -> String {
-    let is_foreign =
-        failure.chain().any(|cause| matches!(cause.downcast_ref(), Some(Error::OtherNetwork { .. })));
+    let is_foreign = matches!(Report::client_error(failure), Some(Error::OtherNetwork { .. }));
     match PIN.get() {
         Some(pin) if is_foreign => format!("\nhint: the pinned id comes from {}", pin.origin()),
         _ => String::new(),

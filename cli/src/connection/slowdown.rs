@@ -2,8 +2,7 @@
 //!
 //! A command that meets one prints the cause once, and retries for as long as `--wait` allows. A command that sends many
 //! batches waits for a budget without a limit, because that is its expected pace, unless the user has given `--wait`. No
-//! command waits for a suspension to end, since only a vote ends it. The state belongs to the process, like that of
-//! `in_flight`.
+//! command waits for a suspension to end, since only a vote ends it. The state belongs to the process.
 
 use std::fmt::Display;
 use std::sync::OnceLock;
@@ -15,7 +14,8 @@ use dgt_client::Error;
 use dgt_client::api::{ErrorCause, LINKS_FULL, OverBudget};
 use parking_lot::Mutex;
 
-use crate::ask::tell;
+use crate::ask::{NoDoubt, tell, warn};
+use crate::outcome::interruption;
 use crate::output::printable;
 
 /// The pause between retries, unless the node names a longer one.
@@ -61,6 +61,15 @@ pub(crate) fn pause_after(error: &Error) -> Option<Duration> {
 /// Like [`pause_after`]. The pause is short even if the wait is long, because a vote may raise the budget.
 pub(crate) fn pause_for(refusal: &OverBudget) -> Option<Duration> {
     refusal.wait_ms.map(|_| Duration::from_secs(refusal.retry_after()))
+}
+
+/// Says why the client tries a request again.
+pub(crate) fn warn_of_retry(error: &Error) {
+    if pause_after(error).is_some() {
+        note(error);
+    } else if interruption::signal().is_none() {
+        warn(NoDoubt::Recovering, format_args!("{error}; trying again"));
+    }
 }
 
 /// Prints why the command waits, once for each cause. A node learns a member's debt only when the pending batches have

@@ -1,102 +1,97 @@
-//! What a command that writes to the ledger tells a program: with `-F json`, one object, however the command ends.
+//! What a command that writes to the ledger tells its caller: one outcome, from which the exit code and the object of
+//! `-F json` follow.
 //!
-//! The outcome follows from the batches that the process has posted, which `connection::in_flight` notes here.
-//! A command adds only what no batch shows, such as that a committed approval has paid nothing yet. Like the signals
-//! that may end it, the record belongs to the whole process.
+//! The client [logs](batch_log) each batch that it posts, and most outcomes follow from those batches. A command
+//! returns a [`Report`] with only what no batch shows, such as that a committed approval has paid nothing yet.
 
-pub(super) mod flag;
-mod record;
+mod conclusion;
+pub(super) mod interruption;
+mod invocation;
+mod report;
 
-use std::io::Write;
+use std::sync::LazyLock;
 
-use anyhow::Result;
-use dgt_client::api::{BatchStatus, RejectionCode};
-use ledger_types::BatchId;
-use parking_lot::Mutex;
+use dgt_client::{BatchLog, Delivery};
 use serde::Serialize;
-use serde_json::Value;
 
-use self::record::{Delivery, Record};
-pub(super) use self::record::{Outcome, RefusalCode};
-use crate::output::{DocumentFormat, print_document};
+pub(super) use self::conclusion::Conclusion;
+pub(super) use self::invocation::{Invocation, with_outcome_flags};
+pub(super) use self::report::{Report, WithReport, refusal};
 
-static RECORD: Mutex<Record> = Mutex::new(Record::EMPTY);
-/// The format of the outcome that is still to be printed.
-static OWED: Mutex<Option<DocumentFormat>> = Mutex::new(None);
+/// Like the signals that may end it, the log belongs to the whole process.
+static BATCH_LOG: LazyLock<BatchLog> = LazyLock::new(BatchLog::default);
 
-/// From now on, the process owes its caller an outcome.
-pub(super) fn promise(format: DocumentFormat) {
-    *OWED.lock() = Some(format);
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Outcome {
+    Committed,
+    /// The signer's approval or vote counts, but others must add theirs.
+    AwaitingApproval,
+    /// An earlier run has done it.
+    AlreadyDone,
+    /// There was nothing to post.
+    Unchanged,
+    /// A node has accepted it, and the command has not waited for its verdict.
+    Pending,
+    Rejected,
+    /// The command or a node has turned it away before it reached a block.
+    Refused,
+    /// No node has answered, or taken anything.
+    Unreachable,
+    /// Only a part of the effect holds.
+    Incomplete,
+    /// It may have been committed, or may still be.
+    Unknown,
 }
 
-/// Whether the caller reads the outcome as a document, and not only the exit code.
-pub(super) fn is_owed() -> bool {
-    OWED.lock().is_some()
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum RefusalCode {
+    /// The command line is wrong, or lacks a flag that the message names.
+    Usage,
+    Strict,
+    /// A person has answered no.
+    Cancelled,
+    Interrupted,
+    /// The node may take it later.
+    NodeBusy,
+    Node,
+    /// The command's own check, of its arguments, its files or the ledger.
+    Invalid,
+    /// Another request has used the idempotency key.
+    KeyUsed,
+    KeyCancelled,
+    /// The idempotency key or the transfer id is used, perhaps by the same request.
+    NotComparable,
+    /// The transfer id is sealed, and the ledger does not show what it has paid.
+    Sealed,
+    /// The idempotency key that was to be cancelled is used.
+    TooLate,
+    /// No node belongs to the pinned network.
+    OtherNetwork,
 }
 
-/// Notes a batch that is about to be posted.
-pub(super) fn note_posting(id: &str) {
-    RECORD.lock().set(id, Delivery::Open);
+pub(crate) fn batch_log() -> &'static BatchLog {
+    &BATCH_LOG
 }
 
-/// Notes a batch that no node has taken.
-pub(super) fn note_unsent(id: &str) {
-    RECORD.lock().set(id, Delivery::Unsent);
+/// How far the command's newest batch has come.
+pub(crate) fn last_delivery() -> Option<Delivery> {
+    BATCH_LOG.batches().last().map(|batch| batch.delivery)
 }
 
-pub(super) fn note_status(status: &BatchStatus) {
-    RECORD.lock().set(&status.id.to_string(), Delivery::of(status));
+/// Whether a batch of this command may still be committed.
+pub(crate) fn has_open_batch() -> bool {
+    BATCH_LOG.batches().iter().any(|batch| batch.delivery.is_open())
 }
 
-/// Notes that a copy of a rejected batch, or the batch of an earlier run, may still commit.
-pub(super) fn note_reopened() {
-    RECORD.lock().is_reopened = true;
+/// Whether a batch of this command is committed, or may still be.
+pub(crate) fn may_have_effect() -> bool {
+    BATCH_LOG.batches().iter().any(|batch| batch.delivery.is_open() || batch.delivery == Delivery::Committed)
 }
 
-/// Says what the batches do not show.
-pub(super) fn declare(outcome: Outcome) {
-    RECORD.lock().declared = Some(outcome);
-}
-
-/// Notes the outcome that an idempotency key's record proves, whatever has become of this run's own batches. `committed`
-/// is the batch that has executed the request, if the node still stores it.
-pub(super) fn settle(outcome: Outcome, committed: Option<BatchId>) {
-    RECORD.lock().settle(outcome, committed.map(|id| id.to_string()));
-}
-
-/// Says that the ledger would reject what the command has therefore not sent.
-pub(super) fn note_rejection(code: RejectionCode) {
-    RECORD.lock().foreseen = Some(code);
-}
-
-pub(super) fn note_refusal(code: RefusalCode) {
-    RECORD.lock().refusal = Some(code);
-}
-
-/// Keeps the request's failure behind an error that is about to become a mere text.
-pub(super) fn note_cause(error: &anyhow::Error) {
-    if let Some(cause) = error.chain().find_map(|it| it.downcast_ref()) {
-        RECORD.lock().note_cause(cause);
-    }
-}
-
-/// Keeps a line that was printed ahead of the error, so that the outcome's `message` contains it too.
-pub(super) fn note_headline(line: String) {
-    RECORD.lock().headline = Some(line);
-}
-
-/// Adds a field of this command's own.
-pub(super) fn add(name: &str, value: impl Serialize) {
-    RECORD.lock().details.insert(name.to_owned(), serde_json::to_value(value).unwrap_or(Value::Null));
-}
-
-/// Prints the outcome, if one is owed. `printed` is what the command has written for a person, and `failure` the message
-/// with which it fails.
-pub(super) fn print(out: &mut dyn Write, printed: &[u8], failure: Option<&str>) -> Result<()> {
-    // The lock keeps a signal from ending the process in the middle of the object.
-    let mut owed = OWED.lock();
-    let Some(format) = owed.take() else { return Ok(()) };
-    let document = RECORD.lock().document(&String::from_utf8_lossy(printed), failure);
-    print_document(out, format, &document)?;
-    Ok(out.flush()?)
+/// Whether a node has accepted each batch. After `--wait 0`, the client's unknown outcome is then a success.
+pub(crate) fn is_all_accepted() -> bool {
+    let batches = BATCH_LOG.batches();
+    !batches.is_empty() && batches.iter().all(|batch| matches!(batch.delivery, Delivery::Waiting(..)))
 }

@@ -1,38 +1,44 @@
-//! Detects a broken pipe on standard output.
+//! Standard output, whose reader may close the pipe early, as `head` does.
 
 use std::io::{self, ErrorKind, Write};
 
-/// A wrapper for standard output that records whether the reader has closed the pipe. For example, `head` closes it
-/// early.
 pub(crate) struct Stdout {
     stdout: io::Stdout,
     is_closed: bool,
+    ignores_failures: bool,
 }
 
 impl Stdout {
-    pub(crate) fn new() -> Self {
-        Self { stdout: io::stdout(), is_closed: false }
+    /// A failure to print ends the command.
+    pub(crate) fn for_read() -> Self {
+        Self { stdout: io::stdout(), is_closed: false, ignores_failures: false }
     }
 
-    /// Whether the process that reads the output has closed the pipe. If so, a write error does not fail the command.
+    /// Printing never fails, because a write to the ledger must finish its work and exit by its outcome.
+    pub(crate) fn for_write() -> Self {
+        Self { ignores_failures: true, ..Self::for_read() }
+    }
+
+    /// Whether the process that reads the output has closed the pipe.
     pub(crate) fn is_closed(&self) -> bool {
         self.is_closed
     }
 
-    fn note<T>(&mut self, result: io::Result<T>) -> io::Result<T> {
-        self.is_closed |= result.as_ref().is_err_and(|error| error.kind() == ErrorKind::BrokenPipe);
-        result
+    fn note<T>(&mut self, result: io::Result<T>, if_ignored: T) -> io::Result<T> {
+        let Err(error) = result else { return result };
+        self.is_closed |= error.kind() == ErrorKind::BrokenPipe;
+        if self.ignores_failures && error.kind() != ErrorKind::Interrupted { Ok(if_ignored) } else { Err(error) }
     }
 }
 
 impl Write for Stdout {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         let written = self.stdout.write(bytes);
-        self.note(written)
+        self.note(written, bytes.len())
     }
 
     fn flush(&mut self) -> io::Result<()> {
         let flushed = self.stdout.flush();
-        self.note(flushed)
+        self.note(flushed, ())
     }
 }

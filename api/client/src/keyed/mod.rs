@@ -27,7 +27,7 @@ pub use self::outcome::{CallResult, Cancellation, InvalidKey, KeyState, StepProb
 use self::plan::Plan;
 use self::private_values::Comparison;
 use self::record::{Record, Usage};
-pub use self::signed::SignedWrite;
+use self::signed::SignedWrite;
 pub use self::steps::{Call, Coins, ContainerRef, Delete, HoldName, Put, Step};
 use crate::client::Client;
 use crate::error::Error;
@@ -59,8 +59,7 @@ impl Signer {
         key: &str,
         steps: impl FnMut(&Client) -> Result<Vec<Step>, WriteError<E>>,
     ) -> Result<Written, WriteError<E>> {
-        let attempt = Attempt::begin(self, key)?;
-        attempt.write(steps, |signed| attempt.post(signed))
+        Attempt::begin(self, key)?.write(steps)
     }
 
     /// Reads whether a key is used or cancelled. The read is [fresh](Client::fresh).
@@ -76,13 +75,11 @@ impl Signer {
     /// Makes certain that no write with this key has taken effect, and that none ever will. It succeeds only then, and
     /// is safe to retry.
     pub fn cancel_write(&self, key: &str) -> Result<Cancellation, WriteError> {
-        let attempt = Attempt::begin(self, key)?;
-        attempt.cancel(|signed| attempt.post(signed))
+        Attempt::begin(self, key)?.cancel()
     }
 }
 
-/// For `dgt`, which names a batch before it posts it, and paces its posts. `post` succeeds if the batch is committed,
-/// and may return the batch's receipts.
+/// For `dgt`, which must not prompt a person about a write that is already made.
 #[doc(hidden)]
 impl Signer {
     /// The earlier attempt at these steps, or `None` if the key is unused. It posts nothing.
@@ -101,23 +98,6 @@ impl Signer {
                 attempt.compare(&usage, plan).map(Some)
             }
         }
-    }
-
-    pub fn write_through<E: Display>(
-        &self,
-        key: &str,
-        steps: impl FnMut(&Client) -> Result<Vec<Step>, WriteError<E>>,
-        post: impl FnOnce(&SignedWrite) -> Delivered<E>,
-    ) -> Result<Written, WriteError<E>> {
-        Attempt::begin(self, key)?.write(steps, post)
-    }
-
-    pub fn cancel_through<E: Display>(
-        &self,
-        key: &str,
-        post: impl FnOnce(&SignedWrite) -> Delivered<E>,
-    ) -> Result<Cancellation, WriteError<E>> {
-        Attempt::begin(self, key)?.cancel(post)
     }
 }
 
@@ -166,7 +146,6 @@ impl<'a> Attempt<'a> {
     fn write<E: Display>(
         &self,
         mut steps: impl FnMut(&Client) -> Result<Vec<Step>, WriteError<E>>,
-        post: impl FnOnce(&SignedWrite) -> Delivered<E>,
     ) -> Result<Written, WriteError<E>> {
         let mut make_plan = || Plan::new(&self.client(), self.signer, steps(&self.client())?);
         let plan = match self.require_protocol().and_then(|()| make_plan()) {
@@ -177,7 +156,7 @@ impl<'a> Attempt<'a> {
             Ok(signed) => signed,
             Err(failure) => return self.compare(&self.usage_after(failure)?, Ok(plan)),
         };
-        let usage = match post(&signed) {
+        let usage = match self.post(&signed) {
             Ok(receipts) => return Ok(signed.written(receipts)),
             Err(failure) => {
                 // The contract's version may have been the cause.
@@ -186,18 +165,15 @@ impl<'a> Attempt<'a> {
             }
         };
         if usage.transaction == signed.record {
-            return Ok(Written { is_repeat: false, ..self.results(&usage, &plan)? });
+            return Ok(Written { is_repeat: false, first_time_ms: None, ..self.results(&usage, &plan)? });
         }
         self.compare(&usage, Ok(plan))
     }
 
-    fn cancel<E: Display>(
-        &self,
-        post: impl FnOnce(&SignedWrite) -> Delivered<E>,
-    ) -> Result<Cancellation, WriteError<E>> {
+    fn cancel(&self) -> Result<Cancellation, WriteError> {
         let posted = self
             .require_protocol()
-            .and_then(|()| post(&SignedWrite::cancelling(&self.client(), self.signer, &self.key)?));
+            .and_then(|()| self.post(&SignedWrite::cancelling(&self.client(), self.signer, &self.key)?));
         let Err(failure) = posted else { return Ok(Cancellation { is_repeat: false }) };
         match self.usage_after(failure) {
             Ok(usage) => Err(WriteError::TooLate(usage.results(&self.client()).map_err(unreadable)?.into())),

@@ -15,6 +15,8 @@ use crate::write_protocol::upgrade_advice;
 pub struct Written {
     /// Whether an earlier attempt had already executed the request.
     pub is_repeat: bool,
+    /// For a repeat, the time of the block that has executed the request, in milliseconds since 1970.
+    pub first_time_ms: Option<u64>,
     /// The transaction that recorded the key. The request is the rest of its batch.
     pub transaction: TransactionId,
     /// `None` if the node has pruned the batch.

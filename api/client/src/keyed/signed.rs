@@ -29,10 +29,10 @@ const ROWS_BYTES: usize = PAYLOAD_BYTES - 1024;
 const VERSION_BYTES: usize = 66;
 
 /// The batch of one attempt. It has no `Debug`, because the bodies are private values.
-pub struct SignedWrite {
-    pub batch: Batch,
+pub(super) struct SignedWrite {
+    pub(super) batch: Batch,
     /// One for each private row.
-    pub bodies: Vec<Bytes>,
+    pub(super) bodies: Vec<Bytes>,
     pub(super) id: BatchId,
     /// The transaction that records the key.
     pub(super) record: TransactionId,
@@ -78,7 +78,7 @@ impl SignedWrite {
             Some(CallResult { contract: contract.clone(), receipt: receipts.get(*at)?.clone() })
         };
         let calls = self.calls.iter().map(result).collect();
-        Written { is_repeat: false, transaction: self.record, batch: Some(self.id), calls }
+        Written { is_repeat: false, first_time_ms: None, transaction: self.record, batch: Some(self.id), calls }
     }
 }
 
