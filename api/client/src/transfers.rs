@@ -2,13 +2,16 @@
 
 use dgt_api_types::{self as shape, ErrorKind};
 use ledger_types::Rule;
+use serde_json::json;
 use txfamilies::dec::{
     AccountId, ApprovalSigner, Cancellation, ContractCall, Execution, Instruction, Label, OrderRejection,
     Payer, PendingTransfer, Reuse, Transfer, TransferStatus, Violation,
 };
+use ureq::http::StatusCode;
 
 use crate::client::Client;
-use crate::error::Result;
+use crate::error::{Error, Result};
+use crate::request::Request;
 
 impl Client {
     /// What has become of a transfer id of an account, or of the pools. Unless the id is paid for ever, the read is
@@ -29,6 +32,32 @@ impl Client {
         let answer = self.data(&self.reading(path.as_str()).query("id", transfer_id.as_str()))?;
         typed(answer, account, transfer_id)
             .ok_or_else(|| self.unexpected(&path, "expected a known state of this transfer id"))
+    }
+
+    /// The node's verdict on an order under the id of `known`, and the state of that id in the same or a later block.
+    pub(crate) fn order_verdict(
+        &self,
+        known: &Transfer,
+        order: &shape::VerdictRequest,
+    ) -> Result<(shape::OrderVerdict, Transfer)> {
+        let account = known.payer.account();
+        let path = format!("/dec/accounts/{account}/verdict");
+        let request = self.pinned(Request::post(path.as_str(), &json!(order)));
+        let ask = |node: &Self| match node.data::<shape::OrderVerdict>(&request) {
+            Err(Error::Http { status: StatusCode::NOT_FOUND | StatusCode::METHOD_NOT_ALLOWED, .. }) => {
+                Err(Error::NoVerdict { url: node.url().to_owned() })
+            }
+            verdict => verdict,
+        };
+        let verdict = self.retry(|error| Some(error), ask)?;
+        let Some(transfer) = typed(verdict.transfer.clone(), account, &known.tid) else {
+            return Err(self.unexpected(&path, "expected a known state of this transfer id"));
+        };
+        // The client's position sees to that, unless a proxy drops it.
+        if transfer.height < known.height {
+            return Err(self.unexpected(&path, "the node is behind the one that reported the transfer id"));
+        }
+        Ok((verdict, transfer))
     }
 
     /// The status of all parts of the payment run to which a transfer id belongs. `None` if the id is not that of a run.

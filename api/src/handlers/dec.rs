@@ -5,6 +5,7 @@ pub(crate) mod holds;
 mod listing;
 pub(crate) mod orders;
 pub(crate) mod parties;
+pub(crate) mod payers;
 pub(crate) mod pending;
 mod records;
 pub(crate) mod run;
@@ -13,6 +14,7 @@ mod signers;
 pub(crate) mod statement;
 pub(crate) mod tokens;
 pub(crate) mod transfer;
+pub(crate) mod verdict;
 
 use std::sync::Arc;
 

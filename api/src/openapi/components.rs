@@ -6,10 +6,10 @@ use dgt_api_types::{
     Accepted, Account, AccountSummary, Aliases, Answer, BalanceChange, Base64, Batch, BatchStatus, Block,
     CastVote, Certificate, ChangePage, Coin, Container, Data, ErrorAnswer, EventPage, Family, Gate, Health,
     History, HolderReport, Holding, Inclusion, KeyName, LegacyGate, List, LiveBlocks, Match, NamedRows,
-    Network, Offer, OpenHold, Outcome, PaymentRun, PendingOrder, Pinned, Receipt, Rejection, ResultSet,
-    RevisionList, Row, RowChangeList, RowProof, RunPlan, RunPlanRequest, SignerAccount, Simulation,
-    SimulationRequest, Snapshot, Speed, SqlRequest, StateProof, StateValue, StatementPage, Status, Token,
-    TokenHolder, TokenItem, Transaction, Transfer, Usage, Vertex, View,
+    Network, Offer, OpenHold, OrderVerdict, Outcome, PaymentRun, PendingOrder, Pinned, Receipt, Rejection,
+    ResultSet, RevisionList, Row, RowChangeList, RowProof, RunPlan, RunPlanRequest, SignerAccount,
+    Simulation, SimulationRequest, Snapshot, Speed, SqlRequest, StateProof, StateValue, StatementPage,
+    Status, Token, TokenHolder, TokenItem, Transaction, Transfer, Usage, VerdictRequest, Vertex, View,
 };
 use schemars::SchemaGenerator;
 use serde_json::{Map, Value, json};
@@ -52,6 +52,7 @@ pub(super) fn all() -> Map<String, Value> {
         ("LegacyGates", of!(Answer<BTreeMap<String, LegacyGate>>)),
         ("Matches", of!(Answer<Vec<Match>>)),
         ("Outcomes", of!(Answer<Vec<Outcome>>)),
+        ("PayersAnswer", of!(Pinned<Vec<dgt_api_types::TransferIdUse>>)),
         ("Peers", of!(Answer<Vec<String>>)),
         ("PrivateUsage", of!(Data<Vec<dgt_api_types::PrivateUsage>>)),
         ("Receipts", of!(Data<Vec<Receipt>>)),
@@ -69,6 +70,7 @@ pub(super) fn all() -> Map<String, Value> {
         ("TransactionList", of!(List<Transaction>)),
         ("OfferList", of!(List<Offer>)),
         ("OpenHoldList", of!(List<OpenHold>)),
+        ("OrderVerdictAnswer", of!(Pinned<OrderVerdict>)),
         ("PaymentRunAnswer", of!(Pinned<PaymentRun>)),
         ("PendingOrderList", of!(List<PendingOrder>)),
         ("TokenAnswer", of!(Pinned<Token>)),
@@ -99,8 +101,10 @@ pub(super) fn body(name: &str) -> Value {
         "Ids" => json!({"type": "array", "items": id, "minItems": 1, "maxItems": 1000}),
         "Draft" => generator.subschema_for::<SimulationRequest>().to_value(),
         "NamedRows" => generator.subschema_for::<NamedRows>().to_value(),
+        "PayersRequest" => generator.subschema_for::<dgt_api_types::PayersRequest>().to_value(),
         "RunPlanRequest" => generator.subschema_for::<RunPlanRequest>().to_value(),
         "Sql" => generator.subschema_for::<SqlRequest>().to_value(),
+        "VerdictRequest" => generator.subschema_for::<VerdictRequest>().to_value(),
         _ => return json!({"type": "string", "format": "binary"}),
     })
 }

@@ -278,6 +278,12 @@ pub(crate) fn routes() -> Vec<Route> { vec![
                                 exist, every id is `free`."),
         &[InvalidResourceId, HeadNotFound, BatchNotFound, StateNotKept, AccountInvalid, HistoryNotKept,
             TransferIdInvalid]),
+    route(ASK, Topic::Payments, "/dec/accounts/{account}/verdict", dec::verdict::ask, "postVerdict",
+        "Compare an order with what its transfer id has done", &[PathAccount, Head, After],
+        json("OrderVerdictAnswer", "The verdict, and the status of the transfer id. The request changes nothing."),
+        &[InvalidResourceId, HeadNotFound, BatchNotFound, StateNotKept, AccountInvalid, HistoryNotKept,
+            VerdictRequestInvalid])
+        .body(Body { media: "application/json", schema: "VerdictRequest", description: "The order, unsigned." }),
     route(READ, Topic::Payments, "/dec/aliases", dec::aliases, "getAliases",
         "List the aliases of accounts, oldest first",
         &[Text("account", "The accounts, separated by commas."), Head, After],
@@ -298,6 +304,15 @@ pub(crate) fn routes() -> Vec<Route> { vec![
         json("OfferList", "A page of the offers that are open at the time of the block."),
         &[CountInvalid, HeadNotFound, PagingInvalid, InvalidResourceId, BatchNotFound, StateNotKept, AccountInvalid,
             HistoryNotKept]),
+    route(ASK, Topic::Payments, "/dec/payers", dec::payers::find, "postPayers",
+        "Find the accounts of a key that have a transfer id pending or used",
+        &[NewestHead("For the past, read the status of the transfer id in each account."), After],
+        json("PayersAnswer", "The accounts that have one of the ids, among those of the key and its roles, the offices \
+                              that they hold, and the shared accounts of which they have approved an order. In the \
+                              signer's own account and the pools, only the first id is looked for. The request changes \
+                              nothing."),
+        &[BatchNotFound, AccountInvalid, NodeNotReady, HistoryNotKept, PayersRequestInvalid])
+        .body(Body { media: "application/json", schema: "PayersRequest", description: "A key, and transfer ids." }),
     route(READ, Topic::Payments, "/dec/pending", dec::pending::list, "getPendingOrders",
         "List the orders that await approval",
         &[Text("account", "List only this account's orders."),

@@ -299,4 +299,8 @@ error_table! {
         "The 'key' query parameter must be an idempotency key: 1 to 64 bytes of UTF-8, percent-encoded."
     SignerQueryInvalid 168 400 "Invalid Signer Query"
         "The query does not name a signer: "
+    VerdictRequestInvalid 169 400 "Invalid Verdict Request"
+        "The request for a verdict is invalid: "
+    PayersRequestInvalid 170 400 "Invalid Payers Request"
+        "The request for the payers of a transfer id is invalid: "
 }

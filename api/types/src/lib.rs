@@ -21,6 +21,7 @@ mod names;
 mod network;
 mod obstacle;
 mod order_signer;
+mod payers;
 mod private;
 mod processors;
 mod proofs;
@@ -39,6 +40,7 @@ mod tokens;
 pub mod transfer;
 mod transfer_ids;
 mod usage;
+mod verdicts;
 
 pub use activity::{Interval, LiveBlocks, Percentiles, Speed, TimedVertex, View, ViewOutcome};
 pub use admin::{
@@ -75,6 +77,7 @@ pub use network::{
 };
 pub use obstacle::{Obstacle, ObstacleKind};
 pub use order_signer::OrderSigner;
+pub use payers::{PayersRequest, TransferIdUse};
 pub use private::{
     BodyCounts, DeclineCause, HolderReport, Holdings, MemberNodes, NamedRows, PrivateState, PrivateUsage,
     Purged, StoredRows,
@@ -108,6 +111,7 @@ pub use usage::{
     DayUsage, PayerKind, PayerUsage, SignerUsage, Usage, UsageCoverage, UsageGap, UsageTotals, ValidatorDay,
     ValidatorService,
 };
+pub use verdicts::{OrderVerdict, Verdict, VerdictCall, VerdictRequest};
 
 // The rest is there for the other crates of dgt.
 #[doc(hidden)]

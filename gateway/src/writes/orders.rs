@@ -1,6 +1,6 @@
 //! `/orders`: hands an order to the caller's wallet, and turns the wallet's result into a status.
 
-use dgt_client::api::{self, PartState, RejectionCode};
+use dgt_client::api::{self, PartState, RejectionCode, U64};
 use dgt_client::{Approval, ListedOrder, Payment, PaymentError, StatusCode, Wallet, check_transfer_id};
 use ledger_types::TransactionId;
 use txfamilies::dec::{Label, Tally, Transfer, TransferStatus};
@@ -8,6 +8,7 @@ use txfamilies::dec::{Label, Tally, Transfer, TransferStatus};
 use super::json::parse_body;
 use super::order_request::OrderRequest;
 use super::outcome::{CallResult, Reply};
+use super::payees::check_payee;
 use super::problem::Problem;
 use super::rights::{
     check_contract, check_order_right, check_owners, check_right_to_reject, is_hold_for_call, order_of,
@@ -16,13 +17,16 @@ use super::rights::{
 use crate::caller::Caller;
 
 pub(crate) fn put_order(caller: &Caller, id: &str, body: &[u8]) -> Reply {
-    let parse = |id: Label| parse_body::<OrderRequest>(body, &caller.values)?.0.into_order(&id);
-    let order = match checked_id(id).and_then(parse) {
-        Ok(order) => order,
+    let parse = |id: Label| -> Result<(bool, ListedOrder), Problem> {
+        let request = parse_body::<OrderRequest>(body, &caller.values)?.0;
+        Ok((request.without_call, request.into_order(&id)?))
+    };
+    let (without_call, order) = match checked_id(id).and_then(parse) {
+        Ok(parsed) => parsed,
         Err(problem) => return problem.into(),
     };
     let wallet = caller.wallet.with_deadline();
-    let result = match check_rights(caller, &order) {
+    let result = match check_rights(caller, &order, without_call) {
         Ok(()) => wallet.approve_listed(&order, id),
         Err(Problem::Client(error)) => return Reply::undecided(error),
         // An earlier attempt may have been allowed. Its retry must not look like a payment that has failed.
@@ -31,6 +35,14 @@ pub(crate) fn put_order(caller: &Caller, id: &str, body: &[u8]) -> Reply {
             None => return problem.into(),
         },
     };
+    if let Err(PaymentError::StillPending { reason, transfer }) = &result {
+        match wallet.is_listed_pending(&order, id) {
+            // The ledger has rejected this approval of the order that is pending, for example for a lack of coins.
+            Ok(true) => return Reply::rejected(RejectionCode::of_text(reason), reason).about(transfer),
+            Ok(false) => {}
+            Err(error) => return reply_to_failure(error),
+        }
+    }
     reply_to_approval(&order, result)
 }
 
@@ -58,8 +70,10 @@ fn status_of(wallet: &Wallet, id: &str) -> Result<Reply, Problem> {
         TransferStatus::Used => {
             Reply::undecided("the id is in use, but the ledger does not show for which order")
         }
-        // An id that was used without `once` is free again after a week, but the gateway never pays it again.
-        _ if transfer.execution.is_some() => Reply::done(true),
+        // That execution had no `once`, and the id has been free since. The caller may mean a later payment.
+        TransferStatus::Free | TransferStatus::Cancelled if transfer.execution.is_some() => {
+            return Ok(reply_to_failure(PaymentError::TransferIdLapsed(transfer.into())));
+        }
         TransferStatus::Done | TransferStatus::Offered => Reply::done(true),
         TransferStatus::Cancelled | TransferStatus::Expired => Reply::new(StatusCode::CONFLICT, "cancelled"),
         TransferStatus::Free => Reply::unused(),
@@ -112,8 +126,11 @@ fn checked_id(id: &str) -> Result<Label, Problem> {
     check_transfer_id(id).map_err(|problem| Problem::Malformed(format!("invalid id: {problem}")))
 }
 
-fn check_rights(caller: &Caller, order: &ListedOrder) -> Result<(), Problem> {
+fn check_rights(caller: &Caller, order: &ListedOrder, without_call: bool) -> Result<(), Problem> {
     check_order_right(caller, right_to(&order.instruction))?;
+    if !without_call {
+        check_payee(caller, &order.instruction)?;
+    }
     if let Some(call) = &order.call {
         check_contract(caller, &call.contract)?;
     }
@@ -125,10 +142,6 @@ fn reply_to_approval(order: &ListedOrder, result: Result<Approval, PaymentError>
         Ok(Approval::Paid(payment)) => executed(order, payment, api::TransferStatus::Done),
         Ok(Approval::Offered(opening)) => executed(order, opening, api::TransferStatus::Offered),
         Ok(Approval::Pending(tally)) => awaiting_approval().with_tally(tally),
-        // The ledger has rejected this approval of the order that is pending, for example for a lack of coins.
-        Err(PaymentError::StillPending { reason, transfer }) if order.pending_in(&transfer).is_some() => {
-            Reply::rejected(RejectionCode::of_text(&reason), &reason).about(&transfer)
-        }
         Err(error) => reply_to_failure(error),
     }
 }
@@ -136,6 +149,7 @@ fn reply_to_approval(order: &ListedOrder, result: Result<Approval, PaymentError>
 fn executed(order: &ListedOrder, payment: Payment, status: api::TransferStatus) -> Reply {
     let mut reply = Reply::done(payment.is_repeat);
     reply.body.transaction_id = Some(payment.transaction);
+    reply.body.first_time_ms = payment.first_time_ms.map(U64);
     reply.body.transfer_status = Some(status);
     reply.body.results = match (&order.call, payment.receipt) {
         (Some(call), receipt) => receipt.map(|receipt| vec![CallResult::new(call.contract.clone(), receipt)]),
@@ -153,6 +167,14 @@ fn reply_to_failure(error: PaymentError) -> Reply {
                 && transfer.execution.is_none();
             let code = if is_cancelled { "transfer_id_cancelled" } else { "transfer_id_used" };
             Reply::conflict(code, &error).about(transfer)
+        }
+        PaymentError::TransferIdLapsed(transfer) => {
+            let message = format!(
+                "the transfer id {} has executed an order over 7 days ago, without `once`. If you mean that order, it \
+                 is paid. For a new payment, use a new id",
+                transfer.tid
+            );
+            Reply::conflict("not_comparable", message).about(transfer)
         }
         PaymentError::StillPending { transfer, .. } => {
             Reply::conflict("transfer_id_pending", &error).about(transfer)
@@ -185,6 +207,7 @@ impl Reply {
     fn about(mut self, transfer: &Transfer) -> Self {
         let used_by = transfer.execution.as_ref().or(transfer.offer.as_ref());
         self.body.transaction_id = used_by.map(|execution| TransactionId(execution.transaction));
+        self.body.first_time_ms = used_by.map(|execution| U64(execution.time_ms));
         self.body.transfer_status = Some(match transfer.status() {
             TransferStatus::Free => api::TransferStatus::Free,
             TransferStatus::Pending => api::TransferStatus::Pending,

@@ -3,7 +3,7 @@
 use std::fmt::Display;
 
 use dgt_client::StatusCode;
-use dgt_client::api::{Base64, ErrorKind, Event, Receipt, RejectionCode, TransferStatus};
+use dgt_client::api::{Base64, ErrorKind, Event, Receipt, RejectionCode, TransferStatus, U64};
 use ledger_types::contract::CALL_EVENT;
 use ledger_types::{BatchId, TransactionId};
 use schemars::JsonSchema;
@@ -42,6 +42,8 @@ pub(crate) struct Outcome {
     /// The transaction that recorded the key, or that executed the order.
     #[schemars(with = "Option<String>")]
     pub(crate) transaction_id: Option<TransactionId>,
+    /// When an earlier request took effect under the key or id: the time of its block, in milliseconds since 1970.
+    pub(super) first_time_ms: Option<U64>,
     /// The status of an order's id: `free`, `pending`, `offered`, `expired`, `cancelled`, `done` or `used`.
     #[schemars(with = "Option<String>")]
     pub(super) transfer_status: Option<TransferStatus>,

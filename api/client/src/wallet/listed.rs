@@ -1,15 +1,11 @@
 //! Approves an order that the caller states in full, as `/dec/pending` lists it. `dgt gateway` gets its orders this way.
 //!
 //! Every field comes from the caller, including the end of a hold or an offer. So no node can change what is signed,
-//! and a retry is compared with the whole order.
+//! and the node compares a retry with the whole order.
 
 use dgt_api_types::RejectionCode;
 use ledger_types::TransactionId;
-use ledger_types::receipt::Receipt;
-use txfamilies::dec::{
-    BalanceChange, ContractCall, Decimal, Execution, Instruction, Order, PendingTransfer, RecordName, Ticket,
-    Transfer,
-};
+use txfamilies::dec::{ContractCall, Decimal, Instruction, Order, RecordName, Transfer};
 
 use super::giving::{outcome_of_use, unknown};
 use super::{Approval, Intent, PaymentError, Standing, Wallet};
@@ -33,15 +29,6 @@ impl ListedOrder {
         Self { instruction: instruction.into(), call: None, approves: None, hold_amount: None }
     }
 
-    /// The id's pending order, if that is this order.
-    pub fn pending_in<'a>(&self, transfer: &'a Transfer) -> Option<&'a PendingTransfer> {
-        let intent = Intent::from(Ticket::new(self.instruction.clone(), 0));
-        transfer.pending.as_ref().filter(|pending| {
-            self.approves.is_none_or(|first| first == pending.transaction)
-                && pending.instruction.as_ref().is_some_and(|listed| intent.is_pending_as(listed))
-        })
-    }
-
     /// Whether `approves` names an order that is not pending.
     fn is_gone_from(&self, transfer: &Transfer) -> bool {
         let pending = transfer.pending.as_ref();
@@ -55,6 +42,16 @@ impl ListedOrder {
             || self.hold_amount.is_some()
             || self.instruction.run().is_some()
     }
+}
+
+/// What the state of a transfer id means for a listed order.
+struct Comparison {
+    standing: Standing,
+    transfer: Transfer,
+    /// Whether the id's pending order is the listed one.
+    is_pending: bool,
+    /// The call that an executed hold was for.
+    call: Option<TransactionId>,
 }
 
 impl Wallet {
@@ -83,8 +80,17 @@ impl Wallet {
         order: &ListedOrder,
         transfer_id: &str,
     ) -> Result<Option<Approval>, PaymentError> {
-        let (intent, transfer) = self.read_listed(order, transfer_id)?;
-        self.as_repeat(order, &intent, &transfer)
+        let (_, found) = self.read_listed(order, transfer_id)?;
+        self.as_repeat(order, &found)
+    }
+
+    /// Whether exactly this order awaits approval under the transfer id.
+    ///
+    /// # Errors
+    /// [`PaymentError::Unknown`] if no node can compare the two.
+    pub fn is_listed_pending(&self, order: &ListedOrder, transfer_id: &str) -> Result<bool, PaymentError> {
+        let (_, found) = self.read_listed(order, transfer_id)?;
+        Ok(found.is_pending)
     }
 
     fn give_listed(&self, order: &ListedOrder, transfer_id: &str) -> Result<Approval, PaymentError> {
@@ -95,21 +101,21 @@ impl Wallet {
                 None,
             );
         }
-        let (intent, transfer) = self.read_listed(order, transfer_id)?;
-        if let Some(repeat) = self.as_repeat(order, &intent, &transfer)? {
+        let (intent, found) = self.read_listed(order, transfer_id)?;
+        if let Some(repeat) = self.as_repeat(order, &found)? {
             return Ok(repeat);
         }
-        let pending = order.pending_in(&transfer);
-        if pending.is_none() {
+        let Comparison { transfer, is_pending, .. } = found;
+        self.check_hold_amount(order)?;
+        if !is_pending {
             refuse_new_order(order, &transfer)?;
         }
-        self.check_hold_amount(order)?;
         let mut ticket = intent.ticket;
         if let Some(listed) = order.instruction.run() {
             ticket.instruction = self.run_with_lines(&transfer.tid, listed)?.into();
         }
         let intent = Intent { approves: order.approves, ..ticket.into() };
-        match self.give_with_call(intent, order.call.as_ref(), pending) {
+        match self.give_with_call(intent, order.call.as_ref(), transfer.pending.as_ref()) {
             Err(PaymentError::StillPending { transfer, .. }) if order.is_gone_from(&transfer) => {
                 Err(PaymentError::NotPending(transfer))
             }
@@ -134,52 +140,65 @@ impl Wallet {
         &self,
         order: &ListedOrder,
         transfer_id: &str,
-    ) -> Result<(Intent, Transfer), PaymentError> {
+    ) -> Result<(Intent, Comparison), PaymentError> {
         let tid = self.checked(transfer_id)?;
         let transfer = self.client().fresh().transfer(self.account(), &tid).map_err(unknown)?;
-        let ticket = self.order(order.instruction.clone(), transfer_id).map_err(unknown)?;
-        Ok((ticket.into(), transfer))
+        let intent = Intent::from(self.order(order.instruction.clone(), transfer_id).map_err(unknown)?);
+        let mut found = self.compare_listed(order, &intent, transfer).map_err(unknown)?;
+        found.is_pending &= !order.is_gone_from(&found.transfer);
+        Ok((intent, found))
     }
 
-    fn as_repeat(
-        &self,
-        order: &ListedOrder,
-        intent: &Intent,
-        transfer: &Transfer,
-    ) -> Result<Option<Approval>, PaymentError> {
-        let standing = match self.standing(transfer, intent, None, &[]).map_err(unknown)? {
+    fn compare_listed(&self, order: &ListedOrder, intent: &Intent, transfer: Transfer) -> Result<Comparison> {
+        let standing = Standing::before_comparing(&transfer, &intent.ticket, None);
+        if !standing.needs_verdict(&transfer) || order.instruction.is_cancel() {
+            return Ok(Comparison { standing, transfer, is_pending: false, call: None });
+        }
+        if order.instruction.run().is_some() {
+            return Ok(self.compare_digests(&order.instruction, standing, transfer));
+        }
+        let (verdict, transfer) = self.ask_verdict(&transfer, intent, None, order.hold_amount)?;
+        let call = verdict.call_transaction_id;
+        let standing = match self.standing_in(&verdict, &transfer)? {
             // A contract may succeed and still leave the coins in the hold. Its call must not be made again.
-            Standing::HeldWithoutCall(first) if self.call_in_batch_of(&first).map_err(unknown)?.is_some() => {
-                Standing::Repeated(first)
+            Standing::HeldWithoutCall(first) if call.is_some() => Standing::Repeated(first),
+            standing => {
+                self.check_compared(&verdict)?;
+                standing
             }
-            Standing::Repeated(first) if !self.has_settled_amount(order, &first).map_err(unknown)? => {
-                Standing::Executed(first)
-            }
+        };
+        Ok(Comparison { standing, transfer, is_pending: verdict.same_order, call })
+    }
+
+    /// A listed run has only the digest of its lines, and so no payload that a node could compare.
+    fn compare_digests(&self, run: &Instruction, standing: Standing, transfer: Transfer) -> Comparison {
+        let (mut is_pending, mut is_approved) = (false, false);
+        if let Some(pending) = &transfer.pending {
+            is_pending = pending.instruction.as_ref() == Some(run);
+            is_approved = is_pending && pending.approved_by.contains(&self.signer.account());
+        }
+        let standing = match standing {
+            Standing::Executed(first) if first.instruction == *run => Standing::Repeated(first),
+            Standing::Pending(tally) if is_approved => Standing::Approved(tally),
             standing => standing,
         };
-        // After the threshold was lowered, a repeated approval executes an order.
-        if let Standing::Approved(tally) = standing {
-            let counts = order.pending_in(transfer).is_some() && !tally.is_complete();
-            if counts {
-                self.check_hold_amount(order)?;
-            }
-            return Ok(counts.then_some(Approval::Pending(tally)));
-        }
-        let mut repeat = outcome_of_use(&standing, transfer).transpose()?;
-        if let (Some(Approval::Paid(payment)), Standing::Repeated(first)) = (&mut repeat, &standing)
-            && let Some(call) = self.call_of_hold(self.account(), first).map_err(unknown)?
-        {
-            payment.receipt = Some(self.client().receipt(&call).map_err(unknown)?);
-        }
-        Ok(repeat)
+        Comparison { standing, transfer, is_pending, call: None }
     }
 
-    /// Whether a release or a refund has moved the amount that the caller states. Only its receipt still shows that.
-    fn has_settled_amount(&self, order: &ListedOrder, settlement: &Execution) -> Result<bool> {
-        let Some(amount) = order.hold_amount else { return Ok(true) };
-        let receipt = Receipt::from(self.client().receipt(&TransactionId(settlement.transaction))?);
-        let mut changes = receipt.events.iter().filter_map(BalanceChange::of);
-        Ok(changes.any(|moved| moved.change.parse::<Decimal>().is_ok_and(|change| change == amount)))
+    fn as_repeat(&self, order: &ListedOrder, found: &Comparison) -> Result<Option<Approval>, PaymentError> {
+        if let Standing::Approved(tally) = found.standing {
+            // After the threshold was lowered, a repeated approval executes an order.
+            if !found.is_pending || tally.is_complete() {
+                return Ok(None);
+            }
+            self.check_hold_amount(order)?;
+            return Ok(Some(Approval::Pending(tally)));
+        }
+        let mut repeat = outcome_of_use(&found.standing, &found.transfer).transpose()?;
+        if let (Some(Approval::Paid(payment)), Some(call)) = (&mut repeat, &found.call) {
+            payment.receipt = Some(self.client().receipt(call).map_err(unknown)?);
+        }
+        Ok(repeat)
     }
 
     /// Without that hold, the ledger rejects the order anyway.

@@ -1,15 +1,15 @@
-//! Decides what has become of an order whose own batch has not executed it. The wallet turns that decision into its
-//! result, and `dgt dec` into its text, JSON and exit code.
+//! Finds out what has become of an order whose own batch has not executed it. If the transfer id has an order, the node
+//! compares the two.
 
 use std::time::Duration;
 
-use dgt_api_types::{BatchStatus, ErrorKind, RejectionCode};
+use dgt_api_types::{BatchStatus, ErrorKind, OrderVerdict, RejectionCode, Verdict};
 use txfamilies::dec::{
-    Cancellation, Execution, Label, Order, Payer, PendingTransfer, Reuse, Tally, Transfer, TransferStatus,
+    Cancellation, Execution, Label, Payer, PendingTransfer, Reuse, Tally, Ticket, Transfer, TransferStatus,
 };
 
 use super::{Intent, OpenAttempt, Wallet};
-use crate::error::Result;
+use crate::error::{Result, escaped};
 use crate::submit::rejection_in;
 
 /// What the state of a transfer id means for an order or a cancellation.
@@ -17,6 +17,8 @@ use crate::submit::rejection_in;
 pub enum Standing {
     /// The id has executed this very order.
     Repeated(Execution),
+    /// The id executed the same order without `once`, and had become free again. So the caller may mean a new payment.
+    Lapsed(Execution),
     /// The id has opened this very offer, which is still open.
     StillOffered(Execution),
     /// The id has made this very hold, but the call that it is named after has not taken the coins.
@@ -61,6 +63,28 @@ impl Standing {
 
     pub fn is_free(&self) -> bool {
         matches!(self, Self::Contested | Self::Unused)
+    }
+
+    /// Like [`Self::of`], for a ticket whose batch was perhaps rejected.
+    pub(super) fn before_comparing(
+        transfer: &Transfer,
+        ticket: &Ticket,
+        rejection: Option<RejectionCode>,
+    ) -> Self {
+        let was_used =
+            rejection == Some(RejectionCode::TransferIdUsed) || ticket.timestamp_ms < transfer.free_ms;
+        // Whoever cancels wants to know that the id has never paid.
+        let reuse = if ticket.instruction.is_cancel() { Reuse::Never } else { ticket.reuse };
+        Self::of(transfer, reuse, was_used)
+    }
+
+    /// Whether the id has an order that may be the caller's.
+    pub(super) fn needs_verdict(&self, transfer: &Transfer) -> bool {
+        match self {
+            Self::Executed(_) | Self::Pending(_) => true,
+            Self::Offered(_) => transfer.status() == TransferStatus::Offered,
+            _ => false,
+        }
     }
 }
 
@@ -120,9 +144,7 @@ impl Wallet {
         earlier: &[OpenAttempt],
     ) -> Result<(Standing, Transfer)> {
         let rejection = verdict.and_then(BatchStatus::rejected_for);
-        let decide = |transfer: Transfer| {
-            self.standing(&transfer, intent, rejection, earlier).map(|standing| (standing, transfer))
-        };
+        let decide = |transfer: Transfer| self.standing(transfer, intent, rejection, earlier);
         if let Some(verdict) = verdict {
             return decide(self.transfer_after(payer, tid, verdict)?);
         }
@@ -138,42 +160,26 @@ impl Wallet {
     }
 
     /// `rejection` is that of the ticket's batch, if it was posted, and `earlier` are the other attempts with its id.
-    /// After an error, the order's outcome is unknown.
+    /// The result has the state of the id to which the standing belongs, which may be newer than `transfer`. After an
+    /// error, the order's outcome is unknown.
     pub fn standing(
         &self,
-        transfer: &Transfer,
+        mut transfer: Transfer,
         intent: &Intent,
         rejection: Option<RejectionCode>,
         earlier: &[OpenAttempt],
-    ) -> Result<Standing> {
-        let ticket = &intent.ticket;
-        let was_used =
-            rejection == Some(RejectionCode::TransferIdUsed) || ticket.timestamp_ms < transfer.free_ms;
-        // Whoever cancels wants to know that the id has never paid.
-        let reuse = if ticket.instruction.is_cancel() { Reuse::Never } else { ticket.reuse };
-        Ok(match Standing::of(transfer, reuse, was_used) {
-            Standing::Executed(first) if self.is_asked_for(intent, transfer, &first)? => {
-                self.with_call(intent, transfer.payer, first)?
-            }
-            Standing::Executed(first)
-                if ticket.instruction.is_cancel()
-                    && transfer.status() == TransferStatus::Done
-                    && self.awaits_call(transfer.payer, &first)? =>
-            {
-                Standing::HeldWithoutCall(first)
-            }
-            Standing::Offered(opening)
-                if transfer.status() == TransferStatus::Offered
-                    && self.is_asked_for(intent, transfer, &opening)? =>
-            {
-                Standing::StillOffered(opening)
-            }
-            Standing::Pending(_) if let Some(pending) = &transfer.pending => {
-                self.while_pending(pending, intent, rejection)
-            }
-            Standing::Unused if self.may_commit(earlier, transfer.time_ms) => Standing::Contested,
-            standing => standing,
-        })
+    ) -> Result<(Standing, Transfer)> {
+        let mut standing = Standing::before_comparing(&transfer, &intent.ticket, rejection);
+        // A cancellation repeats no order, and must also work at a node that gives no verdicts.
+        if standing.needs_verdict(&transfer) && !intent.ticket.instruction.is_cancel() {
+            let (verdict, newer) = self.ask_verdict(&transfer, intent, rejection, None)?;
+            standing = self.standing_in(&verdict, &newer)?;
+            transfer = newer;
+        }
+        if standing == Standing::Unused && self.may_commit(earlier, transfer.time_ms) {
+            standing = Standing::Contested;
+        }
+        Ok((standing, transfer))
     }
 }
 
@@ -197,37 +203,40 @@ impl Wallet {
         Ok(transfer)
     }
 
-    fn while_pending(
-        &self,
-        pending: &PendingTransfer,
-        intent: &Intent,
-        rejection: Option<RejectionCode>,
-    ) -> Standing {
-        use RejectionCode::{AlreadyApproved, ApprovalVoid, ApprovalsMissing, NotAuthorized};
-        let ticket = &intent.ticket;
-        let is_same = match &pending.instruction {
-            Some(first) => intent.is_pending_as(first),
-            // The node cannot show the order, but the ledger has compared it.
-            None => rejection == Some(AlreadyApproved),
+    /// Adds the details to a node's verdict. `transfer` came with that verdict.
+    pub(super) fn standing_in(&self, verdict: &OrderVerdict, transfer: &Transfer) -> Result<Standing> {
+        let (execution, offer) = (transfer.execution.clone(), transfer.offer.clone());
+        let tally = transfer.pending.as_ref().map(PendingTransfer::tally);
+        let standing = match verdict.verdict {
+            Verdict::AlreadyDone => execution.map(Standing::Repeated),
+            Verdict::Lapsed => execution.map(Standing::Lapsed),
+            Verdict::HeldWithoutCall => execution.map(Standing::HeldWithoutCall),
+            Verdict::NotCalled => execution.map(Standing::NotCalled),
+            Verdict::Used => execution.map(Standing::Executed),
+            Verdict::StillOffered => offer.map(Standing::StillOffered),
+            Verdict::OtherOffer => offer.map(Standing::Offered),
+            Verdict::Cancelled => transfer.cancellation.map(Standing::Cancelled),
+            Verdict::Approved => tally.map(Standing::Approved),
+            Verdict::Blocked => tally.map(|tally| Standing::Blocked { tally, is_approved: verdict.approved }),
+            Verdict::Pending => tally.map(Standing::Pending),
+            Verdict::Unused => Some(Standing::Unused),
+            Verdict::Unknown | Verdict::Other => {
+                self.check_compared(verdict)?;
+                Some(Standing::Unknown)
+            }
         };
-        let is_approved =
-            is_same && pending.reuse >= ticket.reuse && pending.approved_by.contains(&self.signer.account());
-        let is_about_approval =
-            matches!(rejection, Some(AlreadyApproved | NotAuthorized | ApprovalVoid | ApprovalsMissing));
-        // One side of an exchange by files is not meant to be approved at all.
-        let has_price =
-            matches!(ticket.instruction.order(), Some(Order::TokenTransfer { price: Some(_), .. }));
-        let is_blocked = pending.instruction.as_ref() == Some(&ticket.instruction)
-            && rejection.is_some()
-            && !is_about_approval
-            && !has_price;
-        if is_blocked {
-            Standing::Blocked { tally: pending.tally(), is_approved }
-        } else if is_approved {
-            Standing::Approved(pending.tally())
-        } else {
-            Standing::Pending(pending.tally())
-        }
+        let misfit = "the verdict does not fit the state of the transfer id";
+        standing.ok_or_else(|| self.signer.client.unexpected("/dec", misfit))
+    }
+
+    /// Fails if the node's history lacks something that the comparison needs.
+    pub(super) fn check_compared(&self, verdict: &OrderVerdict) -> Result<()> {
+        let Some(reason) = &verdict.reason else { return Ok(()) };
+        let problem = format!(
+            "{}; retry at a node with a longer history, and do not pay under another id",
+            escaped(reason)
+        );
+        Err(self.signer.client.unexpected("/dec", &problem))
     }
 
     /// Whether one of these attempts can commit after the block of this time. It can if its status is not available.

@@ -30,4 +30,5 @@ mod trades;
 mod unnoted;
 #[path = "../../../../txfamilies/tests/families/dec/vectors.rs"]
 mod vectors;
+mod verdicts;
 mod wallet;

@@ -1,10 +1,12 @@
 //! Statements of accounts, and the routes' answers for a past block.
 
 use dgt_client::Request;
+use dgt_client::api::Base64;
 use serde_json::{Value, json};
+use tests::money::pay;
 use tests::user::assert_says_all;
 
-use crate::applications::money::bank::Bank;
+use crate::applications::money::bank::{Bank, ticket};
 
 #[test]
 fn a_statement_has_its_balances_and_its_lines_with_transfer_ids_and_names() {
@@ -118,8 +120,15 @@ fn every_route_that_reads_state_answers_for_the_chosen_block_or_refuses() {
                 .replace("{address}", &address)
                 .replace("{id}", "1");
             for head in [&chosen.id, &chosen.height.to_string(), &instant] {
-                let body =
-                    if path.ends_with("/run-plan") { json!({"id": "a", "lines": []}) } else { json!({}) };
+                let body = match path.rsplit('/').next() {
+                    Some("run-plan") => json!({"id": "a", "lines": []}),
+                    Some("verdict") => {
+                        let alice = bank.account("alice");
+                        let payload = ticket("a", pay(bank.account("bob"), 1)).transaction(alice).payload;
+                        json!({"version": "1.0", "payload": Base64(payload), "signer": alice.to_string()})
+                    }
+                    _ => json!({}),
+                };
                 let request = if method == "post" { Request::post(&url, &body) } else { Request::get(&url) };
                 let needs_id = path.ends_with("/transfer") || path.ends_with("/run");
                 let request = if needs_id { request.query("id", "a") } else { request };

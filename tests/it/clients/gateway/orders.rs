@@ -1,10 +1,13 @@
 //! `/orders`: every verb, makers and checkers, and what the gateway refuses to sign.
 
+use std::ffi::OsString;
+
 use serde_json::{Value, json};
 use tests::front;
 use tests::gateway::{Caller, Gateway};
 use tests::membership::ADMIN;
 use tests::pruning::text;
+use tests::tools::at_another_time;
 use txfamilies::dec::ContractCall;
 
 use super::bank::{Bank, approval_of, echo, expect, expect_saying, in_a_day, paid_call, send, steps};
@@ -39,6 +42,8 @@ fn a_checker_approves_every_verb_by_sending_back_what_it_has_read() {
         let approval = approval_of(&bank.pending(&joint)[0]);
         let mut first = expect(checker.app().put(&path, &approval), "200 committed");
         first["outcome"] = "already_done".into();
+        first["first_time_ms"] = maker.app().get(&path).json()["first_time_ms"].take();
+        assert!(first["first_time_ms"].is_string(), "{first}");
         assert_eq!(expect(checker.app().put(&path, &approval), "200 already_done"), first);
         assert_eq!(expect(maker.app().put(&path, body), "200 already_done"), first);
         assert_eq!(
@@ -323,4 +328,44 @@ fn i5_a_gateway_with_two_owners_signs_no_order_unless_that_is_allowed() {
     gateway.configure("allow_several_owners = true");
     gateway.restart();
     expect(Caller::new(&gateway.url(), second.token()).put("/orders?id=a", &payment), "200 committed");
+}
+
+#[test]
+#[ignore = "needs faketime"]
+fn an_id_is_permanent_and_one_that_has_lapsed_is_not_comparable() {
+    let mut bank = Bank::new().with_coin();
+    let carol = bank.account("carol");
+    let (flags, payment) = ("--key alice.priv --order send", send(&carol, "10"));
+    bank.user.ok("dgt dec send carol.pub 10 --tid rent --once=false --key alice.priv");
+    let rent = bank.node().get(&format!("/dec/accounts/{}/transfer?id=rent", bank.account("alice")));
+    let paid_ms = &rent["data"]["execution"]["time_ms"];
+    let today = bank.gateway(flags);
+    assert_eq!(
+        expect(today.app().put("/orders?id=invoice", &payment), "200 committed")["first_time_ms"],
+        Value::Null
+    );
+    assert_eq!(
+        &expect(today.app().put("/orders?id=rent", &payment), "200 already_done")["first_time_ms"],
+        paid_ms
+    );
+    drop(today);
+
+    bank.network.stop(0);
+    bank.network.run_under(0, at_another_time("+8d"));
+    bank.network.start_node(0);
+    bank.network.wait_ready();
+    // `faketime` would stand between the test and the gateway's process, so only its library is used.
+    let library = bank.user.clone().under(at_another_time("+8d")).ok("printenv LD_PRELOAD");
+    let preload = format!("LD_PRELOAD={}", library.trim());
+    let day_8 =
+        ["env", "FAKETIME_DONT_FAKE_MONOTONIC=1", "FAKETIME=+8d", preload.as_str()].map(OsString::from);
+    let mut gateway = Gateway::start(&bank.user.clone().under(day_8.to_vec()), &[bank.url()], flags);
+    let app = gateway.app();
+    assert!(expect(app.put("/orders?id=invoice", &payment), "200 already_done")["first_time_ms"].is_string());
+    let lapsed = expect(app.put("/orders?id=rent", &payment), "409 refused not_comparable");
+    assert_eq!(&lapsed["first_time_ms"], paid_ms);
+    expect(app.get("/orders?id=rent"), "409 refused not_comparable");
+    expect(app.put("/orders?id=rent", &send(&carol, "11")), "409 refused transfer_id_used");
+    assert_eq!(bank.balance(&carol), "20");
+    gateway.stop();
 }

@@ -130,6 +130,8 @@ fn i1_steps_are_atomic_and_a_retry_gets_the_first_results() {
     );
 
     first["outcome"] = "already_done".into();
+    first["first_time_ms"] = app.get("/writes?key=a%2F..").json()["first_time_ms"].take();
+    assert!(first["first_time_ms"].is_string(), "{first}");
     let reordered = body(r#"{"a":340282366920938463463,"z":[1.10,"ä"]}"#);
     assert_eq!(expect(app.send("PUT", "/writes?key=a%2F..", &reordered), "200 already_done"), first);
     assert_eq!(expect(app.get("/writes?key=a%2F.."), "200 already_done"), first);
