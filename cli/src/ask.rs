@@ -149,6 +149,11 @@ fn refuse(reason: impl Display) -> Result<()> {
     Err(refusal(RefusalCode::Strict, format_args!("{reason}. To continue anyway, add --strict=false")))
 }
 
+/// Parses the value of a flag that is on by default. An empty value is probably an unset variable of the shell.
+pub(super) fn flag_value(text: &str) -> Result<bool, &'static str> {
+    if text.is_empty() { Err("expected true or false") } else { switch(text).map_err(|_| "expected true or false") }
+}
+
 /// Parses the value of `--strict` or its variable. An empty variable counts as unset, but a typo must not.
 pub(super) fn switch(text: &str) -> Result<bool, &'static str> {
     match text.to_ascii_lowercase().as_str() {

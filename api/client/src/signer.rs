@@ -8,7 +8,7 @@ use dgt_api_types::{Simulation, SimulationRequest};
 use ledger_types::acting::Actor;
 use ledger_types::proto::client::{Batch, Transaction};
 use ledger_types::{PrivateKey, PublicKey, Signature, contract, nonce};
-use txfamilies::dec::{AccountId, Decimal, Label, Order, Payload};
+use txfamilies::dec::{AccountId, Decimal, Label, Order, Reuse, Ticket};
 use txfamilies::{BatchSigner, UnsignedTransaction};
 
 use crate::client::Client;
@@ -176,11 +176,11 @@ impl Signer {
     }
 
     /// Signs an order of [`Signer::account`], such as a payment. It is valid for 5 minutes, and is rejected if it needs
-    /// more approvals, or if the account has used the transfer id within 7 days. An account can give 1,000 such
-    /// orders a week. A [`Wallet`](crate::Wallet) has no such limit, and tells a repeat from a failure.
+    /// more approvals, or if the account has ever used the transfer id. A [`Wallet`](crate::Wallet) also tells a repeat
+    /// from a failure.
     pub fn sign_order(&self, order: Order, transfer_id: Label) -> Result<Batch> {
         self.sign([self
-            .payload(order, transfer_id, self.client.signing_time_ms()?)?
+            .ticket(order, transfer_id, self.client.signing_time_ms()?)?
             .transaction(self.account())])
     }
 
@@ -198,7 +198,7 @@ impl Signer {
     ) -> Result<Batch> {
         let now_ms = self.client.signing_time_ms()?;
         let hold = hold_for(contract, amount, transfer_id.clone(), now_ms, lasts);
-        let hold = self.payload(hold, transfer_id, now_ms)?;
+        let hold = self.ticket(hold, transfer_id, now_ms)?;
         self.sign([
             hold.transaction(self.account()),
             self.call_until(hold.expires_ms(), (contract, version, payload.into()))?,
@@ -220,15 +220,16 @@ impl Signer {
         })
     }
 
-    fn payload(&self, order: Order, transfer_id: Label, now_ms: u64) -> Result<Payload> {
-        Ok(Payload {
+    fn ticket(&self, order: Order, transfer_id: Label, now_ms: u64) -> Result<Ticket> {
+        Ok(Ticket {
             // Whoever reads the transaction would otherwise take the real signer's account.
             by: Some(self.account()),
             tid: Some(transfer_id),
+            reuse: Reuse::Never,
             now: true,
             valid: VALID_SECONDS,
             network: Some(self.client.network_id()?),
-            ..Payload::new(order, now_ms)
+            ..Ticket::new(order, now_ms)
         })
     }
 

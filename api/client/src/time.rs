@@ -46,6 +46,6 @@ pub(crate) fn believed_ms(told_ms: u64) -> u64 {
     told_ms.min(clock_ms() + BELIEVED_AHEAD.as_millis() as u64)
 }
 
-fn clock_ms() -> u64 {
+pub(crate) fn clock_ms() -> u64 {
     SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_millis() as u64
 }

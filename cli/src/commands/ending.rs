@@ -30,7 +30,7 @@ pub(super) fn run(invocation: &Invocation, command: impl FnOnce(&mut dyn Write) 
         let watching = interruption::watch(move |signal| end_by(&watched, signal)).context("handling signals");
         match invocation.format {
             Some(_) => watching.and_then(|()| command(&mut printed)),
-            None => watching.and_then(|()| command(&mut Stdout::for_write())),
+            None => watching.and_then(|()| write(command)),
         }
     } else {
         read(command)
@@ -49,6 +49,19 @@ pub(super) fn run(invocation: &Invocation, command: impl FnOnce(&mut dyn Write) 
 pub(super) fn report_usage(invocation: &Invocation, message: &str) {
     let error = outcome::refusal(RefusalCode::Usage, message);
     print_object(invocation, &Conclusion::of_failure(invocation, &error, Vec::new()), &[], Some(message));
+}
+
+/// A write finishes its work, whatever becomes of its output. But if it has sent nothing, that output is its result.
+fn write(command: impl FnOnce(&mut dyn Write) -> Result<Report>) -> Result<Report> {
+    let mut out = Stdout::for_write();
+    let report = command(&mut out)?;
+    out.flush()?;
+    match out.into_failure() {
+        Some(failure) if report.outcome().is_none() && !outcome::may_have_effect() => {
+            Err(failure).context("writing to standard output")
+        }
+        _ => Ok(report),
+    }
 }
 
 /// A read ends quietly if nobody reads its output any more, as after `head`.
@@ -93,7 +106,7 @@ fn report(invocation: &Invocation, result: Result<Report>, printed: &[u8]) -> u8
         return code;
     }
     conclusion.notes().iter().for_each(tell);
-    if conclusion.outcome == Outcome::AwaitingApproval && code != 0 && !has_person() {
+    if invocation.is_write && conclusion.outcome == Outcome::AwaitingApproval && code != 0 && !has_person() {
         tell("note: the exit code is 4, because nothing is executed yet. If you expect that, add --for-approval");
     }
     code

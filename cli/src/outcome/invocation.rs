@@ -43,7 +43,8 @@ impl Invocation {
         }
         let mut transfer_ids: Vec<Label> = match matches.try_get_many("tids") {
             Ok(Some(tids)) => tids.cloned().collect(),
-            _ => value(matches, "tid").into_iter().collect(),
+            // The id of an offer is also the default id of its acceptance.
+            _ => value(matches, "tid").or_else(|| value(matches, "offer")).into_iter().collect(),
         };
         let idempotency_key = value(matches, "idempotency_key");
         Self {

@@ -6,12 +6,14 @@ pub(crate) struct Stdout {
     stdout: io::Stdout,
     is_closed: bool,
     ignores_failures: bool,
+    /// The first failure that was ignored, other than a closed pipe.
+    failure: Option<io::Error>,
 }
 
 impl Stdout {
     /// A failure to print ends the command.
     pub(crate) fn for_read() -> Self {
-        Self { stdout: io::stdout(), is_closed: false, ignores_failures: false }
+        Self { stdout: io::stdout(), is_closed: false, ignores_failures: false, failure: None }
     }
 
     /// Printing never fails, because a write to the ledger must finish its work and exit by its outcome.
@@ -24,10 +26,20 @@ impl Stdout {
         self.is_closed
     }
 
+    pub(crate) fn into_failure(self) -> Option<io::Error> {
+        self.failure
+    }
+
     fn note<T>(&mut self, result: io::Result<T>, if_ignored: T) -> io::Result<T> {
         let Err(error) = result else { return result };
         self.is_closed |= error.kind() == ErrorKind::BrokenPipe;
-        if self.ignores_failures && error.kind() != ErrorKind::Interrupted { Ok(if_ignored) } else { Err(error) }
+        if !self.ignores_failures || error.kind() == ErrorKind::Interrupted {
+            return Err(error);
+        }
+        if !self.is_closed {
+            self.failure.get_or_insert(error);
+        }
+        Ok(if_ignored)
     }
 }
 

@@ -3,8 +3,10 @@
 use std::io::Write;
 
 use anyhow::Result;
+use dgt_client::api::Receipt;
 use txfamilies::dec::{ContractCall, Decimal, Label, Reuse};
 
+use crate::outcome::Report;
 use crate::writing::signing::Signing;
 
 /// An owner's approval of the hold that is named after a call.
@@ -18,7 +20,6 @@ pub(crate) struct CallApproval<'a> {
     pub(crate) until: Option<&'a str>,
 }
 
-/// Sends an approval, and the call with the last one. It prints the status and the id of each batch, and returns
-/// the last id.
+/// Sends an approval, and the call with the last one. It returns the call's receipt, if this run has made the call.
 pub(crate) type Approver =
-    fn(&mut dyn Write, &Signing, &CallApproval<'_>, ContractCall) -> Result<Option<String>>;
+    fn(&mut dyn Write, &Signing, &CallApproval<'_>, ContractCall) -> Result<(Report, Option<Receipt>)>;

@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use ledger_types::contract::{Callee, ContractSetting};
-use ledger_types::proto::client::Transaction;
 use txfamilies::UnsignedTransaction;
 use txfamilies::dec::{ContractCall, Decimal, PendingTransfer, Ticket};
 
@@ -66,11 +65,6 @@ impl Wallet {
     }
 
     /// The call that takes the hold in a ticket. It acts for no role, since the contract must not care who makes it.
-    #[doc(hidden)]
-    pub fn sign_approved_call(&self, ticket: &Ticket, call: &ContractCall) -> Result<Transaction> {
-        self.signer.without_role().sign_transaction(self.approved_call(ticket, call)?)
-    }
-
     fn approved_call(&self, ticket: &Ticket, call: &ContractCall) -> Result<UnsignedTransaction> {
         let signer = &self.signer;
         let ContractCall { contract, version, payload } = call;
@@ -117,6 +111,6 @@ impl Wallet {
             .client
             .receipts_of(&batch, status, self.time_left())
             .map_err(|error| doubt(&error))?;
-        Ok(Payment { receipt: receipts.into_iter().next(), ..*payment })
+        Ok(Payment { receipt: receipts.into_iter().next(), ..payment.clone() })
     }
 }

@@ -71,7 +71,7 @@ impl Wallet {
         self.signer.batch_of(signed.collect::<Result<_>>()?)
     }
 
-    fn payer_of(&self, ticket: &Ticket) -> Payer {
+    pub(super) fn payer_of(&self, ticket: &Ticket) -> Payer {
         Payer::of(&ticket.instruction, self.account()).unwrap_or_else(|| self.account().into())
     }
 
@@ -91,7 +91,13 @@ impl Wallet {
         let mut receipts =
             self.signer.client.receipts_of(batch, status, self.time_left()).map_err(unknown)?.into_iter();
         let of_order = receipts.next().ok_or_else(|| unknown("the order has no receipt"))?;
-        let payment = Payment { transaction: of_order.id, is_repeat: false, receipt: receipts.next() };
+        let payment = Payment {
+            transaction: of_order.id,
+            is_repeat: false,
+            first_time_ms: None,
+            receipt: receipts.next(),
+            order_receipt: Some(of_order.clone()),
+        };
         Ok(match Tally::of(&of_order.into()) {
             Some(tally) => Approval::Pending(tally),
             None if ticket.instruction.is_offer() => Approval::Offered(payment),
@@ -155,6 +161,7 @@ pub(super) fn outcome_of_use(
         Standing::Executed(_) | Standing::NotCalled(_) | Standing::Offered(_) | Standing::Cancelled(_) => {
             Err(PaymentError::TransferIdUsed(transfer.clone().into()))
         }
+        Standing::Lapsed(_) => Err(PaymentError::TransferIdLapsed(transfer.clone().into())),
         Standing::Unknown => Err(used_for_unknown(transfer)),
         Standing::Approved(_)
         | Standing::Blocked { .. }
@@ -165,7 +172,13 @@ pub(super) fn outcome_of_use(
 }
 
 fn repeated(first: &Execution) -> Payment {
-    Payment { transaction: TransactionId(first.transaction), is_repeat: true, receipt: None }
+    Payment {
+        transaction: TransactionId(first.transaction),
+        is_repeat: true,
+        first_time_ms: Some(first.time_ms),
+        receipt: None,
+        order_receipt: None,
+    }
 }
 
 pub(super) fn unknown(reason: impl Display) -> PaymentError {

@@ -3,7 +3,7 @@
 //! A rejected batch says little about a payment, since it may be the repeat of one that was made. So after any
 //! rejection, the wallet asks what has become of the transfer id, at that block or a later one. If it gets no answer,
 //! the outcome is unknown (D2 in `txfamilies/src/dec/transfer_record.rs`). The wallets for Python and JavaScript follow
-//! the same rules, and `dgt dec` uses this one.
+//! the same rules, and `dgt dec` and the gateway use this one.
 
 mod attempts;
 mod calls;
@@ -16,37 +16,37 @@ mod owners;
 mod payouts;
 mod pending;
 mod rejections;
+mod requests;
 mod run_steps;
 mod runs;
 mod standing;
 mod tokens;
 mod transfer_id;
+mod withdrawals;
 
 use std::time::{Duration, Instant};
 
-use dgt_api_types::{BalanceChange, ErrorKind, RejectionCode};
+use dgt_api_types::{BalanceChange, ErrorKind};
 use ledger_types::TransactionId;
-use ledger_types::proto::client::Transaction;
 use txfamilies::UnsignedTransaction;
 use txfamilies::dec::{
-    AccountId, Command, Decimal, Instruction, Label, Order, Reuse, Ticket, Trade, TradeTerms, Transfer,
+    AccountId, Decimal, Instruction, Label, Order, Payer, Reuse, Ticket, Trade, TradeTerms, Transfer,
     Violation,
 };
 
 pub use self::attempts::OpenAttempt;
-use self::giving::{unknown, used_for_unknown};
 pub use self::intent::Intent;
 pub use self::listed::ListedOrder;
 pub use self::outcome::{Approval, Payment, PaymentError};
-pub use self::run_steps::{Recovery, RunStep, RunSteps};
-pub use self::runs::{RunOutcome, RunPartOutcome};
+pub use self::run_steps::{RunStep, RunSteps};
+pub use self::runs::{RunOutcome, RunPartOutcome, RunPurpose};
 pub use self::standing::{Closure, Standing};
 pub use self::transfer_id::check_transfer_id;
 use crate::client::Client;
 use crate::error::Result;
 use crate::items::Items;
 use crate::signer::{PATIENCE, Signer, VALID_SECONDS, end_ms};
-use crate::submit::rejection_in;
+use crate::time::clock_ms;
 
 /// An account, and a key that may order its payments. Clones are cheap, and many threads may pay at once.
 #[derive(Clone)]
@@ -61,6 +61,9 @@ pub struct Wallet {
     is_fresh: bool,
     /// What follows each order in its batch.
     companions: Vec<UnsignedTransaction>,
+    valid_seconds: u64,
+    /// The chain's time, if the caller has read it and decided to trust it.
+    trusted_ms: Option<u64>,
 }
 
 impl Wallet {
@@ -69,11 +72,13 @@ impl Wallet {
         Self {
             signer,
             account: None,
-            reuse: Reuse::AfterAWeek,
+            reuse: Reuse::Never,
             patience: PATIENCE,
             began: None,
             is_fresh: false,
             companions: Vec::new(),
+            valid_seconds: VALID_SECONDS,
+            trusted_ms: None,
         }
     }
 
@@ -83,10 +88,16 @@ impl Wallet {
         Self { account: Some(account), ..self.clone() }
     }
 
-    /// A wallet whose transfer ids never pay a second time, instead of not for 7 days.
+    /// A wallet whose transfer ids never pay a second time, which is the default.
     #[must_use]
     pub fn once(&self) -> Self {
         Self { reuse: Reuse::Never, ..self.clone() }
+    }
+
+    /// A wallet whose transfer ids are free again after 7 days. A later retry then pays a second time.
+    #[must_use]
+    pub fn reusing_ids(&self) -> Self {
+        Self { reuse: Reuse::AfterAWeek, ..self.clone() }
     }
 
     /// A wallet that waits this long for a verdict, and then for the answer about its id. The default is 60 s.
@@ -197,79 +208,6 @@ impl Wallet {
         let offer = offer.parse().map_err(|violation: Violation| self.signer.client.unsigned(&violation))?;
         self.give(self.order(Trade::Accept { seller, offer, terms }, transfer_id)?, Vec::new())
     }
-
-    /// Makes certain that a transfer id has not paid, and that no earlier call of this signer will. It succeeds only
-    /// then, and is safe to repeat. It works under any protocol. Prefer [`Wallet::reject`], which lasts for ever and can
-    /// stop an order that other owners have approved, or a line of a pending run.
-    ///
-    /// If the account needs one approval, the id is void for 7 days. Otherwise this withdraws the signer's approval,
-    /// and voids all that it has signed with an earlier time and that are not counted yet, whatever their id. An open
-    /// offer is closed for good.
-    pub fn cancel(&self, transfer_id: &str) -> Result<Transfer, PaymentError> {
-        let tid = self.checked(transfer_id)?;
-        // It voids only what was signed with an earlier time, perhaps by another process. So it reads the time.
-        let ticket = self.ticket(Command::Cancel.into(), Some(tid.clone()), self.client().now_ms()?)?;
-        let status = self.decide(&self.signer.sign([ticket.transaction(self.account())])?)?;
-        let found = self.look_up((self.account().into(), &tid), &ticket.into(), Some(&status), &[]);
-        let (standing, transfer) = found.map_err(unknown)?;
-        let rejection = rejection_in(&status);
-        let code = status.rejected_for().unwrap_or(RejectionCode::Rule);
-        match (standing, rejection) {
-            (Standing::Cancelled(_), _) | (Standing::Unused | Standing::Contested, None) => Ok(transfer),
-            (
-                Standing::Executed(_)
-                | Standing::Repeated(_)
-                | Standing::HeldWithoutCall(_)
-                | Standing::NotCalled(_),
-                _,
-            ) => Err(PaymentError::AlreadyPaid(transfer.into())),
-            (Standing::Pending(_) | Standing::Approved(_) | Standing::Blocked { .. }, _) => {
-                let reason = rejection.unwrap_or("other owners have approved it").to_owned();
-                Err(PaymentError::StillPending { reason, transfer: transfer.into() })
-            }
-            (Standing::Unknown, _) => Err(used_for_unknown(&transfer)),
-            (Standing::Offered(_) | Standing::StillOffered(_), _) => {
-                let reason = rejection.unwrap_or("other owners have opened the offer since").to_owned();
-                Err(PaymentError::Rejected { code, reason, is_final: false })
-            }
-            // Nothing was cancelled, so nothing about the payment is final.
-            (Standing::Unused | Standing::Contested, Some(reason)) => {
-                Err(PaymentError::Rejected { code, reason: reason.to_owned(), is_final: false })
-            }
-        }
-    }
-}
-
-/// The steps of a payment. `dgt dec` takes them one by one, because it notes and names a batch before it posts it.
-#[doc(hidden)]
-impl Wallet {
-    pub fn ticket(&self, instruction: Instruction, tid: Option<Label>, now_ms: u64) -> Result<Ticket> {
-        // Whoever reads an order would otherwise take the real signer's account. Other commands must not have `by`.
-        let is_named = self.signer.is_for_another() && instruction.is_order();
-        let ticket = Ticket::new(instruction, now_ms);
-        Ok(Ticket {
-            by: self.account.or(is_named.then(|| self.account())),
-            tid,
-            reuse: if ticket.instruction.is_cancel() { ticket.reuse } else { ticket.reuse.max(self.reuse) },
-            valid: VALID_SECONDS,
-            network: Some(self.signer.client.network_id()?),
-            ..ticket
-        })
-    }
-
-    pub fn sign(&self, ticket: &Ticket, nonce: String) -> Result<Transaction> {
-        self.sign_approval(ticket, None, nonce)
-    }
-
-    /// `approves` is as in [`Intent`].
-    pub fn sign_approval(
-        &self,
-        ticket: &Ticket,
-        approves: Option<TransactionId>,
-        nonce: String,
-    ) -> Result<Transaction> {
-        self.signer.sign_transaction(self.unsigned_order(ticket, approves).with_nonce(nonce))
-    }
 }
 
 impl Wallet {
@@ -302,6 +240,31 @@ impl Wallet {
     }
 
     fn order(&self, order: impl Into<Instruction>, transfer_id: &str) -> Result<Ticket> {
-        self.ticket(order.into(), Some(self.checked(transfer_id)?), self.client().signing_time_ms()?)
+        self.ticket(order.into(), Some(self.checked(transfer_id)?), self.signing_time_ms()?)
+    }
+
+    fn signing_time_ms(&self) -> Result<u64> {
+        match self.trusted_ms {
+            Some(trusted_ms) => Ok(trusted_ms.max(clock_ms())),
+            None => self.client().signing_time_ms(),
+        }
+    }
+
+    /// The instruction as this wallet signs it.
+    #[doc(hidden)]
+    pub fn ticket(&self, instruction: Instruction, tid: Option<Label>, now_ms: u64) -> Result<Ticket> {
+        // Whoever reads an order would otherwise take the real signer's account. Other commands must not have `by`.
+        let is_named = self.signer.is_for_another() && instruction.is_order();
+        let uses_id =
+            tid.is_some() && Payer::of(&instruction, self.account()).is_some() && !instruction.is_cancel();
+        let ticket = Ticket::new(instruction, now_ms);
+        Ok(Ticket {
+            by: self.account.or(is_named.then(|| self.account())),
+            tid,
+            reuse: if uses_id { ticket.reuse.max(self.reuse) } else { ticket.reuse },
+            valid: self.valid_seconds,
+            network: Some(self.signer.client.network_id()?),
+            ..ticket
+        })
     }
 }

@@ -14,8 +14,12 @@ pub struct Payment {
     pub transaction: TransactionId,
     /// Whether an earlier call with this transfer id had already paid.
     pub is_repeat: bool,
+    /// For a repeat, the time of the block that has executed the order, in milliseconds since 1970.
+    pub first_time_ms: Option<u64>,
     /// Unless it is a repeat, what the next transaction of its batch did, such as the call of a [hold](crate::Wallet::hold).
     pub receipt: Option<Receipt>,
+    /// Unless it is a repeat, what the order itself did.
+    pub order_receipt: Option<Receipt>,
 }
 
 /// The signer's approval counts.
@@ -42,11 +46,19 @@ pub enum PaymentError {
     /// That includes an order with another end, and a hold that was made without this call.
     #[error("the transfer id {} {}", .0.tid, last_use(.0))]
     TransferIdUsed(Box<Transfer>),
+    /// This very order was executed under the id over 7 days ago, by a wallet that [reuses](crate::Wallet::reusing_ids)
+    /// ids. Only the caller knows whether this is a late retry or the next payment, so nothing was paid again.
+    #[error(
+        "the transfer id {} has executed the same order over 7 days ago, without `once`. If this is a retry, it is \
+         paid. For a new payment, use a new id, or a wallet from `reusing_ids`",
+        .0.tid
+    )]
+    TransferIdLapsed(Box<Transfer>),
     /// An order with this transfer id awaits approval, and so may still pay.
     #[error("the transfer id {} is still pending, {}: {}", transfer.tid, approvals(transfer), escaped(reason))]
     StillPending { reason: String, transfer: Box<Transfer> },
-    /// The id that was to be rejected or cancelled has paid. If you reuse ids, check the time of the transfer's execution:
-    /// a rejection has closed the id all the same, and so has a cancellation after 7 days.
+    /// The id that was to be rejected or withdrawn has paid. If you reuse ids, check the time of the transfer's execution:
+    /// a rejection has closed the id all the same, and so has a withdrawal after 7 days.
     #[error("the transfer id {} has already paid", .0.tid)]
     AlreadyPaid(Box<Transfer>),
     /// Some parts of the rejected payment run had already paid: those with an `execution`. The other parts are void.

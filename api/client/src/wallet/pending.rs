@@ -58,8 +58,10 @@ impl Wallet {
         if instruction.run().is_some() {
             return self.approve_run_part(pending);
         }
-        let ticket = self.ticket(instruction, Some(pending.tid.clone()), self.client().signing_time_ms()?)?;
-        let ticket = Ticket { reuse: ticket.reuse.max(pending.reuse), ..ticket };
+        let ticket = self.ticket(instruction, Some(pending.tid.clone()), self.signing_time_ms()?)?;
+        // A mere approval leaves it to the order's maker whether the id may be used again.
+        let reuse = if approves.is_some() { pending.reuse } else { ticket.reuse.max(pending.reuse) };
+        let ticket = Ticket { reuse, ..ticket };
         self.give_with_call(Intent { approves, ..ticket.into() }, pending.call.as_ref(), Some(pending))
     }
 
@@ -101,14 +103,16 @@ impl Wallet {
     #[doc(hidden)]
     pub fn pending_like(&self, intent: &Intent) -> Result<Option<PendingTransfer>> {
         let Some(tid) = &intent.ticket.tid else { return Ok(None) };
-        let pending = self.client().known_transfer(self.account(), tid)?.pending;
-        Ok(pending
-            .filter(|pending| pending.instruction.as_ref().is_some_and(|first| intent.is_pending_as(first))))
+        let known = self.client().known_transfer(self.account(), tid)?;
+        if known.pending.is_none() {
+            return Ok(None);
+        }
+        let (verdict, transfer) = self.ask_verdict(&known, intent, None, None)?;
+        Ok(if verdict.same_order { transfer.pending } else { None })
     }
 
     /// Whether the signer's approval would execute a pending order, or else a new one.
-    #[doc(hidden)]
-    pub fn is_last_approval(&self, pending: Option<&PendingTransfer>) -> Result<bool> {
+    pub(super) fn is_last_approval(&self, pending: Option<&PendingTransfer>) -> Result<bool> {
         let Some(pending) = pending else { return Ok(self.approvals_needed(self.account())? == 1) };
         let others = pending.approved_by.iter().filter(|owner| **owner != self.signer.account()).count();
         Ok(others + 1 >= pending.needed)

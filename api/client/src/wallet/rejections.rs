@@ -11,6 +11,9 @@ use super::{Closure, PaymentError, Wallet};
 use crate::error::Result;
 use crate::submit::rejection_in;
 
+/// Rejecting a pending order rewrites its account's record, and a batch may write only so much. All parts of a run fit.
+const IDS_PER_BATCH: usize = 100;
+
 impl Wallet {
     /// Rejects a transfer id as one of the account's owners, and succeeds only if the id is then void: it has not paid,
     /// and never will. The call is safe to repeat.
@@ -23,6 +26,11 @@ impl Wallet {
     /// under the id, and the call has only closed it. The name of an open hold is refused; use [`Wallet::refund`].
     pub fn reject(&self, transfer_id: &str, reason: Option<&str>) -> Result<Transfer, PaymentError> {
         self.close(&self.with_reason(Reject::order(), reason)?, transfer_id)
+    }
+
+    /// Another name for [`Wallet::reject`], without a reason. [`Wallet::withdraw`] takes back only the signer's approval.
+    pub fn cancel(&self, transfer_id: &str) -> Result<Transfer, PaymentError> {
+        self.reject(transfer_id, None)
     }
 
     /// Like [`Wallet::reject`], as an issuer, for the id of a [payout](Wallet::approve_payout).
@@ -43,19 +51,13 @@ impl Wallet {
 
     fn close(&self, reject: &Reject, transfer_id: &str) -> Result<Transfer, PaymentError> {
         let tid = self.checked(transfer_id)?;
-        let payer = if reject.of_payout { Payer::Pools } else { self.account().into() };
+        let payer = self.payer_in(reject);
         self.require_protocol()?;
         if !reject.of_payout && !reject.is_used {
             self.refuse_name_of_hold(&tid)?;
         }
         let ids = self.ids_to_reject(payer, &tid)?;
-        let now_ms = self.client().signing_time_ms()?;
-        let transaction = |id: &Label| {
-            let ticket = self.ticket(reject.clone().into(), Some(id.clone()), now_ms)?;
-            Ok(ticket.transaction(self.account()))
-        };
-        let batch = self.signer.sign(ids.iter().map(transaction).collect::<Result<Vec<_>>>()?)?;
-        let verdict = self.decide(&batch)?;
+        let verdict = self.post_rejections(reject, &ids)?;
         let parts = self.after_rejections(payer, &ids, &verdict).map_err(unknown)?;
         let (closure, part) = Closure::of_parts(&parts, reject.is_used);
         let transfer = parts[part].clone();
@@ -79,6 +81,63 @@ impl Wallet {
         }
     }
 
+    /// Rejects or seals many ids, in as few batches as possible. After each batch, `on_result` gets the state of each of
+    /// its orders, which has several parts if it is a run. [`Closure`] says what that state means.
+    #[doc(hidden)]
+    pub fn close_all(
+        &self,
+        reject: &Reject,
+        tids: &[Label],
+        mut on_result: impl FnMut(Vec<Transfer>),
+    ) -> Result<(), PaymentError> {
+        let payer = self.payer_in(reject);
+        let (mut orders, mut count) = (Vec::new(), 0);
+        for tid in tids {
+            // The parts of one run share a batch, so that no approval comes between their rejections.
+            let parts = self.ids_to_reject(payer, tid)?;
+            if count + parts.len() > IDS_PER_BATCH && count > 0 {
+                self.close_together(reject, &orders, &mut on_result)?;
+                (orders, count) = (Vec::new(), 0);
+            }
+            count += parts.len();
+            orders.push(parts);
+        }
+        self.close_together(reject, &orders, &mut on_result)
+    }
+
+    fn close_together(
+        &self,
+        reject: &Reject,
+        orders: &[Vec<Label>],
+        on_result: &mut impl FnMut(Vec<Transfer>),
+    ) -> Result<(), PaymentError> {
+        let verdict = match self.post_rejections(reject, &orders.concat()) {
+            Err(PaymentError::Unknown { .. }) if !self.signer.client.awaits_verdicts => return Ok(()),
+            verdict => verdict?,
+        };
+        if let Some(reason) = rejection_in(&verdict) {
+            let code = verdict.rejected_for().unwrap_or(RejectionCode::Rule);
+            return Err(PaymentError::Rejected { code, reason: reason.to_owned(), is_final: false });
+        }
+        for parts in orders {
+            on_result(self.after_rejections(self.payer_in(reject), parts, &verdict).map_err(unknown)?);
+        }
+        Ok(())
+    }
+
+    fn post_rejections(&self, reject: &Reject, ids: &[Label]) -> Result<BatchStatus, PaymentError> {
+        let now_ms = self.signing_time_ms()?;
+        let transaction = |id: &Label| {
+            let ticket = self.ticket(reject.clone().into(), Some(id.clone()), now_ms)?;
+            Ok(ticket.transaction(self.account()))
+        };
+        self.decide(&self.signer.sign(ids.iter().map(transaction).collect::<Result<Vec<_>>>()?)?)
+    }
+
+    fn payer_in(&self, reject: &Reject) -> Payer {
+        if reject.of_payout { Payer::Pools } else { self.account().into() }
+    }
+
     /// The command gives a hold a transfer id that differs from its name. Voiding the name would pass for the hold's end.
     fn refuse_name_of_hold(&self, tid: &Label) -> Result<()> {
         let (client, account) = (self.client(), self.account());
@@ -99,13 +158,9 @@ impl Wallet {
              use `refund`"
         )))
     }
-}
 
-/// The steps that `dgt dec reject` shares, which posts its batches itself.
-#[doc(hidden)]
-impl Wallet {
     /// The id itself, followed by the ids of the other parts if it names a split run.
-    pub fn ids_to_reject(&self, payer: Payer, tid: &Label) -> Result<Vec<Label>> {
+    fn ids_to_reject(&self, payer: Payer, tid: &Label) -> Result<Vec<Label>> {
         let mut ids = vec![tid.clone()];
         let Payer::Account(account) = payer else { return Ok(ids) };
         let client = self.client();
@@ -121,7 +176,7 @@ impl Wallet {
 
     /// The state of the [rejected ids](Self::ids_to_reject) after their batch, and of any part that the maker has begun in
     /// the meantime.
-    pub fn after_rejections(
+    fn after_rejections(
         &self,
         payer: Payer,
         ids: &[Label],

@@ -1,5 +1,5 @@
-//! The parts of a planned run, and how far a caller has come with them. The wallet and `dgt dec run` post a part in
-//! their own ways, and use this to decide which part is next and what a failure means.
+//! The parts of a planned run, and how far a caller has come with them. The wallet uses this to decide which
+//! part is next and what a failure means, and `dgt dec run` to show the run before it is signed.
 //!
 //! Each part is built from the caller's own lines. The node's plan only selects them, so a node cannot add or change a
 //! payment.
@@ -26,14 +26,14 @@ pub struct RunStep {
 }
 
 /// What a new plan shows after a part has failed.
-#[derive(Clone, Debug)]
-pub enum Recovery {
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Recovery {
     /// Another batch has done what the part was to do, such as the batch of a process that was killed.
     Done,
     /// The list is payable, but has other parts now, because another order has paid some of its lines.
     Changed,
-    /// The part has failed for a reason of its own. The plan may name it.
-    Failed(Box<RunPlan>),
+    /// The part has failed for a reason of its own.
+    Failed,
 }
 
 /// A payable list.
@@ -104,13 +104,13 @@ impl<'a> RunSteps<'a> {
     }
 
     /// Records that the signer's approval of a part counts. `is_repeat` is whether an earlier call gave it.
-    pub fn note(&mut self, at: usize, tally: Option<Tally>, is_repeat: bool) {
+    pub(super) fn note(&mut self, at: usize, tally: Option<Tally>, is_repeat: bool) {
         (self.steps[at].tally, self.steps[at].is_to_sign) = (tally, false);
         self.has_signed |= !is_repeat;
     }
 
     /// Plans again after a part has failed. The client's position makes the plan include the block that rejected it.
-    pub fn recover(&mut self, at: usize) -> Result<Recovery> {
+    pub(super) fn recover(&mut self, at: usize) -> Result<Recovery> {
         let plan = self.wallet.plan_at(&self.wallet.client(), &self.id, self.lines)?;
         let again = match Self::new(self.wallet, (&self.id, self.lines), &plan, self.must_pay) {
             Ok(again) => again,
@@ -122,7 +122,7 @@ impl<'a> RunSteps<'a> {
                         |part: &PlannedPart| part.id == step.id.as_str() && part.state == PartState::Paid;
                     step.tally = step.tally.filter(|_| !plan.parts.iter().any(is_paid));
                 }
-                return Ok(Recovery::Failed(Box::new(plan)));
+                return Ok(Recovery::Failed);
             }
         };
         let is_same = again.digest() == self.digest();
@@ -130,7 +130,7 @@ impl<'a> RunSteps<'a> {
         Ok(if !is_same {
             Recovery::Changed
         } else if self.steps[at].is_to_sign {
-            Recovery::Failed(Box::new(plan))
+            Recovery::Failed
         } else {
             Recovery::Done
         })

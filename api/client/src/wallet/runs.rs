@@ -1,6 +1,6 @@
 //! Pays a list, such as a payroll, as a run. The node plans the run, so the rules for its lines are not repeated here.
 
-use dgt_api_types::{self as shape, LineEffect, PartState, PaymentRun, RunPlan, RunPlanRequest, RunStatus};
+use dgt_api_types::{self as shape, LineEffect, PartState, PaymentRun, RunPlan, RunPlanRequest};
 use ledger_types::TransactionId;
 use serde_json::json;
 use txfamilies::dec::{Decimal, Instruction, Label, PendingTransfer, Run, RunLine, Tally};
@@ -47,8 +47,10 @@ pub struct RunPartOutcome {
     pub tally: Option<Tally>,
 }
 
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Purpose {
+/// What a signer wants of a run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum RunPurpose {
+    /// An approval that pays nothing is not enough.
     Pay,
     Approve,
     /// The lines were read from the pending run, so the caller must not enter them anew.
@@ -67,35 +69,17 @@ impl Wallet {
     /// Lines that another order has paid with the same payee and amount are left out. More than 500 lines become several
     /// parts, after their sum was checked against the balance; a later part can still [fail](PaymentError::RunIncomplete).
     pub fn pay_run(&self, id: &str, lines: &[RunLine]) -> Result<RunOutcome, PaymentError> {
-        self.give_run(&self.checked(id)?, lines, Purpose::Pay)
+        self.give_run(&self.checked(id)?, lines, RunPurpose::Pay)
     }
 
     /// Like [`Wallet::pay_run`], for an account with several owners. The last approval that is needed pays.
     ///
-    /// The maker passes the lines. A checker passes its own copy of them, or `None` to approve the lines that are pending
-    /// under this id, whatever they are.
+    /// The maker passes the lines. A checker passes its own copy of them, or those from [`Wallet::run_lines`] that it has
+    /// checked. `None` is refused, because the maker could replace the run between a check and its approval.
     pub fn approve_run(&self, id: &str, lines: Option<&[RunLine]>) -> Result<RunOutcome, PaymentError> {
-        let tid = self.checked(id)?;
-        if let Some(lines) = lines {
-            return self.give_run(&tid, lines, Purpose::Approve);
-        }
-        let run = self.known_run(id)?;
-        let refused = |reason: &str| self.signer.client.unsigned(&format_args!("the run {tid} {reason}"));
-        match run.status {
-            _ if run.id != id => {
-                return Err(refused("is a later part; approve the id of the whole run").into());
-            }
-            RunStatus::Pending | RunStatus::Paid => {}
-            RunStatus::None => return Err(refused("is not pending").into()),
-            RunStatus::Incomplete => {
-                return Err(refused("is missing parts; its maker must enter it again").into());
-            }
-            _ => return Err(refused("was rejected, or the id of a part is used for something else").into()),
-        }
-        let lines = self.run_lines(&run)?;
-        let lines =
-            lines.ok_or_else(|| refused("has lines that this node no longer stores; pass your own copy"))?;
-        self.give_run(&tid, &lines, Purpose::ApprovePending)
+        let refusal = "an approval must name the run's lines; read them with `run_lines`, check them, and pass them";
+        let lines = lines.ok_or_else(|| self.signer.client.unsigned(&refusal))?;
+        self.give_run(&self.checked(id)?, lines, RunPurpose::Approve)
     }
 
     /// The status of all parts of a run. Unless the run is paid, the read is [fresh](Client::fresh).
@@ -199,16 +183,24 @@ impl Wallet {
         run.filter(|run| run == listed).map(Some).ok_or_else(changed)
     }
 
-    fn give_run(&self, id: &Label, lines: &[RunLine], purpose: Purpose) -> Result<RunOutcome, PaymentError> {
+    fn give_run(&self, id: &Label, lines: &[RunLine], purpose: RunPurpose) -> Result<RunOutcome, PaymentError> {
         self.require_protocol()?;
-        let must_pay = purpose == Purpose::Pay;
+        let must_pay = purpose == RunPurpose::Pay;
         let plan = self.plan_at(&self.reader().retrying_for(self.time_left()), id, lines)?;
-        let (mut steps, mut changes) = (RunSteps::new(self, (id, lines), &plan, must_pay)?, 0);
+        let mut steps = RunSteps::new(self, (id, lines), &plan, must_pay)?;
+        self.give_steps(&mut steps, purpose)?;
+        Ok(steps.outcome())
+    }
+
+    /// Signs the open parts of a run whose plan the caller has reviewed. `steps` shows how far it has come, also after an error.
+    #[doc(hidden)]
+    pub fn give_steps(&self, steps: &mut RunSteps<'_>, purpose: RunPurpose) -> Result<(), PaymentError> {
+        let (must_pay, mut changes) = (purpose == RunPurpose::Pay, 0);
         while let Some(at) = steps.next_to_sign() {
-            let RunStep { id, run, approves, .. } = steps.steps()[at].clone();
-            if purpose == Purpose::ApprovePending && approves.is_none() {
+            let RunStep { id, run, approves, tally, .. } = steps.steps()[at].clone();
+            if purpose == RunPurpose::ApprovePending && approves.is_none() {
                 let error = self.signer.client.unsigned(&format_args!("the run {id} is no longer pending"));
-                return Err(unless_partly_paid(&steps, error.into()));
+                return Err(unless_partly_paid(steps, error.into()));
             }
             let error = match self.give_part(&id, run, approves, must_pay) {
                 Ok(Approval::Pending(tally)) => {
@@ -219,7 +211,11 @@ impl Wallet {
                     steps.note(at, None, payment.is_repeat);
                     continue;
                 }
-                Err(error @ PaymentError::NotSent(_)) => return Err(unless_partly_paid(&steps, error)),
+                Err(PaymentError::Unknown { .. }) if !self.signer.client.awaits_verdicts => {
+                    steps.note(at, tally, false);
+                    continue;
+                }
+                Err(error @ PaymentError::NotSent(_)) => return Err(unless_partly_paid(steps, error)),
                 Err(error) => error,
             };
             match steps.recover(at) {
@@ -227,13 +223,13 @@ impl Wallet {
                 // The batch may still commit, so other parts under the same ids would race with it.
                 _ if matches!(error, PaymentError::Unknown { .. }) => return Err(error),
                 Ok(Recovery::Changed) if changes < CHANGES => changes += 1,
-                Ok(_) => return Err(unless_partly_paid(&steps, error)),
+                Ok(_) => return Err(unless_partly_paid(steps, error)),
                 Err(cause) => {
                     return Err(unknown(format_args!("{error}, and the run's status is not known: {cause}")));
                 }
             }
         }
-        Ok(steps.outcome())
+        Ok(())
     }
 
     fn give_part(
@@ -250,7 +246,7 @@ impl Wallet {
                 .unsigned(&"a run cannot share its batches with other transactions")
                 .into());
         }
-        let mut ticket = self.ticket(run.into(), Some(id.clone()), self.client().signing_time_ms()?)?;
+        let mut ticket = self.ticket(run.into(), Some(id.clone()), self.signing_time_ms()?)?;
         ticket.now = must_pay;
         self.give(Intent { approves, ..ticket.into() }, Vec::new())
     }

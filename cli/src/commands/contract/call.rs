@@ -2,32 +2,33 @@
 
 mod payment;
 
-use std::io::{Sink, Write, sink};
+use std::io::Write;
 use std::time::Duration;
 
 use anyhow::{Context as _, Error, Result, anyhow, ensure};
 use clap::Args;
-use dgt_client::api::{BatchState, RejectionCode, SimulatedRejection, SimulationRequest};
+use dgt_client::api::{Receipt, RejectionCode, SimulatedRejection, SimulationRequest};
 use dgt_client::{Declare, Prepared, Step};
-use ledger_types::contract::{Callee, Contract, ContractSetting};
+use ledger_types::contract::{Callee, Contract};
 use ledger_types::hash::sha256;
 use ledger_types::nonce;
-use ledger_types::proto::client as proto;
 use txfamilies::BatchSigner as _;
 use txfamilies::dec::{ContractCall, Label};
 
 use self::payment::{Payment, PaymentFlags};
 use super::outcome::Outcome;
 use super::payload::PayloadFlags;
-use crate::ask::{NoDoubt, tell, warn};
+use crate::ask::{NoDoubt, warn};
 use crate::families::{contract_named, unpermitted};
-use crate::output::{DocumentFormat, DocumentStyle, printable};
+use crate::outcome::{self, RefusalCode, Report, WithReport as _};
+use crate::output::{DocumentStyle, printable};
 use crate::parties::acting::Signer;
-use crate::writing::attempt::{Attempt, Run, tell_of_repeat};
 use crate::writing::call_approval::Approver;
+use crate::writing::commit::{Sent, commit};
 use crate::writing::governance::{LIFETIME_MS, deadline_ms};
-use crate::writing::idempotency::{IdempotencyFlag, KeyedWriter, Purpose, before_lookup};
+use crate::writing::keyed::{IdempotencyFlag, KeyedWriter, Purpose, before_lookup};
 use crate::writing::signing::{Signing, require_write_protocol};
+use crate::writing::unfinished::{CALL, RunId};
 use dgt::clock::wall_ms;
 
 #[derive(Debug, Args)]
@@ -42,6 +43,9 @@ pub(crate) struct Call {
     dry_run: bool,
     #[command(flatten)]
     idempotency: IdempotencyFlag,
+    /// Call without an idempotency key, which a script otherwise needs. A retry then executes the call a second time.
+    #[arg(long, conflicts_with_all = ["idempotency_key", "dry_run", "pay"])]
+    no_key: bool,
     #[command(flatten)]
     payment: PaymentFlags,
     /// The family version [default: the last one that the contract lists].
@@ -54,66 +58,114 @@ pub(crate) struct Call {
 }
 
 impl Call {
-    pub(super) fn run(self, out: &mut dyn Write, approver: Approver) -> Result<()> {
-        if let Some(key) = self.idempotency.key() {
-            return self.run_with_key(out, key, &self.payload.read_canonical()?);
+    pub(super) fn run(self, out: &mut dyn Write, approver: Approver) -> Result<Report> {
+        if self.dry_run {
+            self.simulate(out)
+        } else if self.payment.needs_owners() {
+            self.approve(out, approver)
+        } else if self.no_key {
+            self.run_without_key(out)
+        } else if let Some(key) = self.idempotency.key() {
+            self.run_with_key(out, key, &self.payload.read_canonical()?)
+        } else {
+            CALL.require_id_or_person(None)?;
+            let payload = self.payload.read_canonical()?;
+            let run = RunId::choose(CALL, &self.request_text(&payload)?, None)?;
+            let result = self.run_with_key(out, &run.id, &payload);
+            run.finish(result)
         }
-        let payload = self.payload.read()?;
-        if !self.dry_run {
-            // Otherwise an old protocol would show as a missing contract.
-            require_write_protocol(&self.signing.connection)?;
-        }
-        let contract = contract_named(&self.signing.connection, &self.name)?;
-        let version = self.version(&contract)?;
-        self.check_payable(&contract)?;
-        if let Some(approval) = self.payment.of_owners(&self.signing.connection)? {
-            let call = ContractCall { contract: self.name.clone(), version: version.to_owned(), payload };
-            let batch = approver(self.statuses(out, &mut sink()), &self.signing, &approval, call)?;
-            // The last batch has the call, if that was made.
-            return batch.map_or(Ok(()), |batch| self.print_outcome(out, &batch));
-        }
-        let key =
-            if self.dry_run { self.signing.signer_for_any_protocol()? } else { self.signing.signer()? };
-        let request = SimulationRequest::new(&self.name, version, payload, &key.public_key());
-        if !self.dry_run {
-            return self.send(out, &contract, &request, &key);
-        }
-        let simulation = self.prepare(&request, &key)?.simulation;
-        let refusal = simulation.rejection.as_ref().map(|it| self.refusal(&contract, &request, it));
-        let printed = Outcome::simulated(simulation).print(out, self.style.format);
-        refusal.map_or(printed, Err)
     }
 
-    fn run_with_key(&self, out: &mut dyn Write, key: &Label, payload: &[u8]) -> Result<()> {
-        ensure!(
-            !self.payment.needs_owners(),
-            "--by cannot be combined with --idempotency-key: the transfer id already makes the call safe to retry. Use \
-             --tid with --once"
-        );
+    fn simulate(&self, out: &mut dyn Write) -> Result<Report> {
+        let payload = self.payload.read()?;
+        let contract = contract_named(&self.signing.connection, &self.name)?;
+        let key = self.signing.signer_for_any_protocol()?;
+        let request = SimulationRequest::new(&self.name, self.version(&contract)?, payload, &key.public_key());
+        let simulation = self.prepare(&request, &key)?.simulation;
+        let refusal = simulation.rejection.as_ref().map(|rejection| self.refusal(&contract, &request, rejection));
+        let report = Outcome::simulated(simulation).print(out, self.style.format)?;
+        match refusal {
+            Some(error) => Err(report.failing(error)),
+            None => Ok(report),
+        }
+    }
+
+    /// Gives the signer's approval of a payment with this call.
+    fn approve(&self, out: &mut dyn Write, approver: Approver) -> Result<Report> {
+        if self.idempotency.key().is_some() {
+            let message = "--by cannot be combined with --idempotency-key: the transfer id already makes the call safe \
+                           to retry";
+            return Err(outcome::refusal(RefusalCode::Usage, message));
+        }
+        let (connection, payload) = (&self.signing.connection, self.payload.read()?);
+        // Otherwise an old protocol would show as a missing contract.
+        require_write_protocol(connection)?;
+        let contract = contract_named(connection, &self.name)?;
+        self.check_payable(&contract)?;
+        let call = ContractCall { contract: self.name.clone(), version: self.version(&contract)?.to_owned(), payload };
+        let approval = self.payment.of_owners(connection)?.context("--by needs --pay and --tid")?;
+        let (report, receipt) = approver(out, &self.signing, &approval, call)?;
+        self.print_receipt(out, receipt).with_report(report)
+    }
+
+    fn run_with_key(&self, out: &mut dyn Write, key: &Label, payload: &[u8]) -> Result<Report> {
         let connection = &self.signing.connection;
         let keyed = KeyedWriter::new(key, &self.signing)?;
-        let payment = self.payment.of_signer(connection).map_err(|error| before_lookup(key, error))?;
-        let steps = |purpose| self.steps(purpose, payload, payment.as_ref());
-        let written = keyed.write(self.statuses(out, &mut sink()), steps);
+        let payment = self.payment.of_signer(connection).map_err(before_lookup)?;
         let payer = || payment.as_ref().and_then(|payment| Some((payment, self.signing.signer().ok()?)));
-        let written = written.map_err(|error| match payer() {
+        let write = keyed.write(out, |purpose| self.steps(purpose, payload, payment.as_ref()));
+        let write = write.map_err(|error| match payer() {
             Some((_, signer)) => Payment::explain(connection, &signer, error),
             None => error,
         })?;
-        let Some(batch) = written.batch.map(|id| id.to_string()) else {
+        if write.is_new() {
+            let paid = payment.as_ref().map(Payment::words).unwrap_or_default();
+            writeln!(out, "called {}{paid}", self.name)?;
+            if let Some((payment, signer)) = payer() {
+                payment.warn_if_left(connection, &signer, wall_ms().saturating_add(LIFETIME_MS));
+            }
+        }
+        let Some(written) = write.written else { return self.print_pending(out) };
+        let receipt = written.calls.and_then(|mut calls| calls.pop()).map(|call| call.receipt);
+        if receipt.is_none() {
             warn(NoDoubt::TooLate, "the node no longer stores the output of the call");
-            crate::outcome::add("output_unknown", true);
-            return Ok(());
+        }
+        self.print_receipt(out, receipt).with_report(write.report)
+    }
+
+    fn run_without_key(&self, out: &mut dyn Write) -> Result<Report> {
+        let (connection, payload) = (&self.signing.connection, self.payload.read()?);
+        let key = self.signing.signer()?;
+        let contract = contract_named(connection, &self.name)?;
+        let request = SimulationRequest::new(&self.name, self.version(&contract)?, payload, &key.public_key());
+        let Prepared { simulation, transaction } = self.prepare(&request, &key)?;
+        if let Some(rejection) = &simulation.rejection {
+            return Err(self.refusal(&contract, &request, rejection));
+        }
+        let nonce = nonce::expiring(connection.network_id()?, deadline_ms(connection)?, dgt_client::new_nonce()?);
+        let batch = key.sign_round(&[transaction.with_nonce(nonce)], 1)?;
+        if commit(out, connection, &batch, &[], Duration::from_secs(self.signing.wait))? == Sent::Pending {
+            return self.print_pending(out);
+        }
+        writeln!(out, "called {}", self.name)?;
+        let query = [("id", batch.transactions[0].header_signature.as_str()), ("after", &batch.header_signature)];
+        // A failure would invite a second call.
+        let receipt = match connection.data("/receipts", &query) {
+            Ok([receipt]) => Some(receipt),
+            Err(error) => {
+                warn(NoDoubt::TooLate, format_args!("the call is committed, but its receipt cannot be read: {error:#}"));
+                None
+            }
         };
-        if written.is_repeat {
-            return self.print_receipt(out, &batch);
-        }
-        if self.signing.wait == 0 {
-            tell("nothing is done until the batch is committed");
-        } else if let Some((payment, signer)) = payer() {
-            payment.warn_if_left(connection, &signer, wall_ms().saturating_add(LIFETIME_MS));
-        }
-        self.print_outcome(out, &batch)
+        self.print_receipt(out, receipt)
+    }
+
+    /// Identifies a call without its idempotency key.
+    fn request_text(&self, payload: &[u8]) -> Result<String> {
+        let connection = &self.signing.connection;
+        let (network, signer) = (connection.network_id()?, self.signing.signer()?.seen);
+        let paid = self.payment.of_signer(connection)?.as_ref().map(Payment::words).unwrap_or_default();
+        Ok(format!("call {network} {signer} {} {}{paid}", self.name, sha256(&[payload])))
     }
 
     /// The call as the step of a write with an idempotency key.
@@ -165,96 +217,12 @@ impl Call {
         })
     }
 
-    /// The signed call. Fails if the simulation does.
-    fn transaction(
-        &self,
-        contract: &Contract,
-        request: &SimulationRequest,
-        key: &Signer,
-        nonce: &str,
-    ) -> Result<proto::Transaction> {
-        let Prepared { simulation, transaction } = self.prepare(request, key)?;
-        if let Some(rejection) = &simulation.rejection {
-            return Err(self.refusal(contract, request, rejection));
-        }
-        Ok(key.sign_transaction(&transaction.with_nonce(nonce), &key.public_key())?)
+    fn print_pending(&self, out: &mut dyn Write) -> Result<Report> {
+        Ok(self.print_receipt(out, None)?.and("nothing is done until the batch is committed"))
     }
 
-    /// Posts the call once.
-    fn send(
-        &self,
-        out: &mut dyn Write,
-        contract: &ContractSetting,
-        request: &SimulationRequest,
-        key: &Signer,
-    ) -> Result<()> {
-        let connection = &self.signing.connection;
-        let network = connection.network_id()?;
-        let SimulationRequest { family, version, payload, .. } = request;
-        let signer = key.seen;
-        let payment = self.payment.of_signer(connection)?;
-        let paid = payment.as_ref().map(Payment::words).unwrap_or_default();
-        let intent =
-            format!("contract {network} {signer} {family} {version:?} {}{paid}", sha256(&[&payload.0]));
-        // The token has all of the nonce, so that a repeat after an interruption signs the same transaction again.
-        let mut attempt =
-            Attempt::begin(&intent, format!("{}-{}", deadline_ms(connection)?, dgt_client::new_nonce()?))?;
-        attempt.verb = "call";
-        attempt.rely_on_note();
-        let token = attempt.token.text();
-        let until_ms = token.split_once('-').and_then(|(time, _)| time.parse().ok()).unwrap_or(0);
-        let nonce = nonce::expiring(network, until_ms, token);
-
-        let wait = Duration::from_secs(self.signing.wait);
-        let call = || match &payment {
-            Some(payment) => payment.transactions(contract, request, key, (network, until_ms, &nonce)),
-            None => Ok(vec![self.transaction(contract, request, key, &nonce)?]),
-        };
-        let what = format!("call {family}{paid}");
-        let posted = attempt.post(self.statuses(out, &mut sink()), connection, &key.key, call, &what, wait);
-        let (run, id) = match payment {
-            Some(_) => posted.map_err(|error| Payment::explain(connection, key, error))?,
-            None => posted?,
-        };
-        if wait.is_zero() {
-            tell("nothing is done until the batch is committed");
-        } else {
-            if run == Run::Earlier {
-                tell_of_repeat(&what);
-            }
-            payment.iter().for_each(|payment| payment.warn_if_left(connection, key, until_ms));
-        }
-        let printed = self.print_outcome(out, &id);
-        attempt.finish();
-        printed
-    }
-
-    /// Where the statuses of batches are printed. A document has them as fields instead.
-    fn statuses<'a>(&self, out: &'a mut dyn Write, nowhere: &'a mut Sink) -> &'a mut dyn Write {
-        if self.style.format == DocumentFormat::Default { out } else { nowhere }
-    }
-
-    /// Prints the receipt of a batch's last transaction, unless the command has not waited for it.
-    fn print_outcome(&self, out: &mut dyn Write, id: &str) -> Result<()> {
-        if self.signing.wait == 0 {
-            return Outcome::without_receipt(id, BatchState::Pending).print(out, self.style.format);
-        }
-        self.print_receipt(out, id)
-    }
-
-    fn print_receipt(&self, out: &mut dyn Write, id: &str) -> Result<()> {
-        let (connection, format) = (&self.signing.connection, self.style.format);
-        // An exit code of 1 would invite a second call.
-        match Outcome::committed(connection, id) {
-            Ok(outcome) => outcome.print(out, format),
-            Err(error) => {
-                warn(
-                    NoDoubt::TooLate,
-                    format_args!("batch {id} is committed, but its receipt cannot be read: {error:#}"),
-                );
-                Outcome::without_receipt(id, BatchState::Committed).print(out, format)
-            }
-        }
+    fn print_receipt(&self, out: &mut dyn Write, receipt: Option<Receipt>) -> Result<Report> {
+        receipt.map_or_else(Outcome::without_receipt, Outcome::committed).print(out, self.style.format)
     }
 
     fn refusal(
@@ -266,7 +234,6 @@ impl Call {
         let (name, connection) = (&self.name, &self.signing.connection);
         let SimulatedRejection { message, detail, rejection_code, .. } = rejection;
         let code = rejection_code.unwrap_or_else(|| RejectionCode::of_text(message));
-        crate::outcome::note_rejection(code);
         let detail = detail.as_ref().map(|it| format!(" ({it})")).unwrap_or_default();
         let advice = if contract.paused {
             Some(format!(
@@ -282,9 +249,9 @@ impl Call {
             unpermitted(connection, name, std::slice::from_ref(&request.version)).ok().flatten()
         };
         let advice = advice.map(|it| format!("\n{}", printable(&it))).unwrap_or_default();
-        anyhow!(
+        Report::rejected(code).failing(anyhow!(
             "the call would be rejected, and was not sent: {}{advice}",
             printable(&format!("{message}{detail}"))
-        )
+        ))
     }
 }

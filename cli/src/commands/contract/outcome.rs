@@ -2,14 +2,13 @@
 
 use std::io::Write;
 
-use anyhow::{Context as _, Result};
-use dgt_client::api::{Base64, Batch, BatchState, Event, Simulation};
+use anyhow::Result;
+use dgt_client::api::{Base64, Event, Receipt, Simulation};
 use ledger_types::contract::CALL_EVENT;
 use serde_json::{Value, json};
 
-use crate::connection::client::Connection;
-use crate::connection::pages::path_of;
 use crate::families::print_facts;
+use crate::outcome::Report;
 use crate::output::{DocumentFormat, python_bytes};
 
 pub(super) struct Outcome {
@@ -26,36 +25,28 @@ impl Outcome {
         Self { document, data: simulation.data, events: simulation.events, fuel: Some(simulation.fuel) }
     }
 
-    pub(super) fn without_receipt(batch: &str, status: BatchState) -> Self {
+    pub(super) fn without_receipt() -> Self {
         // Without this field, a script would take the empty list for a call that has no output.
-        let document = json!({"batch_id": batch, "status": status, "output_unknown": true});
-        Self { document, data: Vec::new(), events: Vec::new(), fuel: None }
+        Self { document: json!({"output_unknown": true}), data: Vec::new(), events: Vec::new(), fuel: None }
     }
 
-    /// The call is the batch's last transaction.
-    pub(super) fn committed(connection: &Connection, batch: &str) -> Result<Self> {
-        let Batch { transactions, .. } = connection.data(&path_of("batches", batch)?, &[])?;
-        let call = transactions.last().context("the batch has no transaction")?;
-        let receipt = connection.ask(|node| node.receipt(&call.header_signature))?;
-        let mut document = json!(receipt);
-        document["batch_id"] = batch.into();
-        document["status"] = json!(BatchState::Committed);
-        Ok(Self { document, data: receipt.data, events: receipt.events, fuel: None })
+    pub(super) fn committed(receipt: Receipt) -> Self {
+        Self { document: json!(receipt), data: receipt.data, events: receipt.events, fuel: None }
     }
 
-    pub(super) fn print(mut self, out: &mut dyn Write, format: DocumentFormat) -> Result<()> {
+    /// Prints the outputs and events for a person, or returns them as the fields of the command's object.
+    pub(super) fn print(mut self, out: &mut dyn Write, format: DocumentFormat) -> Result<Report> {
         if format != DocumentFormat::Default {
             // `data` as text, or null. Parsing it as JSON would round large numbers.
             self.document["output"] =
                 self.data.iter().map(|it| Value::from(str::from_utf8(&it.0).ok())).collect();
             let fields = self.document.as_object().into_iter().flatten();
-            fields.for_each(|(name, value)| crate::outcome::add(name, value));
-            return Ok(());
+            return Ok(fields.fold(Report::default(), |report, (name, value)| report.with(name, value)));
         }
         let outputs = self.data.iter().map(|it| ("output", shown(&it.0)));
         let events = self.events.iter().map(|it| ("event", event(it)));
         let fuel = self.fuel.map(|fuel| ("fuel", fuel.to_string()));
-        print_facts(out, &Vec::from_iter(outputs.chain(events).chain(fuel)))
+        print_facts(out, &Vec::from_iter(outputs.chain(events).chain(fuel))).map(Report::from)
     }
 }
 

@@ -7,7 +7,7 @@ use clap::{Args, Subcommand};
 use dgt_client::api::AccountSummary;
 use ledger_types::acting::Actor;
 use serde_json::Value;
-use txfamilies::dec::{AccountOptions, Command, Order};
+use txfamilies::dec::{Account, AccountOptions, Command, Order, Owners, RecordName, Signers};
 
 use super::claim;
 use super::lookup::Lookup;
@@ -17,6 +17,7 @@ use super::wallet::{AsKey, AsOwner, Wallet};
 use crate::ask::{confirm, doubt};
 use crate::connection::client::Connection;
 use crate::families::TypedAmount;
+use crate::outcome::Report;
 use crate::output::{Cell, Column, DocumentStyle, Row, print_document};
 use crate::parties::{sole_control, users};
 
@@ -52,6 +53,12 @@ pub(crate) enum Accounts {
     /// least two. On a network where one vote changes a setting, the member can also complete the claim alone, by
     /// running this command again after 7 days.
     Claim(claim::Claim),
+    #[command(flatten)]
+    Read(Reads),
+}
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum Reads {
     /// Show an account with its owners, holds and tokens.
     Show {
         #[command(flatten)]
@@ -121,11 +128,15 @@ impl Options {
 }
 
 impl Accounts {
-    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<Report> {
         match self {
             Self::Open { owners, options, key } => {
-                let wallet = key.wallet()?;
-                let owners = wallet.node.signers(&owners)?;
+                let mut wallet = key.wallet()?;
+                let (owners, options) = (wallet.node.signers(&owners)?, options.checked(wallet.node)?);
+                if options == AccountOptions::default() && is_open_with(&wallet, owners.as_ref())? {
+                    writeln!(out, "the account {} is already open with these owners", wallet.account())?;
+                    return Ok(Report::default());
+                }
                 if let Some(owners) = &owners
                     && is_of_company(&wallet)?
                     && claim::warn_of_plain_keys(wallet.node, owners)?
@@ -133,16 +144,23 @@ impl Accounts {
                     confirm("Open it anyway?")?;
                 }
                 sole_control::check_new_signers(wallet.node.0, &[("owners", owners.as_ref())])?;
-                wallet.send(out, Command::Open { options: options.checked(wallet.node)?, owners })
+                wallet.send(out, Command::Open { options, owners })
             }
             Self::Claim(claim) => claim.run(out),
             Self::Set { options, owner } => {
                 let is_given =
                     options.limit.is_some() || options.spend_period.is_some() || options.status.is_some();
                 ensure!(is_given, "pass --limit, --spend-period or --status");
-                let wallet = owner.wallet()?;
-                wallet.send(out, Order::Options(options.checked(wallet.node)?))
+                owner.wallet()?.order(out, |wallet| Ok(Order::Options(options.checked(wallet.node)?)))
             }
+            Self::Read(read) => read.run(out).map(Report::from),
+        }
+    }
+}
+
+impl Reads {
+    fn run(self, out: &mut dyn Write) -> Result<()> {
+        match self {
             Self::Show { whose, block, style } => {
                 let account = whose.id()?;
                 let answer: Value =
@@ -175,6 +193,16 @@ impl Accounts {
             }
         }
     }
+}
+
+fn is_open_with(wallet: &Wallet<'_>, owners: Option<&Signers>) -> Result<bool> {
+    let account = wallet.node.record::<Account>(&RecordName::Account(wallet.account()))?;
+    let Some(account) = account.filter(|account| account.is_opened) else { return Ok(false) };
+    Ok(match (&account.owners, owners) {
+        (Owners::Key, None) => true,
+        (Owners::Several(present), Some(wanted)) => claim::are_same(present, wanted),
+        _ => false,
+    })
 }
 
 /// Whether the signer's own account is that of a role or a member.

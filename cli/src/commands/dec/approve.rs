@@ -3,27 +3,26 @@
 
 use std::io::Write;
 
-use anyhow::{Context as _, Result, anyhow, bail, ensure};
+use anyhow::{Context as _, Error, Result, anyhow, bail, ensure};
 use clap::Args;
+use dgt_client::PaymentError;
 use ledger_types::TransactionId;
 use txfamilies::dec::{
     AccountId, Coin, Command, Hold, Instruction, Label, Order, Payer, PendingCommand, RecordName, Tally,
     Trade, is_hold_name,
 };
 
-use super::cautions::EXPECTED_ISSUER;
-use super::conclusion::Conclusion;
 use super::delivery::{Delivery, call_words};
 use super::lookup::Lookup;
 use super::outcome::SignedCommand;
 use super::payers::{EXAMINED, KnownId, Stage};
 use super::run::{Checking, payer_of_run};
-use super::standing::{command_line, payer_flag, rejection_lines};
+use super::standing::{awaiting, command_line, explain_use, payer_flag, rejection_lines};
 use super::status_fields::signer_name;
 use super::wallet::{AsKey, Wallet};
-use crate::ask::{NoDoubt, is_strict, tell, warn};
+use crate::ask::{NoDoubt, has_person, tell, warn};
 use crate::connection::pages::Window;
-use crate::outcome::{self, RefusalCode};
+use crate::outcome::{self, Outcome, RefusalCode, Report, WithReport as _};
 use crate::output::shell_word;
 use crate::parties::names::with_names;
 use dgt::clock::utc;
@@ -38,9 +37,8 @@ pub(crate) struct Approve {
     /// Approve a pool payout instead of an account's order.
     #[arg(long, conflicts_with = "by")]
     payout: bool,
-    /// Approve the order only if it began with this transaction, which `dgt dec approvals` shows. A script that
-    /// checks an order before approving it needs this, because the signers could cancel the order and begin another
-    /// with the same transfer id. Required with --strict.
+    /// Approve the order only if it began with this transaction, which `dgt dec approvals` shows. A script needs
+    /// this, because the maker could withdraw the order that it has checked, and begin another with the same transfer id.
     #[arg(long, value_name = "ID")]
     transaction: Option<TransactionId>,
     #[command(flatten)]
@@ -50,13 +48,18 @@ pub(crate) struct Approve {
 }
 
 impl Approve {
-    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
-        let wallet = self.key.wallet()?;
-        let (node, signer, tid) = (wallet.node, wallet.account(), &self.tid);
-        outcome::add("transfer_id", tid.as_str());
-        let coin = node.coin()?;
-        let by = node.optional_account(self.by.as_deref())?.map(Payer::Account);
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<Report> {
+        let wallet = Wallet { tid: Some(self.tid.clone()), ..self.key.wallet()? };
+        let by = wallet.node.optional_account(self.by.as_deref())?.map(Payer::Account);
         let named = by.or(self.payout.then_some(Payer::Pools));
+        // A node that is behind would show an order that was replaced or paid since. Later reads go no further back.
+        wallet.node.0.ask(|node| node.transfer(named.unwrap_or(wallet.payer()), &self.tid))?;
+        self.approve(out, wallet, named).map_err(checked).with_report(Report::default().step_only())
+    }
+
+    fn approve(&self, out: &mut dyn Write, mut wallet: Wallet<'_>, named: Option<Payer>) -> Result<Report> {
+        let (node, signer, tid) = (wallet.node, wallet.account(), &self.tid);
+        let coin = node.coin()?;
         let mut found = match named {
             Some(payer) => Vec::from_iter(KnownId::find(node, &coin, payer, tid)?),
             None => {
@@ -67,9 +70,7 @@ impl Approve {
         };
         found.retain(|known| !known.is_freed());
         if let Some(account) = payer_of_run(&wallet, &found, named.is_some())? {
-            let repeat_with = if named.is_some() { Vec::new() } else { payer_flag(account.into()) };
-            let wallet = Wallet { by: Some(account), repeat_with, ..wallet };
-            return self.checking.approve(out, wallet, tid, self.transaction, named.is_some());
+            return self.checking.approve(out, &wallet.of_payer(account.into()), tid, self.transaction, named.is_some());
         }
         self.checking.require_unused(tid, &found)?;
         let meant = |payer, executed: &Instruction| match self.transaction {
@@ -77,7 +78,7 @@ impl Approve {
             None => named.is_some().then(|| executed.clone()),
         };
         let Some((transfer, pending)) = choose(node, &found, (signer, tid))? else {
-            return nothing_to_approve(&wallet, &found, tid, meant)?.publish();
+            return nothing_to_approve(out, wallet, &found, (named, tid), meant);
         };
         let first = TransactionId(pending.transaction);
         ensure!(
@@ -93,7 +94,6 @@ impl Approve {
                 payer_flag(transfer.payer).join(" ")
             )
         })?;
-        let by = if let Payer::Account(id) = transfer.payer { Some(id) } else { None };
         let held = pin(node, &coin, &mut request.instruction)?;
         let (count, needed) = (pending.approved_by.len(), transfer.signers.needed);
         let details =
@@ -128,21 +128,17 @@ impl Approve {
         }
         // After an appointment has lowered the threshold, a repeated approval executes the command.
         if count < needed && pending.approved_by.contains_key(&signer) {
-            let error = anyhow!(
-                "this key has already approved {tid}, which is still pending, {count} of {needed}; another signer must run:\n  {}",
-                command_line(node, "approve", transfer.payer, tid)
-            );
-            return Conclusion::awaiting(Tally { approvals: count, needed }).failing(error).publish();
+            writeln!(out, "this key has already approved {tid}, which is still pending, {count} of {needed}")?;
+            let next_step = command_line(node, "approve", transfer.payer, tid);
+            let report = awaiting(Tally { approvals: count, needed }).with("transfer_status", "pending");
+            return Ok(report.and(format!("another signer must run:\n  {next_step}")));
         }
-        let mut repeat_with = if named.is_some() { Vec::new() } else { payer_flag(transfer.payer) };
-        if self.transaction.is_none() {
-            repeat_with.extend(["--transaction".to_owned(), first.to_string()]);
-        }
-        if self.transaction.is_none() && is_strict() {
-            outcome::note_refusal(RefusalCode::Strict);
-            bail!(
-                "with --strict, you must identify the order that you have checked: add --transaction {first}"
+        if self.transaction.is_none() && !has_person() {
+            let message = format!(
+                "nothing was approved: a script must name the order that it has checked, because the maker can replace \
+                 it. If you have checked the order above, add --transaction {first}"
             );
+            return Err(outcome::refusal(RefusalCode::Usage, message));
         }
         let is_last = count + 1 >= needed;
         let question = match is_last {
@@ -150,22 +146,29 @@ impl Approve {
             true => "Approve and execute it?",
             false => "Approve it?",
         };
-        let wallet = Wallet {
-            by,
-            tid: Some(self.tid.clone()),
+        if self.transaction.is_none() {
+            wallet.question = Some(question);
+        }
+        let mut wallet = Wallet {
             reuse: request.reuse,
             approves: Some(first),
-            // The call must not run after a mere approval of its hold.
-            now: is_last && request.call.is_some(),
-            repeat_with,
-            // A script that names the transaction has looked at it.
-            question: (!is_strict()).then_some(question),
-            answered: self.transaction.map(|_| EXPECTED_ISSUER),
+            knows_issuer: true,
+            // The maker has decided that, and the order is shown above with the contract's name.
+            without_call: true,
             delivery: request.call.map(Delivery::Approved),
-            ..wallet
+            ..wallet.of_payer(transfer.payer)
         };
         wallet.send(out, request.instruction)
     }
+}
+
+/// The command's own refusals follow a current read of the transfer id.
+fn checked(error: Error) -> Error {
+    let is_undecided = Report::of_error(&error).outcome() == Some(Outcome::Unknown);
+    if is_undecided || Report::client_error(&error).is_some() || outcome::has_open_batch() {
+        return error;
+    }
+    Report::default().id_checked().failing(error)
 }
 
 /// The order in the transaction that a checker has looked at, if the node shows that it has this payer and transfer id.
@@ -211,38 +214,64 @@ fn choose<'a>(
 
 /// Why the signer can approve nothing under this id. If the order that is `meant` was executed, this run is a repeat.
 fn nothing_to_approve(
-    wallet: &Wallet<'_>,
+    out: &mut dyn Write,
+    wallet: Wallet<'_>,
     found: &[KnownId],
-    tid: &Label,
+    (named, tid): (Option<Payer>, &Label),
     meant: impl Fn(Payer, &Instruction) -> Option<Instruction>,
-) -> Result<Conclusion> {
-    let (signer, mut conclusion, mut lines) = (wallet.account(), Conclusion::default(), Vec::new());
-    for KnownId { payer, stage, .. } in found.iter().filter(|it| it.has_signer(signer)).take(EXAMINED) {
-        if !matches!(stage, Stage::Used) {
-            lines.push(format!(
-                "the approvals of {tid} for {payer} have lapsed, and nothing was paid; send the order again"
-            ));
-            continue;
-        }
-        let mut earlier = wallet.earlier_use((*payer, tid), |first| meant(*payer, first))?;
-        lines.append(&mut earlier.lines);
-        if conclusion.outcome.is_none() {
-            conclusion = earlier;
-        }
+) -> Result<Report> {
+    let signer = wallet.account();
+    let own = || found.iter().filter(|known| known.has_signer(signer));
+    if let Some(&KnownId { payer, .. }) = own().find(|known| matches!(known.stage, Stage::Used)) {
+        return repeat(out, &wallet.of_payer(payer), tid, |first| meant(payer, first));
     }
+    let lapsed = own().take(EXAMINED).map(|KnownId { payer, .. }| {
+        format!("the approvals of {tid} for {payer} have lapsed, and nothing was paid; send the order again")
+    });
     let foreign = found.iter().filter(|known| matches!(known.stage, Stage::Pending(_)));
-    lines.extend(foreign.take(EXAMINED).map(|KnownId { payer, .. }| {
+    let foreign = foreign.take(EXAMINED).map(|KnownId { payer, .. }| {
         format!(
             "{tid} is pending for {payer}, but the key of {signer} is not one of that payer's signers; check --key \
              and --as"
         )
-    }));
-    ensure!(
-        !lines.is_empty(),
-        "no order with the transfer id {tid} is pending for this key: the order was never sent, was cancelled, has \
+    });
+    let lines: Vec<String> = lapsed.chain(foreign).collect();
+    ensure!(lines.is_empty(), "nothing to approve: {}", lines.join("\n"));
+    let error = anyhow!(
+        "no order with the transfer id {tid} is pending for this key: the order was never sent, was withdrawn, has \
          lapsed, or was executed over 7 days ago. Look the id up with `dgt dec transfer ID --by ACCOUNT`"
     );
-    Ok(conclusion.failing(anyhow!("nothing to approve: {}", lines.join("\n"))))
+    Err(match named {
+        Some(payer) => wallet.of_payer(payer).before_order(error),
+        None => error,
+    })
+}
+
+/// Reports a transfer id that is in use. `meant` turns the order that has used it into the one that the user means, if
+/// that is known.
+fn repeat(
+    out: &mut dyn Write,
+    wallet: &Wallet<'_>,
+    tid: &Label,
+    meant: impl FnOnce(&Instruction) -> Option<Instruction>,
+) -> Result<Report> {
+    let transfer = wallet.node.transfer(wallet.payer(), tid)?;
+    let Some(first) = transfer.execution.as_ref().or(transfer.offer.as_ref()) else {
+        if transfer.is_sealed() || transfer.cancellation.is_none() {
+            return Err(wallet.undecided(PaymentError::Unknown { reason: explain_use(&transfer) }));
+        }
+        let ticket = wallet.ticket(Command::Cancel)?;
+        return Err(wallet.explain(&ticket, PaymentError::TransferIdUsed(transfer.into())));
+    };
+    let Some(order) = meant(&first.instruction) else {
+        return Err(wallet.before_order(anyhow!("nothing to approve; to identify the order, add --by and --transaction")));
+    };
+    let intent = wallet.intent(order)?;
+    match wallet.of_library()?.recall(&intent) {
+        Ok(Some(approval)) => wallet.print(out, &intent.ticket, &approval),
+        Ok(None) => Err(wallet.before_order(anyhow!("nothing to approve"))),
+        Err(error) => Err(wallet.explain(&intent.ticket, error)),
+    }
 }
 
 /// Checks the payee as if the command had been typed. A settlement is bound to the hold as it is now, whose amount is

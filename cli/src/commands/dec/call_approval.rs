@@ -3,12 +3,15 @@
 
 use std::io::Write;
 
-use anyhow::{Context as _, Error, Result, ensure};
+use anyhow::Result;
+use dgt_client::Approval;
+use dgt_client::api::Receipt;
 use txfamilies::dec::{ContractCall, Instruction};
 
 use super::deadline::Deadline;
 use super::delivery::Delivery;
 use super::wallet::Wallet;
+use crate::outcome::{RefusalCode, Report, refusal};
 use crate::writing::call_approval::CallApproval;
 use crate::writing::signing::Signing;
 
@@ -20,24 +23,24 @@ pub(crate) fn send(
     signing: &Signing,
     approval: &CallApproval<'_>,
     call: ContractCall,
-) -> Result<Option<String>> {
+) -> Result<(Report, Option<Receipt>)> {
     let &CallApproval { amount, by, tid, reuse, until } = approval;
-    let until = Deadline::parse(until.unwrap_or(LASTS)).map_err(Error::msg).context("invalid --until")?;
+    let until = Deadline::parse(until.unwrap_or(LASTS))
+        .map_err(|problem| refusal(RefusalCode::Usage, format_args!("invalid --until: {problem}")))?;
     let most = ContractCall::PAYLOAD_BYTES;
-    ensure!(
-        call.payload.len() <= most,
-        "the call is too large: a call that needs the owners' approval may have at \
-         most {most} bytes"
-    );
-    let mut wallet = Wallet { tid: Some(tid.clone()), ..Wallet::new(signing)?.acting_for(Some(by))? };
+    if call.payload.len() > most {
+        let message = format!("the call is too large: a call that needs the owners' approval may have at most {most} bytes");
+        return Err(refusal(RefusalCode::Usage, message));
+    }
+    let mut wallet = Wallet { tid: Some(tid.clone()), reuse, ..Wallet::new(signing)?.acting_for(Some(by))? };
     let hold = Instruction::from(call.hold(amount, wallet.end_ms(until)?));
     // Co-signers must repeat the first one's end.
     let pending = wallet.pending_like(hold.clone())?;
-    let reuse = pending.as_ref().map_or(reuse, |pending| reuse.max(pending.reuse));
-    // The call must not run after a mere approval of its hold.
-    let now = wallet.of_library()?.is_last_approval(pending.as_ref())?;
-    let wallet = Wallet { reuse, now, delivery: Some(Delivery::Approved(call)), ..wallet };
-    let mut conclusion = wallet.give(out, pending.and_then(|pending| pending.instruction).unwrap_or(hold))?;
-    let batch = conclusion.batch.take();
-    conclusion.publish().map(|()| batch)
+    wallet.delivery = Some(Delivery::Approved(call));
+    let given = wallet.give(out, pending.and_then(|pending| pending.instruction).unwrap_or(hold))?;
+    let receipt = match given.approval {
+        Some(Approval::Paid(payment)) => payment.receipt,
+        _ => None,
+    };
+    Ok((given.report, receipt))
 }

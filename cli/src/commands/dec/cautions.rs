@@ -1,53 +1,35 @@
-//! What a signer should know before it gives or approves a command that the ledger would take. Scripts get a warning, and a
-//! person is asked as well.
+//! What a signer should know before it gives or approves a command that the ledger would take. An order that would lose
+//! coins is refused. For the others, a script gets a warning, and a person is asked as well.
 
-use anyhow::Result;
+use anyhow::{Result, bail};
 use txfamilies::dec::{
-    Account, AccountId, Command, ContractCall, Hold, Holding, Instruction, Label, Order, Owners, Payer,
-    Quantity, RecordName, Settlement, TokenItem, Trade, TradeTerms, TransferRecord, TransferStatus,
-    is_hold_name,
+    Account, AccountId, Command, Hold, Holding, Instruction, Label, Order, Owners, Payer, Quantity, RecordName,
+    Settlement, TokenItem, Trade, TradeTerms, TransferStatus, is_hold_name,
 };
 
 use super::claim;
 use super::lookup::Lookup;
-use super::namesakes::{has_order, open_hold};
-use super::standing::{can_reject, command_line};
-use crate::ask::{NoDoubt, confirm, doubt, tell, warn};
+use super::wallet::Wallet;
+use crate::ask::{NoDoubt, confirm, confirm_or_refuse, doubt, tell, warn};
 use crate::output::printable;
 use crate::parties::contract_keys;
 use crate::parties::names::Names;
-use dgt::clock::utc;
 
 const GO_ON: &str = "Go on anyway?";
 /// How many of an account's pending orders and offers a warning names.
 const NAMED: usize = 10;
-/// For how long an order without `once` uses its transfer id, less a margin for the time until this order is signed.
-const ID_IN_USE_MS: u64 = 7 * 86_400_000 - 600_000;
-/// The ends of the warning about what a contract gets without a call.
+/// The ends of the refusal about what a contract gets without a call.
 const COINS: &str = "coins. To pay as part of a call, use `dgt contract call --pay`";
-const TOKENS: &str = "tokens. The contract keeps them unless its code transfers them";
-pub(super) const EXPECTED_ISSUER: &str = "Is that the issuer that you expect? (--issuer skips this prompt)";
+const TOKENS: &str = "tokens, and keeps them unless its code transfers them";
+const HELD_COINS: &str = "coins. To take them back, use `dgt dec refund` once the hold has ended";
 
-/// Says what is at stake in an order. Returns the question for a person, if there is one. `call` is the one that the
-/// `signer` has seen with a hold.
-pub(super) fn tell_of_order(
-    node: Lookup<'_>,
-    (account, tid): (AccountId, Option<&Label>),
-    signer: AccountId,
-    instruction: &Instruction,
-    call: Option<&ContractCall>,
-) -> Result<Option<&'static str>> {
-    if let Some((payer, tid)) = Payer::of(instruction, account).zip(tid).filter(|_| instruction.is_cancel()) {
-        return match of_checkers_cancel(node, payer, tid, signer)? {
-            Some(warning) => Ok(Some(caution(warning))),
-            None => match of_holds_name(node, payer, tid)? {
-                Some(warning) => Ok(Some(caution(warning))),
-                None => of_mistyped_id(node, payer, tid, "cancellation"),
-            },
-        };
-    }
-    if let Some(Command::Payout { to, .. } | Command::Faucet { to, .. }) = instruction.command() {
-        return Ok(of_gift(node, *to, COINS)?.map(caution));
+/// Says what is at stake in an order. Returns the question for a person, if there is one.
+pub(super) fn of_order(wallet: &Wallet<'_>, instruction: &Instruction) -> Result<Option<&'static str>> {
+    let (node, account) = (wallet.node, wallet.account());
+    if let Some((payee, what)) = gift_in(node, instruction)?
+        && !wallet.without_call
+    {
+        refuse_contract(node, payee, what)?;
     }
     if !instruction.is_order() {
         return Ok(None);
@@ -55,30 +37,20 @@ pub(super) fn tell_of_order(
     claim::warn_of(node, account)?;
     let warning = match (instruction, instruction.order()) {
         (Instruction::Trade(Trade::Accept { terms, .. }), _) => {
-            let issuer = node.token(&terms.token)?.issuer.to_string();
-            let issuer = Names::of(node.0, [&issuer]).beside(&issuer);
-            tell(format_args!("the issuer of {} is {issuer}", terms.token));
-            return Ok(Some(EXPECTED_ISSUER));
+            return confirm_issuer(wallet, terms).map(|()| None);
         }
-        (Instruction::Trade(Trade::Offer { terms, .. }), _) => of_offer(node, account, tid, terms)?,
-        (_, Some(Order::Hold { name, .. })) if is_hold_name(name) => call.is_none().then(|| {
-            format!(
-                "the hold {name} pays for one specific contract call, which this command cannot show you. \
-                 To see the call before you approve it, use `dgt dec approve`"
-            )
-        }),
+        (Instruction::Trade(Trade::Offer { terms, .. }), _) => of_offer(node, account, wallet.tid.as_ref(), terms)?,
+        (_, Some(Order::Hold { name, .. })) if is_hold_name(name) && wallet.approved_call().is_none() => bail!(
+            "nothing was sent: the hold {name} pays for one specific contract call, which this command cannot show \
+             you. To see the call before you approve it, use `dgt dec approve`"
+        ),
+        (_, Some(Order::Hold { name, .. })) if is_hold_name(name) => None,
         (_, Some(Order::Hold { payee, arbiter, .. })) => of_hold(node, account, *payee, *arbiter)?,
-        (_, Some(Order::Settle { how: Settlement::Release, name, payer, .. })) => {
-            of_release(node, *payer, name)?
+        (_, Some(Order::TokenTransfer { price: Some(price), .. })) => {
+            bail!("nothing was sent: {}", unpaid_price(price))
         }
-        (_, Some(Order::TokenTransfer { price: Some(price), .. })) => Some(unpaid_price(price)),
-        (_, Some(Order::Pay { to, .. })) if *to == account => {
-            return doubt(format_args!("{account} is both payer and payee, so this moves nothing"))
-                .map(|()| None);
-        }
-        (_, Some(Order::Pay { to, purchase: None, .. })) => of_gift(node, *to, COINS)?,
-        (_, Some(Order::TokenTransfer { to, .. } | Order::TokenMint { to, .. })) => {
-            of_gift(node, *to, TOKENS)?
+        (_, Some(Order::Pay { to, .. } | Order::TokenTransfer { to, .. })) if *to == account => {
+            bail!("nothing was sent: {account} is both payer and payee, so this would move nothing")
         }
         _ => None,
     };
@@ -90,84 +62,58 @@ fn caution(warning: impl std::fmt::Display) -> &'static str {
     GO_ON
 }
 
-/// Without `once`, an id pays again after 7 days, and an outage can delay a retry for that long. Returns the question for
-/// a person, if there is one.
-pub(super) fn of_reused_id(node: Lookup<'_>, payer: Payer, tid: &Label) -> Result<Option<&'static str>> {
-    let look_up = || {
-        let Some(value) = node.0.state(&TransferRecord::address(payer.account(), tid))? else {
-            return Ok(None);
-        };
-        let record = TransferRecord::decode(&value)?;
-        let Some(execution) = record.execution.as_ref().filter(|_| !record.is_used_for_ever()) else {
-            return Ok(None);
-        };
-        let used_ms = record.cancellation.map_or(execution.time_ms, |cancellation| cancellation.time_ms);
-        // After an outage the newest block is old, so the id's status does not show yet that the id is free.
-        let is_free = used_ms.saturating_add(ID_IN_USE_MS) <= node.0.signing_ms()?;
-        anyhow::Ok(is_free.then(|| execution.clone()))
-    };
-    match look_up() {
-        Ok(earlier) => Ok(earlier.map(|earlier| {
-            caution(format_args!(
-                "the transfer id {tid} was already used at {} to {}. An id prevents a repeat for only 7 days, so this \
-                 order would be executed as well. If this is a retry, add --once; otherwise choose a new id",
-                utc(earlier.time_ms),
-                printable(&earlier.instruction.to_string())
-            ))
-        })),
-        Err(error) => doubt(format_args!("cannot check whether {tid} has paid before: {error:#}")).map(|()| None),
-    }
-}
-
-/// A cancellation withdraws only the signer's own approval, but commits even if there is none.
-fn of_checkers_cancel(
-    node: Lookup<'_>,
-    payer: Payer,
-    tid: &Label,
-    signer: AccountId,
-) -> Result<Option<String>> {
-    let pending = match node.transfer(payer, tid) {
-        Ok(transfer) => transfer.pending,
-        // Without --strict, no lookup may keep anybody from stopping a payment.
-        Err(error) => {
-            return doubt(format_args!("cannot check whether {tid} is pending: {error:#}")).map(|()| None);
+/// Anybody can issue a token under an unused id, so a buyer must have seen who has issued this one.
+fn confirm_issuer(wallet: &Wallet<'_>, terms: &TradeTerms) -> Result<()> {
+    let issuer = wallet.node.token(&terms.token)?.issuer.to_string();
+    let issuer = Names::of(wallet.node.0, [&issuer]).beside(&issuer);
+    if wallet.knows_issuer {
+        if wallet.approves.is_some() {
+            tell(format_args!("the issuer of {} is {issuer}", terms.token));
         }
-    };
-    let Some(pending) = pending else { return Ok(None) };
-    if pending.needed == 1 || pending.approved_by.contains(&signer) {
-        return Ok(None);
+        return Ok(());
     }
-    let next_step = if can_reject(node) {
-        format!("To stop the order, run:\n  {}", command_line(node, "reject", payer, tid))
-    } else {
-        "Each signer who has approved the order must cancel. `dgt dec reject` needs dgt.protocol 7".to_owned()
-    };
-    Ok(Some(format!(
-        "this cancellation does NOT stop {tid}: it withdraws only your own approval, and you have given none. The order \
-         stays pending, and can still be approved. {next_step}"
-    )))
+    confirm_or_refuse(
+        &format!("The issuer of {} is {issuer}. Is that the issuer that you expect?", terms.token),
+        format_args!(
+            "nothing was sent: anybody can issue a token under an unused id, so name the issuer that you expect with \
+             --issuer ACCOUNT. The issuer of {} is {issuer}",
+            terms.token
+        ),
+    )
 }
 
-/// The cancellation of a hold's name commits, and leaves the hold open.
-fn of_holds_name(node: Lookup<'_>, payer: Payer, tid: &Label) -> Result<Option<String>> {
-    let Payer::Account(account) = payer else { return Ok(None) };
-    let look_up = || match open_hold(node, account, tid)? {
-        Some(hold) if !has_order(&node.transfer(payer, tid)?) => anyhow::Ok(Some(hold)),
-        _ => Ok(None),
-    };
-    // Without --strict, no lookup may keep anybody from stopping a payment.
-    look_up().or_else(|error| {
-        doubt(format_args!("cannot check whether {tid} names a hold: {error:#}")).map(|()| None)
+/// The account to which a command gives something without a call, and the end of the refusal if that is a contract.
+fn gift_in(node: Lookup<'_>, instruction: &Instruction) -> Result<Option<(AccountId, &'static str)>> {
+    if let Some(Command::Payout { to, .. } | Command::Faucet { to, .. }) = instruction.command() {
+        return Ok(Some((*to, COINS)));
+    }
+    Ok(match instruction.order() {
+        Some(Order::Pay { to, purchase: None, .. }) => Some((*to, COINS)),
+        Some(Order::TokenTransfer { to, .. } | Order::TokenMint { to, .. }) => Some((*to, TOKENS)),
+        Some(Order::Settle { how: Settlement::Release, name, payer, .. }) => {
+            node.record::<Hold>(&RecordName::Hold(*payer, name.clone()))?.map(|hold| (hold.payee, HELD_COINS))
+        }
+        _ => None,
     })
 }
 
-/// A cancellation or rejection succeeds with any id, so a mistyped one would pass for the end of an order or a trade.
+fn refuse_contract(node: Lookup<'_>, payee: AccountId, what: &str) -> Result<()> {
+    let Some(contract) = contract_among(node, payee, None)? else { return Ok(()) };
+    let danger = format!(
+        "this pays the contract {contract} without a call, so the contract records and delivers nothing for these {what}"
+    );
+    confirm_or_refuse(
+        &format!("warning: {danger}\n{GO_ON}"),
+        format_args!("nothing was sent: {danger}. If you mean that, add --without-call"),
+    )
+}
+
+/// A rejection succeeds with any id, so a mistyped one would pass for the end of an order or a trade.
 /// Returns the question for a person, if there is one.
 pub(super) fn of_mistyped_id(
     node: Lookup<'_>,
     payer: Payer,
     tid: &Label,
-    noun: &str,
 ) -> Result<Option<&'static str>> {
     let Payer::Account(account) = payer else { return Ok(None) };
     let mut live = match other_open_ids(node, account, tid) {
@@ -182,7 +128,7 @@ pub(super) fn of_mistyped_id(
         live[NAMED] = "and more".to_owned();
     }
     Ok(Some(caution(format_args!(
-        "{account} has no pending order and no open offer under {tid}, so this {noun} stops no order or offer. \
+        "{account} has no pending order and no open offer under {tid}, so this rejection stops no order or offer. \
          These transfer ids are pending or open: {}",
         printable(&live.join(", "))
     ))))
@@ -199,21 +145,6 @@ fn other_open_ids(node: Lookup<'_>, account: AccountId, tid: &Label) -> Result<V
     let offers = client.offers(Some(&account));
     let offers = offers.map(|offer| offer.map(|offer| (offer.seller == seller).then_some(offer.id)));
     Ok(orders.chain(offers).filter_map(Result::transpose).take(NAMED + 1).collect::<Result<_, _>>()?)
-}
-
-/// A failed lookup is only a doubt, since a payment has never depended on it.
-fn of_gift(node: Lookup<'_>, payee: AccountId, what: &str) -> Result<Option<String>> {
-    match contract_among(node, payee, None) {
-        Ok(contract) => Ok(contract.map(|contract| {
-            format!(
-                "this pays the contract {contract} without a call, so the contract records and delivers \
-                 nothing for these {what}"
-            )
-        })),
-        Err(error) => {
-            doubt(format_args!("cannot check whether {payee} is a contract: {error:#}")).map(|()| None)
-        }
-    }
 }
 
 /// The warning for a transfer of tokens that has a price.
@@ -267,17 +198,6 @@ fn of_hold(
              Someone who is not an owner could then call the contract and choose the terms. To have the owners \
              approve the call too, use:\n  dgt contract call {contract} JSON --pay AMOUNT --by {payer} --tid ID{}",
             node.0.flag()
-        )
-    }))
-}
-
-fn of_release(node: Lookup<'_>, payer: AccountId, name: &Label) -> Result<Option<String>> {
-    let Some(hold) = node.record::<Hold>(&RecordName::Hold(payer, name.clone()))? else { return Ok(None) };
-    Ok(contract_among(node, hold.payee, hold.arbiter)?.map(|contract| {
-        format!(
-            "the hold {name} is for the contract {contract}, and releasing it pays the contract without a call. The \
-             contract then records and delivers nothing for these coins. To take the coins back, use `dgt dec \
-             refund` once the hold has ended"
         )
     }))
 }

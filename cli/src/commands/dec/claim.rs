@@ -13,17 +13,19 @@ use ledger_types::user::Group;
 use ledger_types::{PublicKey, Rule};
 use txfamilies::dec::{AccountId, ClaimPayload, ClaimVerb, PendingClaim, SideRecord, Signers, Tally};
 
-use super::conclusion::Conclusion;
 use super::lookup::Lookup;
+use super::standing::awaiting;
 use crate::ask::{NoDoubt, confirm_routine, tell, warn};
 use crate::connection::pages::{Window, read_values};
 use crate::connection::settings::require_rule;
+use crate::outcome::{Outcome, Report};
 use crate::output::printable;
 use crate::parties::belongings;
 use crate::parties::names::{self, Names, with_names};
 use crate::parties::{sole_control, users};
+use crate::writing::commit::{Sent, commit};
+use crate::writing::governance;
 use crate::writing::signing::Signing;
-use crate::writing::{governance, submit};
 use dgt::clock::utc;
 
 #[derive(Debug, Args)]
@@ -49,7 +51,7 @@ struct Claimable {
 }
 
 impl Claim {
-    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<Report> {
         let node = Lookup(&self.signing.connection);
         // A claim with enough votes takes the account, so its withdrawal cannot wait for an upgrade.
         let signer = if self.withdraw {
@@ -75,15 +77,17 @@ impl Claim {
         let payload = claimable.payload(verb);
         let batch = governance::sign(node.0, &signer.key, [payload.transaction()])?;
         let (id, wait) = (batch.header_signature.clone(), Duration::from_secs(self.signing.wait));
-        submit::post(out, node.0, batch, &payload.to_string(), wait)?;
-        if wait.is_zero() {
-            tell("nothing is changed until the batch is committed");
-            return Ok(());
+        if commit(out, node.0, &batch, &[], wait)? == Sent::Pending {
+            return Ok(Report::default().and("nothing is changed until the batch is committed"));
         }
-        match node.0.data(&format!("/dec/accounts/{}", claimable.account()), &[("after", &id)]) {
-            Ok(after) => claimable.report(out, node, &before, &after),
-            Err(error) => Conclusion::unknown("whether more votes are needed", &error).publish(),
-        }
+        let after = node.0.data(&format!("/dec/accounts/{}", claimable.account()), &[("after", &id)]);
+        let after = after.map_err(|error| {
+            let error = error.context("the batch is committed, but dgt cannot tell whether more votes are needed");
+            Report::of(Outcome::Unknown).failing(error)
+        })?;
+        let report = claimable.report(out, node, &before, &after)?;
+        // A withdrawal, and a vote for another member's claim, name only that step.
+        Ok(if self.withdraw || !is_claimant { report.step_only() } else { report })
     }
 }
 
@@ -197,21 +201,20 @@ impl Claimable {
         node: Lookup<'_>,
         before: &shape::Account,
         after: &shape::Account,
-    ) -> Result<()> {
+    ) -> Result<Report> {
         let Some(claim) = &after.claim else {
             let state = match after.owners == before.owners {
                 true => "no claim is pending, and the owners are still",
                 false => "the claim has taken effect, and pending orders are dropped. The owners are now",
             };
-            tell(format_args!("{state} {}", with_names(node.0, &words(&after.owners))));
+            writeln!(out, "{state} {}", with_names(node.0, &words(&after.owners)))?;
             // What the earlier owners have offered can still be accepted, even with tokens that the account gets later.
             if after.owners != before.owners {
                 let key = self.role.as_ref().map_or(self.member, |role| role_key(&self.member, role));
                 belongings::warn_of_open(node.0, key, &self.account().to_string());
             }
-            return Ok(());
+            return Ok(Report::default());
         };
-        Conclusion::awaiting(Tally { approvals: claim.votes.len(), needed: claim.needed }).publish()?;
         tell(format_args!(
             "vote {} of {}, nothing changed yet. The claim lapses at {}. Before that time, another member must run \
              the following command, and pass its own admin key with --key:\n  {}",
@@ -227,7 +230,8 @@ impl Claimable {
                 utc(from_ms.0)
             ));
         }
-        Ok(writeln!(out, "{} of {} have voted for the claim", claim.votes.len(), claim.needed)?)
+        writeln!(out, "{} of {} have voted for the claim", claim.votes.len(), claim.needed)?;
+        Ok(awaiting(Tally { approvals: claim.votes.len(), needed: claim.needed }))
     }
 
     /// The line that votes for these owners. It has the member's id, because names can change, and no node, because each member has its own.
@@ -247,7 +251,7 @@ fn typed(owners: &shape::Signers) -> Result<Signers> {
     Ok(Signers { needed: owners.needed, members })
 }
 
-fn are_same(these: &Signers, those: &Signers) -> bool {
+pub(super) fn are_same(these: &Signers, those: &Signers) -> bool {
     these.needed == those.needed && BTreeSet::from_iter(&these.members) == BTreeSet::from_iter(&those.members)
 }
 

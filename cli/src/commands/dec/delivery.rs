@@ -1,22 +1,15 @@
 //! The call of a contract that follows a hold in its batch, so that both take effect or neither.
 
 use anyhow::{Context as _, Result, ensure};
-use dgt_client::Wallet;
 use dgt_client::api::{Base64, HeldCall};
 use ledger_types::contract::{Callee, ContractSetting};
-use ledger_types::nonce;
-use ledger_types::proto::client as proto;
 use ledger_types::receipt::Event;
 use serde::de::IgnoredAny;
 use serde_json::{Value, json};
-use txfamilies::BatchSigner as _;
-use txfamilies::dec::{BalanceChange, ContractCall, Order};
+use txfamilies::dec::{AccountId, BalanceChange, ContractCall, Instruction, Order};
 
 use super::lookup::Lookup;
-use super::outcome::SignedCommand;
-use crate::families::unsimulated_call;
 use crate::output::{printable, python_bytes};
-use crate::parties::acting::Signer;
 use crate::parties::contract_keys;
 
 pub(super) enum Delivery {
@@ -63,44 +56,17 @@ impl Delivery {
         if let Self::Approved(call) = self { Some(call) } else { None }
     }
 
-    pub(super) fn request(&self) -> String {
-        format!("call {}", printable(self.contract()))
-    }
-
-    pub(super) fn sign(
-        &self,
-        key: &Signer,
-        wallet: &Wallet,
-        hold: &proto::Transaction,
-    ) -> Result<proto::Transaction> {
-        let ticket = SignedCommand::of(hold)?.ticket;
-        let (name, contract, json) = match self {
-            Self::Approved(call) => return Ok(wallet.sign_approved_call(&ticket, call)?),
-            Self::Typed { name, contract, json } => (name, contract, json),
-        };
-        // The nonce comes from the hold, so that the same hold always gives the same batch. A role takes much of its room.
-        let unique =
-            if key.actor().is_some() { &hold.header_signature[..48] } else { &hold.header_signature };
-        let nonce = match ticket.network.filter(|_| contract.deadline) {
-            Some(network) => nonce::expiring(network, ticket.expires_ms(), unique),
-            None => unique.to_owned(),
-        };
-        let version = contract.versions.last().map_or("", String::as_str);
-        let call = unsimulated_call(contract, name, version, json.clone().into()).with_nonce(nonce);
-        Ok(key.sign_transaction(&call, &key.public_key())?)
-    }
-
     /// What the call did with the hold, according to its events.
-    pub(super) fn outcome(&self, hold: &SignedCommand, events: &[Event]) -> String {
-        let (name, payer) = (printable(self.contract()), hold.account.to_string());
+    pub(super) fn outcome(&self, holder: AccountId, hold: &Instruction, events: &[Event]) -> String {
+        let (name, payer) = (printable(self.contract()), holder.to_string());
         let settlement = |change: BalanceChange| {
-            let Some(&Order::Hold { payee, .. }) = hold.ticket.instruction.order() else { return None };
+            let Some(&Order::Hold { payee, .. }) = hold.order() else { return None };
             let BalanceChange { account, change, with, verb, .. } = change;
             match verb.as_str() {
                 "release" if account == payee && with == payer => {
                     Some(format!("{name} paid {change} from {payer} to {payee}"))
                 }
-                "refund" if account == hold.account && with == payee.to_string() => {
+                "refund" if account == holder && with == payee.to_string() => {
                     Some(format!("{name} refunded {change} to {payer}"))
                 }
                 _ => None,

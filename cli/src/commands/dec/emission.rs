@@ -11,19 +11,17 @@ use txfamilies::BatchSigner as _;
 use txfamilies::dec::{Charter, Coin, CoinPool, CoinVotes, Command, Decimal, Label, RecordName};
 
 use super::charter;
-use super::conclusion::Conclusion;
 use super::lookup::Lookup;
 use super::outcome::SignedCommand;
 use super::wallet::{AsKey, Wallet};
 use crate::ask::{NoDoubt, require_yes, tell, warn};
-use crate::connection::in_flight::{self, Enforced};
-use crate::outcome::{self, Outcome};
+use crate::outcome::{Outcome, Report};
 use crate::output::shell_word;
 use crate::parties::acting::Signer;
 use crate::parties::admin_key::AdminKey;
 use crate::parties::sole_control;
 use crate::reading::voters::Voters;
-use crate::writing::submit::NotCommitted;
+use crate::writing::commit::{BatchRejected, Sent};
 
 #[derive(Debug, Args)]
 #[command(
@@ -52,28 +50,33 @@ pub(crate) struct Emission {
 }
 
 impl Emission {
-    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<Report> {
         match (&self.file, self.name.clone().zip(self.total)) {
             (Some(file), _) => self.vote_for_file(out, file),
-            (None, Some((name, total))) => self.issue_named(out, name, total.into())?.publish(),
+            (None, Some((name, total))) => self.issue_named(out, name, total.into()),
             (None, None) => bail!("give a file with the coin's terms, or --name and --total"),
         }
     }
 
-    fn vote_for_file(&self, out: &mut dyn Write, file: &Path) -> Result<()> {
+    fn vote_for_file(&self, out: &mut dyn Write, file: &Path) -> Result<Report> {
         let charter = charter::read(self.key.node(), file)?;
-        let wallet = self.key.wallet()?;
+        let mut wallet = self.key.wallet()?;
         let roles =
             [&[charter.admin, charter.consortium], &charter.issuers.members[..], &charter.signers.members]
                 .concat();
         roles.into_iter().try_for_each(|id| wallet.node.check_owned(id))?;
         let groups = [("issuers", Some(&charter.issuers)), ("signers", Some(&charter.signers))];
         sole_control::check_new_signers(wallet.node.0, &groups)?;
-        let conclusion = wallet.give(out, Command::Emission(Box::new(charter.clone())).into())?;
-        with_state_of_vote(conclusion, wallet.node, &charter).publish()
+        if let Some(coin) = wallet.node.record::<Coin>(&RecordName::Coin)?
+            && coin.charter == charter
+        {
+            return self.already_issued(out, &coin, &charter);
+        }
+        let report = wallet.send(out, Command::Emission(Box::new(charter.clone())))?;
+        Ok(with_state_of_vote(report, wallet.node, &charter))
     }
 
-    fn issue_named(&self, out: &mut dyn Write, name: Label, total: Decimal) -> Result<Conclusion> {
+    fn issue_named(&self, out: &mut dyn Write, name: Label, total: Decimal) -> Result<Report> {
         let decimals = self.decimals;
         let most = Decimal::of(i64::MAX.unsigned_abs(), decimals);
         ensure!(
@@ -84,7 +87,7 @@ impl Emission {
         let caller = self.key.wallet()?;
         let charter = charter::controlled_by(caller.account(), name, total, decimals);
         if let Some(coin) = caller.node.record::<Coin>(&RecordName::Coin)? {
-            return self.already_issued(&coin, &charter);
+            return self.already_issued(out, &coin, &charter);
         }
         let voters = Voters::read(caller.node.0)?;
         let voter = self.voter(&voters)?;
@@ -101,22 +104,29 @@ impl Emission {
         if is_alone {
             transactions.push(payout_of_total(&caller, &voter, &charter)?);
         }
-        in_flight::repeat_with(&[], Enforced::ForEver);
-        let conclusion = voter.submit(out, transactions, None)?;
-        match &conclusion.error {
-            Some(error) if NotCommitted::rejection(error).is_some() => {
+        let sent = match voter.commit(out, transactions, &[]) {
+            Ok(sent) => sent,
+            Err(error) if error.is::<BatchRejected>() => {
                 // The batch of an interrupted run may have been committed since the check above.
-                let coin = caller.node.record::<Coin>(&RecordName::Coin).ok().flatten();
-                let earlier = coin.and_then(|coin| self.already_issued(&coin, &charter).ok());
-                Ok(earlier.unwrap_or(conclusion))
+                return match caller.node.record::<Coin>(&RecordName::Coin) {
+                    Ok(Some(coin)) if coin.charter == charter => self.already_issued(out, &coin, &charter),
+                    _ => Err(error),
+                };
             }
-            None if !is_alone => Ok(self.with_next_steps(
-                with_state_of_vote(conclusion, caller.node, &charter),
-                &charter,
-                &voters,
-            )),
-            _ => Ok(conclusion),
+            Err(error) => return Err(error),
+        };
+        if sent == Sent::Committed {
+            let (what, account) = (format!("{} {}", charter.total, charter.name), caller.account());
+            if is_alone {
+                writeln!(out, "issued {what}, and paid all of it to {account}")?;
+            } else {
+                writeln!(out, "voted to issue {what}")?;
+            }
         }
+        if is_alone {
+            return Ok(Report::default());
+        }
+        Ok(self.with_next_steps(with_state_of_vote(Report::default(), caller.node, &charter), &charter, &voters))
     }
 
     /// The caller's wallet if its key may vote, and otherwise a wallet with the admin key of the node's folder.
@@ -156,7 +166,7 @@ impl Emission {
     }
 
     /// A retry succeeds without posting anything, but only if the network's coin has exactly the requested terms.
-    fn already_issued(&self, coin: &Coin, requested: &Charter) -> Result<Conclusion> {
+    fn already_issued(&self, out: &mut dyn Write, coin: &Coin, requested: &Charter) -> Result<Report> {
         let Charter { name, total, decimals, admin, .. } = &coin.charter;
         let is_same_coin =
             (name, total, decimals) == (&requested.name, &requested.total, &requested.decimals);
@@ -172,20 +182,16 @@ impl Emission {
              see `dgt dec token --help`",
             summary(&coin.charter)
         );
-        let mut conclusion = Conclusion::of(Outcome::AlreadyDone)
-            .and(format!("already issued: {total} {name}. Nothing was changed"));
-        if coin.pool(CoinPool::Minting) == coin.total {
-            conclusion.lines.push(self.payout_advice(requested));
-        }
-        Ok(conclusion)
+        writeln!(out, "already issued: {total} {name}. Nothing was changed")?;
+        let report = Report::of(Outcome::AlreadyDone);
+        Ok(if coin.pool(CoinPool::Minting) == coin.total { report.and(self.payout_advice(requested)) } else { report })
     }
 
     /// Adds what the caller, and any other member, must do before the coins can be spent.
-    fn with_next_steps(&self, mut conclusion: Conclusion, charter: &Charter, voters: &Voters) -> Conclusion {
+    fn with_next_steps(&self, mut report: Report, charter: &Charter, voters: &Voters) -> Report {
         if voters.threshold > 1 {
             let terms = charter::to_toml(charter);
-            outcome::add("terms", &terms);
-            conclusion.lines.push(format!(
+            report = report.with("terms", &terms).and(format!(
                 "the coin needs {} votes for the same terms within 7 days. Each other member saves the terms below \
                  as coin.toml, and runs `dgt dec emission coin.toml` with its admin key as --key. The other members \
                  must not use --name: that flag would put their own accounts into the terms, so they would vote for \
@@ -193,14 +199,14 @@ impl Emission {
                 voters.threshold
             ));
         }
-        conclusion.and(self.payout_advice(charter))
+        report.and(self.payout_advice(charter))
     }
 
     fn payout_advice(&self, charter: &Charter) -> String {
         let key = self.key.file().map(|file| format!(" --key {}", shell_word(&file.display().to_string())));
         format!(
             "once issued, the coins are in the minting pool. To pay them to your account, run:\n  dgt dec payout minting {} \
-             --to {}{}",
+             --to {} --tid issue{}",
             charter.total,
             charter.admin,
             key.unwrap_or_default()
@@ -217,14 +223,14 @@ fn payout_of_total(issuer: &Wallet<'_>, voter: &Wallet<'_>, charter: &Charter) -
 }
 
 /// Adds whether the vote has issued the coin, or else which votes for other terms do not count with it.
-fn with_state_of_vote(mut conclusion: Conclusion, node: Lookup<'_>, charter: &Charter) -> Conclusion {
-    if conclusion.error.is_none() {
-        match state_of_vote(node, charter) {
-            Ok(lines) => conclusion.lines.extend(lines),
-            Err(cause) => conclusion.warning = Some(format!("cannot read the votes on the coin: {cause:#}")),
+fn with_state_of_vote(report: Report, node: Lookup<'_>, charter: &Charter) -> Report {
+    match state_of_vote(node, charter) {
+        Ok(lines) => lines.into_iter().fold(report, Report::and),
+        Err(cause) => {
+            warn(NoDoubt::TooLate, format_args!("cannot read the votes on the coin: {cause:#}"));
+            report
         }
     }
-    conclusion
 }
 
 fn state_of_vote(node: Lookup<'_>, charter: &Charter) -> Result<Vec<String>> {

@@ -19,11 +19,13 @@ use txfamilies::dec::{Offer, Order, Reuse};
 
 use super::cautions::check_exchange;
 use super::lookup::{Lookup, unless_pruned};
+use super::outcome::SignedCommand;
 use super::token::Lot;
 use super::wallet::{AsOwner, Wallet};
 use crate::connection::client::Connection;
-use crate::connection::in_flight::{self, Enforced};
 use crate::families::TypedAmount;
+use crate::outcome::{Outcome, Report};
+use crate::writing::commit::{Sent, commit};
 use crate::writing::signing::Signing;
 use dgt::clock::utc;
 use dgt::text_file::read_text_file;
@@ -102,14 +104,11 @@ impl Deal {
 }
 
 impl Exchange {
-    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<Report> {
         match self {
             Self::Offer { lot, to, price, owner } => {
-                let wallet = Wallet { now: true, ..owner.wallet()? };
-                ensure!(
-                    wallet.reuse == Reuse::AfterAWeek,
-                    "--once does not apply to an exchange, because an offer settles at most once anyway"
-                );
+                // An offer settles at most once anyway, and its buyer reads only this form of it.
+                let wallet = Wallet { now: true, reuse: Reuse::AfterAWeek, ..owner.wallet()? };
                 let price = price.coins(wallet.node.0)?;
                 price.positive_units(wallet.node.coin()?.charter.decimals).context("--price")?;
                 let to = wallet.node.party(&to)?;
@@ -119,14 +118,14 @@ impl Exchange {
                 let transfer = wallet.sign(&wallet.ticket(order)?, dgt_client::new_nonce()?)?;
                 eprintln!("{}", terms(wallet.node, &checked(wallet.node, &transfer)?)?);
                 eprintln!("nothing was paid yet: the buyer must accept the offer, and you must settle it");
-                print(out, &[transfer])
+                print(out, &[transfer]).map(Report::from)
             }
             Self::Show { file, connection } => {
                 let (node, [transfer]) = (Lookup(&connection), read(&file, "offer")?);
-                Ok(writeln!(out, "{}", terms(node, &checked(node, &transfer)?)?)?)
+                Ok(writeln!(out, "{}", terms(node, &checked(node, &transfer)?)?)?.into())
             }
             Self::Accept { file, deal, by, signing } => {
-                accept(out, &Wallet::new(&signing)?.acting_for(by.as_deref())?, &file, &deal)
+                accept(out, &Wallet::new(&signing)?.acting_for(by.as_deref())?, &file, &deal).map(Report::from)
             }
             Self::Settle { file, deal, signing } => settle(out, &Wallet::new(&signing)?, &file, &deal),
         }
@@ -149,17 +148,34 @@ fn accept(out: &mut dyn Write, wallet: &Wallet<'_>, file: &Path, deal: &Deal) ->
     print(out, &[transfer, wallet.key.sign_transaction(&offer.payment(), &offer.transfer.signer)?])
 }
 
-fn settle(out: &mut dyn Write, wallet: &Wallet<'_>, file: &Path, deal: &Deal) -> Result<()> {
+fn settle(out: &mut dyn Write, wallet: &Wallet<'_>, file: &Path, deal: &Deal) -> Result<Report> {
     let [transfer, payment] = read(file, "accept")?;
+    if is_committed(wallet.node, &payment)? == Some(true) && is_committed(wallet.node, &transfer)? == Some(true) {
+        writeln!(out, "already settled: {}", SignedCommand::of(&payment)?.request().done(None))?;
+        return Ok(Report::of(Outcome::AlreadyDone));
+    }
     let offer = checked(wallet.node, &transfer)?;
     ensure!(offer.transfer.signer == wallet.key.public_key(), "the offer was signed with another key");
     deal.check(wallet.node, &offer)?;
     check_exchange(wallet.node, [offer.seller, offer.buyer])?;
     let paid = offer.check_payment(&Transaction::from_proto(payment.clone())?);
     paid.map_err(|problem| anyhow!("the payment is refused: {problem}"))?;
-    // The same file gives the same transactions.
-    in_flight::repeat_with(&[], Enforced::ForEver);
-    wallet.submit(out, vec![transfer, payment], None)?.publish()
+    let orders = [SignedCommand::of(&transfer)?, SignedCommand::of(&payment)?];
+    // Round 0, because a rejection cannot be final for the buyer's payment: this key could put it into a new batch.
+    let batch = wallet.key.round_of(vec![transfer, payment], 0)?;
+    if commit(out, wallet.node.0, &batch, &[], wallet.wait)? == Sent::Committed {
+        for order in orders {
+            writeln!(out, "{}", order.request().done(None))?;
+        }
+    }
+    Ok(Report::default())
+}
+
+/// `None` if the node has pruned the blocks that could have the transaction.
+fn is_committed(node: Lookup<'_>, transaction: &proto::Transaction) -> Result<Option<bool>> {
+    let request = Request::get("/transactions").query("id", &transaction.header_signature);
+    let found = node.0.ask(|node| unless_pruned(node.call::<Data<Vec<IgnoredAny>>>(&request)))?;
+    Ok(found.map(|found| !found.data.is_empty()))
 }
 
 fn checked(node: Lookup<'_>, transfer: &proto::Transaction) -> Result<Offer> {
@@ -167,10 +183,8 @@ fn checked(node: Lookup<'_>, transfer: &proto::Transaction) -> Result<Offer> {
         Offer::read(Transaction::from_proto(transfer.clone())?, node.0.network_id()?, node.0.signing_ms()?);
     let offer = offer.map_err(|problem| anyhow!("the offer is refused: {problem}"))?;
     // Refuse a transfer that is already committed. Otherwise a seller could pass off an earlier delivery as a new one.
-    let request = Request::get("/transactions").query("id", &transfer.header_signature);
-    let committed = node.0.ask(|node| unless_pruned(node.call::<Data<Vec<IgnoredAny>>>(&request)))?;
     ensure!(
-        committed.is_some_and(|it| it.data.is_empty()),
+        is_committed(node, transfer)? == Some(false),
         "the offer is refused: its tokens have already been transferred"
     );
     Ok(offer)

@@ -5,13 +5,14 @@ use std::path::Path;
 
 use anyhow::{Context as _, Result, ensure};
 use clap::{ArgGroup, Args, Subcommand};
-use txfamilies::dec::{AccountId, Appointment, CoinPool, Command, Label, Order};
+use txfamilies::dec::{AccountId, Appointment, CoinPool, Command, Label, Order, Payer};
 
 use super::emission::Emission;
 use super::lookup::direct_account;
-use super::wallet::{AsKey, AsSigner, Wallet};
+use super::wallet::{AsKey, AsSigner, Gift};
 use crate::ask::tell;
 use crate::families::TypedAmount;
+use crate::outcome::Report;
 use crate::parties::{contract_keys, sole_control};
 
 #[derive(Debug, Subcommand)]
@@ -30,6 +31,8 @@ pub(crate) enum Governance {
         /// The recipient [default for the foundation pool: the consortium's account].
         #[arg(long, value_name = "ACCOUNT")]
         to: Option<String>,
+        #[command(flatten)]
+        gift: Gift,
         #[command(flatten)]
         signer: AsSigner,
     },
@@ -97,23 +100,24 @@ pub(crate) struct Govern {
 }
 
 impl Governance {
-    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<Report> {
         match self {
             Self::Emission(emission) => emission.run(out),
             Self::Appoint(appoint) => appoint.run(out),
-            Self::Payout { pool, amount, to, signer } => {
-                let wallet = signer.wallet()?;
-                let default =
-                    (pool == CoinPool::Foundation).then_some(wallet.node.coin()?.charter.consortium);
-                let to = to.map(|to| wallet.node.party(&to)).transpose()?.or(default);
-                let to = to.with_context(|| format!("a payout from the {pool} pool needs --to"))?;
-                wallet.send(out, Command::Payout { pool, to, amount: amount.coins(wallet.node.0)? })
+            Self::Payout { pool, amount, to, gift, signer } => {
+                signer.wallet()?.of_payer(Payer::Pools).allowing(gift).order(out, |wallet| {
+                    let default = (pool == CoinPool::Foundation).then_some(wallet.node.coin()?.charter.consortium);
+                    let to = to.map(|to| wallet.node.party(&to)).transpose()?.or(default);
+                    let to = to.with_context(|| format!("a payout from the {pool} pool needs --to"))?;
+                    Ok(Command::Payout { pool, to, amount: amount.coins(wallet.node.0)? })
+                })
             }
             Self::Burn { amount, signer } => {
                 let wallet = signer.wallet()?;
-                let by = Some(wallet.node.coin()?.charter.consortium);
-                let amount = amount.coins(wallet.node.0)?;
-                Wallet { by, ..wallet }.send(out, Order::Burn { amount })
+                let consortium = wallet.node.coin()?.charter.consortium;
+                wallet
+                    .of_payer(consortium.into())
+                    .order(out, |wallet| Ok(Order::Burn { amount: amount.coins(wallet.node.0)? }))
             }
             Self::Govern(govern) => govern.run(out),
             Self::Alias { name, account, listed, key, .. } => {
@@ -137,15 +141,16 @@ impl Governance {
                 }
                 let ticket =
                     wallet.ticket(Command::Alias { alias: AccountId::of_text(name.as_str()), account })?;
-                wallet.submit(out, vec![wallet.sign(&ticket, nonce)?], None)?.publish()
+                wallet.commit(out, vec![wallet.sign(&ticket, nonce)?], &[&ticket])?;
+                Ok(Report::default())
             }
         }
     }
 }
 
 impl Appoint {
-    fn run(self, out: &mut dyn Write) -> Result<()> {
-        let wallet = self.key.wallet()?;
+    fn run(self, out: &mut dyn Write) -> Result<Report> {
+        let mut wallet = self.key.wallet()?;
         let appointment = Appointment {
             admin: wallet.node.optional_party(self.admin.as_deref())?,
             issuers: wallet.node.signers(&self.issuers)?,
@@ -158,12 +163,14 @@ impl Appoint {
 }
 
 impl Govern {
-    fn run(self, out: &mut dyn Write) -> Result<()> {
+    fn run(self, out: &mut dyn Write) -> Result<Report> {
         let wallet = self.signer.wallet()?;
-        let account = wallet.node.account(&self.account)?;
-        let frozen = (self.freeze || self.unfreeze).then_some(self.freeze);
-        let by = Some(wallet.node.coin()?.charter.admin);
-        let limit = self.limit.map(|limit| limit.coins(wallet.node.0)).transpose()?;
-        Wallet { by, ..wallet }.send(out, Order::Govern { account, limit, frozen })
+        let admin = wallet.node.coin()?.charter.admin;
+        wallet.of_payer(admin.into()).order(out, |wallet| {
+            let account = wallet.node.account(&self.account)?;
+            let frozen = (self.freeze || self.unfreeze).then_some(self.freeze);
+            let limit = self.limit.map(|limit| limit.coins(wallet.node.0)).transpose()?;
+            Ok(Order::Govern { account, limit, frozen })
+        })
     }
 }

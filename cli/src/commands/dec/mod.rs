@@ -4,10 +4,10 @@ mod account;
 mod approvals;
 mod approve;
 pub(super) mod call_approval;
+mod cancel;
 mod cautions;
 mod charter;
 mod claim;
-mod conclusion;
 mod deadline;
 mod delivery;
 mod emission;
@@ -15,7 +15,7 @@ mod exchange;
 mod failure;
 mod governance;
 mod guards;
-mod key_accounts;
+mod id_uses;
 mod lookup;
 mod namesakes;
 mod outcome;
@@ -27,8 +27,8 @@ mod reject_checks;
 mod reject_report;
 mod reports;
 mod run;
-mod run_lines;
 mod sales;
+mod sending;
 mod standing;
 mod statement;
 mod status_fields;
@@ -41,6 +41,8 @@ use std::io::Write;
 
 use anyhow::Result;
 use clap::Subcommand;
+
+use crate::outcome::Report;
 
 #[derive(Debug, Subcommand)]
 #[command(
@@ -63,6 +65,8 @@ pub(super) enum Dec {
     Approve(approve::Approve),
     /// Reject a pending order, or close a transfer id for ever. Fails if the id has paid or can still pay.
     Reject(reject::RejectIds),
+    /// Stop an order, as `reject` does. With --withdraw, only take back your own approval.
+    Cancel(cancel::Cancel),
     /// Open, change, show, list and regain accounts.
     #[command(subcommand)]
     Account(account::Accounts),
@@ -84,16 +88,17 @@ pub(super) enum Dec {
 }
 
 impl Dec {
-    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<Report> {
         match self {
             Self::Payments(command) => command.run(out),
             Self::Run(command) => command.run(out),
-            Self::Reports(command) => command.run(out),
-            Self::Statement(command) => command.run(out),
-            Self::Transfer(command) => command.run(out),
-            Self::Approvals(command) => command.run(out),
+            Self::Reports(command) => command.run(out).map(Report::from),
+            Self::Statement(command) => command.run(out).map(Report::from),
+            Self::Transfer(command) => command.run(out).map(Report::from),
+            Self::Approvals(command) => command.run(out).map(Report::from),
             Self::Approve(command) => command.run(out),
             Self::Reject(command) => command.run(out),
+            Self::Cancel(command) => command.run(out),
             Self::Account(command) => command.run(out),
             Self::Sell(command) => command.run(out),
             Self::Buy(command) => command.run(out),

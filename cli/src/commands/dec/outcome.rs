@@ -33,8 +33,6 @@ impl fmt::Display for Hidden {
 
 /// A command in a transaction.
 pub(super) struct SignedCommand {
-    pub(super) id: TransactionId,
-    pub(super) signer: PublicKey,
     pub(super) ticket: Ticket,
     /// The acting account.
     pub(super) account: AccountId,
@@ -55,11 +53,7 @@ impl SignedCommand {
         let transaction = Transaction::from_proto(transaction.clone())?;
         let header = &transaction.header;
         let ticket = Ticket::decode(&header.family_name, &header.family_version, &transaction.payload);
-        Ok(Self::new(
-            transaction.id,
-            ticket.context("the transaction is not a valid dec command")?,
-            transaction.signer,
-        ))
+        Ok(Self::new(ticket.context("the transaction is not a valid dec command")?, transaction.signer))
     }
 
     pub(super) fn fetch(node: Lookup<'_>, id: TransactionId) -> Result<Result<Self, Hidden>> {
@@ -74,16 +68,11 @@ impl SignedCommand {
             }
             return Ok(Err(Hidden::OfContract));
         };
-        Ok(Ok(Self::new(id, ticket, header.signer_public_key.parse()?)))
+        Ok(Ok(Self::new(ticket, header.signer_public_key.parse()?)))
     }
 
-    fn new(id: TransactionId, ticket: Ticket, signer: PublicKey) -> Self {
-        Self { id, signer, account: ticket.by.unwrap_or_else(|| AccountId::of_key(&signer)), ticket }
-    }
-
-    /// The transfer id and its payer, unless the ledger ignores the command's id.
-    pub(super) fn transfer(&self) -> Option<(Payer, &Label)> {
-        Payer::of(&self.ticket.instruction, self.account).zip(self.ticket.tid.as_ref())
+    fn new(ticket: Ticket, signer: PublicKey) -> Self {
+        Self { account: ticket.by.unwrap_or_else(|| AccountId::of_key(&signer)), ticket }
     }
 
     pub(super) fn request(&self) -> Request {
@@ -118,9 +107,14 @@ impl Request {
         Some(self.with_tid(format!("{verb} {what}")))
     }
 
+    /// The line about a command that this run has executed.
+    pub(super) fn done(&self, held: Option<&str>) -> String {
+        self.moved(held).unwrap_or_else(|| format!("done: {}", self.asks(held)))
+    }
+
     fn with_tid(&self, text: String) -> String {
-        // A trade has no other choice.
-        let remark = self.instruction.command().map_or("", |_| self.reuse.remark());
+        let is_reusable = self.reuse == Reuse::AfterAWeek && !self.instruction.is_cancel();
+        let remark = if is_reusable { ", free again after 7 days" } else { "" };
         self.tid.iter().fold(text, |text, tid| format!("{text}, transfer id {tid}{remark}"))
     }
 }

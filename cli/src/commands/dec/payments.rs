@@ -2,14 +2,15 @@
 
 use std::io::Write;
 
-use anyhow::{Result, anyhow, bail};
+use anyhow::{Context as _, Result};
 use clap::{Args, Subcommand};
-use txfamilies::dec::{Command, Hold, Instruction, Label, Order, RecordName, Settlement};
+use txfamilies::dec::{AccountId, Command, Hold, Label, Order, RecordName, Settlement};
 
 use super::deadline::Deadline;
 use super::delivery::Delivery;
-use super::wallet::{AsKey, AsOwner, Wallet, check_spelling};
+use super::wallet::{AsKey, AsOwner, Gift, Wallet};
 use crate::families::TypedAmount;
+use crate::outcome::Report;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Payments {
@@ -19,6 +20,8 @@ pub(crate) enum Payments {
         to: String,
         /// The amount, such as 10.25.
         amount: TypedAmount,
+        #[command(flatten)]
+        gift: Gift,
         #[command(flatten)]
         owner: AsOwner,
     },
@@ -45,32 +48,23 @@ pub(crate) enum Payments {
         owner: AsOwner,
     },
     /// As the payer or arbiter, release a hold's coins to the payee.
-    Release(Settle),
+    Release {
+        #[command(flatten)]
+        hold: Settle,
+        #[command(flatten)]
+        gift: Gift,
+    },
     /// Return a hold's coins to the payer. The payee or arbiter can do this at any time, the payer only after the
     /// deadline.
     Refund(Settle),
-    /// Withdraw your own approval of a pending order. To stop the order, use `reject`.
-    ///
-    /// If the account needs only one signature, this instead voids the transfer id for 7 days. Any one owner can also
-    /// close an open offer in this way. Unlike `reject`, this command works before protocol 7.
-    Cancel {
-        /// The transfer id.
-        tid: Label,
-        /// The account to act for [default: the signing key's account].
-        #[arg(long, visible_alias = "from", value_name = "ACCOUNT")]
-        by: Option<String>,
-        /// Cancel a pool payout instead of an account's order.
-        #[arg(long, conflicts_with = "by")]
-        payout: bool,
-        #[command(flatten)]
-        key: AsKey,
-    },
     /// Get coins from the faucet of a test network. Requires the setting dgt.dec.faucet.
     Faucet {
         /// The recipient's account.
         to: String,
         /// The amount.
         amount: TypedAmount,
+        #[command(flatten)]
+        gift: Gift,
         #[command(flatten)]
         key: AsKey,
     },
@@ -88,65 +82,55 @@ pub(crate) struct Settle {
 }
 
 impl Payments {
-    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<Report> {
         match self {
-            Self::Send { to, amount, owner } => {
-                let wallet = owner.wallet()?;
+            Self::Send { to, amount, gift, owner } => owner.wallet()?.allowing(gift).order(out, |wallet| {
                 let (to, amount) = (wallet.node.party(&to)?, amount.coins(wallet.node.0)?);
-                wallet.send(out, Order::Pay { to, amount, purchase: None })
-            }
-            Self::Hold { name, payee, amount, until, arbiter, call, owner } => {
-                let mut wallet = owner.wallet()?;
+                Ok(Order::Pay { to, amount, purchase: None })
+            }),
+            Self::Hold { name, payee, amount, until, arbiter, call, owner } => owner.wallet()?.order(out, |wallet| {
                 if let (Some(arbiter), Some(json)) = (&arbiter, call) {
-                    // The call must not run after a mere approval of the hold.
-                    wallet.now = true;
                     wallet.delivery = Some(Delivery::typed(wallet.node, arbiter, json)?);
                 }
                 let payee = wallet.node.party(&payee)?;
                 let arbiter = wallet.node.optional_party(arbiter.as_deref())?;
                 let (amount, until_ms) = (amount.coins(wallet.node.0)?, wallet.end_ms(until)?);
-                wallet.send(out, Order::Hold { name, payee, amount, until_ms, arbiter })
+                Ok(Order::Hold { name, payee, amount, until_ms, arbiter })
+            }),
+            Self::Release { hold, gift } => {
+                hold.owner.wallet()?.allowing(gift).order(out, |wallet| hold.order(wallet, Settlement::Release))
             }
-            Self::Release(settle) => settle.run(out, Settlement::Release),
-            Self::Refund(settle) => settle.run(out, Settlement::Refund),
-            Self::Cancel { tid, by, payout, key } => {
-                check_spelling(&tid)?;
-                let wallet = Wallet { tid: Some(tid), ..key.wallet_to_cancel()?.acting_for(by.as_deref())? };
-                wallet.send(out, if payout { Command::CancelPayout } else { Command::Cancel })
-            }
-            Self::Faucet { to, amount, key } => {
-                let wallet = key.wallet()?;
-                let (to, amount) = (wallet.node.party(&to)?, amount.coins(wallet.node.0)?);
-                wallet.send(out, Command::Faucet { to, amount })
-            }
+            Self::Refund(hold) => hold.owner.wallet()?.order(out, |wallet| hold.order(wallet, Settlement::Refund)),
+            Self::Faucet { to, amount, gift, key } => key.wallet()?.allowing(gift).order(out, |wallet| {
+                Ok(Command::Faucet { to: wallet.node.party(&to)?, amount: amount.coins(wallet.node.0)? })
+            }),
         }
     }
 }
 
 impl Settle {
-    fn run(self, out: &mut dyn Write, how: Settlement) -> Result<()> {
-        let wallet = self.owner.wallet()?;
-        let payer = wallet.account_or_own(self.payer.as_deref())?;
-        let name = self.name;
+    fn order(&self, wallet: &Wallet<'_>, how: Settlement) -> Result<Order> {
+        let (payer, name) = (wallet.account_or_own(self.payer.as_deref())?, self.name.clone());
         let hold = wallet.node.record::<Hold>(&RecordName::Hold(payer, name.clone()))?;
         if let Some(Hold { payee, made_by, .. }) = hold {
-            return wallet.send(out, Order::Settle { how, name, payer, payee, made_by: Some(made_by) });
+            return Ok(Order::Settle { how, name, payer, payee, made_by: Some(made_by) });
         }
-        if let Some(tid) = &wallet.tid {
-            // Only the hold had the payee, so the user has not asked for one.
-            let meant = |earlier: &Instruction| {
-                let payee =
-                    if let Some(Order::Settle { payee, .. }) = earlier.order() { *payee } else { payer };
-                Some(Order::Settle { how, name: name.clone(), payer, payee, made_by: None }.into())
-            };
-            let earlier = wallet.earlier_use((wallet.account().into(), tid), meant)?;
-            if earlier.transfer_status.is_some() {
-                return earlier.failing(anyhow!("{payer} has no hold named {name}")).publish();
-            }
-        }
-        bail!(
-            "{payer} has no hold named {name}. Either the hold has already been released or refunded, or another \
-             account created it. If another account created the hold, name that account with --payer"
-        )
+        let payee = earlier_payee(wallet)?.with_context(|| {
+            format!(
+                "{payer} has no hold named {name}. Either the hold has already been released or refunded, or another \
+                 account created it. If another account created the hold, name that account with --payer"
+            )
+        })?;
+        Ok(Order::Settle { how, name, payer, payee, made_by: None })
     }
+}
+
+/// A retry finds no hold any more, but the record of its transfer id has the payee.
+fn earlier_payee(wallet: &Wallet<'_>) -> Result<Option<AccountId>> {
+    let Some(tid) = &wallet.tid else { return Ok(None) };
+    let execution = wallet.node.transfer(wallet.payer(), tid)?.execution;
+    Ok(match execution.as_ref().and_then(|execution| execution.instruction.order()) {
+        Some(Order::Settle { payee, .. }) => Some(*payee),
+        _ => None,
+    })
 }

@@ -1,6 +1,6 @@
 //! What `dgt dec reject` checks before it signs. The ledger closes any id, and that cannot be undone.
 
-use anyhow::{Error, Result, anyhow, bail};
+use anyhow::{Error, Result, bail};
 use txfamilies::dec::{Label, Payer, Transfer, TransferStatus};
 
 use super::cautions;
@@ -8,6 +8,7 @@ use super::lookup::Lookup;
 use super::namesakes::{PendingNames, has_order, open_hold};
 use super::standing;
 use crate::ask::{NoDoubt, confirm, confirm_routine, doubt, is_strict, require_yes, tell, warn};
+use crate::outcome::{self, RefusalCode};
 use crate::parties::names::with_names;
 use crate::writing::signing::ProtocolTooOld;
 
@@ -15,13 +16,16 @@ use crate::writing::signing::ProtocolTooOld;
 const NAMED: usize = 10;
 
 /// Somebody who wants to stop an order cannot wait for an upgrade.
-pub(super) fn advise_cancel(error: Error) -> Error {
+pub(super) fn advise_withdrawal(error: Error) -> Error {
     if !error.is::<ProtocolTooOld>() {
         return error;
     }
-    anyhow!(
-        "{error}\nthe order can still pay. To stop it on this network, each signer who has approved it, such as the \
-         maker, runs `dgt dec cancel` with the transfer id and --by or --payout"
+    outcome::refusal(
+        RefusalCode::Usage,
+        format_args!(
+            "{error}\nthe order can still pay. To stop it on this network, each signer who has approved it, such as \
+             the maker, runs `dgt dec cancel --withdraw` with the transfer id and --by or --payout"
+        ),
     )
 }
 
@@ -42,7 +46,7 @@ pub(super) fn before_rejecting(node: Lookup<'_>, payer: Payer, transfers: &[Tran
         doubt_gap(&pending)?;
     }
     if let [transfer] = transfers
-        && let Some(question) = cautions::of_mistyped_id(node, payer, &transfer.tid, "rejection")?
+        && let Some(question) = cautions::of_mistyped_id(node, payer, &transfer.tid)?
     {
         return confirm(question);
     }

@@ -1,19 +1,19 @@
 //! Words what `dgt dec reject` has achieved. The command succeeds only if every id is void, or with `--used` sealed.
 
 use std::collections::BTreeSet;
+use std::io::Write;
 
-use anyhow::anyhow;
+use anyhow::{Result, anyhow};
 use dgt_client::Closure;
 use serde_json::{Value, json};
 use txfamilies::dec::{Label, Transfer, TransferStatus};
 
-use super::conclusion::Conclusion;
 use super::lookup::Lookup;
 use super::namesakes::has_order;
 use super::reject_checks::some_of;
 use super::standing::{self, command_line, objections, rejection_lines};
 use super::status_fields::status;
-use crate::outcome::{self, Outcome};
+use crate::outcome::{Outcome, RefusalCode, Report};
 use dgt::clock::utc;
 
 /// How many ids that were not stopped are explained in words. The JSON outcome lists all.
@@ -21,7 +21,7 @@ const EXPLAINED: usize = 20;
 const NOT_AFFECTED: &str = "A payment under another transfer id or from another account is not affected, and may have been \
      made. The name of a hold, an item or an invoice is not a transfer id";
 
-pub(super) struct Report<'a> {
+pub(super) struct Closures<'a> {
     node: Lookup<'a>,
     is_seal: bool,
     /// How many orders the command names. The parts of a run are one order.
@@ -36,11 +36,9 @@ pub(super) struct Report<'a> {
     successes: usize,
     lines: Vec<String>,
     documents: Vec<Value>,
-    /// A batch is committed, but the state of its ids has not been read.
-    pub(super) is_unconfirmed: bool,
 }
 
-impl<'a> Report<'a> {
+impl<'a> Closures<'a> {
     pub(super) fn new(node: Lookup<'a>, is_seal: bool, orders: usize, with_order: BTreeSet<Label>) -> Self {
         Self {
             node,
@@ -53,7 +51,6 @@ impl<'a> Report<'a> {
             successes: 0,
             lines: Vec::new(),
             documents: Vec::new(),
-            is_unconfirmed: false,
         }
     }
 
@@ -87,20 +84,21 @@ impl<'a> Report<'a> {
         }
     }
 
-    pub(super) fn conclusion(self) -> Conclusion {
+    /// Prints the result, or fails with it.
+    pub(super) fn print(self, out: &mut dyn Write) -> Result<Report> {
         let Self { orders, failures, mut lines, .. } = self;
-        let Some((closure, transfer)) = self.worst else { return Conclusion::default() };
+        let mut report = Report::default().id_checked();
+        let Some((closure, transfer)) = self.worst else { return Ok(report) };
         if self.documents.len() > 1 {
-            outcome::add("transfers", self.documents);
+            report = report.with("transfers", self.documents);
         }
         if !self.only_closed.is_empty() {
-            outcome::add("without_order", Vec::from_iter(self.only_closed.iter().map(Label::as_str)));
+            report = report.with("without_order", Vec::from_iter(self.only_closed.iter().map(Label::as_str)));
         }
-        let mut conclusion = Conclusion::default();
         if orders == 1 {
-            conclusion = conclusion.about(&transfer);
+            report = report.or(standing::report_of(&transfer));
             if closure == Closure::PartlyPaid {
-                conclusion.transfer_status = Some("incomplete");
+                report = report.with("transfer_status", "incomplete");
             }
         } else if failures == 0 {
             lines.push(format!("all {orders} transfer ids are closed for ever for {}", transfer.payer));
@@ -114,11 +112,18 @@ impl<'a> Report<'a> {
                 some_of(&self.only_closed)
             ));
         }
+        let text = lines.join("\n");
         if closure.is_success() {
-            return Conclusion { lines, ..conclusion };
+            let (line, remarks) = text.split_once('\n').unwrap_or((&text, ""));
+            writeln!(out, "{line}")?;
+            return Ok(remarks.lines().fold(report, Report::and));
         }
-        let outcome = if closure == Closure::Used { Outcome::Unknown } else { Outcome::Incomplete };
-        Conclusion { outcome: Some(outcome), ..conclusion }.failing(anyhow!(lines.join("\n")))
+        let failure = if closure == Closure::Used {
+            Report::of(Outcome::Unknown).with_code(RefusalCode::Sealed)
+        } else {
+            Report::of(Outcome::Incomplete)
+        };
+        Err(failure.or(report).failing(anyhow!(text)))
     }
 
     fn explain(&self, transfer: &Transfer, closure: Closure) -> String {
@@ -137,9 +142,7 @@ impl<'a> Report<'a> {
             }
             (Closure::Sealed, ..) => format!("{tid} is sealed for {payer}, and can never pay again"),
             (Closure::Paid, Some(execution), _) => {
-                let (time, request) = (utc(execution.time_ms), standing::executed(transfer, execution));
-                let (done, what) =
-                    request.moved(None).map_or_else(|| ("done", request.asks(None)), |what| ("paid", what));
+                let (time, (done, what)) = (utc(execution.time_ms), standing::describe(transfer, execution));
                 let later = if transfer.is_void() { ". A later order with this id was stopped" } else { "" };
                 format!("too late to reject: already {done} at {time}: {what}{later}")
             }

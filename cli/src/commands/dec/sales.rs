@@ -1,6 +1,6 @@
 //! `dgt dec sell` and `dgt dec buy`.
 
-use std::io::Write;
+use std::io::{Write, sink};
 
 use anyhow::{Context as _, Result, bail};
 use clap::Args;
@@ -9,6 +9,7 @@ use txfamilies::dec::{AccountId, Command, Invoice, Label, Listing, Order, Purcha
 use super::deadline::Deadline;
 use super::wallet::{AsKey, AsSigner, Wallet};
 use crate::families::TypedAmount;
+use crate::outcome::Report;
 
 #[derive(Debug, Args)]
 pub(crate) struct Sell {
@@ -48,8 +49,8 @@ pub(crate) struct Buy {
 }
 
 impl Sell {
-    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
-        let wallet = self.key.wallet()?;
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<Report> {
+        let mut wallet = self.key.wallet()?;
         let name = self.target;
         let is_id = name.as_str().starts_with("0x");
         let id = if is_id { name.as_str().parse()? } else { AccountId::of_target(&wallet.key.seen, &name) };
@@ -69,26 +70,29 @@ impl Sell {
             }
             (None, _) => bail!("there is no target {name}"),
         };
-        wallet.send(out, command)?;
-        Ok(writeln!(out, "{id}")?)
+        // A script takes the item's id from the output, so that is the only line.
+        let report = if wallet.wait.is_zero() { wallet.send(out, command)? } else { wallet.send(&mut sink(), command)? };
+        writeln!(out, "{id}")?;
+        Ok(report)
     }
 }
 
 impl Buy {
-    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<Report> {
         let wallet = self.signer.wallet()?;
-        let target = wallet.node.record::<Target>(&RecordName::Target(self.target))?;
-        let target = target.with_context(|| format!("there is no target {}", self.target))?;
-        let purchase = Some(Purchase { target: target.id, number: self.invoice });
-        let amount = self.price.coins(wallet.node.0)?;
-        let to = first_seller(&wallet, &target)?.unwrap_or(target.owner);
         // Only a key's own account can buy, so no other can be meant.
-        Wallet { by: Some(wallet.account()), ..wallet }.send(out, Order::Pay { to, amount, purchase })
+        Wallet { by: Some(wallet.account()), ..wallet }.order(out, |wallet| {
+            let target = wallet.node.record::<Target>(&RecordName::Target(self.target))?;
+            let target = target.with_context(|| format!("there is no target {}", self.target))?;
+            let purchase = Some(Purchase { target: target.id, number: self.invoice.clone() });
+            let amount = self.price.coins(wallet.node.0)?;
+            Ok(Order::Pay { to: first_seller(wallet, &target)?.unwrap_or(target.owner), amount, purchase })
+        })
     }
 }
 
 /// Whom the transfer id has paid for this target, if the buyer now owns the target. A retry must not look like a payment
-/// to the buyer itself, which `--strict` would refuse instead of reporting the purchase.
+/// to the buyer itself, which is refused.
 fn first_seller(wallet: &Wallet<'_>, target: &Target) -> Result<Option<AccountId>> {
     let Some(tid) = wallet.tid.as_ref().filter(|_| target.owner == wallet.account()) else { return Ok(None) };
     let execution = wallet.node.transfer(wallet.account().into(), tid)?.execution;

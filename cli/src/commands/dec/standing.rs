@@ -1,23 +1,19 @@
 //! Words what has become of a transfer id.
 
-use dgt_client::Standing;
+use dgt_client::api::RejectionCode;
 use ledger_types::{Rule, TransactionId};
 use txfamilies::dec::{
-    AccountId, Command, Execution, Instruction, Label, Order, OrderRejection, Payer, Quantity, Reuse, Tally,
+    AccountId, Execution, Instruction, Label, Order, OrderRejection, Payer, PendingTransfer, Quantity, Reuse, Tally,
     Trade, TradeTerms, Transfer, TransferStatus,
 };
 
-use super::conclusion::Conclusion;
 use super::lookup::Lookup;
 use super::outcome::{Request, has_price};
-use super::status_fields::status;
-use crate::outcome::Outcome;
+use super::status_fields::{self, status};
+use crate::outcome::{Outcome, Report};
 use crate::output::shell_word;
 use crate::parties::names::with_names;
 use dgt::clock::utc;
-
-const NOT_TAKEN: &str = "but the contract has NOT taken these coins. Make the same call without --pay, or refund the hold once \
-     it has ended";
 
 /// The arguments that select a payer in `approve`, `reject`, `cancel` and `transfer`.
 pub(super) fn payer_flag(payer: Payer) -> Vec<String> {
@@ -36,18 +32,14 @@ pub(super) fn command_line(node: Lookup<'_>, verb: &str, payer: Payer, tid: &Lab
     }
 }
 
-/// Whether advice may name `dgt dec reject`. If the node does not respond, the advice names `cancel`, which always works.
+/// Whether advice may name `dgt dec reject`. If the node does not respond, the advice is left out.
 pub(super) fn can_reject(node: Lookup<'_>) -> bool {
     node.0.protocol().is_ok_and(|protocol| protocol.has(Rule::RejectedTransferIds))
 }
 
 /// Ends a sentence with the way to stop a pending order.
 fn how_to_stop(node: Lookup<'_>, Transfer { payer, tid, .. }: &Transfer) -> String {
-    if can_reject(node) {
-        format!("reject the order:\n  {}", command_line(node, "reject", *payer, tid))
-    } else {
-        format!("each signer who has approved it runs:\n  {}", command_line(node, "cancel", *payer, tid))
-    }
+    format!("reject the order:\n  {}", command_line(node, "reject", *payer, tid))
 }
 
 /// The rejections that count against an order. Those of an id that has paid or is sealed have stopped none.
@@ -105,75 +97,80 @@ pub(super) fn pending(transfer: &Transfer) -> Option<Request> {
     })
 }
 
-/// What the library's decision on a transfer id means for the command that was `sent`. A free id gives no text.
-pub(super) fn conclude(
-    node: Lookup<'_>,
-    transfer: &Transfer,
-    standing: &Standing,
-    sent: Option<&Instruction>,
-) -> Conclusion {
-    let tid = &transfer.tid;
-    let is_cancel = sent.and_then(Instruction::command) == Some(&Command::Cancel);
-    let repeated = |first: &Execution| explain_execution(transfer, first, sent.filter(|_| is_cancel));
-    let done_by = |first: &Execution, outcome, text: String| Conclusion {
-        transaction: Some(TransactionId(first.transaction)),
-        ..Conclusion::of(outcome).and(text)
+/// The fields of a command's outcome that show the state of its transfer id.
+pub(super) fn report_of(transfer: &Transfer) -> Report {
+    let mut report = Report::default().with("transfer_status", status(transfer));
+    if !transfer.rejections.is_empty() {
+        report = report
+            .with("rejections", status_fields::rejections(&transfer.rejections))
+            .with("void", transfer.is_void());
+    }
+    if let Some(execution) = &transfer.execution {
+        report = report
+            .with("transaction_id", TransactionId(execution.transaction))
+            .with("executed", utc(execution.time_ms));
+    }
+    report
+}
+
+pub(super) fn awaiting(Tally { approvals, needed }: Tally) -> Report {
+    Report::of(Outcome::AwaitingApproval).with("approvals", approvals).with("approvals_needed", needed)
+}
+
+/// The line for a retry. `None` if the id has neither executed an order nor opened an offer.
+pub(super) fn explain_repeat(transfer: &Transfer) -> Option<String> {
+    let Some(execution) = &transfer.execution else {
+        return Some(explain_offer(transfer, transfer.offer.as_ref()?, None));
     };
-    let mut conclusion = match standing {
-        // A batch that is on its way may still use a free id, so its status is not reported.
-        Standing::Unused | Standing::Contested => return Conclusion::default(),
-        Standing::Repeated(first) => Conclusion {
-            is_retry: !is_cancel && !first.instruction.is_offer(),
-            ..done_by(first, Outcome::AlreadyDone, repeated(first))
-        },
-        Standing::HeldWithoutCall(first) => {
-            done_by(first, Outcome::Incomplete, repeated(first)).and(NOT_TAKEN)
-        }
-        Standing::StillOffered(first) => {
-            done_by(first, Outcome::AlreadyDone, explain_offer(transfer, first, None))
-        }
-        Standing::NotCalled(first) => Conclusion::saying(format!(
-            "this command was NOT executed. An earlier order used the transfer id {tid} at {} to create the same \
-             hold, but without this contract call. The earlier order was: {}\ncheck what happened to the hold before \
-             you pay under another id",
-            utc(first.time_ms),
-            executed(transfer, first).asks(None)
+    let (time, (done, what)) = (utc(execution.time_ms), describe(transfer, execution));
+    if execution.instruction.is_offer() {
+        return Some(format!("the offer was accepted and paid at {time}: {what}"));
+    }
+    match execution.instruction.order() {
+        Some(Order::Pay { to, amount, purchase: None }) => Some(format!(
+            "already paid at {time}: {amount} from {} to {to}, transfer id {}",
+            transfer.payer, transfer.tid
         )),
-        Standing::Executed(first) if is_cancel && transfer.status() != TransferStatus::Done => {
-            let (status, earlier) = (status(transfer), earlier_execution(transfer, first));
-            let warning = Some(format!("the transfer id {tid} is {status} now, but {earlier}"));
-            Conclusion { warning, ..Conclusion::default() }
-        }
-        Standing::Executed(first) => Conclusion::saying(explain_execution(transfer, first, sent)),
-        Standing::Offered(opening) => Conclusion::saying(explain_offer(transfer, opening, sent)),
-        Standing::Cancelled(_) if let Some(opening) = &transfer.offer => {
-            Conclusion::saying(explain_offer(transfer, opening, sent))
-        }
-        Standing::Cancelled(cancellation) => {
+        _ => Some(format!("already {done} at {time}: {what}")),
+    }
+}
+
+/// Says what an id that is not free stands for.
+pub(super) fn explain_use(transfer: &Transfer) -> String {
+    let tid = &transfer.tid;
+    match (&transfer.pending, &transfer.execution, &transfer.offer) {
+        (Some(pending), None, _) => pending_state(transfer, pending.tally()),
+        (_, Some(execution), _) => format!(
+            "the transfer id {tid} was used at {} to {}",
+            utc(execution.time_ms),
+            executed(transfer, execution).asks(None)
+        ),
+        (None, None, Some(opening)) => explain_offer(transfer, opening, None),
+        (None, None, None) => explain_unknown_use(transfer),
+    }
+}
+
+/// Says why the order that was `sent` can never be executed under its id.
+pub(super) fn explain_other_use(transfer: &Transfer, sent: &Instruction) -> String {
+    let tid = &transfer.tid;
+    match (&transfer.cancellation, &transfer.execution, &transfer.offer) {
+        (_, None, Some(opening)) => explain_offer(transfer, opening, Some(sent)),
+        (Some(cancellation), execution, _) => {
             let from = utc(cancellation.time_ms);
             let cancelled = if transfer.is_void() {
-                format!(
-                    "the transfer id {tid} was rejected for ever at {from}, so a new order needs another id"
-                )
+                format!("the transfer id {tid} was rejected for ever at {from}, so a new order needs another id")
             } else {
                 let until = utc(transfer.free_ms);
                 format!("the transfer id {tid} was cancelled at {from}, and cannot be used until {until}")
             };
-            let text = match &transfer.execution {
-                Some(earlier) => format!("{cancelled}; {}", earlier_execution(transfer, earlier)),
+            match execution {
+                Some(_) => format!("{cancelled}; {}", explain_use(transfer)),
                 None => format!("nothing was paid: {cancelled}"),
-            };
-            Conclusion { outcome: is_cancel.then_some(Outcome::AlreadyDone), ..Conclusion::saying(text) }
+            }
         }
-        Standing::Approved(tally) => {
-            Conclusion::awaiting(*tally).and(explain_pending(node, transfer, *tally, None))
-        }
-        Standing::Blocked { tally, .. } => Conclusion::saying(explain_impossible(node, transfer, *tally)),
-        Standing::Pending(tally) => Conclusion::saying(explain_pending(node, transfer, *tally, sent)),
-        Standing::Unknown => Conclusion::of(Outcome::Unknown).and(explain_unknown_use(transfer)),
-    };
-    conclusion.lines.extend(rejection_lines(node, objections(transfer)));
-    conclusion.about(transfer)
+        (None, Some(execution), _) => explain_execution(transfer, execution, sent),
+        (None, None, None) => explain_unknown_use(transfer),
+    }
 }
 
 pub(super) fn explain_unknown_use(transfer: &Transfer) -> String {
@@ -216,67 +213,57 @@ fn closed_offer(node: Lookup<'_>, instruction: &Instruction) -> Option<&'static 
     (transfer.offer.is_some() && transfer.status() != TransferStatus::Offered).then(|| status(&transfer))
 }
 
-/// Says what to do about a pending order that cannot be executed now.
-fn explain_impossible(node: Lookup<'_>, transfer: &Transfer, tally: Tally) -> String {
-    let first = pending(transfer).map(|request| request.instruction);
-    if first.as_ref().is_some_and(|first| closed_offer(node, first).is_some()) {
-        return explain_pending(node, transfer, tally, first.as_ref());
-    }
-    format!(
-        "{}\nthis approval was not counted. Fix the cause and approve again. To abandon the order instead, {}",
-        pending_state(transfer, tally),
-        how_to_stop(node, transfer)
-    )
-}
-
 pub(super) fn pending_state(transfer: &Transfer, tally: Tally) -> String {
     let what = pending(transfer).map(|request| format!(": {}", request.asks(None))).unwrap_or_default();
     format!("{} is still pending, {} of {}{what}", transfer.tid, tally.approvals, tally.needed)
 }
 
-fn explain_pending(
-    node: Lookup<'_>,
-    transfer: &Transfer,
-    tally: Tally,
-    sent: Option<&Instruction>,
-) -> String {
+/// Says what to do about a pending order, after the ledger has rejected the order that was `sent` with this `code`.
+pub(super) fn explain_pending(node: Lookup<'_>, transfer: &Transfer, sent: &Instruction, code: RejectionCode) -> String {
+    use RejectionCode::{AlreadyApproved, ApprovalVoid, ApprovalsMissing, NotAuthorized};
     let Transfer { payer, tid, .. } = transfer;
+    let Some(tally) = transfer.pending.as_ref().map(PendingTransfer::tally) else { return explain_use(transfer) };
+    let is_about_approval = matches!(code, AlreadyApproved | ApprovalVoid | ApprovalsMissing | NotAuthorized);
     let state = pending_state(transfer, tally);
     let line = |verb: &str| command_line(node, verb, *payer, tid);
     let first = pending(transfer).map(|request| request.instruction);
-    let other = sent.filter(|sent| first.as_ref().is_some_and(|first| !sent.repeats(first)));
+    let is_other = first.as_ref().is_some_and(|first| !sent.repeats(first));
     match sent {
         _ if let Some(status) = first.as_ref().and_then(|first| closed_offer(node, first)) => format!(
             "{state}\nthis order can no longer pay, because the offer that it accepts is {status}.{} The order will \
              lapse by itself. To end the order sooner, {}",
-            if other.is_some() {
+            if is_other {
                 " This command differs from the pending order, so give it another id with --tid."
             } else {
                 ""
             },
             how_to_stop(node, transfer)
         ),
-        Some(cancel) if cancel.is_cancel() => format!(
+        _ if sent.is_cancel() => format!(
             "{state}\nthe order can still be {}. To prevent that, {}",
             if first.as_ref().is_some_and(Instruction::is_offer) { "opened" } else { "paid" },
             how_to_stop(node, transfer)
         ),
-        _ if sent.into_iter().chain(&first).any(has_price) => format!(
+        _ if has_price(sent) || first.as_ref().is_some_and(has_price) => format!(
             "{state}\nthe pending order is not an exchange, so it would take effect without the buyer's payment. To \
              stop the pending order, {}",
             how_to_stop(node, transfer)
         ),
-        _ if other.is_some() => format!(
+        _ if is_other => format!(
             "{state}\nthis command differs from the pending order, and was not counted. If the pending \
              order is right, approve it with:\n  {}\notherwise, send this command with another id, and \
              stop the pending order first. To do so, {}",
             line("approve"),
             how_to_stop(node, transfer)
         ),
-        Some(sent) if has_end(sent) && first.as_ref().is_some_and(|first| first != sent) => format!(
+        _ if has_end(sent) && first.as_ref().is_some_and(|first| first != sent) => format!(
             "{state}\nthis command has a different end time than the pending order, and was not counted. If \
              the pending order is right, approve it with:\n  {}",
             line("approve")
+        ),
+        _ if !is_about_approval => format!(
+            "{state}\nthis approval was not counted. Fix the cause and approve again. To abandon the order instead, {}",
+            how_to_stop(node, transfer)
         ),
         _ => format!(
             "{state}\nto approve it, a signer who has not yet done so runs this with their own --key, and \
@@ -290,42 +277,31 @@ fn has_end(instruction: &Instruction) -> bool {
     instruction.is_offer() || matches!(instruction.order(), Some(Order::Hold { .. }))
 }
 
-/// An execution after which the id has been free again. It may or may not be the payment that the user means.
-fn earlier_execution(transfer: &Transfer, execution: &Execution) -> String {
-    format!("it was used at {} to {}", utc(execution.time_ms), executed(transfer, execution).asks(None))
+/// `paid` or `done`, and what an execution did.
+pub(super) fn describe(transfer: &Transfer, execution: &Execution) -> (&'static str, String) {
+    let request = executed(transfer, execution);
+    request.moved(None).map_or_else(|| ("done", request.asks(None)), |what| ("paid", what))
 }
 
 /// Says what an id has executed, and that this is not what was `sent`.
-fn explain_execution(transfer: &Transfer, execution: &Execution, sent: Option<&Instruction>) -> String {
-    let (tid, time) = (&transfer.tid, utc(execution.time_ms));
-    let request = executed(transfer, execution);
-    let (done, what) =
-        request.moved(None).map_or_else(|| ("done", request.asks(None)), |what| ("paid", what));
-    match sent {
-        Some(cancel) if cancel.is_cancel() => {
-            format!("too late to cancel: already {done} at {time}: {what}")
-        }
-        // An offer is accepted only once, under whichever id.
-        Some(Instruction::Trade(_)) => format!(
-            "this command was NOT executed, and needs another id in --tid. {tid} belongs to a different \
-             order, executed at {time}: {what}"
-        ),
-        Some(_) => format!(
-            "this command was NOT executed. {tid} belongs to a different order, executed at {time}: {what}\n\
-             check whether that order was for the same invoice before you pay under another id"
-        ),
-        None if execution.instruction.is_offer() => {
-            format!("the offer was accepted and paid at {time}: {what}")
-        }
-        None => {
-            let payer = transfer.payer;
-            let what = match execution.instruction.order() {
-                Some(Order::Pay { to, amount, purchase: None }) if payer != (*to).into() => {
-                    format!("{tid} sent {amount} from {payer} to {to}")
-                }
-                _ => what,
-            };
-            format!("already {done} at {time}: {what}. This retry changed nothing.")
-        }
+fn explain_execution(transfer: &Transfer, execution: &Execution, sent: &Instruction) -> String {
+    let (tid, time, (_, what)) = (&transfer.tid, utc(execution.time_ms), describe(transfer, execution));
+    // An offer is accepted only once, under whichever id.
+    if matches!(sent, Instruction::Trade(_)) {
+        return format!(
+            "this command was NOT executed, and needs another id in --tid. {tid} belongs to a different order, \
+             executed at {time}: {what}"
+        );
     }
+    if has_end(sent) && sent.repeats(&execution.instruction) {
+        return format!(
+            "this command was NOT executed. An earlier order used the transfer id {tid} at {time} to create the same \
+             hold, but with another end or without this contract call: {what}\ncheck what happened to the hold before \
+             you pay under another id"
+        );
+    }
+    format!(
+        "this command was NOT executed. {tid} belongs to a different order, executed at {time}: {what}\n\
+         check whether that order was for the same invoice before you pay under another id"
+    )
 }

@@ -6,14 +6,15 @@ use anyhow::{Context as _, Result, ensure};
 use clap::{Args, Subcommand};
 use dgt_client::api::TokenHolder;
 use serde_json::{Value, json};
-use txfamilies::dec::{DecRecord, Label, Order, Quantity, RecordGroup, RecordName, TokenId, TokenKind};
+use txfamilies::dec::{DecRecord, Decimal, Label, Order, Quantity, RecordGroup, RecordName, Token, TokenId, TokenKind};
 
 use super::lookup::Lookup;
 use super::possessions::WantedItems;
 use super::reports::{Listing, Source};
-use super::wallet::AsOwner;
+use super::wallet::{AsOwner, Gift, Wallet};
 use crate::connection::client::Connection;
 use crate::families::TypedAmount;
+use crate::outcome::Report;
 use crate::output::{Cell, Column, DocumentStyle, Format, List, Row, print_document};
 
 const TOKENS: &[Column] = &[
@@ -59,6 +60,8 @@ pub(crate) enum Tokens {
         #[arg(long, value_name = "ACCOUNT")]
         to: Option<String>,
         #[command(flatten)]
+        gift: Gift,
+        #[command(flatten)]
         owner: AsOwner,
     },
     /// Give tokens to an account.
@@ -69,6 +72,8 @@ pub(crate) enum Tokens {
         #[arg(long, value_name = "ACCOUNT")]
         to: String,
         #[command(flatten)]
+        gift: Gift,
+        #[command(flatten)]
         owner: AsOwner,
     },
     /// Destroy tokens that you hold.
@@ -78,6 +83,12 @@ pub(crate) enum Tokens {
         #[command(flatten)]
         owner: AsOwner,
     },
+    #[command(flatten)]
+    Read(Reads),
+}
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum Reads {
     /// Show a token with its issuer and supply.
     Show {
         /// The token's id.
@@ -151,38 +162,32 @@ impl Lot {
 }
 
 impl Tokens {
-    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<Report> {
         match self {
             Self::Define { token, unique, decimals, cap, owner } => {
                 let kind = if unique { TokenKind::Unique } else { TokenKind::Fungible { decimals } };
                 let cap = cap.map(|cap| cap.with_decimals(decimals)).transpose()?;
-                let wallet = owner.wallet()?;
-                ensure!(
-                    wallet.node.any_record(&RecordName::Coin)?.is_some(),
-                    "nothing was sent: tokens are kept in the coin's accounts, but this network has no coin yet. Issue \
-                     a coin first. If you need no money, `dgt dec emission --name COIN --total 1` is enough, but the \
-                     total can never be changed"
-                );
-                wallet.send(out, Order::TokenDefine { token, kind, cap })
+                define(out, owner.wallet()?, token, kind, cap)
             }
-            Self::Mint { lot, to, owner } => {
-                let wallet = owner.wallet()?;
+            Self::Mint { lot, to, gift, owner } => owner.wallet()?.allowing(gift).order(out, |wallet| {
                 let to = to.map_or_else(|| Ok(wallet.account()), |to| wallet.node.party(&to))?;
-                wallet.send(
-                    out,
-                    Order::TokenMint { quantity: lot.quantity(wallet.node)?, token: lot.token, to },
-                )
-            }
-            Self::Transfer { lot, to, owner } => {
-                let wallet = owner.wallet()?;
-                let to = wallet.node.party(&to)?;
-                let quantity = lot.quantity(wallet.node)?;
-                wallet.send(out, Order::TokenTransfer { token: lot.token, to, quantity, price: None })
-            }
-            Self::Burn { lot, owner } => {
-                let wallet = owner.wallet()?;
-                wallet.send(out, Order::TokenBurn { quantity: lot.quantity(wallet.node)?, token: lot.token })
-            }
+                Ok(Order::TokenMint { quantity: lot.quantity(wallet.node)?, token: lot.token, to })
+            }),
+            Self::Transfer { lot, to, gift, owner } => owner.wallet()?.allowing(gift).order(out, |wallet| {
+                let (to, quantity) = (wallet.node.party(&to)?, lot.quantity(wallet.node)?);
+                Ok(Order::TokenTransfer { token: lot.token, to, quantity, price: None })
+            }),
+            Self::Burn { lot, owner } => owner.wallet()?.order(out, |wallet| {
+                Ok(Order::TokenBurn { quantity: lot.quantity(wallet.node)?, token: lot.token })
+            }),
+            Self::Read(read) => read.run(out).map(Report::from),
+        }
+    }
+}
+
+impl Reads {
+    fn run(self, out: &mut dyn Write) -> Result<()> {
+        match self {
             Self::Show { token, block, connection, style } => {
                 show(out, Lookup(&block.pin(&connection)?), &token, style)
             }
@@ -202,6 +207,31 @@ impl Tokens {
             Self::List { token, connection, listing } => list(out, Lookup(&connection), token, listing),
         }
     }
+}
+
+fn define(
+    out: &mut dyn Write,
+    wallet: Wallet<'_>,
+    token: TokenId,
+    kind: TokenKind,
+    cap: Option<Decimal>,
+) -> Result<Report> {
+    if let Some(defined) = wallet.node.record::<Token>(&RecordName::Token(token.clone()))? {
+        let units = cap.map_or(Ok(i64::MAX.unsigned_abs()), |cap| cap.units(kind.decimals()));
+        if defined.issuer == wallet.account() && defined.kind == kind && units.is_ok_and(|units| units == defined.cap) {
+            writeln!(out, "the token {token} is already defined with these terms")?;
+            return Ok(Report::default());
+        }
+    }
+    wallet.order(out, |wallet| {
+        ensure!(
+            wallet.node.any_record(&RecordName::Coin)?.is_some(),
+            "nothing was sent: tokens are kept in the coin's accounts, but this network has no coin yet. Issue a coin \
+             first. If you need no money, `dgt dec emission --name COIN --total 1` is enough, but the total can never \
+             be changed"
+        );
+        Ok(Order::TokenDefine { token, kind, cap })
+    })
 }
 
 fn show(out: &mut dyn Write, node: Lookup<'_>, id: &TokenId, style: DocumentStyle) -> Result<()> {

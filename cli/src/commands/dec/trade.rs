@@ -16,6 +16,7 @@ use super::wallet::{AsOwner, Wallet};
 use crate::connection::client::Connection;
 use crate::connection::settings::require_rule;
 use crate::families::TypedAmount;
+use crate::outcome::Report;
 use crate::output::{Cell, Column, Format, Row};
 use dgt::clock::utc;
 
@@ -67,7 +68,7 @@ pub(crate) enum Trades {
         seller: String,
         /// The seller's transfer id.
         offer: Label,
-        /// Accept only if this account issued the token, and skip the prompt. Anybody can issue a token under an
+        /// Accept only if this account issued the token. A script needs this, because anybody can issue a token under an
         /// unused id.
         #[arg(long, value_name = "ACCOUNT")]
         issuer: Option<String>,
@@ -108,32 +109,29 @@ impl Terms {
 }
 
 impl Trades {
-    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<Report> {
         match self {
-            Self::Offer { terms, to, until, owner } => {
-                let mut wallet = trading(&owner)?;
+            Self::Offer { terms, to, until, owner } => trading(&owner)?.order(out, |wallet| {
                 let (buyer, terms) = (wallet.node.party(&to)?, terms.typed(wallet.node)?);
                 let own = Instruction::from(Trade::Offer { buyer, terms, until_ms: wallet.end_ms(until)? });
                 // Approvals must be for the same end, but a duration gives a co-signer a later one than the first signer.
                 let pending = wallet.pending_like(own.clone())?.and_then(|pending| pending.instruction);
-                wallet.send(out, pending.unwrap_or(own))
-            }
+                Ok(pending.unwrap_or(own))
+            }),
             Self::Accept { seller, offer, issuer, terms, owner } => {
                 let mut wallet = trading(&owner)?;
-                let seller = wallet.node.account(&seller)?;
-                check_buyer(&wallet, seller, &offer)?;
                 wallet.tid.get_or_insert_with(|| offer.clone());
-                let terms = terms.typed(wallet.node)?;
-                if let Some(expected) = wallet.node.optional_account(issuer.as_deref())? {
-                    let issuer = wallet.node.token(&terms.token)?.issuer;
-                    ensure!(
-                        issuer == expected,
-                        "nothing was paid: the issuer of {} is {issuer}",
-                        terms.token
-                    );
-                    wallet.answered = Some(super::cautions::EXPECTED_ISSUER);
-                }
-                wallet.send(out, Trade::Accept { seller, offer, terms })
+                wallet.order(out, |wallet| {
+                    let seller = wallet.node.account(&seller)?;
+                    check_buyer(wallet, seller, &offer)?;
+                    let terms = terms.typed(wallet.node)?;
+                    if let Some(expected) = wallet.node.optional_account(issuer.as_deref())? {
+                        let issuer = wallet.node.token(&terms.token)?.issuer;
+                        ensure!(issuer == expected, "nothing was paid: the issuer of {} is {issuer}", terms.token);
+                        wallet.knows_issuer = true;
+                    }
+                    Ok(Trade::Accept { seller, offer, terms })
+                })
             }
             Self::List { account, connection, listing } => {
                 require_rule(&connection, Rule::Trades, "a trade needs")?;
@@ -145,7 +143,7 @@ impl Trades {
                     named: &["seller", "buyer", "issuer"],
                 };
                 let format = listing.style.format;
-                listing.print(out, &connection, source, OFFERS, |offer| row(offer, format))
+                listing.print(out, &connection, source, OFFERS, |offer| row(offer, format)).map(Report::from)
             }
         }
     }

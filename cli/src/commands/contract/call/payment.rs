@@ -4,22 +4,17 @@
 use std::time::Duration;
 
 use anyhow::{Error, Result};
-use clap::Args;
-use dgt_client::api::SimulationRequest;
+use clap::{ArgAction, Args};
 use dgt_client::{Coins, HoldName};
-use ledger_types::NetworkId;
-use ledger_types::contract::{self, ContractSetting};
-use ledger_types::proto::client as proto;
-use txfamilies::dec::{AccountId, Decimal, Label, Order, Payload, RecordName, Reuse};
-use txfamilies::{BatchSigner as _, UnsignedTransaction};
+use txfamilies::dec::{AccountId, Decimal, Label, RecordName, Reuse};
 
-use crate::ask::{NoDoubt, warn};
+use crate::ask::{self, NoDoubt, warn};
 use crate::connection::client::Connection;
-use crate::families::{TypedAmount, unsimulated_call};
+use crate::families::TypedAmount;
+use crate::outcome::Report;
 use crate::parties::acting::Signer;
 use crate::writing::call_approval::CallApproval;
 use crate::writing::governance::LIFETIME_MS;
-use crate::writing::submit::NotCommitted;
 use dgt::clock::utc;
 
 #[derive(Debug, Args)]
@@ -36,13 +31,14 @@ pub(super) struct PaymentFlags {
     /// call.
     #[arg(long, value_name = "ACCOUNT", group = "cover", requires_all = ["pay", "tid"])]
     by: Option<String>,
-    /// The transfer id with which the other owners approve the payment. An id pays at most once in 7 days, so the
-    /// command is safe to retry.
+    /// The transfer id with which the other owners approve the payment. An id pays only once, so the command is
+    /// safe to retry.
     #[arg(long, requires = "by", conflicts_with = "hold", value_parser = dgt_client::check_transfer_id)]
     tid: Option<Label>,
-    /// Reserve the transfer id permanently instead of for 7 days.
-    #[arg(long, requires = "by", conflicts_with = "hold")]
-    once: bool,
+    /// With false, the transfer id is free again after 7 days, and a later retry pays a second time [default: true].
+    #[arg(long, value_name = "BOOL", requires = "by", conflicts_with = "hold", default_missing_value = "true")]
+    #[arg(action = ArgAction::Set, num_args = 0..=1, require_equals = true, value_parser = ask::flag_value)]
+    once: Option<bool>,
     /// When the hold for --pay ends: a day, a time or a duration. All approvals must arrive before then. Afterwards,
     /// the account can take back any coins that the contract has not taken [default: 7d].
     #[arg(long, value_name = "TIME", requires = "by", conflicts_with = "hold")]
@@ -67,7 +63,7 @@ impl PaymentFlags {
         let (Some(pay), Some(by), Some(tid)) = (self.pay, self.by.as_deref(), self.tid.as_ref()) else {
             return Ok(None);
         };
-        let reuse = if self.once { Reuse::Never } else { Reuse::AfterAWeek };
+        let reuse = if self.once == Some(false) { Reuse::AfterAWeek } else { Reuse::Never };
         Ok(Some(CallApproval { amount: pay.coins(node)?, by, tid, reuse, until: self.until.as_deref() }))
     }
 }
@@ -91,30 +87,6 @@ impl Payment {
             .named(HoldName::Other(self.hold.clone()))
     }
 
-    /// The hold and the call. Both follow from the call's nonce, so that a repeat signs the same batch.
-    pub(super) fn transactions(
-        &self,
-        contract: &ContractSetting,
-        request: &SimulationRequest,
-        key: &Signer,
-        (network, until_ms, nonce): (NetworkId, u64, &str),
-    ) -> Result<Vec<proto::Transaction>> {
-        let [payer, payee] = [key.seen, contract::signer(&request.family)].map(|key| AccountId::of_key(&key));
-        let (name, amount) = (self.hold.clone(), self.pay);
-        let hold = Order::Hold { name, payee, amount, until_ms, arbiter: Some(payee) };
-        // The call must not run after a mere approval of the hold.
-        let hold = Payload {
-            by: Some(payer),
-            now: true,
-            network: Some(network),
-            ..Payload::new(hold, until_ms.saturating_sub(LIFETIME_MS))
-        };
-        let call = unsimulated_call(contract, &request.family, &request.version, request.payload.0.to_vec());
-        let sign =
-            |it: UnsignedTransaction| Ok(key.sign_transaction(&it.with_nonce(nonce), &key.public_key())?);
-        [hold.transaction(payer), call].map(sign).into_iter().collect()
-    }
-
     /// Points the way if the signer's account has other owners.
     pub(super) fn explain(connection: &Connection, key: &Signer, error: Error) -> Error {
         let account = AccountId::of_key(&key.seen);
@@ -122,14 +94,14 @@ impl Payment {
             let owners = connection.ask(|node| node.account(&account)).map(|it| it.owners);
             owners.is_ok_and(|it| it.needed > 1 || !it.members.contains(&account.to_string()))
         };
-        if NotCommitted::rejection(&error).is_none() || !is_shared() {
+        if Report::of_error(&error).rejection().is_none() || !is_shared() {
             return error;
         }
         let advice = format!(
-            "\nthis account has other owners, who must approve the call too. To collect their approvals, \
+            "this account has other owners, who must approve the call too. To collect their approvals, \
              run the command again with `--by {account} --tid ID` in place of --hold"
         );
-        NotCommitted::explained(&error, &advice)
+        Report::default().and(advice).failing(error)
     }
 
     pub(super) fn warn_if_left(&self, connection: &Connection, key: &Signer, until_ms: u64) {

@@ -4,10 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::Write;
 use std::path::PathBuf;
 
-use anyhow::{Result, bail, ensure};
+use anyhow::{Result, anyhow, bail, ensure};
 use clap::Args;
-use dgt_client::Wallet as Library;
 use dgt_client::api::{LineEffect, PaymentRun, RunStatus};
+use dgt_client::{RunPurpose, Wallet as Library};
 use ledger_types::TransactionId;
 use serde_json::Value;
 use txfamilies::dec::{AccountId, Label, Payer, RunLine, Tally};
@@ -17,13 +17,12 @@ use super::progress::Progress;
 use super::review::{Review, refuse_lines};
 use super::wording::{counted, refusal};
 use super::{export, left_out, posting};
-use crate::ask::{is_strict, tell};
-use crate::commands::dec::conclusion::Conclusion;
+use crate::ask::{has_person, tell};
 use crate::commands::dec::lookup::Lookup;
 use crate::commands::dec::payers::{EXAMINED, KnownId, Stage};
 use crate::commands::dec::standing::{command_line, payer_flag};
 use crate::commands::dec::wallet::Wallet;
-use crate::outcome::{self, Outcome, RefusalCode};
+use crate::outcome::{self, RefusalCode, Report};
 use crate::output::{printable, shell_word};
 
 #[derive(Debug, Args)]
@@ -33,7 +32,7 @@ pub(in crate::commands::dec) struct Checking {
     /// already paid. This also works if the node no longer stores the run's lines.
     #[arg(long, value_name = "FILE")]
     file: Option<PathBuf>,
-    /// Approve the run only if it has this digest, which --dry-run and --export show. --strict requires this flag or
+    /// Approve the run only if it has this digest, which --dry-run and --export show. A script needs this flag or
     /// --file.
     #[arg(long, value_name = "HEX")]
     digest: Option<String>,
@@ -99,16 +98,16 @@ impl Checking {
     pub(in crate::commands::dec) fn approve(
         &self,
         out: &mut dyn Write,
-        mut wallet: Wallet<'_>,
+        wallet: &Wallet<'_>,
         id: &Label,
         transaction: Option<TransactionId>,
         is_payer_named: bool,
-    ) -> Result<()> {
+    ) -> Result<Report> {
         let library = wallet.of_library()?;
         let run = library.known_run(id.as_str())?;
-        require_whole(&wallet, id, &run)?;
+        require_whole(wallet, id, &run)?;
         if run.status == RunStatus::Paid && !is_payer_named {
-            require_own_approval(&wallet, id, &run)?;
+            require_own_approval(wallet, id, &run)?;
         }
         tell_signers(&run);
         transaction.map_or(Ok(()), |transaction| require_transaction(&run, transaction))?;
@@ -129,9 +128,7 @@ impl Checking {
             (None, Some(own)) => own,
             (None, None) if run.status == RunStatus::Paid && self.is_unused() => {
                 let figures = format!("{}, sum {}", counted(run.count, "payment"), printable(&run.total));
-                return Conclusion::of(Outcome::AlreadyDone)
-                    .and(format!("already paid {id}: {figures}"))
-                    .publish();
+                return posting::print_repeat(out, wallet, id, &figures);
             }
             (None, None) => bail!(
                 "nothing was approved: this node no longer stores the lines of the run {id}. Pass your own copy of \
@@ -142,15 +139,13 @@ impl Checking {
             export::write(path, &list.lines, wallet.node.coin()?.charter.decimals)?;
             tell(format_args!("wrote {} to {}", counted(list.lines.len(), "line"), path.display()));
         }
-        let mut review = Review::of(&wallet, &library, id, &list)?;
+        let mut review = Review::of(wallet, &library, id, &list)?;
         review.left_out.append(&mut left_out);
-        review.record();
-        self.require_checked(&review, transaction.is_some())?;
+        self.require_checked(&review, transaction.is_some()).map_err(|error| review.report().failing(error))?;
         if self.dry_run || self.export.is_some() {
             return review.conclude_dry_run(out);
         }
-        wallet.repeat_with.extend(self.digest.is_none().then(|| format!("--digest={}", review.digest())));
-        posting::sign_open_parts(out, &wallet, review)
+        posting::sign_open_parts(out, wallet, review, RunPurpose::ApprovePending)
     }
 
     fn require_checked(&self, review: &Review<'_>, is_transaction_named: bool) -> Result<()> {
@@ -166,11 +161,12 @@ impl Checking {
         );
         let is_identified = self.file.is_some() || self.digest.is_some() || is_transaction_named;
         let signs = !self.dry_run && self.export.is_none() && review.steps.next_to_sign().is_some();
-        if is_strict() && signs && !is_identified {
-            outcome::note_refusal(RefusalCode::Strict);
-            bail!(
-                "with --strict, you must identify the run that you have checked: add --file FILE, or --digest {digest}"
+        if signs && !is_identified && !has_person() {
+            let message = format!(
+                "nothing was approved: a script must name the run that it has checked, because the maker can replace \
+                 it. Add --file FILE, or --digest {digest}"
             );
+            return Err(outcome::refusal(RefusalCode::Usage, message));
         }
         Ok(())
     }
@@ -196,10 +192,8 @@ fn require_whole(wallet: &Wallet<'_>, id: &Label, run: &PaymentRun) -> Result<()
         ),
     };
     let progress = Progress::of(run);
-    if progress.is_partly_paid() {
-        outcome::declare(Outcome::Incomplete);
-    }
-    bail!("nothing was approved: {}", [vec![cause], progress.lines(wallet, id)].concat().join("\n"))
+    let lines = [vec![cause], progress.lines(wallet, id)].concat();
+    Err(progress.refusal().failing(anyhow!("nothing was approved: {}", lines.join("\n"))))
 }
 
 /// Anyone can open an account that names the key as an owner, and pay a run with the same id. That must not pass for the
@@ -302,8 +296,8 @@ fn compare(
     let differences =
         Vec::from_iter(differences.into_iter().map(|(_, text)| text).chain(added).chain(repeated));
     if !differences.is_empty() {
-        outcome::add("differences", &differences);
-        return Err(refusal(&format!("the run {id} differs from the file"), differences));
+        let report = Report::default().with("differences", &differences);
+        return Err(report.failing(refusal(&format!("the run {id} differs from the file"), differences)));
     }
     tell(format_args!("the run {id} agrees with the file"));
     Ok(left_out)

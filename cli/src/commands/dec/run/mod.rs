@@ -12,22 +12,21 @@ mod posting;
 mod progress;
 mod review;
 mod wording;
-mod wrong_account;
 
 use std::io::Write;
 use std::path::PathBuf;
 
 use anyhow::Result;
 use clap::Args;
-use dgt_client::check_transfer_id;
-use txfamilies::dec::{Label, Reuse};
+use dgt_client::{RunPurpose, check_transfer_id};
+use txfamilies::dec::Label;
 
 pub(super) use self::checking::{Checking, payer_of_run};
 use self::file::FileFlags;
 use self::review::Review;
-use super::guards::check_own;
+use super::guards::check_payer;
 use super::wallet::{AsKey, Wallet};
-use crate::outcome;
+use crate::outcome::Report;
 
 #[derive(Debug, Args)]
 pub(crate) struct PayRun {
@@ -53,24 +52,20 @@ pub(crate) struct PayRun {
 }
 
 impl PayRun {
-    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
-        outcome::add("transfer_id", self.tid.as_str());
-        let wallet = Wallet { now: self.now, ..self.key.wallet()?.acting_for(self.by.as_deref())? };
-        let list = self.reading.read(wallet.node, &self.file)?;
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<Report> {
+        let wallet = self.key.wallet()?.acting_for(self.by.as_deref())?;
+        let wallet = Wallet { tid: Some(self.tid.clone()), now: self.now, ..wallet };
+        let list = self.reading.read(wallet.node, &self.file).map_err(|error| wallet.before_order(error))?;
+        if wallet.by.is_none() {
+            let line_ids = list.lines.iter().map(|line| line.tid.clone());
+            check_payer(wallet.node, &wallet.key, &std::iter::once(self.tid.clone()).chain(line_ids).collect::<Vec<_>>())?;
+        }
         let library = wallet.of_library()?;
         let review = Review::of(&wallet, &library, &self.tid, &list)?;
-        if wallet.by.is_none()
-            && let Some(first) = review.steps.steps().first()
-        {
-            check_own(wallet.node, &wallet.key, &self.tid, &first.run.clone().into(), Reuse::Never)?;
-            let unsigned = review.steps.steps().iter().filter(|step| step.is_to_sign);
-            let lines = Vec::from_iter(unsigned.filter_map(|step| step.run.lines()).flatten().cloned());
-            wrong_account::check_own_lines(&wallet, &lines)?;
-        }
         if self.dry_run {
-            review.conclude_dry_run(out)
-        } else {
-            posting::sign_open_parts(out, &wallet, review)
+            return review.conclude_dry_run(out);
         }
+        let purpose = if self.now { RunPurpose::Pay } else { RunPurpose::Approve };
+        posting::sign_open_parts(out, &wallet, review, purpose)
     }
 }

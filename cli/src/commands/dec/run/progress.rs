@@ -7,6 +7,7 @@ use txfamilies::dec::Label;
 use super::wording::counted;
 use crate::commands::dec::standing::command_line;
 use crate::commands::dec::wallet::Wallet;
+use crate::outcome::{Outcome, RefusalCode, Report};
 use crate::output::printable;
 use crate::parties::names::with_names;
 
@@ -49,6 +50,19 @@ impl Progress {
 
     fn has(&self, state: PartState) -> bool {
         self.states.contains(&state)
+    }
+
+    /// The report of a command that stops at a run in this state.
+    pub(super) fn refusal(&self) -> Report {
+        let report = if self.is_partly_paid() {
+            Report::of(Outcome::Incomplete)
+        } else if self.has(PartState::Paid) {
+            // The run is paid, but the command cannot show that it has paid this list.
+            Report::refused(RefusalCode::NotComparable)
+        } else {
+            Report::default()
+        };
+        report.id_checked()
     }
 
     pub(super) fn is_partly_paid(&self) -> bool {

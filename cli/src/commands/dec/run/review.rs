@@ -16,7 +16,7 @@ use super::progress::Progress;
 use super::wording::{NAMED, counted, refusal};
 use crate::ask::{NoDoubt, doubt, tell, warn};
 use crate::commands::dec::wallet::Wallet;
-use crate::outcome::{self, Outcome};
+use crate::outcome::Report;
 use crate::output::printable;
 use crate::parties::names::with_names;
 
@@ -39,7 +39,8 @@ impl<'a> Review<'a> {
         list: &'a RunList,
     ) -> Result<Self> {
         // The good lines of a bad file are planned too, so that one correction is enough.
-        let plan = library.plan_run(id.as_str(), &list.lines)?;
+        // A node that is behind would plan lines that are paid.
+        let plan = library.fresh().plan_run(id.as_str(), &list.lines)?;
         if !plan.payable || !list.faults.is_empty() {
             return Err(refuse(wallet, library, id, list, &plan));
         }
@@ -49,12 +50,12 @@ impl<'a> Review<'a> {
         let review = Self { id, list, steps, account: wallet.account(), left_out };
         warn_of_doubts(list, &plan);
         tell(with_names(wallet.node.0, &review.summary(&plan)));
-        review.record();
         if review.steps.steps().is_empty() {
             doubt(format_args!(
                 "the run {id} pays nobody, because other orders have already paid every line. If these are new \
                  payments, give them new transfer ids, for example with --id-prefix"
-            ))?;
+            ))
+            .map_err(|error| review.report().failing(error))?;
         }
         Ok(review)
     }
@@ -110,8 +111,8 @@ impl<'a> Review<'a> {
         lines.join("\n")
     }
 
-    /// Puts the run as it stands now into the command's JSON.
-    pub(super) fn record(&self) {
+    /// The run as it stands now, for the command's JSON.
+    pub(super) fn report(&self) -> Report {
         let run = self.steps.outcome();
         let parts = run.parts.iter().map(|part| {
             json!({
@@ -131,11 +132,12 @@ impl<'a> Review<'a> {
             "remaining": self.steps.remaining().to_string(),
             "total": run.total.to_string(),
         });
-        outcome::add("run", document);
+        Report::default().with("run", document)
     }
 
-    pub(super) fn conclude_dry_run(&self, out: &mut dyn Write) -> Result<()> {
-        Ok(writeln!(out, "{}: {}; nothing was signed", self.id, self.figures())?)
+    pub(super) fn conclude_dry_run(&self, out: &mut dyn Write) -> Result<Report> {
+        writeln!(out, "{}: {}; nothing was signed", self.id, self.figures())?;
+        Ok(self.report())
     }
 }
 
@@ -162,7 +164,7 @@ fn refuse(wallet: &Wallet<'_>, library: &Library, id: &Label, list: &RunList, pl
     let problems = plan.problems.iter().filter(|problem| list.faults.is_empty() || !is_about_lines(problem));
     let problems = Vec::from_iter(problems.cloned());
     let has = |kind| problems.iter().any(|problem| problem.kind == kind);
-    let mut hints = Vec::new();
+    let (mut hints, mut report) = (Vec::new(), Report::default());
     if has(RunProblemKind::Balance) || has(RunProblemKind::NotOwner) {
         hints.push(payer_hint(wallet, has(RunProblemKind::NotOwner)));
     }
@@ -173,9 +175,7 @@ fn refuse(wallet: &Wallet<'_>, library: &Library, id: &Label, list: &RunList, pl
     match library.known_run(id.as_str()) {
         Ok(run) => {
             let progress = Progress::of(&run);
-            if progress.is_partly_paid() {
-                outcome::declare(Outcome::Incomplete);
-            }
+            report = progress.refusal();
             hints.extend(progress.lines(wallet, id));
             // The plan advises a new id, which is safe only if the lines have kept theirs.
             if has(RunProblemKind::Changed) && run.paid != "0" {
@@ -190,7 +190,7 @@ fn refuse(wallet: &Wallet<'_>, library: &Library, id: &Label, list: &RunList, pl
             hints.push(format!("parts may have paid earlier; the run's status cannot be read: {cause}"));
         }
     }
-    refuse_with(list.faults.iter().cloned().chain(faults_in(list, plan)).collect(), &problems, hints)
+    report.failing(refuse_with(list.faults.iter().cloned().chain(faults_in(list, plan)).collect(), &problems, hints))
 }
 
 /// A forgotten or mistyped `--by` shows as a low balance, or as a signer who is no owner.
@@ -215,16 +215,15 @@ pub(super) fn faults_in(list: &RunList, plan: &RunPlan) -> Vec<LineFault> {
 fn refuse_with(mut faults: Vec<LineFault>, problems: &[RunProblem], hints: Vec<String>) -> Error {
     faults.sort_by_key(|fault| fault.line);
     let bad_lines = faults.iter().map(|fault| json!({"line": fault.line, "message": fault.message}));
-    outcome::add("bad_lines", Value::from_iter(bad_lines));
-    outcome::add("problems", problems);
+    let report = Report::default().with("bad_lines", Value::from_iter(bad_lines)).with("problems", problems);
     let reasons = faults.iter().map(|fault| format!("line {}: {}", fault.line, fault.message));
     let reasons = reasons.chain(problems.iter().map(|problem| problem.message.clone())).chain(hints);
     let mut reasons = reasons.map(|reason| printable(&reason));
-    match faults.chunk_by(|one, other| one.line == other.line).count() {
+    report.failing(match faults.chunk_by(|one, other| one.line == other.line).count() {
         0 => refusal(
             &reasons.next().unwrap_or_else(|| "the node reports that the run cannot be paid".to_owned()),
             reasons,
         ),
         count => refusal(&format!("the run has {}", counted(count, "bad line")), reasons),
-    }
+    })
 }
