@@ -50,8 +50,8 @@ class Bank:
 
 
 def issue(issuer: dgt.Wallet, underwriter: Bank) -> None:
-    issuer.define_token(BOND, cap=ISSUED, transfer_id=f"{BOND}/define", once=True)
-    issuer.mint_token(BOND, ISSUED, to=underwriter.account, transfer_id=f"{BOND}/mint", once=True)
+    issuer.define_token(BOND, cap=ISSUED, transfer_id=f"{BOND}/define")
+    issuer.mint_token(BOND, ISSUED, to=underwriter.account, transfer_id=f"{BOND}/mint")
     print(f"issued {ISSUED} {BOND}")
 
 
@@ -98,7 +98,7 @@ def pay_coupon(issuer: dgt.Wallet, block: str) -> None:
             continue
         # One id for each coupon and holder. It must fit into 64 bytes.
         transfer_id = f"{BOND}/{COUPON}/{holder.account}"
-        payment = issuer.pay(holder.account, holder.amount * COUPON_PER_BOND, transfer_id=transfer_id, once=True)
+        payment = issuer.pay(holder.account, holder.amount * COUPON_PER_BOND, transfer_id=transfer_id)
         name = client.names([holder.account]).get(holder.account)
         print(
             "already paid" if payment.is_repeat else "paid", payment.amount, "to", name.name if name else payment.payee

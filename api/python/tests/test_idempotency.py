@@ -224,12 +224,13 @@ def test_private_values_are_compared_only_with_the_first_attempts(node, client, 
 
 
 def test_warnings_name_the_callers_line(client, key, name):
-    table = new_table(client, name, key, private=True)
-    table.put([ROW])
-    with pytest.warns(dgt.ErasureWarning) as of_put:
-        table.put([{"id": 1}], idempotency_key="put")
+    table = dgt.Container(client, name, key)
+    columns = [dgt.Column("id", "STRING"), dgt.Column("price", "LONG", private=True)]
+    table.create(columns, ["id"], holders=[MEMBER.public])
+    with pytest.warns(dgt.SlipWarning) as of_put:
+        table.put([{"id": "2024|0017"}], idempotency_key="put")
     with pytest.warns(dgt.ErasureWarning) as of_delete:
-        table.delete([1], idempotency_key="delete")
+        table.delete(["2024|0017"], idempotency_key="delete")
     assert [warning.filename for warning in [*of_put, *of_delete]] == [__file__] * 2
 
 

@@ -110,7 +110,7 @@ def test_the_time_is_remembered_only_while_it_is_the_clock(node, proxy, key):
     wallet, payee = dgt.Wallet(client, key), dgt.account_of(dgt.Key.generate().public)
     node.fund(wallet.account, 100)
     assert reads_of(lambda: [pay() for _ in range(20)]) < 10
-    assert reads_of(lambda: wallet.cancel("never")) == 1
+    assert reads_of(lambda: wallet.withdraw("never")) == 1
     with pytest.raises(dgt.Rejected):
         pay(1000)
     assert reads_of(pay) == 1

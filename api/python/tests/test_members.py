@@ -78,7 +78,7 @@ def test_a_hold_is_made_once_and_only_with_its_call(node: Node, proxy: Any, key:
     with pytest.raises(dgt.Rejected, match="Contract echo failed"):
         wallet.hold(40, ("echo", "1.0", bytes(70_000)), transfer_id="order")
     proxy.faults["/batches"] = iter([Relay.lose_answer])
-    first, second = (wallet.hold(40, call, transfer_id="order", once=True) for _ in range(2))
+    first, second = (wallet.hold(40, call, transfer_id="order") for _ in range(2))
     assert (first.is_repeat, first.receipt.data) == (False, [b'"order"'])
     assert (second.is_repeat, second.transaction_id, wallet.balance()) == (True, first.transaction_id, 10)
     with pytest.raises(dgt.TransferIdUsed):

@@ -130,5 +130,5 @@ def test_a_later_retry_may_give_the_same_duration_or_the_same_end(
     hold(24)
     monkeypatch.setattr(client, "_signing_time_ms", lambda: client.now_ms() + 3_600_000)
     assert [hold(hours).is_repeat for hours in (24, 23)] == [True, True]
-    with pytest.raises(dgt.TransferIdUsed, match="another end"):
+    with pytest.raises(dgt.TransferIdUsed, match="used for something else"):
         hold(22)

@@ -56,7 +56,7 @@ def owners(node, proxy, key):
 def test_each_id_finds_its_own_record(payer):
     for amount, transfer_id in enumerate(["..", "a/b", "a+b", "a b", "%2F", "/", "ä", "a&b,c", "a", "#?="], start=1):
         assert payer.transfer(transfer_id).status == "free"
-        payment = payer.pay(PAYEE, amount, transfer_id=transfer_id, once=True)
+        payment = payer.pay(PAYEE, amount, transfer_id=transfer_id)
         transfer = payer.transfer(transfer_id)
         assert (transfer.id, transfer.status, transfer.once, transfer.free_from) == (transfer_id, "done", True, None)
         assert (transfer.execution.order.to, transfer.execution.order.amount) == (PAYEE, amount)
@@ -71,29 +71,28 @@ def test_payments_do_not_make_the_account_grow(client, payer):
     assert len(sizes) == 1
 
 
-def test_only_once_remembers_an_id_that_is_free_again(node, proxy, payer):
+def test_without_once_only_a_withdrawal_remembers_an_id_that_is_free_again(node, proxy, payer):
     payer.pay(PAYEE, 1, transfer_id="a")
-    first = dgt.Client(node.url).get(f"/dec/accounts/{payer.account}/transfer", {"id": "a"})["data"]["execution"]
+    paid = dgt.Client(node.url).get(f"/dec/accounts/{payer.account}/transfer", {"id": "a"})["data"]
     node.run("dec", "govern", payer.account, "--freeze", "--key", "bank.priv")
-    proxy.faults["/dec"] = repeat(changing(execution=first, free_ms="1"))
-    assert raised(dgt.Rejected, payer.pay, PAYEE, 1, transfer_id="b").is_final
-    assert payer.pay(PAYEE, 1, transfer_id="b", once=True).is_repeat
-    raised(dgt.AlreadyPaid, payer.cancel, "b")
+    proxy.faults["/dec"] = repeat(changing(execution=paid["execution"], free_ms="1"))
+    assert raised(dgt.Rejected, payer.pay, PAYEE, 1, transfer_id="b", once=False).is_final
+    raised(dgt.AlreadyPaid, payer.withdraw, "b")
 
 
 def test_a_repeated_approval_is_still_pending(owners):
     maker, checker = owners
-    pending = maker.approve(PAYEE, 3, transfer_id="a")
-    assert maker.approve(PAYEE, 3, transfer_id="a") == pending
+    pending = maker.approve(PAYEE, 3, transfer_id="a", once=False)
+    assert maker.approve(PAYEE, 3, transfer_id="a", once=False) == pending
     for error in (
-        raised(dgt.StillPending, maker.pay, PAYEE, 3, transfer_id="a"),
-        raised(dgt.StillPending, maker.approve, PAYEE, 4, transfer_id="a"),
-        raised(dgt.StillPending, maker.approve, PAYEE, 3, transfer_id="a", once=True),
-        raised(dgt.StillPending, checker.cancel, "a"),
+        raised(dgt.StillPending, maker.pay, PAYEE, 3, transfer_id="a", once=False),
+        raised(dgt.StillPending, maker.approve, PAYEE, 4, transfer_id="a", once=False),
+        raised(dgt.StillPending, maker.approve, PAYEE, 3, transfer_id="a"),
     ):
         assert "still pending, 1 of 2" in str(error)
         assert (error.is_final, error.transfer.pending.order.amount) == (False, 3)
-    assert maker.cancel("a").status == "free"
+    assert checker.withdraw("a").status == "pending"
+    assert maker.withdraw("a").status == "free"
 
 
 def test_a_rejected_approval_does_not_count(node, owners):
@@ -140,24 +139,24 @@ def test_an_attempt_that_the_node_refused_cannot_pay(proxy, payer):
     assert raised(dgt.Rejected, payer.pay, PAYEE, 400, transfer_id="a").is_final
 
 
-def test_cancel_returns_only_if_the_id_cannot_pay(node, client, proxy, payer):
+def test_a_sole_owners_withdrawal_returns_only_if_the_id_cannot_pay(node, client, proxy, payer):
     batch = hold_back(proxy, payer, 1)
-    transfer = payer.cancel("a")
+    transfer = payer.withdraw("a")
     assert (transfer.status, transfer.free_from) == ("cancelled", transfer.cancellation.time + timedelta(days=7))
     raised(dgt.Rejected, client.submit, batch)
     assert "cancelled" in str(raised(dgt.TransferIdUsed, payer.pay, PAYEE, 1, transfer_id="a"))
 
     payment = payer.pay(PAYEE, 1, transfer_id="b")
-    assert raised(dgt.AlreadyPaid, payer.cancel, "b").transfer.execution.transaction_id == payment.transaction_id
+    assert raised(dgt.AlreadyPaid, payer.withdraw, "b").transfer.execution.transaction_id == payment.transaction_id
     assert "send 1 to" in str(raised(dgt.TransferIdUsed, payer.pay, PAYEE, 2, transfer_id="b"))
     stranger = dgt.Wallet(dgt.Client(proxy.url), dgt.Key.generate(), account=payer.account)
-    assert not raised(dgt.Rejected, stranger.cancel, "c").is_final
+    assert not raised(dgt.Rejected, stranger.withdraw, "c").is_final
     node.run("dec", "govern", payer.account, "--freeze", "--key", "bank.priv")
-    assert payer.cancel("c").status == "cancelled"
+    assert payer.withdraw("c").status == "cancelled"
 
 
-def test_a_repeated_cancel_finds_the_first(payer):
-    assert payer.cancel("a").cancellation == payer.cancel("a").cancellation
+def test_a_repeated_withdrawal_finds_the_first(payer):
+    assert payer.withdraw("a").cancellation == payer.withdraw("a").cancellation
 
 
 def test_a_doubtful_answer_leaves_the_outcome_unknown(proxy, payer):
@@ -173,7 +172,7 @@ def test_a_doubtful_answer_leaves_the_outcome_unknown(proxy, payer):
     for number, (doubt, fault) in enumerate(faults.items()):
         proxy.faults["/dec"] = repeat(fault)
         assert doubt in raised(dgt.OutcomeUnknown, payer.pay, PAYEE, 400, transfer_id=str(number)).reason
-        assert doubt in raised(dgt.OutcomeUnknown, payer.cancel, str(number)).reason
+        assert doubt in raised(dgt.OutcomeUnknown, payer.withdraw, str(number)).reason
 
 
 def test_a_checker_does_not_approve_a_price_that_nobody_has_to_pay(owners):
@@ -203,4 +202,4 @@ def test_a_missing_route_is_never_taken_for_an_unpaid_id(proxy: Any, payer: dgt.
     proxy.faults["/dec"] = repeat(lambda request: request.reply(status))
     assert raised(dgt.NodeError, payer.transfer, "a").status == status
     raised(dgt.OutcomeUnknown, payer.pay, PAYEE, 1, transfer_id="a")
-    raised(dgt.OutcomeUnknown, payer.cancel, "a")
+    raised(dgt.OutcomeUnknown, payer.withdraw, "a")

@@ -128,9 +128,19 @@ def test_a_row_is_put_back_only_with_its_private_values(deals):
     new = deals.get("a", private=True)
     assert (new["price"], new["note"]) == (1, "seen")
     assert new["commitment"] != old["commitment"]
-    with pytest.warns(dgt.ErasureWarning, match="of 1 row of"):
-        deals.put([{"id": "a", "note": "forgot the price"}, {"id": "b"}])
-    deals.put([{"id": "a"}])
+
+
+def test_w11_an_omitted_private_value_is_erased_only_on_request(deals: dgt.Container) -> None:
+    deals.put([{"id": "a", "price": 1, "note": "seen"}, {"id": "b", "price": 2, "note": "seen"}])
+    with pytest.raises(dgt.WouldErase, match=r"rows\[1\] omits price"):
+        deals.put([{"id": "new"}, {"id": "a", "note": "forgot the price"}])
+    with pytest.raises(dgt.WouldErase, match="omits note,"):
+        deals.put([{"id": "a"}], erase=True)
+    assert [row["price"] for row in deals.rows(private=True)] == [1, 2]
+    deals.put([{"id": "a", "note": None}], erase=True)
+    deals.put([{"id": "b"}], replace=True)
+    deals.put([{"id": "a"}, {"id": "b"}])
+    assert [(row["price"], row["note"]) for row in deals.rows(private=True)] == [(None, None)] * 2
 
 
 def test_a_retry_posts_the_same_bytes(node, client, proxy, deals, key, name):
@@ -167,13 +177,12 @@ def test_a_row_without_its_body_is_missing(client, deals, key, name):
             read(private=True, complete=True)
 
 
-def test_a_row_whose_body_the_node_lacks_is_not_erased_unnoticed(node: Any, client: Any, deals: Any, key: Any) -> None:
+def test_a_row_whose_body_the_node_lacks_is_not_erased_unnoticed(client: Any, deals: Any, key: Any) -> None:
     verb = {"Verb": "put", "Name": deals.name, "Rows": [["a", None, bytes(32)]]}
     client.call(key, "container", "1.0", cbor2.dumps(verb))
-    strict = dgt.Container(dgt.Client(node.url, token=node.token, strict=True), deals.name, key)
-    with pytest.raises(dgt.Risky, match="of 1 row of"):
-        strict.put([{"id": "a", "note": "forgot the price"}, {"id": "new"}])
-    strict.put([{"id": "new"}])
+    with pytest.raises(dgt.WouldErase, match=r"rows\[0\] omits price"):
+        deals.put([{"id": "a", "note": "forgot the price"}, {"id": "new"}])
+    deals.put([{"id": "new"}])
 
 
 def test_private_values_need_the_right_and_a_holder(node, client, deals, key, name):

@@ -1,4 +1,4 @@
-"""Writes need protocol 7. Votes, signed batches, cancellations and removals do not."""
+"""Writes need protocol 7. Votes, signed batches, withdrawals and removals do not."""
 
 import base64
 import re
@@ -67,6 +67,7 @@ def test_no_write_is_sent_until_the_members_have_voted(
             lambda: wallet.pay_run("run", [dgt.RunLine(PAYEE, 1, "a")]),
             lambda: wallet.define_token("TEA", transfer_id="a"),
             lambda: wallet.reject("a"),
+            lambda: wallet.cancel("a"),
             lambda: wallet.seal("a"),
             lambda: table.create([dgt.Column("id", "LONG")], ["id"]),
             lambda: table.alter(index=["id"]),
@@ -78,6 +79,7 @@ def test_no_write_is_sent_until_the_members_have_voted(
         for write in writes:
             refusal = raised(dgt.Unsupported, write)
             assert f"the network runs {protocol}. Upgrade all nodes" in str(refusal)
+            assert "`withdraw` still stops a payment" in str(refusal)
             assert re.findall(r"`dgt proposal create dgt\.protocol=(\d+)`", str(refusal)) == missing
         assert {request.command for request in proxy.requests} == {"GET"}
 
@@ -98,9 +100,9 @@ def test_a_user_is_removed_under_protocol_5(node: Node, tmp_path: Path, key: dgt
         assert (change.user.removed, change.is_repeat) == (True, False)
 
 
-def test_a_cancellation_does_not_read_the_protocol(node: Node, proxy: Any, key: dgt.Key) -> None:
+def test_a_withdrawal_does_not_read_the_protocol(node: Node, proxy: Any, key: dgt.Key) -> None:
     node.fund(dgt.account_of(key.public), 1)
-    assert dgt.Wallet(dgt.Client(proxy.url), key).cancel("a").status == "cancelled"
+    assert dgt.Wallet(dgt.Client(proxy.url), key).withdraw("a").status == "cancelled"
     assert not any(map(is_check, proxy.requests))
 
 

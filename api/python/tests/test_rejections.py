@@ -31,14 +31,14 @@ def test_d6_a_rejected_id_never_pays(payer: dgt.Wallet) -> None:
     assert (void.status, void.once, void.free_from) == ("cancelled", True, None)
     assert [(rejection.owner, rejection.reason) for rejection in void.rejections] == [(payer.account, "doppelt erfaßt")]
     assert payer.reject("a", "again").rejections == void.rejections
-    assert payer.cancel("a").cancellation == void.cancellation
+    assert payer.cancel("a").cancellation == payer.withdraw("a").cancellation == void.cancellation
     error = raised(dgt.TransferIdUsed, payer.pay, PAYEE, 1, transfer_id="a")
     assert re.search(f"rejected for ever at .* by {payer.account}: 'doppelt erfaßt'", str(error))
     assert payer.balance() == 100
 
 
 def test_a_rejection_after_the_payment_is_too_late(payer: dgt.Wallet) -> None:
-    payment = payer.pay(PAYEE, 1, transfer_id="a")
+    payment = payer.pay(PAYEE, 1, transfer_id="a", once=False)
     transfer = raised(dgt.AlreadyPaid, payer.reject, "a").transfer
     assert (transfer.status, transfer.once, transfer.cancellation) == ("done", True, None)
     assert payer.seal("a").execution.transaction_id == payment.transaction_id
@@ -57,8 +57,8 @@ def test_a_sealed_id_is_never_called_unpaid(payer: dgt.Wallet) -> None:
     for _ in range(2):
         sealed = payer.seal("old")
         assert (sealed.status, sealed.once, sealed.cancellation) == ("used", True, None)
-    assert "sealed" in raised(dgt.OutcomeUnknown, payer.pay, PAYEE, 1, transfer_id="old", once=True).reason
-    for stop in (payer.reject, payer.cancel):
+    assert "sealed" in raised(dgt.OutcomeUnknown, payer.pay, PAYEE, 1, transfer_id="old").reason
+    for stop in (payer.reject, payer.cancel, payer.withdraw):
         assert "sealed" in raised(dgt.OutcomeUnknown, stop, "old").reason
     assert payer.balance() == 100
 
@@ -77,7 +77,7 @@ def test_stale_approvals_do_not_enter_a_withdrawn_order_again(node: Node, client
     maker, first, second = owners_of_new_account(node, client, 3)
     maker.approve(PAYEE, 9, transfer_id="a")
     [listed] = first.inbox()
-    maker.cancel("a")
+    maker.withdraw("a")
     for checker in (first, second):
         assert raised(dgt.Rejected, checker.approve_pending, listed).code == "approval_void"
     assert (maker.balance(), list(maker.pending())) == (100, [])

@@ -107,11 +107,11 @@ def test_a_checker_approves_all_parts_at_once(node: Node, client: dgt.Client) ->
     assert [(part.id, part.approvals, part.needed) for part in outcome.parts] == [("run", 1, 2), ("run.2", 1, 2)]
     assert (outcome.is_paid, maker.approve_run("run", lines).is_repeat) == (False, True)
     raised(dgt.StillPending, maker.pay_run, "run", lines)
-    assert "Reject the run instead" in str(raised(dgt.StillPending, maker.cancel, "run"))
+    assert "Reject the run instead" in str(raised(dgt.StillPending, maker.withdraw, "run"))
     assert sum(pending.run.total for pending in checker.inbox()) == Decimal("50.1")
     changed = [replace(lines[0], amount=1), *lines[1:]]
     assert "changed" in [it.kind for it in raised(dgt.RunRefused, checker.approve_run, "run", changed).plan.problems]
-    assert checker.approve_run("run").is_paid
+    assert checker.approve_run("run", checker.run_lines("run")).is_paid
     assert maker.balance() == Decimal("49.9")
 
 
@@ -121,7 +121,7 @@ def test_a_rejection_voids_the_parts_that_have_not_paid(node: Node, client: dgt.
     assert checker.reject("first", "last month's").status == "cancelled"
     assert [part.state for part in maker.run("first").parts] == ["void", "void"]
     raised(dgt.RunRefused, maker.approve_run, "first", lines)
-    raised(dgt.WouldBeRejected, checker.approve_run, "first")
+    raised(dgt.WouldBeRejected, checker.run_lines, "first")
 
     maker.approve_run("second", lines)
     [listed] = (pending for pending in checker.inbox() if pending.id == "second.2")
@@ -143,7 +143,7 @@ def test_a_checker_signs_only_the_lines_of_the_listed_part(node: Node, client: d
     maker, checker = owners_of_new_account(node, client, 2)
     maker.approve_run("run", lines_of(1))
     [listed] = checker.inbox()
-    maker.cancel("run")
+    maker.withdraw("run")
     maker.approve_run("run", [dgt.RunLine(PAYEE, Decimal("0.1"), "other")])
     assert "differ from the listed order" in str(raised(dgt.WouldBeRejected, checker.approve_pending, listed))
     assert maker.balance() == 100
@@ -153,7 +153,7 @@ def test_a_run_whose_lines_are_pruned_needs_the_checkers_own(node: Node, proxy: 
     maker, checker = owners_of_new_account(node, dgt.Client(proxy.url), 2)
     maker.approve_run("run", lines_of(2))
     proxy.faults["/dec"] = repeat(changing(lines=None), 2)
-    assert "your own list" in str(raised(dgt.WouldBeRejected, checker.approve_run, "run"))
+    assert "your own list" in str(raised(dgt.WouldBeRejected, checker.run_lines, "run"))
     assert checker.approve_run("run", lines_of(2)).is_paid
 
 
@@ -209,17 +209,7 @@ def test_a_plan_that_does_not_fit_the_lines_is_refused(proxy: Any, payer: dgt.Wa
 
 def test_a_checker_does_not_enter_a_withdrawn_run_again(node: Node, proxy: Any) -> None:
     maker, checker = owners_of_new_account(node, dgt.Client(proxy.url), 2)
-
-    def withdraw_before_the_plan(request: Relay) -> None:
-        if "/run-plan" in request.path:
-            maker.cancel("early")
-        request.forward()
-
     maker.approve_run("late", lines_of(2))
-    proxy.faults["/batches"] = iter([after(lambda: maker.cancel("late"))])
-    assert raised(dgt.Rejected, checker.approve_run, "late").code == "approval_void"
-
-    maker.approve_run("early", lines_of(2))
-    proxy.faults["/dec"] = repeat(withdraw_before_the_plan)
-    assert "no longer pending" in str(raised(dgt.WouldBeRejected, checker.approve_run, "early"))
+    proxy.faults["/batches"] = iter([after(lambda: maker.withdraw("late"))])
+    assert raised(dgt.Rejected, checker.approve_run, "late", lines_of(2)).code == "approval_void"
     assert list(maker.pending()) == []

@@ -32,12 +32,14 @@ from ._errors import (
     SlipWarning,
     StillPending,
     TooLate,
+    TransferIdLapsed,
     TransferIdUsed,
     Unavailable,
     UncheckedWarning,
     Unsupported,
     UserError,
     WouldBeRejected,
+    WouldErase,
 )
 from ._events import Block
 from ._holds import OpenHold, holds
@@ -167,6 +169,7 @@ __all__ = [
     "TooLate",
     "Transaction",
     "Transfer",
+    "TransferIdLapsed",
     "TransferIdUsed",
     "Unavailable",
     "UncheckedWarning",
@@ -177,6 +180,7 @@ __all__ = [
     "Value",
     "Wallet",
     "WouldBeRejected",
+    "WouldErase",
     "WriteStatus",
     "Written",
     "account_of",

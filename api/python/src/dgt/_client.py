@@ -18,6 +18,7 @@ from ._deadline import Limit
 from ._errors import (
     BadAnswer,
     Error,
+    MissingRoute,
     NodeError,
     NoSnapshotWarning,
     OutcomeUnknown,
@@ -40,6 +41,7 @@ from ._receipts import Receipt, receipt_of
 from ._request_digest import call_operation, request_digest
 from ._session import NETWORK, Session, checked_position
 from ._shared_reads import SharedReads
+from ._signing_network import signing_network
 from ._simulation import Simulation, simulation_of
 from ._streams import Subscription
 from ._submission import Submission, await_commit
@@ -108,11 +110,14 @@ class Client:
     250 ms at a busy node, and up to 2 s for the verdicts of the others.
     `connections` bounds the requests under way at each node. With `strict`, a call raises `Risky` or `Incomplete`
     instead of warning that it will publish or erase private values, that its result lacks something, or that it could
-    not finish a check. With `network_id`, the client signs only for that network, and skips the nodes of any other.
-    If none is left, it raises `OtherNetwork`. A rollback changes a network's id.
+    not finish a check.
+
+    With `network_id`, the client signs only for that network, and skips the nodes of any other. If none is left, it
+    raises `OtherNetwork`. A rollback changes a network's id. Signing needs `network_id` unless all URLs are loopback
+    addresses. There, a client without it signs only for the first network that it saw, also after its rollbacks.
 
     Writes need protocol 7, and raise `Unsupported` under an older one. Reads, votes, `submit`, `commit`,
-    `Wallet.cancel` and `remove_user` work under any protocol that has them.
+    `Wallet.withdraw` and `remove_user` work under any protocol that has them.
     """
 
     def __init__(
@@ -210,8 +215,12 @@ class Client:
             return block_of(answer["data"][0])
 
     def network_id(self) -> str:
-        """The network's id, which is read once, and again after a rollback."""
+        """The id of the nodes' network, read once, and again after it has changed. Unless pinned, it is their word."""
         return self._nodes.run(self._nodes.network_of)
+
+    def _signing_network(self) -> str:
+        """Everything that the library signs names this id. Raises `ValueError` for a remote URL without a pin."""
+        return signing_network(self._nodes)
 
     def now_ms(self) -> int:
         """The chain's time since 1970, from which deadlines count: the clock, or 1 ms after the newest block if later.
@@ -281,13 +290,23 @@ class Client:
         body = ("application/json", json.dumps(question).encode())
         return self._nodes.run(lambda node, deadline: node.ask(deadline, path, {}, body))
 
-    def _post_read(self, path: str, question: object) -> Any:
-        """Like `_ask`, for a read of the ledger, which must be as recent as that of `get`."""
+    def _post_read(self, path: str, question: object, *, if_missing: str | None = None) -> Any:
+        """Like `_ask`, for a read of the ledger, which must be as recent as that of `get`.
+
+        With `if_missing`, a node without the route is skipped. If none is left, `MissingRoute` has these words.
+        """
         query = self._after() | self._freshness()
         body = ("application/json", json.dumps(question, ensure_ascii=False).encode())
-        return self._nodes.run(
-            lambda node, deadline: node.ask(deadline, path, query, body), [_BATCH_NOT_FOUND], sent=len(body[1])
-        )
+
+        def attempt(node: Node, deadline: Limit) -> Any:
+            try:
+                return node.ask(deadline, path, query, body)
+            except NodeError as error:
+                if if_missing and error.code is None and error.status in (404, 405):
+                    raise MissingRoute(f"{node.name} {if_missing}") from error
+                raise
+
+        return self._nodes.run(attempt, [_BATCH_NOT_FOUND], sent=len(body[1]))
 
     def items(
         self, path: str, query: Mapping[str, str | int] | None = None, *, allow_newer: bool = False
@@ -574,6 +593,7 @@ class Client:
         _checked_payload(payload)
         if exact and not simulate:
             raise ValueError("exact needs a simulation to find the addresses")
+        network = self._signing_network()
         if family != VOTING_FAMILY:
             require_protocol(self)
         if simulate:
@@ -586,7 +606,7 @@ class Client:
         time_ms = 1000 * math.ceil(seconds)
         nonce = f"until={time_ms + 1000 * _CALL_VALID_SECONDS}:{secrets.token_hex(16)}"
         transaction = Transaction.sign(
-            key, family, version, payload, inputs=inputs, outputs=outputs, network=self.network_id(), nonce=nonce
+            key, family, version, payload, inputs=inputs, outputs=outputs, network=network, nonce=nonce
         )
         return transaction, time_ms
 

@@ -12,8 +12,8 @@ from ._accounts import DID, address
 from ._keys import Actor, Key
 from ._orders import Call, Order
 from ._run_lines import PartTerms
-from ._transactions import Batch, Transaction
-from ._values import decimal_text, time_of
+from ._transactions import Batch, Draft, Transaction
+from ._values import decimal_text, milliseconds_of
 
 # An order that is held up for longer is rejected.
 _VALID_SECONDS = 300
@@ -50,7 +50,7 @@ class Terms:
 
     order: Order
     now: bool = False
-    once: bool = False
+    once: bool = True
     call: Call | None = None
     paid_call: Call | None = None
     lasts: timedelta | None = None
@@ -69,10 +69,14 @@ class _Form:
 
 
 def sign_order(signing: Signing, terms: Terms) -> Transaction:
+    return draft_order(signing, terms).sign(signing.key, signing.network)
+
+
+def draft_order(signing: Signing, terms: Terms) -> Draft:
     if terms.run:
-        return _sign_run(signing, terms.run, now=terms.now, approves=terms.approves)
+        return _draft_run(signing, terms.run, now=terms.now, approves=terms.approves)
     if terms.order.verb in TRADES:
-        return _sign_trade(signing, terms)
+        return _draft_trade(signing, terms)
     form = _form_of(terms.order, signing.account)
     value = _value(signing, terms.order.verb, {**form.fields, "now": terms.now})
     if terms.approves:
@@ -82,7 +86,7 @@ def sign_order(signing: Signing, terms: Terms) -> Transaction:
     command = {"Name": [*form.subject, DID], "To": form.to and [[form.to, "accounts", DID]], "Value": value}
     version = "1.1" if terms.once else "1.0"
     payload = _in_envelope({**command, "Verb": terms.order.verb})
-    return _transaction(signing, ("dec", version, payload), form.written, terms.order.token)
+    return _draft(signing, ("dec", version, payload), form.written, terms.order.token)
 
 
 def sign_call(signing: Signing, call: Call, *, for_role: bool) -> Transaction:
@@ -93,7 +97,7 @@ def sign_call(signing: Signing, call: Call, *, for_role: bool) -> Transaction:
     return Transaction.sign(key, *call, inputs=[""], outputs=[""], network=signing.network, nonce=nonce)
 
 
-def sign_cancel(signing: Signing) -> Batch:
+def sign_withdrawal(signing: Signing) -> Batch:
     return Batch.sign(signing.key, [_cancel(signing, "1.0", {})], final=True)
 
 
@@ -103,7 +107,7 @@ def sign_reject(signing: Signing, reason: str | None, *, is_seal: bool) -> Trans
 
 def _cancel(signing: Signing, version: str, fields: Mapping[str, object]) -> Transaction:
     command = {"Name": [signing.account, "accounts", DID], "Value": _value(signing, "cancel", fields), "Verb": "cancel"}
-    return _transaction(signing, ("dec", version, _in_envelope(command)), [])
+    return _draft(signing, ("dec", version, _in_envelope(command)), []).sign(signing.key, signing.network)
 
 
 def _form_of(order: Order, by: str) -> _Form:
@@ -137,7 +141,7 @@ def _form_of(order: Order, by: str) -> _Form:
     raise ValueError(f"this library cannot sign that order {order.verb!r}; approve it with `dgt dec approve`")
 
 
-def _sign_trade(signing: Signing, terms: Terms) -> Transaction:
+def _draft_trade(signing: Signing, terms: Terms) -> Draft:
     order = terms.order
     if order.to is None:
         raise ValueError("a trade needs the other party")
@@ -155,10 +159,10 @@ def _sign_trade(signing: Signing, terms: Terms) -> Transaction:
         "verb": order.verb,
     }
     written = [] if is_offer else _held(order, signing.account, order.to)
-    return _transaction(signing, ("dgt_trade", "1.0", cbor2.dumps(_given(fields))), written, order.token)
+    return _draft(signing, ("dgt_trade", "1.0", cbor2.dumps(_given(fields))), written, order.token)
 
 
-def _sign_run(signing: Signing, run: PartTerms, *, now: bool, approves: str | None) -> Transaction:
+def _draft_run(signing: Signing, run: PartTerms, *, now: bool, approves: str | None) -> Draft:
     fields = {
         **_validity(signing),
         "approves": approves,
@@ -170,8 +174,7 @@ def _sign_run(signing: Signing, run: PartTerms, *, now: bool, approves: str | No
         "tid": signing.transfer_id,
         "verb": "run",
     }
-    call, inputs = ("dgt_run", "1.0", cbor2.dumps(_given(fields))), [address("emissions", _COIN), _ACCOUNTS]
-    return Transaction.sign(signing.key, *call, inputs=inputs, outputs=[_ACCOUNTS], network=signing.network)
+    return Draft("dgt_run", "1.0", cbor2.dumps(_given(fields)), [address("emissions", _COIN), _ACCOUNTS], [_ACCOUNTS])
 
 
 def _quantity(order: Order) -> dict[str, object]:
@@ -209,17 +212,17 @@ def _in_envelope(command: Mapping[str, object]) -> bytes:
     return cbor2.dumps({"val": cbor2.dumps(_given(command))})
 
 
-def _transaction(signing: Signing, call: Call, written: Sequence[str], token: str | None = None) -> Transaction:
+def _draft(signing: Signing, call: Call, written: Sequence[str], token: str | None = None) -> Draft:
     outputs = dict.fromkeys([address("accounts", signing.account), *written])
     inputs = dict.fromkeys([*outputs, address("emissions", _COIN), *([address("tokens", token)] if token else [])])
-    return Transaction.sign(signing.key, *call, inputs=inputs, outputs=outputs, network=signing.network)
+    return Draft(*call, list(inputs), list(outputs))
 
 
 def _end(order: Order) -> str | None:
-    return None if order.until is None else _timestamp((order.until - time_of(0)) // timedelta(milliseconds=1))
+    return None if order.until is None else _timestamp(milliseconds_of(order.until))
 
 
 def _timestamp(now_ms: int) -> str:
-    """Seconds with milliseconds, since an approval counts only if it is later than its signer's last `cancel`."""
+    """Seconds with milliseconds, since an approval counts only if it is later than its signer's last withdrawal."""
     seconds, milliseconds = divmod(now_ms, 1000)
     return f"{seconds}.{milliseconds:03}"

@@ -1,14 +1,16 @@
 """Containers, the tables on the ledger."""
 
+import dataclasses
 import functools
 import hashlib
 import json
 import math
 import re
 import secrets
+import time
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from datetime import datetime, timedelta
 from itertools import islice
 from typing import Any, Literal, cast, overload
@@ -19,11 +21,10 @@ from ._alterations import Changes, ListChange, StoredColumn
 from ._client import Client
 from ._errors import (
     ErasureWarning,
-    Error,
     PrunedWarning,
     Rejected,
     SlipWarning,
-    UncheckedWarning,
+    WouldErase,
     reading_answer,
     report_risk,
     report_unreadable,
@@ -35,6 +36,7 @@ from ._private_rows import SALT_BYTES, PrivateRows, SealedRow, commitment_of, re
 from ._protocol import require_protocol
 from ._request_digest import request_digest, row_operation
 from ._slips import slip_in
+from ._stored_rows import RowKey, stored_rows
 from ._transactions import PUBLIC_KEY, Batch, Draft, Transaction, checked, listed
 from ._values import Value, from_cell, time_of, to_cell
 
@@ -53,8 +55,6 @@ _PRIVATE_VALID_MS = 1_800_000
 _KEYED_DEPTH = 2
 # Before a drop, counting stops here.
 _COUNTED_ROWS = 100_000
-# Each takes a request.
-_LOOKED_UP_ROWS = 1000
 
 
 @dataclass(frozen=True)
@@ -109,10 +109,12 @@ class RowChange:
 
 @dataclass(frozen=True)
 class _Omission:
-    """The key of a row in a put, as cells, and the indexes of the private columns that the row leaves out."""
+    """The columns that the row with this `index` in a put leaves out. `version` is the caller's condition, if any."""
 
-    key: Sequence[object]
-    columns: Sequence[int]
+    index: int
+    key: RowKey
+    columns: Sequence[Column]
+    version: str | None
 
 
 @dataclass(frozen=True)
@@ -141,7 +143,8 @@ class _Places:
 class _RowWrite:
     """A put or a delete. `cells` has its rows or keys.
 
-    `expected` has keys, each with the version that its row must have, or None if it must not exist.
+    `expected` has keys, each with the version that its row must have, or None if it must not exist. A put with
+    `omissions` must be guarded before it is signed.
     """
 
     verb: Literal["put", "delete"]
@@ -150,6 +153,7 @@ class _RowWrite:
     expected: list[list[Any]]
     places: _Places
     sealed: Sequence[SealedRow] = ()
+    omissions: Sequence[_Omission] = ()
 
     @functools.cached_property
     def parts(self) -> list[dict[str, object]]:
@@ -303,6 +307,7 @@ class Container:
         *,
         publish: bool = False,
         erase: bool = False,
+        replace: bool = False,
         if_absent: bool = False,
         idempotency_key: None = None,
     ) -> None: ...
@@ -314,6 +319,7 @@ class Container:
         *,
         publish: bool = False,
         erase: bool = False,
+        replace: bool = False,
         if_absent: bool = False,
         idempotency_key: str,
     ) -> Written: ...
@@ -324,44 +330,66 @@ class Container:
         *,
         publish: bool = False,
         erase: bool = False,
+        replace: bool = False,
         if_absent: bool = False,
         idempotency_key: str | None = None,
     ) -> Written | None:
-        """Writes all rows or none. Each replaces the whole row with its key: columns that it lacks become NULL.
+        """Writes all rows or none. Each takes the place of the stored row with its key.
+
+        If a row omits a column in which the stored row has a value, this raises `WouldErase`. Give that column, as None
+        to erase it, or pass `replace`, with which omitted columns become NULL. `erase` does that for private columns
+        alone. Only a put that omits a column reads the stored rows, and it is repeated if one changes meanwhile.
 
         A row with a `_version` must still have that on the ledger. If it is None, or with `if_absent`, the row must not
         exist. Otherwise this raises a `Rejected` that `is_conflict`.
 
         Private columns need a holder's node, and a token with the right to private values. Without `publish`, a public
         text with `NAME=` of an empty private column is a `ValueError`, and one that only looks like private values
-        gives a `SlipWarning`. Without `erase`, an `ErasureWarning` comes first if a row lacks a private column that
-        has a value.
+        gives a `SlipWarning`.
 
         With an `idempotency_key`, the put takes effect at most once, and returns `Written`. Repeat it with the same key
         and rows after `OutcomeUnknown` or a crash. It may raise an `IdempotencyError`.
         """
+        given = _at_most_a_batch(rows)
         encode = functools.partial(
-            self._encode_put, _at_most_a_batch(rows), publish=publish, erase=erase, if_absent=if_absent
+            self._encode_put, given, publish=publish, erase=erase, replace=replace, if_absent=if_absent
         )
-        if idempotency_key is None:
-            require_protocol(self._client)
-            self._write(encode())
-            return None
-        keyed = KeyedWrite(self._client, self._signer(), idempotency_key)
-        return keyed.run(lambda: self._request(encode(depth=_KEYED_DEPTH)))
+        deadline = time.monotonic() + self._client._nodes.timeout
+        while True:
+            try:
+                if idempotency_key is None:
+                    require_protocol(self._client)
+                    self._write(self._guarded(encode()))
+                    return None
+                keyed = KeyedWrite(self._client, self._signer(), idempotency_key)
+                return keyed.run(lambda: self._request(encode(depth=_KEYED_DEPTH)))
+            except Rejected as rejection:
+                if not _has_lost_race(rejection, given, if_absent=if_absent) or time.monotonic() >= deadline:
+                    raise
 
-    def prepare_put(self, rows: Iterable[Mapping[str, Value]], *, if_absent: bool = False) -> list[Draft]:
+    def prepare_put(
+        self, rows: Iterable[Mapping[str, Value]], *, replace: bool = False, if_absent: bool = False
+    ) -> list[Draft]:
         """The transactions of a `put`, for `Wallet.together_with`. They are valid for an hour.
 
-        The wallet's key signs them, so that must be a writer. The container must have no private columns.
+        The wallet's key signs them, so that must be a writer. The container must have no private columns. If a row
+        omits a column and the stored row changes before the order, that raises a `Rejected` that `is_conflict`.
         """
-        write = self._encode_put(_at_most_a_batch(rows), publish=True, erase=True, if_absent=if_absent)
+        write = self._encode_put(_at_most_a_batch(rows), publish=True, erase=True, replace=replace, if_absent=if_absent)
         if write.sealed:
             raise ValueError(f"{self.name} has private columns, so its rows need a batch of their own")
+        write = self._guarded(write)
         return self._drafts("put", write.parts, write.expected, _VALID_MS)
 
     def _encode_put(
-        self, rows: Sequence[Mapping[str, Value]], *, publish: bool, erase: bool, if_absent: bool, depth: int = 0
+        self,
+        rows: Sequence[Mapping[str, Value]],
+        *,
+        publish: bool,
+        erase: bool,
+        replace: bool,
+        if_absent: bool,
+        depth: int = 0,
     ) -> _RowWrite:
         """`depth` is added to the `stacklevel` of warnings."""
         definition = self._current(if_absent or any(isinstance(row, Mapping) and _VERSION in row for row in rows))
@@ -371,7 +399,13 @@ class Container:
         columns = [it for it in definition.columns + private if not (private and it == _COMMITMENT)]
         rows_prefix = self._rows_prefix(definition) if private else b""
         cells, sealed, first_with_key = [], [], dict[tuple[object, ...], int]()
-        omitted: dict[str, _Omission] = {}
+        # The ledger changes no row of an insert-only container.
+        kept = (
+            []
+            if replace or definition.insert_only
+            else [column for column in columns if not (erase and column.private)]
+        )
+        omissions: list[_Omission] = []
         warning = None
         for index, row in enumerate(rows):
             if not isinstance(row, Mapping):
@@ -389,7 +423,7 @@ class Container:
             version = values.pop(_VERSION) if _VERSION in row else None
             if version is not None and if_absent:
                 raise ValueError(f"rows[{index}] has a `_version`, so it cannot be required to be absent")
-            left_out = [at for at, column in enumerate(private) if column.name.lower() not in values]
+            left_out = [column for column in kept if column.name.lower() not in values]
             encoded = {it: _cell(it, values.pop(it.name.lower(), None), f"rows[{index}]: ") for it in columns}
             if values:
                 raise ValueError(f"rows[{index}]: {self.name} has no column {next(iter(values))!r}")
@@ -403,6 +437,10 @@ class Container:
             if if_absent or _VERSION in row:
                 conditional.append(index)
                 expected.append([key, None if version is None else checked(cast(str, version), _VERSION_FORM)])
+            must_be_absent = if_absent or (_VERSION in row and version is None)
+            # The ledger rejects a row without its key.
+            if left_out and not must_be_absent and None not in key:
+                omissions.append(_Omission(index, key, left_out, cast(str | None, version)))
             if private:
                 named = {column.name: cell for column, cell in encoded.items()}
                 slip = slip_in(named, [it.name for it in definition.primary_key], [it.name for it in private])
@@ -412,17 +450,68 @@ class Container:
                     warning = warning or f"rows[{index}]: {slip.reason}; if you intend it, pass publish=True"
                 body = secrets.token_bytes(SALT_BYTES) + cbor2.dumps([encoded[column] for column in private])
                 address = rows_prefix + _row_suffix(key)
-                if left_out and not erase:
-                    omitted[address.hex()] = _Omission(key, left_out)
                 sealed.append(SealedRow(address, body, commitment_of(definition.id, address, body)))
                 encoded[_COMMITMENT] = sealed[-1].commitment
             cells.append([encoded[column] for column in definition.columns])
         if warning:
             report_risk(warning, SlipWarning, strict=self._client._is_strict, stacklevel=3 + depth)
-        if sealed:
-            self._warn_of_erasure(self._count_losses(definition, omitted, depth), stacklevel=4 + depth)
         places = _Places(definition.primary_key, list(first_with_key), conditional)
-        return _RowWrite("put", definition, cells, expected, places, sealed)
+        return _RowWrite("put", definition, cells, expected, places, sealed, omissions)
+
+    def _guarded(self, write: _RowWrite) -> _RowWrite:
+        """Raises `WouldErase`, or adds the conditions that the rows with omitted columns are as they were read."""
+        if not write.omissions:
+            return write
+        stored = self._stored_rows(write.definition, [omission.key for omission in write.omissions])
+        expected, conditional = list(write.expected), list(write.places.conditional)
+        existing: list[tuple[_Omission, dict[str, Value]]] = []
+        for omission in write.omissions:
+            row = stored.get(omission.key)
+            version = None if row is None else row[_VERSION]
+            # If the caller's version is another one, both cannot hold, so the ledger reports the conflict.
+            if omission.version is None or omission.version != version:
+                expected.append([omission.key, version])
+                conditional.append(omission.index)
+            if row is not None and omission.version in (None, version):
+                existing.append((omission, row))
+        self._refuse_losses(write, existing)
+        # Each transaction of conditions counts as a change.
+        if len(write.cells) + len(_parts(expected)) > _ROWS_IN_BATCH:
+            raise ValueError("too many rows that omit a column; split the put, give all columns, or pass replace=True")
+        places = dataclasses.replace(write.places, conditional=conditional)
+        return dataclasses.replace(write, expected=expected, places=places, omissions=())
+
+    def _stored_rows(self, definition: Definition, keys: Sequence[RowKey]) -> dict[RowKey, dict[str, Value]]:
+        """The public values and the version of each row that exists in the definition's block."""
+        columns = definition.primary_key
+
+        def read_one(key: RowKey) -> dict[str, Value] | None:
+            text = _key_text(definition, cast(list[Value], list(map(_key_value, columns, key))))
+            return next(self._read(definition, {"key": text}, private=False, version=True), None)
+
+        def read_range(first: object, last: object) -> Iterator[tuple[RowKey, dict[str, Value]]]:
+            lowest, highest = (_text(columns[0], cast(Value, _key_value(columns[0], cell))) for cell in (first, last))
+            query = {"from": lowest, "to": highest, "limit": "1000"}
+            for row in self._read(definition, query, private=False, version=True):
+                yield tuple(to_cell(column.type, row[column.name]) for column in columns), row
+
+        return stored_rows(keys, read_one, read_range)
+
+    def _refuse_losses(self, write: _RowWrite, existing: Sequence[tuple[_Omission, dict[str, Value]]]) -> None:
+        """`existing` has the stored row of each omission."""
+        private = [omission for omission, _ in existing if any(column.private for column in omission.columns)]
+        addresses = [write.sealed[omission.index].address.hex() for omission in private]
+        bodies = dict(
+            zip((omission.index for omission in private), read_bodies(self._client, self.name, addresses), strict=True)
+        )
+        for omission, row in existing:
+            filled = {name for name, value in row.items() if value is not None}
+            if omission.index in bodies:
+                address = write.sealed[omission.index].address
+                filled |= _filled_private_columns(write.definition, address, row, bodies[omission.index])
+            lost = [column for column in omission.columns if column.name in filled]
+            if lost:
+                raise _would_erase(self.name, omission.index, lost)
 
     @overload
     def delete(
@@ -552,43 +641,6 @@ class Container:
             risk = f"{what}; pass erase=True to confirm and silence this warning"
             report_risk(risk, ErasureWarning, strict=self._client._is_strict, stacklevel=stacklevel)
 
-    def _count_losses(self, definition: Definition, omitted: Mapping[str, _Omission], depth: int) -> int:
-        """In how many of the rows at these addresses one of these private columns has a value, or may have one."""
-        losses = 0
-        without_body: list[_Omission] = []
-        for omission, body in zip(omitted.values(), read_bodies(self._client, self.name, list(omitted)), strict=True):
-            if body is None:
-                without_body.append(omission)
-                continue
-            # An invalid body has no values to lose.
-            with suppress(cbor2.CBORDecodeError, LookupError, TypeError):
-                old = cbor2.loads(body[SALT_BYTES:])
-                losses += any(old[at] is not None for at in omission.columns)
-        return losses + self._count_existing(definition, without_body, depth)
-
-    def _count_existing(self, definition: Definition, without_body: Sequence[_Omission], depth: int) -> int:
-        """A row without a body is new, or only other holders have its values. Finding out takes a request per row."""
-        is_strict, is_few = self._client._is_strict, len(without_body) <= _LOOKED_UP_ROWS
-        # The node's count of missing bodies can be a few blocks behind, so a strict client prefers to look.
-        if not without_body or not ((is_strict and is_few) or self._may_lack_bodies()):
-            return 0
-        if not is_few:
-            doubt = f"the node is missing private values, so only {_LOOKED_UP_ROWS} rows were checked for an erasure"
-            report_risk(
-                f"{doubt}; give all columns, or erase=True", UncheckedWarning, strict=is_strict, stacklevel=5 + depth
-            )
-        return sum(self._has_row(definition, omission.key) for omission in without_body[:_LOOKED_UP_ROWS])
-
-    def _may_lack_bodies(self) -> bool:
-        """Whether private values are missing, in any container. Another node may serve this request."""
-        with suppress(Error), reading_answer():
-            return bool(self._client.get("/status")["data"]["node"]["private"]["counts"]["missing"])
-        return True
-
-    def _has_row(self, definition: Definition, key: Sequence[object]) -> bool:
-        values = cast(list[Value], list(map(_key_value, definition.primary_key, key)))
-        return any(self._read(definition, {"key": _key_text(definition, values)}, private=False, version=False))
-
     def _current(self, is_conditional: bool) -> Definition:
         """A conditional write reads it fresh, so that its outcome does not depend on a node that is behind.
 
@@ -644,7 +696,7 @@ class Container:
             return
         batch = Batch.sign(self._signer(), transactions, final=True)
         try:
-            self._client.submit(replace(batch, bodies=tuple(row.body for row in write.sealed)))
+            self._client.submit(dataclasses.replace(batch, bodies=tuple(row.body for row in write.sealed)))
         except Rejected as rejection:
             write.name_row(rejection, transactions)
             raise
@@ -654,8 +706,11 @@ class Container:
         if not 0 < len(write.cells) < _ROWS_IN_BATCH:
             raise ValueError(f"one call with an idempotency key changes 1 to {_ROWS_IN_BATCH - 1} rows")
 
+        # Only signing needs the guard. A retry is recognized whatever the stored rows are by now.
+        guarded = functools.cache(lambda: self._guarded(write))
+
         def sign() -> tuple[list[Transaction], int]:
-            return self._sign_rows(write), self._client._signing_time_ms()
+            return self._sign_rows(guarded()), self._client._signing_time_ms()
 
         def is_awaited(index: int) -> bool:
             key = cast(list[Value], list(map(_key_value, write.places.columns, write.places.keys[index])))
@@ -674,7 +729,7 @@ class Container:
             write.digest(self.name),
             sign,
             private=private if write.sealed else None,
-            explain=write.name_row,
+            explain=lambda rejection, transactions: guarded().name_row(rejection, transactions),
             created_ms=created_ms,
         )
 
@@ -686,7 +741,7 @@ class Container:
     ) -> list[Transaction]:
         key = self._signer()
         require_protocol(self._client)
-        drafts, network = self._drafts(verb, parts, expected, valid_ms), self._client.network_id()
+        drafts, network = self._drafts(verb, parts, expected, valid_ms), self._client._signing_network()
         return [draft.sign(key, network) for draft in drafts]
 
     def _drafts(
@@ -702,6 +757,37 @@ class Container:
             *(Draft("container", "1.1", cbor2.dumps(condition), prefixes, []) for condition in conditions),
             *(Draft("container", "1.0", cbor2.dumps({**common, **part}), prefixes, prefixes) for part in parts),
         ]
+
+
+def _filled_private_columns(
+    definition: Definition, address: bytes, row: Mapping[str, Value], body: bytes | None
+) -> set[str]:
+    """The names of those that have a value in a stored row. Without that row's body, any of them may have one."""
+    columns = definition.private_columns
+    if body is None or commitment_of(definition.id, address, body) != row[_COMMITMENT.name]:
+        return {column.name for column in columns}
+    # An invalid body has no values to lose.
+    with suppress(cbor2.CBORDecodeError, TypeError):
+        cells = cbor2.loads(body[SALT_BYTES:])
+        return {column.name for column, cell in zip(columns, cells, strict=False) if cell is not None}
+    return set()
+
+
+def _would_erase(container: str, index: int, columns: Sequence[Column]) -> WouldErase:
+    names = tuple(column.name for column in columns)
+    return WouldErase(
+        f"rows[{index}] omits {', '.join(names)}, so the put would erase what {container} has stored there; "
+        "give each column, as None to erase it, or pass replace=True",
+        index,
+        names,
+    )
+
+
+def _has_lost_race(rejection: Rejected, rows: Sequence[Mapping[str, Value]], *, if_absent: bool) -> bool:
+    """Whether the put has failed for good, on a condition that only guards omitted columns."""
+    if not (rejection.is_conflict and rejection.is_final) or rejection.row_index is None:
+        return False
+    return not if_absent and _VERSION not in rows[rejection.row_index]
 
 
 def _is_unreadable(row: Mapping[str, Value]) -> bool:

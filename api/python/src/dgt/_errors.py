@@ -31,7 +31,11 @@ class BadAnswer(Error):
 
 
 class OtherNetwork(BadAnswer):
-    """No node belongs to the network to which the client is pinned with `network_id`."""
+    """No node belongs to the network to which the client is pinned with `network_id`, or with which it began."""
+
+
+class MissingRoute(BadAnswer):
+    """A node lacks a route of a later release, so the client skips it. The caller gets `OutcomeUnknown`."""
 
 
 class NodeError(Error):
@@ -66,7 +70,7 @@ class Unsupported(Error):
         votes = ", then ".join(f"`dgt proposal create dgt.protocol={number}`" for number in missing)
         return (
             f"nothing was sent: writes need dgt.protocol {self.needed}, but the network runs {self.protocol}. "
-            f"Upgrade all nodes, then vote with {votes}. Until then, `cancel` still stops a payment. "
+            f"Upgrade all nodes, then vote with {votes}. Until then, `withdraw` still stops a payment. "
             "Ids that paid before protocol 6 can pay again, so seal them after the vote: see docs/operate/upgrading.md"
         )
 
@@ -153,8 +157,8 @@ class OutcomeUnknown(Error):
     """A batch may be committed, now or later. Submit the same `batch` again, or wait for `batch_id`.
 
     From a `Wallet`, it is said of the transfer id, which another batch may pay. Repeat the call, or reject the id.
-    With an `idempotency_key`, it is said of that key, and `batch_id` is empty if this attempt has signed nothing.
-    Repeat the call, or cancel the key.
+    With an `idempotency_key`, it is said of that key. Repeat the call, or cancel the key. In both cases, `batch_id` is
+    empty if this attempt has signed nothing.
     """
 
     def __init__(
@@ -166,6 +170,8 @@ class OutcomeUnknown(Error):
     def __str__(self) -> str:
         if self.idempotency_key is not None:
             return f"the outcome for the idempotency key {self.idempotency_key!r} is unknown: {self.reason}"
+        if not self.batch_id:
+            return f"the outcome is unknown: {self.reason}"
         return f"the outcome of batch {self.batch_id} is unknown: {self.reason}"
 
 
@@ -231,8 +237,27 @@ class TransferIdUsed(Error):
         self.transfer = transfer
 
 
+class TransferIdLapsed(Error):
+    """This call paid nothing: its transfer id executed the same order without `once`, more than 7 days ago.
+
+    The call may be a late retry, or a new payment under a recurring id. `transfer.execution` has the earlier one.
+    """
+
+    def __init__(self, transfer: "Transfer") -> None:
+        super().__init__(transfer)
+        self.transfer = transfer
+
+    def __str__(self) -> str:
+        execution = self.transfer.execution
+        when = f" at {execution.time:%Y-%m-%dT%H:%M:%SZ}" if execution else ""
+        return (
+            f"nothing was paid: the transfer id {self.transfer.id!r} executed the same order{when} without `once`, and "
+            "its 7 days are over. For a new payment, use a new id, or pass once=False to use this one again"
+        )
+
+
 class AlreadyPaid(Error):
-    """It is too late to reject or cancel. `transfer.execution`, or `transfer.run`, shows what the id has paid."""
+    """It is too late to stop the id. `transfer.execution`, or `transfer.run`, shows what the id has paid."""
 
     def __init__(self, transfer: "Transfer") -> None:
         super().__init__(transfer)
@@ -322,6 +347,17 @@ class Risky(Error):
 
     def __str__(self) -> str:
         return self.reason
+
+
+class WouldErase(Risky):
+    """Nothing was sent: a row of a put omits a column in which the stored row has a value. Every client refuses this.
+
+    `row_index` is the row's place in the caller's list, and `columns` has the names of those columns.
+    """
+
+    def __init__(self, reason: str, row_index: int, columns: tuple[str, ...]) -> None:
+        super().__init__(reason, ErasureWarning)
+        self.args, self.row_index, self.columns = (reason, row_index, columns), row_index, columns
 
 
 class IncompleteWarning(UserWarning):

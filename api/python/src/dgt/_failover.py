@@ -8,7 +8,7 @@ from contextlib import suppress
 from typing import TypeVar
 
 from ._deadline import LEAST_RATE, Deadline, Limit, Stop
-from ._errors import BadAnswer, Error, NodeError, OtherNetwork, Unavailable, reading_answer
+from ._errors import BadAnswer, Error, MissingRoute, NodeError, OtherNetwork, Unavailable, reading_answer
 from ._failures import Passing, Silent, Stale, TooLarge
 from ._forks import PerProcess
 from ._http import Node, Request
@@ -113,7 +113,7 @@ class Failover:
             self._current = self.nodes.index(node)
             try:
                 return ask_if_ready(node)
-            except OtherNetwork as error:
+            except (MissingRoute, OtherNetwork) as error:
                 failures[node.name] = str(error)
                 del ready[node]
                 if not ready:
@@ -189,6 +189,7 @@ class Failover:
             for other, theirs in networks.copy().items():
                 if theirs != network:
                     raise BadAnswer(f"{node.name} and {other} belong to different networks")
+            self.session.own_network = self.session.own_network or network
             networks[node.name] = network
         return networks[node.name]
 

@@ -10,12 +10,12 @@ from ._accounts import account_of
 from ._attempts import OPEN_ATTEMPTS
 from ._client import Client
 from ._commands import TRADES, Signing, Terms, sign_call, sign_order
-from ._errors import Error, HeldWithoutCall, OutcomeUnknown, Rejected, SigningError, reading_answer
+from ._errors import Error, HeldWithoutCall, MissingRoute, OutcomeUnknown, Rejected, SigningError, reading_answer
 from ._members import seen_as
+from ._order_verdicts import read_verdict
 from ._orders import Order, is_for_call, needs_call
 from ._outcomes import Done, Outcome, outcome_of
 from ._receipts import receipt_of
-from ._repeats import may_join
 from ._run_lines import PartTerms
 from ._runs import read_part_lines
 from ._transactions import BUILT_IN, Batch, Draft, Transaction
@@ -104,8 +104,17 @@ class Giving:
 
     def pending_like(self, terms: Terms) -> PendingOrder | None:
         """The same order, if it awaits approval and ends no later. Co-signers must repeat the first one's end."""
-        pending = read_transfer(self.client, self.signing.account, self.signing.transfer_id).pending
-        return pending if pending and may_join(terms, pending.order) else None
+        if read_transfer(self.client, self.signing.account, self.signing.transfer_id).pending is None:
+            return None
+        try:
+            found = read_verdict(self.client, self.signing, terms)
+        except MissingRoute as error:
+            raise OutcomeUnknown(f"an order with this transfer id is pending, but {error}", "") from error
+        pending = found.transfer.pending
+        if not (found.is_same_order and pending and pending.order):
+            return None
+        # Only the end is the node's word. The key signs the caller's own fields.
+        return replace(pending, order=replace(terms.order, until=pending.order.until))
 
     def give_for_call(self, terms: Terms, *, is_last: bool) -> Outcome:
         assert terms.call, "only a hold for a call comes here"

@@ -121,10 +121,11 @@ class Node:
         if parts.username is not None:
             self._headers["Authorization"] = basic(parts.username, parts.password)
         self.name = f"{parts.scheme}://{parts.netloc.rpartition('@')[2]}{self._path}"
+        self.is_loopback = _is_own_machine(host)
         is_secret = token is not None or _TOKEN_IN_URL.search(parts.netloc)
-        if is_secret and not self._tls and not _is_own_machine(host):
+        if is_secret and not self._tls and not self.is_loopback:
             raise ValueError(f"{self.name}: https is required to send a token to another machine")
-        may_use_proxy = use_proxy and not _is_own_machine(host)
+        may_use_proxy = use_proxy and not self.is_loopback
         self._proxy = proxy_for(parts.scheme, host, self._port) if may_use_proxy else None
         if self._proxy and not self._tls:
             # A proxy needs the whole URL.

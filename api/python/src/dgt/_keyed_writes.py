@@ -34,7 +34,7 @@ from ._private_rows import PrivateRows
 from ._protocol import require_protocol
 from ._receipts import Receipt, receipt_of
 from ._transactions import Batch, Transaction
-from ._values import time_of
+from ._values import milliseconds_of, time_of
 from ._write_status import WriteStatus, checked_idempotency_key, record_address, write_status
 
 if TYPE_CHECKING:
@@ -55,6 +55,7 @@ class Written:
 
     The other fields describe the attempt that took effect. `transaction_id` is that of the key's record. `receipt` has
     what a call did, and is None for rows. `batch_id` and `receipt` are None if the node no longer stores the block.
+    `first_time_ms` is the time of that block since 1970, and is set only in a repeat.
     """
 
     idempotency_key: str
@@ -62,6 +63,7 @@ class Written:
     transaction_id: str
     batch_id: str | None
     receipt: Receipt | None = field(repr=False)
+    first_time_ms: int | None = field(default=None, compare=False)
 
 
 @dataclass(frozen=True)
@@ -91,7 +93,7 @@ class KeyedWrite:
     def run(self, describe: Callable[[], Request]) -> Written:
         # If it fails, it gets a second chance after the fresh read: the node may have been behind.
         describe = functools.cache(describe)
-        self._require_protocol()
+        self._check_network()
         try:
             return self._commit(describe())
         except _FAILURES as error:
@@ -107,7 +109,7 @@ class KeyedWrite:
         raise failure
 
     def cancel(self) -> None:
-        self._require_protocol()
+        self._check_network()
         try:
             return self._client.submit(self._sign({"Verb": "cancel"}, [], self._client._signing_time_ms()))
         except Error as error:
@@ -119,14 +121,17 @@ class KeyedWrite:
             raise self._unknown(f"the key is not cancelled yet: {_reason(failure)}") from failure
         return None
 
-    def _require_protocol(self) -> None:
+    def _check_network(self) -> None:
         """A failed read says nothing about an earlier attempt."""
         try:
+            self._client._signing_network()
             require_protocol(self._client)
         except Unsupported:
             raise
         except Error as error:
-            raise self._unknown(f"nothing was sent, because reading dgt.protocol failed: {error}") from error
+            raise self._unknown(
+                f"nothing was sent, because checking the network and its dgt.protocol failed: {error}"
+            ) from error
 
     def _commit(self, request: Request) -> Written:
         record = {"Verb": "record", "Digest": request.digest}
@@ -160,7 +165,7 @@ class KeyedWrite:
             cbor2.dumps({**fields, "Key": self._idempotency_key}),
             inputs=addresses,
             outputs=addresses,
-            network=self._client.network_id(),
+            network=self._client._signing_network(),
             nonce=f"until={time_ms + _VALID_MS}:{secrets.token_hex(16)}",
         )
         batch = Batch.sign(self._key, [record, *transactions], final=True)
@@ -169,9 +174,12 @@ class KeyedWrite:
 
     def _read_record(self, failure: Exception) -> WriteStatus:
         try:
-            return write_status(self._client, self._key, self._idempotency_key)
+            record = write_status(self._client, self._key, self._idempotency_key)
+            # The failure may have been the first sign of another network, whose record says nothing.
+            self._client._signing_network()
         except Error as error:
             raise self._unknown(f"{_reason(failure)}; then reading the key's record failed: {error}") from failure
+        return record
 
     def _compare(self, record: WriteStatus, describe: Callable[[], Request]) -> Written:
         """The outcome for a key that some attempt has used."""
@@ -187,7 +195,8 @@ class KeyedWrite:
             raise IdempotencyKeyUsed(record)
         assert record.transaction_id, "a used key has a transaction"
         receipt = self._last_receipt(record) if request.is_call else None
-        return Written(self._idempotency_key, is_repeat, record.transaction_id, record.batch_id, receipt)
+        first_time_ms = milliseconds_of(record.time) if is_repeat and record.time else None
+        return Written(self._idempotency_key, is_repeat, record.transaction_id, record.batch_id, receipt, first_time_ms)
 
     def _at_a_holder(self, read: Callable[[], T]) -> T:
         """The client leaves a node that is no holder, so each repeat goes to the next one."""

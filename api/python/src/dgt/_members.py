@@ -71,7 +71,7 @@ def current_id_of(client: Client, public_key: str) -> str:
 def enrolment_request(client: Client, key: Key, member: str, label: str) -> str:
     """The text of `dgt member request`, for the member's administrator. The label stays on the ledger for ever."""
     checked_key(key)
-    label, member, network = checked(label, LABEL), member_id(client, member), client.network_id()
+    label, network, member = checked(label, LABEL), client._signing_network(), member_id(client, member)
     record = client.state(user_address(key.public))
     with reading_answer():
         sequence = 1 if record is None else int(json.loads(record)["sequence"]) + 1

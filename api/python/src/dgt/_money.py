@@ -12,7 +12,7 @@ from . import _holds, _rejections, _runs, _standing, _tokens
 from ._accounts import ACCOUNT_NOT_FOUND, account_of, address, checked_account, checked_token, checked_transfer_id
 from ._balance_changes import BalanceChange, balance_change_of
 from ._client import Client, _checked_payload
-from ._commands import Signing, Terms, sign_call, sign_cancel
+from ._commands import Signing, Terms, sign_call, sign_withdrawal
 from ._current_status import current_status
 from ._errors import (
     BadAnswer,
@@ -190,12 +190,14 @@ class Wallet:
             lambda transfer: transfer.status == "done" and transfer.once,
         )
 
-    def pay(self, to: str, amount: Decimal | int, *, transfer_id: str, once: bool = False) -> Payment:
+    def pay(self, to: str, amount: Decimal | int, *, transfer_id: str, once: bool = True) -> Payment:
         """Pays, and returns only if the coins have moved. If more approvals are needed, it is rejected.
 
-        The same call pays no second time, and returns the first payment: for 7 days, or for ever with `once`. So take
-        `transfer_id` from your own records, such as an invoice's number, and repeat the call after `OutcomeUnknown` or
-        a crash.
+        The same call pays no second time, and returns the first payment. So take `transfer_id` from your own records,
+        such as an invoice's number, and repeat the call after `OutcomeUnknown` or a crash.
+
+        With `once=False`, the id pays again after 7 days. If such an id has lapsed, the same call with `once` raises
+        `TransferIdLapsed`, since it may be a retry or a new payment.
 
         If it raises a `Rejected` that `is_final`, the id has not paid, and no call that this process has made can still
         pay it. For the calls of a process that crashed, `reject` the id.
@@ -203,7 +205,7 @@ class Wallet:
         return _paid(self._send(to, amount, transfer_id, now=True, once=once))
 
     def approve(
-        self, to: str, amount: Decimal | int, *, transfer_id: str, once: bool = False
+        self, to: str, amount: Decimal | int, *, transfer_id: str, once: bool = True
     ) -> Payment | PendingApproval:
         """Approves a payment from an account with several owners. The last approval that is needed pays."""
         return self._send(to, amount, transfer_id, now=False, once=once)
@@ -227,11 +229,13 @@ class Wallet:
     def approve_run(self, run_id: str, lines: Iterable[RunLine] | None = None) -> RunOutcome:
         """Like `pay_run`, for the maker or a checker of an account with several owners. Check `is_paid`.
 
-        Without `lines`, it approves whatever is pending under the id. To approve only what you have checked, pass your
-        own list, or the result of `run_lines`.
+        It approves only `lines`, which are required: your own list, or the result of `run_lines` that you have checked.
         """
         if lines is None:
-            return self._give_run(run_id, self.run_lines(run_id), now=False, only_pending=True)
+            raise ValueError(
+                "approve_run needs the lines that you have checked, because the maker can replace the run; "
+                "pass your own list, or read them with run_lines"
+            )
         return self._give_run(run_id, lines, now=False)
 
     def run(self, run_id: str) -> PaymentRun:
@@ -255,7 +259,7 @@ class Wallet:
         *,
         transfer_id: str,
         lasts: timedelta = timedelta(hours=1),
-        once: bool = False,
+        once: bool = True,
     ) -> Payment:
         """Pays a contract: holds the coins for it, and makes the `call`, which is its name, a version and a payload.
 
@@ -278,7 +282,7 @@ class Wallet:
         *,
         transfer_id: str,
         lasts: timedelta,
-        once: bool = False,
+        once: bool = True,
     ) -> Outcome:
         """Like `hold`, for an account with other owners, who approve the coins together with the call.
 
@@ -302,6 +306,8 @@ class Wallet:
         If the owners have replaced the order since, it raises `StillPending`. The last approval of a hold for a call
         also signs and makes that call, so check its payload. For a payment run, it approves the listed part alone.
         It raises `Rejected` with the code "approval_void" if the order was withdrawn or has lapsed.
+
+        The approval has `once` if the pending order has. `once=True` adds it to an order that was given without.
         """
         return self._begin(pending.id).approve_pending(pending, once=once, approves=pending.transaction_id)
 
@@ -313,7 +319,7 @@ class Wallet:
         lasts: timedelta,
         arbiter: str | None = None,
         transfer_id: str,
-        once: bool = False,
+        once: bool = True,
     ) -> Outcome:
         """Sets coins aside for a payee, in a hold whose name is `transfer_id`.
 
@@ -327,7 +333,7 @@ class Wallet:
         return giving.give_or_join(Terms(order, once=once, lasts=lasts))
 
     def release(
-        self, payer: str, name: str, *, transfer_id: str, once: bool = False, payee: str | None = None
+        self, payer: str, name: str, *, transfer_id: str, once: bool = True, payee: str | None = None
     ) -> Outcome:
         """Pays the hold with this payer and name to its payee. `transfer_id` is a new one of this account.
 
@@ -336,7 +342,7 @@ class Wallet:
         return self._settle(Order("release", name=name, payer=payer, payee=payee), transfer_id, once)
 
     def refund(
-        self, payer: str, name: str, *, transfer_id: str, once: bool = False, payee: str | None = None
+        self, payer: str, name: str, *, transfer_id: str, once: bool = True, payee: str | None = None
     ) -> Outcome:
         """Like `release`, but the coins return to the payer."""
         return self._settle(Order("refund", name=name, payer=payer, payee=payee), transfer_id, once)
@@ -349,7 +355,7 @@ class Wallet:
         unique: bool = False,
         cap: Decimal | int | None = None,
         transfer_id: str,
-        once: bool = False,
+        once: bool = True,
     ) -> Outcome:
         """Defines a token, which only this account can mint. A `unique` one has named items. `cap` limits supply."""
         if unique and decimals:
@@ -366,7 +372,7 @@ class Wallet:
         item: str | None = None,
         to: str,
         transfer_id: str,
-        once: bool = False,
+        once: bool = True,
     ) -> Outcome:
         """Creates tokens in the account `to`."""
         order = _of_tokens("token_mint", token, amount, item, checked_account(to))
@@ -380,7 +386,7 @@ class Wallet:
         item: str | None = None,
         to: str,
         transfer_id: str,
-        once: bool = False,
+        once: bool = True,
     ) -> Outcome:
         """Gives tokens away. To be paid for them, make an `offer`."""
         order = _of_tokens("token_transfer", token, amount, item, checked_account(to))
@@ -393,7 +399,7 @@ class Wallet:
         *,
         item: str | None = None,
         transfer_id: str,
-        once: bool = False,
+        once: bool = True,
     ) -> Outcome:
         """Destroys tokens of this account."""
         return self._begin(transfer_id).give(Terms(_of_tokens("token_burn", token, amount, item, None), once=once))
@@ -457,23 +463,28 @@ class Wallet:
         """
         return _rejections.reject(self._client, self._begin(transfer_id).signing, None, is_seal=True)
 
-    def cancel(self, transfer_id: str) -> Transfer:
-        """Makes certain that a transfer id has not paid, and that no earlier call with this key will.
+    def cancel(self, transfer_id: str, reason: str | None = None) -> Transfer:
+        """The same as `reject`: it returns only if the id is void for ever. Before protocol 7, use `withdraw`."""
+        return self.reject(transfer_id, reason)
 
-        It returns only then, and is safe to repeat. If the account needs one approval, the id is void for 7 days.
-        Otherwise this withdraws the key's approval, and raises `StillPending` while others' remain. Raises
-        `AlreadyPaid` if it is too late. An open offer is closed for good. From protocol 7 on, use `reject` instead,
-        which alone stops a line of a pending run.
+    def withdraw(self, transfer_id: str) -> Transfer:
+        """Takes back this key's own approval, and returns only if that does not count and the id has not paid.
+
+        **Other owners can still pay the order**: the result's `status` is "pending" while their approvals remain. To
+        stop it, use `reject`, which alone stops a line of a pending run.
+
+        It is safe to repeat, and works under any protocol. If the account needs one approval, the id is void for 7
+        days. An open offer is closed for good. Raises `AlreadyPaid` if it is too late.
         """
         # It voids only what was signed with an earlier time, perhaps by another process.
         signing = self._signing(transfer_id, reads_time=True)
-        batch = sign_cancel(signing)
+        batch = sign_withdrawal(signing)
         rejection = None
         try:
             self._client.submit(batch)
         except Rejected as error:
             rejection = error
-        return _standing.after_cancel(Verdict(self._client, signing, batch, rejection))
+        return _standing.after_withdrawal(Verdict(self._client, signing, batch, rejection))
 
     def _send(
         self, to: str, amount: Decimal | int, transfer_id: str, *, now: bool, once: bool
@@ -482,23 +493,24 @@ class Wallet:
         terms = Terms(Order("send", to=to, amount=coins), now, once)
         return self._payment(to, coins, self._begin(transfer_id).give(terms))
 
-    def _give_run(self, run_id: str, lines: Iterable[RunLine], *, now: bool, only_pending: bool = False) -> RunOutcome:
+    def _give_run(self, run_id: str, lines: Iterable[RunLine], *, now: bool) -> RunOutcome:
         run_id, checked, owner = checked_transfer_id(run_id), checked_lines(lines), self._owner()
+        # A plan whose parts are all paid needs no signature, but must come from the right network as well.
+        self._client._signing_network()
         self._identify()
         require_protocol(self._client)
 
         def plan() -> RunPlan:
             return _runs.read_plan(self._client, self.account, run_id, checked, owner)
 
-        return RunGiving(checked, plan, self._begin, now=now, only_pending=only_pending).give()
+        return RunGiving(checked, plan, self._begin, now=now).give()
 
     def _payment(self, to: str, amount: Decimal, outcome: Outcome) -> Payment | PendingApproval:
         if isinstance(outcome, PendingApproval):
             return outcome
         receipt = outcome.receipt if isinstance(outcome, Done) else None
-        return Payment(
-            self.account, to, amount, outcome.transfer_id, outcome.transaction_id, outcome.is_repeat, receipt
-        )
+        ids = outcome.transfer_id, outcome.transaction_id
+        return Payment(self.account, to, amount, *ids, outcome.is_repeat, receipt, outcome.first_time_ms)
 
     def _settle(self, order: Order, transfer_id: str, once: bool) -> Outcome:
         payer, giving = checked_account(order.payer or ""), self._begin(transfer_id)
@@ -548,8 +560,8 @@ class Wallet:
 
     def _signing(self, transfer_id: str, *, reads_time: bool = False) -> Signing:
         transfer_id, key = checked_transfer_id(transfer_id), self._signing_key()
+        network = self._client._signing_network()
         self._identify()
-        network = self._client.network_id()
         time_ms = self._client.now_ms() if reads_time else self._client._signing_time_ms()
         return Signing(key, network, self.account, transfer_id, time_ms)
 

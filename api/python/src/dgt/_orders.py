@@ -60,20 +60,6 @@ def optional_decimal(found: Any) -> Decimal | None:
     return None if found is None else decimal_of(found)
 
 
-def has_same_fields(order: Order, earlier: Order) -> bool:
-    """Compares all but the ends. Only `_repeats` says whether an order repeats an earlier one."""
-    if order.made_by and earlier.made_by and order.made_by != earlier.made_by:
-        return False
-    return _as_requested(order) == _as_requested(earlier)
-
-
-def _as_requested(order: Order) -> Order:
-    """A caller settles a hold whatever its amount."""
-    if order.verb in ("release", "refund"):
-        order = replace(order, to=None, amount=None, made_by=None)
-    return replace(order, text="", until=None)
-
-
 def account_of_contract(name: str) -> str:
     return account_of(hashlib.sha256(f"dgt.contract.{name}".encode()).hexdigest())
 
@@ -87,7 +73,7 @@ def hold_for_call(call: Call, amount: Decimal | None, until: datetime | None) ->
 
 
 def is_for_call(order: Order, call: Call) -> bool:
-    return has_same_fields(hold_for_call(call, order.amount, order.until), order)
+    return hold_for_call(call, order.amount, order.until) == replace(order, text="")
 
 
 def needs_call(order: Order) -> bool:

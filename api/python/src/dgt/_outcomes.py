@@ -15,7 +15,8 @@ from ._values import decimal_of
 class Payment:
     """Coins have moved. If `is_repeat`, an earlier transaction with this transfer id moved them.
 
-    After a `hold` that is no repeat, `receipt` has what the call did.
+    `first_time_ms` is the time of that transaction's block since 1970, and is set only in a repeat. After a `hold`
+    that is no repeat, `receipt` has what the call did.
     """
 
     payer: str
@@ -25,6 +26,7 @@ class Payment:
     transaction_id: str
     is_repeat: bool
     receipt: Receipt | None = field(default=None, repr=False)
+    first_time_ms: int | None = field(default=None, compare=False)
 
 
 @dataclass(frozen=True)
@@ -35,15 +37,17 @@ class Done:
     transaction_id: str
     is_repeat: bool
     receipt: Receipt | None = field(default=None, repr=False)
+    first_time_ms: int | None = field(default=None, compare=False)
 
 
 @dataclass(frozen=True)
 class Offered:
-    """The offer is open, and has moved nothing yet. If `is_repeat`, an earlier transaction opened it."""
+    """The offer is open, and has moved nothing yet. If `is_repeat`, it was opened earlier, at `first_time_ms`."""
 
     transfer_id: str
     transaction_id: str
     is_repeat: bool
+    first_time_ms: int | None = field(default=None, compare=False)
 
 
 @dataclass(frozen=True)

@@ -1,7 +1,7 @@
 """The one check that every write passes before the library signs it.
 
-Already signed batches, votes, `Wallet.cancel` and `remove_user` do not pass it: a network that has yet to upgrade must
-be able to vote, to stop a payment and to lock a user out.
+Already signed batches, votes, `Wallet.withdraw` and `remove_user` do not pass it: a network that has yet to upgrade
+must be able to vote, to stop a payment and to lock a user out.
 """
 
 import hashlib

@@ -12,7 +12,6 @@ from ._errors import (
     RunIncomplete,
     RunRefused,
     TransferIdUsed,
-    WouldBeRejected,
 )
 from ._giving import Giving
 from ._outcomes import PendingApproval
@@ -54,10 +53,7 @@ class RunOutcome:
 
 
 class RunGiving:
-    """One call of `pay_run`, which has `now`, or of `approve_run`. `begin` prepares the order with a transfer id.
-
-    With `only_pending`, the lines were read from the pending run, so the caller must not enter them anew.
-    """
+    """One call of `pay_run`, which has `now`, or of `approve_run`. `begin` prepares the order with a transfer id."""
 
     def __init__(
         self,
@@ -66,10 +62,9 @@ class RunGiving:
         begin: Callable[[str], Giving],
         *,
         now: bool,
-        only_pending: bool,
     ) -> None:
         self._lines, self._read_plan, self._begin = lines, read_plan, begin
-        self._now, self._only_pending = now, only_pending
+        self._now = now
         self._is_repeat, self._changes_left = True, _CHANGES
 
     def give(self) -> RunOutcome:
@@ -95,8 +90,6 @@ class RunGiving:
         tally = None if part.state == "paid" else (len(part.approved_by), plan.needed)
         if self._needs_signing(part):
             approves = part.transaction_id if part.state == "pending" else None
-            if self._only_pending and approves is None:
-                raise WouldBeRejected(f"the run {part.id} is no longer pending")
             terms = PartTerms(lines, part.part, part.parts, part.digest)
             outcome = self._begin(part.id).give_part(terms, now=self._now, approves=approves)
             if not isinstance(outcome, PendingApproval):

@@ -1,8 +1,8 @@
-"""Tells the outcome of a rejected order, or of a cancellation, from the state of its transfer id.
+"""Tells the outcome of a rejected order, or of a withdrawal, from the state of its transfer id.
 
 A rejected batch says little about a payment, since it may be the repeat of one that was made. So the wallet asks what
-has become of the id, at that block or a later one. If it gets no answer, the outcome is unknown. These are the rules of
-the Rust client, in `api/client/src/wallet`.
+has become of the id, at that block or a later one. If an order has the id, the node says whether it is this one.
+Without an answer, the outcome is unknown. These are the rules of the Rust client, in `api/client/src/wallet`.
 """
 
 from collections.abc import Iterable
@@ -10,47 +10,82 @@ from collections.abc import Iterable
 from ._accounts import account_of
 from ._attempts import Attempt
 from ._commands import Terms
-from ._errors import AlreadyPaid, OutcomeUnknown, StillPending, TransferIdUsed
+from ._errors import (
+    AlreadyPaid,
+    HeldWithoutCall,
+    OutcomeUnknown,
+    Rejected,
+    StillPending,
+    TransferIdLapsed,
+    TransferIdUsed,
+)
 from ._members import seen_as
+from ._order_verdicts import read_verdict
 from ._outcomes import Done, Offered, Outcome, PendingApproval
-from ._repeats import difference, may_join
-from ._transfers import Cancellation, Execution, PendingOrder, RunSummary, Transfer, read_transfer
-from ._values import time_of
+from ._transfers import Cancellation, Execution, PendingOrder, Transfer, read_transfer
+from ._values import milliseconds_of, time_of
 from ._verdicts import Verdict, check_height
 
 
 def after_rejection(verdict: Verdict, terms: Terms, earlier: Iterable[Attempt]) -> Outcome:
     transfer = transfer_after(verdict, verdict.signing.transfer_id)
-    if (run := transfer.run) and run.payment:
-        if _is_same_part(terms, run):
-            return Done(transfer.id, run.payment.transaction_id, is_repeat=True)
-        raise TransferIdUsed(
-            f"the transfer id {transfer.id!r} was used for something else: {run.text}", transfer=transfer
-        )
-    match _standing(verdict, transfer, once=terms.once):
-        case Execution() as first if first is transfer.execution or transfer.status == "offered":
-            # The end of an accepted offer counts from its opening.
-            differs = difference(verdict, terms, transfer.offer or first)
-            if differs is None:
-                outcome = Done if first is transfer.execution else Offered
-                return outcome(transfer.id, first.transaction_id, is_repeat=True)
-            raise TransferIdUsed(f"the transfer id {transfer.id!r} {_last_use(transfer)}{differs}", transfer=transfer)
-        case Execution() | Cancellation():
-            raise TransferIdUsed(f"the transfer id {transfer.id!r} {_last_use(transfer)}", transfer=transfer)
-        case PendingOrder() as pending if not terms.now and _has_approved(verdict, terms, pending):
-            return PendingApproval(len(pending.approved_by), pending.needed, transfer.id, pending.transaction_id)
-        case PendingOrder():
-            raise still_pending(verdict, transfer)
-        case _:
-            verdict.rule_out(earlier, transfer.time)
-            raise verdict.rejected(may_be_final=True)
+    has_paid_run = transfer.run is not None and transfer.run.payment is not None
+    if not has_paid_run:
+        match _standing(verdict, transfer, once=terms.once):
+            case None:
+                raise _unused(verdict, transfer, earlier)
+            case Cancellation():
+                raise _used(transfer)
+    return _by_the_nodes_verdict(verdict, terms, earlier)
 
 
-def after_cancel(verdict: Verdict) -> Transfer:
+def _by_the_nodes_verdict(verdict: Verdict, terms: Terms, earlier: Iterable[Attempt]) -> Outcome:
+    """The id's state is read anew with the verdict, so it may also have become free or cancelled."""
+    assert verdict.rejection, "only a rejected order is compared"
+    with verdict.asking():
+        found = read_verdict(verdict.client, verdict.signing, terms, verdict.rejection.code)
+        check_height(found.transfer.height, verdict.height())
+    transfer = found.transfer
+    first = transfer.execution or (transfer.run.payment if transfer.run else None)
+    match found.word:
+        case "already_done" if first:
+            return Done(transfer.id, first.transaction_id, is_repeat=True, first_time_ms=milliseconds_of(first.time))
+        case "still_offered" if offer := transfer.offer:
+            return Offered(transfer.id, offer.transaction_id, is_repeat=True, first_time_ms=milliseconds_of(offer.time))
+        case "lapsed":
+            raise TransferIdLapsed(transfer)
+        case "held_without_call":
+            raise HeldWithoutCall("an earlier approval created the hold, and no call has settled it")
+        case "not_called":
+            raise _used(
+                transfer, ", and that hold was settled without its call" if terms.call else ", without this call"
+            )
+        case "used" | "other_offer" | "cancelled":
+            raise _used(transfer)
+        case "approved" | "blocked" | "pending" if pending := transfer.pending:
+            if found.is_approved and not terms.now:
+                return PendingApproval(len(pending.approved_by), pending.needed, transfer.id, pending.transaction_id)
+            raise still_pending(verdict, transfer, "an order awaits approval")
+        case "unused":
+            raise _unused(verdict, transfer, earlier)
+    raise verdict.unknown(found.reason or f"the node's verdict on the transfer id is {found.word!r}")
+
+
+def _unused(verdict: Verdict, transfer: Transfer, earlier: Iterable[Attempt]) -> Rejected:
+    """Raises `OutcomeUnknown` if an earlier attempt can still use the id."""
+    verdict.rule_out(earlier, transfer.time)
+    return verdict.rejected(may_be_final=True)
+
+
+def _used(transfer: Transfer, detail: str = "") -> TransferIdUsed:
+    return TransferIdUsed(f"the transfer id {transfer.id!r} {_last_use(transfer)}{detail}", transfer=transfer)
+
+
+def after_withdrawal(verdict: Verdict) -> Transfer:
     transfer = transfer_after(verdict, verdict.signing.transfer_id)
     if transfer.run and transfer.run.payment:
         raise AlreadyPaid(transfer)
-    # Whoever cancels wants to know that the id has never paid.
+    # Whoever withdraws wants to know that the id has never paid.
     match _standing(verdict, transfer, once=True):
         case Execution() if transfer.execution:
             raise AlreadyPaid(transfer)
@@ -59,10 +94,15 @@ def after_cancel(verdict: Verdict) -> Transfer:
             raise verdict.rejected(may_be_final=False)
         case Execution():
             raise verdict.unknown("other owners have opened the offer since")
-        case PendingOrder():
-            raise still_pending(verdict, transfer)
+        case PendingOrder() as pending:
+            with verdict.asking():
+                signer = account_of(seen_as(verdict.client, verdict.signing.key))
+            # After a rejection, an approval that is still on its way may yet count.
+            if verdict.rejection or signer in pending.approved_by:
+                raise still_pending(verdict, transfer, "this key has approved it since")
+            return transfer
         case None if verdict.rejection:
-            # Nothing was cancelled, so nothing about the payment is final.
+            # Nothing was withdrawn, so nothing about the payment is final.
             raise verdict.rejected(may_be_final=False)
         case _:
             return transfer
@@ -101,21 +141,7 @@ def unknown_use(verdict: Verdict, transfer: Transfer) -> OutcomeUnknown:
     return verdict.unknown("this node cannot determine the transfer id's use; query one with a longer history")
 
 
-def _is_same_part(terms: Terms, found: RunSummary | None) -> bool:
-    if terms.run is None or found is None:
-        return False
-    return (terms.run.digest, terms.run.part, terms.run.parts) == (found.digest, found.part, found.parts)
-
-
-def _has_approved(verdict: Verdict, terms: Terms, pending: PendingOrder) -> bool:
-    is_same = may_join(terms, pending.order) or _is_same_part(terms, pending.run)
-    if not is_same or (terms.once and not pending.once):
-        return False
-    with verdict.asking():
-        return account_of(seen_as(verdict.client, verdict.signing.key)) in pending.approved_by
-
-
-def still_pending(verdict: Verdict, transfer: Transfer, cause: str = "other owners have approved it") -> StillPending:
+def still_pending(verdict: Verdict, transfer: Transfer, cause: str) -> StillPending:
     """`cause` is for a batch that was committed."""
     if rejection := verdict.rejection:
         ids = rejection.batch_id, rejection.transaction_id, rejection.block_id
@@ -126,6 +152,8 @@ def still_pending(verdict: Verdict, transfer: Transfer, cause: str = "other owne
 
 
 def _last_use(transfer: Transfer) -> str:
+    if transfer.run and transfer.run.payment:
+        return f"was used for something else: {transfer.run.text}"
     if transfer.status == "expired":
         return "was an offer, which has expired"
     use = transfer.execution or (None if transfer.cancellation else transfer.offer)

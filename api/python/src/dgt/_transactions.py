@@ -63,15 +63,15 @@ class Transaction:
     ) -> "Transaction":
         """Signs a payload of any family.
 
-        `inputs` and `outputs` are the addresses or prefixes that it reads and writes. With `network`, which is
-        `Client.network_id()`, it is valid on that network only; an `Actor` needs that. The nonce is random unless
+        `inputs` and `outputs` are the addresses or prefixes that it reads and writes. With `network`, the id to which
+        the client is pinned, it is valid on that network only; an `Actor` needs that. The nonce is random unless
         given. `batcher` is the public key that will sign the batch, if that is not `key`.
         """
         if nonce is None:
             nonce = secrets.token_hex(16)
         if isinstance(key, Actor):
             if network is None:
-                raise ValueError("a transaction for a role needs network=client.network_id()")
+                raise ValueError("a transaction for a role needs network=, the id to which the client is pinned")
             network = f"{network}@{key.member}.{key.role}"
         if network is not None:
             nonce = f"dgt-network:{network}:{nonce}"

@@ -30,7 +30,7 @@ class Execution:
 
 @dataclass(frozen=True)
 class Cancellation:
-    """The owners have voided the id with `reject` or `cancel`, or closed its offer."""
+    """The owners have voided the id with `reject` or `withdraw`, or closed its offer."""
 
     time: datetime
     transaction_id: str
@@ -143,7 +143,11 @@ def has_paid(transfer: Transfer) -> bool:
 def read_transfer(client: Client, account: str, transfer_id: str) -> Transfer:
     answer = client.get(f"/dec/accounts/{account}/transfer", {"id": transfer_id})
     with reading_answer():
-        transfer = transfer_of(answer["data"])
+        return checked_transfer(answer["data"], account, transfer_id)
+
+
+def checked_transfer(found: Any, account: str, transfer_id: str) -> Transfer:
+    transfer = transfer_of(found)
     if (transfer.account, transfer.id) != (account, transfer_id):
         raise BadAnswer("the node returned another transfer id")
     if transfer.status not in get_args(_Status):

@@ -98,7 +98,7 @@ def enrol(
             same = replace(old, label=label or old.label, roles=given or old.roles)
             _check_same(old, same if is_kept else replace(same, expires=end), now)
             return old
-        _check_request(asked, (member, client.network_id()), old, force=force)
+        _check_request(asked, (member, client._signing_network()), old, force=force)
         for searched, other in enumerate(_all_users(client)):
             if searched == _SEARCHED_USERS:
                 doubt = f"only the first {searched} users were searched for the label {name}"
@@ -156,7 +156,7 @@ def _sign(client: Client, admin: Key, new: User, consent: str) -> Batch:
         fields |= {} if new.expires is None else {"Expires": to_cell("TIMESTAMP", new.expires)}
     # No policy blocks version 1.1, which only removes.
     call = "dgt_user", "1.1" if new.removed else "1.0", cbor2.dumps(fields)
-    addresses, network = [user_address(new.key)], client.network_id()
+    addresses, network = [user_address(new.key)], client._signing_network()
     nonce = f"until={client.now_ms() + _VALID_MS}:{secrets.token_hex(16)}"
     transaction = Transaction.sign(admin, *call, inputs=addresses, outputs=addresses, network=network, nonce=nonce)
     return Batch.sign(admin, [transaction], final=True)

@@ -51,6 +51,10 @@ def time_of(milliseconds: int) -> datetime:
     return _EPOCH + timedelta(milliseconds=milliseconds)
 
 
+def milliseconds_of(time: datetime) -> int:
+    return (time - _EPOCH) // timedelta(milliseconds=1)
+
+
 def _utc(value: object) -> datetime:
     if not isinstance(value, datetime):
         if not isinstance(value, date):

@@ -18,7 +18,8 @@ ROWS = 4
 
 task = json.loads(sys.argv[1])
 key = dgt.Key(bytes.fromhex(task["secret"]), "ed25519")
-clients = [dgt.Client(url, gather=not task["simulates"]) for url in task["urls"]]
+network = dgt.Client(task["urls"]).network_id()
+clients = [dgt.Client(url, network_id=network, gather=not task["simulates"]) for url in task["urls"]]
 latencies_ms: list[float] = []
 lock = threading.Lock()
 draws = random.Random(1)

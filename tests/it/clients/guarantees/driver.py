@@ -188,8 +188,11 @@ def use_wallet(order):
     if order["op"] == "cancel":
         wallet.cancel(order["id"])
         return {"ok": "cancelled"}
+    if order["op"] == "withdraw":
+        wallet.withdraw(order["id"])
+        return {"ok": "withdrawn"}
     send = wallet.pay if order["op"] == "pay" else wallet.approve
-    once = {"once": True} if order.get("once") else {}
+    once = {"once": order["once"]} if "once" in order else {}
     outcome = send(order["to"], order["amount"], transfer_id=order["id"], **once)
     if isinstance(outcome, dgt.PendingApproval):
         return {"ok": "pending", "tally": f"{outcome.approvals} of {outcome.needed}"}
@@ -212,6 +215,9 @@ def use_run(wallet: dgt.Wallet, order: dict) -> dict:
             "list": findings(plan, plan.notes),
             "parts": len(plan.parts),
         }
+    if lines is None:
+        # A checker without a list of its own reads the pending one.
+        lines = wallet.run_lines(order["id"])
     outcome = getattr(wallet, order["op"])(order["id"], lines)
     if outcome.is_paid:
         return {"ok": "paid"}
@@ -254,6 +260,8 @@ def answer_about_money(order):
         return {"error": "invalid", "text": str(error)}
     except dgt.TransferIdUsed as error:
         return {"error": "id used", "text": str(error)}
+    except dgt.TransferIdLapsed as error:
+        return {"error": "id lapsed", "text": str(error)}
 
 
 for order in map(json.loads, sys.stdin):
@@ -271,6 +279,8 @@ for order in map(json.loads, sys.stdin):
         }
     except dgt.OutcomeUnknown as error:
         answer = {"error": "undecided", "text": str(error)}
+    except dgt.WouldErase as error:
+        answer = {"error": "invalid", "text": str(error)}
     except dgt.Error as error:
         answer = {
             "error": "failed",

@@ -15,7 +15,7 @@ payee = dgt.account_of(dgt.Key.generate().public)
 
 
 def pay(client: dgt.Client) -> None:
-    dgt.Wallet(client, key).pay(payee, Decimal(1), transfer_id=secrets.token_hex(8), once=True)
+    dgt.Wallet(client, key).pay(payee, Decimal(1), transfer_id=secrets.token_hex(8))
 
 
 def post(client: dgt.Client) -> None:

@@ -50,7 +50,8 @@ def write(client: dgt.Client, key: dgt.Key, order: dict[str, Any]) -> dgt.Writte
     rows = [{name: value_of(cell) for name, cell in row.items()} for row in order["rows"]]
     for row, version in zip(rows, versions or (), strict=False):
         row["_version"] = version
-    return table.put(rows, if_absent=order.get("if_absent", False), idempotency_key=idempotency_key)
+    options = {name: order[name] for name in ("if_absent", "replace") if name in order}
+    return table.put(rows, idempotency_key=idempotency_key, **options)
 
 
 def payload_of(order: dict[str, Any]) -> bytes:

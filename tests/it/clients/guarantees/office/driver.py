@@ -29,6 +29,9 @@ def perform(client: dgt.Client, key: dgt.Key, folder: Path, order: Order) -> Ord
         case "cancel":
             wallet.cancel(order["id"])
             return {"ok": "cancelled"}
+        case "withdraw":
+            wallet.withdraw(order["id"])
+            return {"ok": "withdrawn"}
         case "role_account":
             return {"ok": dgt.role_account(client, "alpha", order["of"])}
         case "enrol" | "remove_user":
@@ -87,6 +90,8 @@ def give(wallet: dgt.Wallet, order: Order) -> dgt.Outcome | dgt.Payment:
     amount, price, cap = (Decimal(order[name]) if name in order else None for name in ("amount", "price", "cap"))
     to, token, item = order.get("to"), order.get("token"), order.get("item")
     lasts, named = timedelta(milliseconds=order.get("lasts_ms", 0)), {"transfer_id": order["id"]}
+    if "once" in order:
+        named["once"] = order["once"]
     call = order.get("call") and (order.get("contract", "notes"), "1.0", order["call"].encode() + NOTE)
     if "payload" in order:
         call = order["contract"], order["version"], order["payload"].encode()

@@ -20,6 +20,7 @@ OUTCOMES: list[tuple[tuple[type[dgt.Error], ...], str]] = [
     ((dgt.StillPending,), "Pending"),
     ((dgt.AlreadyPaid, dgt.TooLate), "TooLate"),
     ((dgt.TransferIdUsed, dgt.IdempotencyKeyUsed, dgt.IdempotencyKeyCancelled), "Used"),
+    ((dgt.TransferIdLapsed,), "Lapsed"),
     ((dgt.SigningError,), "NotSigned"),
     ((dgt.OutcomeUnknown, dgt.Unavailable), "Unknown"),
 ]
@@ -45,7 +46,8 @@ def give(wallet: dgt.Wallet, request: Request) -> Any:
     verb, tid, to = request["do"], request["id"], request.get("to", "")
     amount, lasts = Decimal(request.get("amount", 0)), timedelta(days=request.get("days", 0))
     if verb == "send":
-        return wallet.approve(to, amount, transfer_id=tid, once=request["once"])
+        once = {"once": request["once"]} if "once" in request else {}
+        return wallet.approve(to, amount, transfer_id=tid, **once)
     if verb == "run":
         lines = [dgt.RunLine(line["to"], Decimal(line["amount"]), line["id"]) for line in request["lines"]]
         return wallet.approve_run(tid, lines)
@@ -54,12 +56,12 @@ def give(wallet: dgt.Wallet, request: Request) -> Any:
     if verb == "accept":
         return wallet.accept(to, request["offer"], "BOND", request["bonds"], price=amount, transfer_id=tid)
     if verb == "hold":
-        return wallet.hold_for(to, amount, lasts=lasts, transfer_id=tid, once=True)
+        return wallet.hold_for(to, amount, lasts=lasts, transfer_id=tid)
     if verb == "release":
-        return wallet.release(request["signer"]["account"], request["hold"], transfer_id=tid, once=True)
+        return wallet.release(request["signer"]["account"], request["hold"], transfer_id=tid)
     if verb == "purchase":
         call = ("shop", "1.0", request["payload"].encode())
-        return wallet.hold(amount, call, transfer_id=tid, lasts=lasts, once=True)
+        return wallet.hold(amount, call, transfer_id=tid, lasts=lasts)
     [pending] = (order for order in wallet.inbox() if order.id == tid)
     return wallet.approve_pending(pending)
 
@@ -76,6 +78,7 @@ def perform(request: Request) -> Request:
     closings = {
         "reject": lambda: wallet.reject(tid, "disputed"),
         "cancel": lambda: wallet.cancel(tid),
+        "withdraw": lambda: wallet.withdraw(tid),
         "cancel_key": lambda: dgt.cancel_write(client, key, tid),
     }
     if verb in closings:
