@@ -21,6 +21,9 @@ export interface ClientOptions {
   /**
    * Pins the network: the client signs only for this id, and skips the nodes of any other. If none is left, it throws
    * `OtherNetwork`. A rollback changes a network's id. If present, it must not be undefined.
+   *
+   * Signing needs it, unless all URLs are loopback. Such a client keeps to the first network that it has seen, and
+   * follows its rollbacks.
    */
   networkId?: string;
   /** Lifts the limit of `Client.now`. */
@@ -79,7 +82,7 @@ export interface Draft extends Call {
   outputs: string[];
   /** The ids of transactions that must be committed first. */
   dependencies?: string[];
-  /** With `Client.networkId()`, it is valid on that network only. An `Actor` needs that. It must not be undefined. */
+  /** With your network's id, it is valid on that network only. An `Actor` needs that. It must not be undefined. */
   network?: string;
   /** Random by default. */
   nonce?: string;
@@ -162,6 +165,8 @@ export interface Written {
   idempotencyKey: string;
   /** Whether that was an earlier attempt. */
   isRepeat: boolean;
+  /** With `isRepeat`, the time of that attempt's block, in milliseconds since 1970. Otherwise null. */
+  firstTimeMs: number | null;
   /** The transaction that recorded the key. */
   transactionId: string;
   /** Null if the node no longer stores the block. */
@@ -319,6 +324,8 @@ export interface PutOptions {
   publish?: boolean;
   /** None of the rows may exist. A `_version` of null says that of one row. If present, it must not be undefined. */
   ifAbsent?: boolean;
+  /** The columns that a row omits become NULL, even if the stored row has values in them. No row is read first. */
+  replace?: boolean;
 }
 export interface EraseOptions {
   /** Needed if the container has private columns: all holders will erase those values, for good. */
@@ -354,9 +361,9 @@ export interface Transfer {
   to: string;
   /** A decimal, such as '12.50'. */
   amount: string | bigint;
-  /** From your own records, such as an invoice's number. For 7 days, it makes the payment happen only once. */
+  /** From your own records, such as an invoice's number. It makes the payment happen only once. */
   transferId: string;
-  /** The transfer id never pays a second time, instead of not for 7 days. If present, it must not be undefined. */
+  /** By default, the transfer id never pays a second time. With false, it pays again after 7 days. */
   once?: boolean;
 }
 /** Coins for a contract. `transferId` is also the hold's name. */
@@ -407,6 +414,8 @@ export interface Payment {
   status: 'paid';
   transactionId: string;
   isRepeat: boolean;
+  /** With `isRepeat`, the time of that execution, in milliseconds since 1970. Otherwise null. */
+  firstTimeMs: number | null;
   /** After a `hold` that is no repeat, what the call did. */
   receipt?: Receipt;
 }
@@ -415,6 +424,8 @@ export interface Offered {
   status: 'offered';
   transactionId: string;
   isRepeat: boolean;
+  /** With `isRepeat`, the time at which the offer was opened. Otherwise null. */
+  firstTimeMs: number | null;
 }
 export type Outcome = Payment | Offered | PendingApproval;
 /** An approval was counted, and nothing is paid yet. After a repeat, `transactionId` had the first approval. */
@@ -429,7 +440,7 @@ export interface TransferState {
   account: string;
   id: string;
   /**
-   * A `free` id may have paid more than 7 days ago. `used`: the node cannot tell for what.
+   * A `free` id may have paid more than 7 days ago, without `once`. `used`: the node cannot tell for what.
    * With `once`, a `cancelled` id was rejected, and a `used` one sealed.
    */
   status: 'free' | 'pending' | 'offered' | 'expired' | 'cancelled' | 'done' | 'used';
@@ -530,7 +541,7 @@ export interface Execution {
   time: Date;
   transactionId: string;
 }
-/** The owners have voided the id with `reject` or `cancel`, or closed its offer. */
+/** The owners have voided the id with `reject` or `withdraw`, or closed its offer. */
 export interface Cancellation {
   time: Date;
   transactionId: string;

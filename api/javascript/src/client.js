@@ -24,6 +24,7 @@ import {
 import { Gathering } from './gathering.js';
 import { encodeJson } from './json.js';
 import { DEFAULT_CONNECTIONS } from './lane.js';
+import { keptNetwork } from './network.js';
 import { privateQuery } from './private.js';
 import { ProtocolCheck, VOTING_FAMILY } from './protocol.js';
 import { Session, checkedPosition } from './session.js';
@@ -80,6 +81,16 @@ export let nodeCount;
  */
 export let requireProtocol;
 /**
+ * Throws a `TypeError` if a URL leads to another machine, and the client is not pinned.
+ * @type {(client: Client) => void}
+ */
+export let requirePin;
+/**
+ * The id of the network for which the client may sign. Everything that is signed for a client takes its id from here.
+ * @type {(client: Client) => Promise<string>}
+ */
+export let signingNetwork;
+/**
  * The transaction of `Client.prepare`, and the chain's time.
  * @type {(client: Client, signer: Dgt.Signer, call: Dgt.Call, options: Dgt.CallOptions) => Promise<SignedCall>}
  */
@@ -89,8 +100,10 @@ export let signCall;
  * Talks to one node, or to several of one network. A request that fails is repeated, on the next node if there is one.
  * No read goes below the client's `position`.
  *
- * Writes need protocol 7, and throw `Unsupported` under an older one. Reads, votes, `submit`, `commit`, `Wallet.cancel`
- * and `removeUser` work under any protocol that has them.
+ * Signing needs the option `networkId`, unless all URLs are loopback.
+ *
+ * Writes need protocol 7, and throw `Unsupported` under an older one. Reads, votes, `submit`, `commit`,
+ * `Wallet.withdraw` and `removeUser` work under any protocol that has them.
  */
 export class Client {
   #nodes;
@@ -123,6 +136,18 @@ export class Client {
     isFresh = client => client.#isFresh;
     nodeCount = client => client.#nodes.nodes.length;
     requireProtocol = client => client.#protocolCheck.require(client, client.#nodes.session.rollbacks);
+    requirePin = client => {
+      const remote = client.#nodes.nodes.find(node => !node.isLoopback);
+      if (!remote || client.#nodes.session.pinnedNetwork) return;
+      throw new TypeError(
+        `nothing was signed: ${remote.url} is not a loopback URL, so the client needs the option networkId; ` +
+          '`dgt genesis id` reads that id from your network file',
+      );
+    };
+    signingNetwork = async client => {
+      requirePin(client);
+      return keptNetwork(client, client.#nodes.session);
+    };
     signCall = (client, signer, call, options) => client.#signCall(signer, call, options);
     signingTime = async client => (client.#clockCheck.isValid && !client.#isFresh ? Date.now() : client.now());
   }
@@ -197,7 +222,7 @@ export class Client {
     return reading(() => namedBlockOf(data[0]));
   }
 
-  /** The network's id, which is read once, and again after a rollback. */
+  /** The id that the nodes report, which is read once, and again after a rollback. It is no substitute for a pin. */
   async networkId() {
     // The nodes whose id is known all have the same one.
     const [known] = this.#nodes.session.networks.values();
@@ -292,6 +317,7 @@ export class Client {
   async #signCall(signer, call, { exact = false, simulate = true }) {
     if (exact && !simulate) throw new RangeError('exact needs a simulation to find the addresses');
     checkedCall(call);
+    requirePin(this);
     if (call.family !== VOTING_FAMILY) await requireProtocol(this);
     const caller = isActor(signer) ? signer : signer.publicKey;
     const declared = simulate ? this.#declare(caller, call, exact) : this.#declareUnchecked(caller, call);
@@ -300,7 +326,7 @@ export class Client {
       ...call,
       inputs,
       outputs,
-      network: await this.networkId(),
+      network: await signingNetwork(this),
       nonce: `until=${this.#believed(timeMs) + CALL_VALID_MS}:${toHex(randomBytes(16))}`,
     });
     return { transaction, timeMs };

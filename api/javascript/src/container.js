@@ -3,7 +3,7 @@
 import { checkChanges, outstanding } from './alterations.js';
 import { definitionOf, integerOf, timeOf } from './answers.js';
 import { signBatch, signTransaction } from './batch.js';
-import { getShared, isStrict, requireProtocol, signingTime } from './client.js';
+import { getShared, isStrict, requirePin, requireProtocol, signingNetwork, signingTime } from './client.js';
 import { containerAddress } from './core/addresses.js';
 import { concat, fromHex, toHex } from './core/codec/bytes.js';
 import { decodeCbor } from './core/codec/cbor.js';
@@ -13,6 +13,7 @@ import { Pruned, Rejected, againIfRejected, reading } from './errors.js';
 import { checkNoOptions, checkSigner, checked, checkedInteger, checkedOptions } from './forms.js';
 import { requestDigest, rowOperation } from './keyed/digest.js';
 import { KeyedWrite } from './keyed/write.js';
+import { checkOmissions } from './omissions.js';
 import { COMMITMENT, STATUS, privateQuery } from './private.js';
 import { ROWS_IN_BATCH, VERSION, convertKey, encodeRows, partsOf } from './rows.js';
 import { rowOf, toCell, toKeyText } from './values.js';
@@ -28,6 +29,7 @@ import { rowOf, toCell, toKeyText } from './values.js';
  * @property {Expected[]} expected
  * @property {Places} places
  * @property {import('./private.js').Sealed[]} sealed
+ * @property {() => Promise<Map<number, string | null>>} [checkOmissions] Only if omitted columns must not be erased.
  */
 
 /** @type {import('./forms.js').Form} */
@@ -40,6 +42,8 @@ const PREFIX_BYTES = 11;
 const VALID_MS = 3_600_000;
 /** With private values, a node refuses more than an hour, and clocks differ. */
 const PRIVATE_VALID_MS = 1_800_000;
+/** How often a put reads the rows whose columns it omits, while other writers keep changing them. */
+const GUARDED_ATTEMPTS = 10;
 
 /**
  * A container by its name. `signer` signs the changes; reading needs none. Each call reads the current definition, so
@@ -111,7 +115,8 @@ export class Container {
   }
 
   /**
-   * Writes all rows or none. Each replaces the whole row with its key: columns that it lacks become NULL.
+   * Writes all rows or none. Each replaces the whole row with its key. If a row omits a column in which the stored row
+   * has a value, this throws a `RangeError`, unless `replace` is set.
    * A row with a `_version` must still have that on the ledger, or not exist if it is null. Otherwise this throws a
    * `Rejected` that `isConflict`. With an `idempotencyKey`, the put takes effect at most once.
    * @template {string | undefined} [Key=undefined]
@@ -120,33 +125,42 @@ export class Container {
    * @returns {Promise<Dgt.WriteResult<Key, void>>}
    */
   async put(rows, options = {}) {
-    const { publish = false, ifAbsent = false } = checkedOptions(options, 'publish', 'ifAbsent', 'idempotencyKey');
-    return this.#write(() => this.#encodePut(rows, publish, ifAbsent), options.idempotencyKey);
+    checkedOptions(options, 'publish', 'ifAbsent', 'replace', 'idempotencyKey');
+    for (let attempt = 1; ; attempt++) {
+      try {
+        return await this.#write(() => this.#encodePut(rows, options), options.idempotencyKey);
+      } catch (error) {
+        const conflict = error instanceof Rejected && error.isConflict && error.isFinal ? error.row : null;
+        // Only a condition that the caller has set is the caller's to handle.
+        const isOwnCondition = conflict && !options.ifAbsent && !(VERSION in rows[conflict.index]);
+        if (!isOwnCondition || attempt === GUARDED_ATTEMPTS) throw error;
+      }
+    }
   }
 
   /**
    * The transactions of a `put`, for `Wallet.togetherWith`. They are valid for an hour. The wallet's signer signs them,
-   * so that must be a writer. The container must have no private columns.
+   * so that must be a writer. The container must have no private columns. If a row omits a column, and the stored row
+   * changes before the payment, the batch is rejected with `isConflict`.
    * @param {Dgt.Row[]} rows
-   * @param {{ ifAbsent?: boolean }} options
+   * @param {Omit<Dgt.PutOptions, 'publish'>} options
    * @returns {Promise<Dgt.Draft[]>}
    */
   async preparePut(rows, options = {}) {
-    const { ifAbsent = false } = checkedOptions(options, 'ifAbsent');
-    const { definition, parts, expected } = await this.#encodePut(rows, true, ifAbsent);
-    if (definition.privateColumns.length) {
+    const write = await this.#encodePut(rows, { ...checkedOptions(options, 'ifAbsent', 'replace'), publish: true });
+    if (write.definition.privateColumns.length) {
       throw new RangeError(`${this.name} has private columns, so its rows need a batch of their own`);
     }
-    return this.#drafts('put', parts, expected, VALID_MS);
+    await guard(write);
+    return this.#drafts('put', write.parts, write.expected, VALID_MS);
   }
 
   /**
    * @param {Dgt.Row[]} rows
-   * @param {boolean} publish
-   * @param {boolean} ifAbsent
+   * @param {Dgt.PutOptions} options
    * @returns {Promise<RowWrite>}
    */
-  async #encodePut(rows, publish, ifAbsent) {
+  async #encodePut(rows, { publish = false, ifAbsent = false, replace = false }) {
     const isConditional = (/** @type {Dgt.Row} */ row) => ifAbsent || VERSION in Object(row);
     const versions = rows.map(row => (row?.[VERSION] == null ? null : checked(row[VERSION], VERSION_FORM)));
     if (ifAbsent && versions.some(Boolean)) {
@@ -154,7 +168,7 @@ export class Container {
     }
     const definition = await this.#current(rows.some(isConditional));
     const rowsPrefix = definition.privateColumns.length ? await this.#rowsPrefix(definition) : undefined;
-    const encoded = encodeRows(definition, rows, { rowsPrefix, publish, strict: isStrict(this.#client) });
+    const encoded = encodeRows(definition, rows, { rowsPrefix, publish, replace, strict: isStrict(this.#client) });
     const [cells, sealed] = [encoded.map(row => row.cells), encoded.flatMap(row => row.sealed ?? [])];
     const parts = partsOf(cells).map(Rows => ({ Of: definition.id, Rows }));
     /** @type {Expected[]} */
@@ -164,7 +178,11 @@ export class Container {
       conditional: [...rows.keys()].filter(at => isConditional(rows[at])),
       keyAt: at => definition.key.map(column => valueIn(rows[at], column)),
     };
-    return { verb: 'put', definition, cells, parts, expected, places, sealed };
+    /** @type {RowWrite} */
+    const write = { verb: 'put', definition, cells, parts, expected, places, sealed };
+    if (replace || ifAbsent) return write;
+    const readStored = (/** @type {number} */ at) => this.#readRow(definition, places.keyAt(at), { version: true });
+    return { ...write, checkOmissions: () => checkOmissions(definition, rows, readStored) };
   }
 
   /**
@@ -219,7 +237,11 @@ export class Container {
    */
   async get(key, options = {}) {
     const { head } = checkedOptions(options, 'head', 'private', 'complete', 'version');
-    const definition = await this.definition({ head });
+    return this.#readRow(await this.definition({ head }), key, options);
+  }
+
+  /** @type {(definition: Dgt.Definition, key: Dgt.RowKey, options: Dgt.ReadOptions) => Promise<Dgt.FoundRow | null>} */
+  async #readRow(definition, key, options) {
     for await (const row of this.#read(definition, { key: keyText(definition, key) }, options)) return row;
     return null;
   }
@@ -325,6 +347,7 @@ export class Container {
       const keyed = new KeyedWrite(this.#client, this.#requiredSigner(), idempotencyKey);
       return keyed.run(async () => this.#request(await encode()));
     }
+    requirePin(this.#client);
     await requireProtocol(this.#client);
     const [write, signer] = [await encode(), this.#requiredSigner()];
     if (!write.parts.length) return;
@@ -359,16 +382,22 @@ export class Container {
     };
   }
 
-  /** @param {RowWrite} write */
-  #signRows({ verb, parts, expected, sealed }) {
+  /**
+   * The omissions are checked only here, so that a refusal cannot keep a retry from comparing its idempotency key.
+   * @param {RowWrite} write
+   */
+  async #signRows(write) {
+    await guard(write);
+    const { verb, parts, expected, sealed } = write;
     return this.#sign(verb, parts, expected, sealed.length ? PRIVATE_VALID_MS : VALID_MS);
   }
 
   /** @type {(verb: string, parts: object[], expected: Expected[], validMs: number) => Promise<Dgt.Transaction[]>} */
   async #sign(verb, parts, expected, validMs) {
     const signer = this.#requiredSigner();
+    const network = await signingNetwork(this.#client);
     await requireProtocol(this.#client);
-    const [drafts, network] = [await this.#drafts(verb, parts, expected, validMs), await this.#client.networkId()];
+    const drafts = await this.#drafts(verb, parts, expected, validMs);
     return Promise.all(drafts.map(draft => signTransaction(signer, { ...draft, network })));
   }
 
@@ -383,6 +412,20 @@ export class Container {
     });
     const changes = parts.map(it => ({ ...draft, payload: encodeCbor({ Verb: verb, Name: this.name, Until, ...it }) }));
     return [...conditions, ...changes];
+  }
+}
+
+/**
+ * Checks the columns that a put omits, and makes the put conditional on the rows that were read for that.
+ * @type {(write: RowWrite) => Promise<void>}
+ */
+async function guard(write) {
+  const { definition, expected, places } = write;
+  const conditional = new Set(places.conditional);
+  for (const [index, version] of (await write.checkOmissions?.()) ?? []) {
+    if (conditional.has(index)) continue;
+    expected.push([convertKey(definition, places.keyAt(index), toCell), version]);
+    places.conditional.push(index);
   }
 }
 

@@ -55,7 +55,8 @@ export class Endpoint {
     const { url, token } = checkedOptions(typeof address === 'string' ? { url: address } : address, 'url', 'token');
     const { protocol, hostname, href } = parseUrl(url);
     this.url = href.replace(/\/+$/, '');
-    if (token !== undefined && protocol !== 'https:' && !OWN_MACHINE.test(hostname)) {
+    this.isLoopback = OWN_MACHINE.test(hostname);
+    if (token !== undefined && protocol !== 'https:' && !this.isLoopback) {
       throw new TypeError(`${this.url}: https is required to send a token to another machine`);
     }
     if (token !== undefined && typeof token !== 'function') bearer(token);
@@ -173,6 +174,7 @@ export class Endpoint {
       const source = DENIALS.includes(response.status) ? `${this.url}: ` : '';
       const reason = source + error.message.slice(0, code ? 65_536 : 200);
       const refusal = new NodeError(response.status, code, reason, error.causeCode, error.overBudget);
+      refusal.url = this.url;
       throw failureOf(refusal, response);
     } finally {
       transfer.end();

@@ -30,7 +30,7 @@ export class InvalidProof extends BadAnswer {
   name = 'InvalidProof';
 }
 
-/** No node belongs to the network to which the client is pinned with `networkId`. */
+/** No node belongs to the network to which the client is pinned with `networkId`, or on which it began. */
 export class OtherNetwork extends BadAnswer {
   name = 'OtherNetwork';
 }
@@ -48,7 +48,7 @@ export class Unsupported extends DgtError {
     const votes = missing.map(number => `\`dgt proposal create dgt.protocol=${number}\``).join(', then ');
     super(
       `nothing was sent: writes need dgt.protocol ${needed}, but the network runs ${protocol}. ` +
-        `Upgrade all nodes, then vote with ${votes}. Until then, \`cancel\` still stops a payment. ` +
+        `Upgrade all nodes, then vote with ${votes}. Until then, \`withdraw\` still stops a payment. ` +
         'Ids that paid before protocol 6 can pay again, so seal them after the vote: see docs/operate/upgrading.md',
     );
     this.protocol = protocol;
@@ -70,6 +70,11 @@ export class NodeError extends DgtError {
   constructor(status, code, reason, causeCode = null, overBudget = undefined) {
     super(`${reason} (HTTP ${status}${code === null ? '' : `, code ${code}`})`);
     this.status = status;
+    /**
+     * The URL of the node that has sent the refusal.
+     * @type {string | null}
+     */
+    this.url = null;
     this.code = code;
     /** A word such as `links_full`, for the codes that have several causes. */
     this.causeCode = causeCode;
@@ -173,8 +178,8 @@ export class WouldBeRejected extends DgtError {
 /**
  * A batch may be committed, now or later. Submit the same `batch` again, or wait for `batchId`.
  * From a `Wallet`, it is said of the transfer id, which another batch may pay. Repeat the call, or reject the id.
- * With an `idempotencyKey`, it is said of that key, and `batchId` is empty if this attempt has signed nothing. Repeat
- * the call, or cancel the key.
+ * With an `idempotencyKey`, it is said of that key. Repeat the call, or cancel the key.
+ * `batchId` is empty if this attempt has signed nothing.
  */
 export class Undecided extends DgtError {
   name = 'Undecided';
@@ -189,7 +194,8 @@ export class Undecided extends DgtError {
    */
   constructor(batch, cause, context = '', idempotencyKey = undefined) {
     const id = typeof batch === 'string' ? batch : batch.id;
-    const subject = idempotencyKey ? `the idempotency key ${JSON.stringify(idempotencyKey)}` : `batch ${id}`;
+    let subject = id ? `batch ${id}` : 'the order';
+    if (idempotencyKey) subject = `the idempotency key ${JSON.stringify(idempotencyKey)}`;
     super(`${subject} is undecided: ${context}${messageOf(cause)}`, { cause });
     this.batchId = id;
     this.idempotencyKey = idempotencyKey;
@@ -286,7 +292,30 @@ export class TransferIdUsed extends DgtError {
   }
 }
 
-/** It is too late to reject or cancel. `transfer.execution`, or `transfer.run`, shows what the id has paid. */
+/**
+ * This call paid nothing: its transfer id executed the same order without `once`, and those 7 days are over. Only the
+ * caller knows whether this is a late retry or a new payment. `transfer.execution` has the first one.
+ */
+export class TransferIdLapsed extends DgtError {
+  name = 'TransferIdLapsed';
+  #transfer;
+
+  /** @param {Dgt.TransferState} transfer */
+  constructor(transfer) {
+    super(
+      `the transfer id ${JSON.stringify(transfer.id)} executed the same order at ` +
+        `${transfer.execution?.time.toISOString()}, and has lapsed since; this call paid nothing. ` +
+        'For a new payment, use a new id, or pass once: false to use this one again',
+    );
+    this.#transfer = transfer;
+  }
+
+  get transfer() {
+    return this.#transfer;
+  }
+}
+
+/** It is too late to reject, cancel or withdraw. `transfer.execution`, or `transfer.run`, shows what the id has paid. */
 export class AlreadyPaid extends DgtError {
   name = 'AlreadyPaid';
   #transfer;

@@ -230,6 +230,7 @@ export class Failover {
       if (theirs !== network) throw new BadAnswer(`${node.url} and ${other} belong to different networks`);
     }
     networks.set(node.url, network);
+    this.session.keptNetwork ??= network;
     return network;
   }
 }

@@ -57,7 +57,7 @@ export const checkBatch = batch =>
   expect(batch, Array.isArray(batch?.transactions), 'a batch from prepare, signBatch or decodeBatch');
 
 /** A write is less safe without one of these, so a value that got lost on its way must not count as left out. */
-const SAFEGUARDS = ['idempotencyKey', 'once', 'ifAbsent', 'ifVersions', 'networkId', 'network'];
+const SAFEGUARDS = ['idempotencyKey', 'ifAbsent', 'ifVersions', 'networkId', 'network'];
 
 /**
  * Every object of options or of an order passes here. An ignored `token` would pay coins, and a misspelt `private`

@@ -27,6 +27,7 @@ export {
   SigningError,
   StillPending,
   TooLate,
+  TransferIdLapsed,
   TransferIdUsed,
   Unavailable,
   Undecided,

@@ -1,7 +1,7 @@
 // Members, their roles, and requests to become a user. A member is given by its name, its id or a later admin key.
 
 import { integerOf, listOf } from './answers.js';
-import { isStrict } from './client.js';
+import { isStrict, signingNetwork } from './client.js';
 import { shortHash } from './core/addresses.js';
 import { fromText } from './core/codec/bytes.js';
 import { NodeError, reading } from './errors.js';
@@ -74,7 +74,7 @@ export async function enrolmentRequest(client, signer, member, label) {
   checkSigner(signer);
   checked(label, LABEL);
   const key = checked(signer.publicKey, PUBLIC_KEY);
-  const [id, network] = [await memberId(client, member), await client.networkId()];
+  const [network, id] = [await signingNetwork(client), await memberId(client, member)];
   const record = await client.state(userAddress(key));
   const sequence = record ? reading(() => integerOf(`${decodeJson(record).sequence}`)) + 1n : 1n;
   const signature = await signatureOf(signer, fromText(`dgt-enrol:${network}:${id}:${key}:${sequence}`));

@@ -1,6 +1,6 @@
 // The one check that every write passes before the library signs it.
 //
-// Already signed batches, votes, `Wallet.cancel` and `removeUser` do not pass it: a network that has yet to upgrade
+// Already signed batches, votes, `Wallet.withdraw` and `removeUser` do not pass it: a network that has yet to upgrade
 // must be able to vote, to stop a payment and to lock a user out.
 
 import { shortHash } from './core/addresses.js';

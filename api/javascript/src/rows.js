@@ -19,10 +19,10 @@ const BYTES_IN_TRANSACTION = 1_000_000;
  * The cells of each row, and its body if the container has private columns, which need `rowsPrefix`.
  * @param {Dgt.Definition} definition
  * @param {Dgt.Row[]} rows
- * @param {{ rowsPrefix?: Uint8Array, publish: boolean, strict: boolean }} options
+ * @param {{ rowsPrefix?: Uint8Array, publish: boolean, replace: boolean, strict: boolean }} options
  * @returns {{ key: Cell[], cells: Cell[], sealed?: import('./private.js').Sealed }[]}
  */
-export function encodeRows(definition, rows, { rowsPrefix, publish, strict }) {
+export function encodeRows(definition, rows, { rowsPrefix, publish, replace, strict }) {
   const keyNames = definition.key.map(it => it.name);
   /** @type {Map<string, number>} */
   const firstWithKey = new Map();
@@ -30,7 +30,7 @@ export function encodeRows(definition, rows, { rowsPrefix, publish, strict }) {
   let warning;
   const encoded = rows.map((row, index) =>
     within(`rows[${index}]`, () => {
-      const cells = cellsOf(definition, row);
+      const cells = cellsOf(definition, row, replace);
       const byName = new Map([...cells].map(([{ name }, cell]) => [name, cell]));
       const pick = (/** @type {Dgt.Column[]} */ columns) => columns.map(it => byName.get(it.name) ?? null);
       const key = pick(definition.key);
@@ -56,9 +56,9 @@ export function encodeRows(definition, rows, { rowsPrefix, publish, strict }) {
 
 /**
  * The cells that the caller supplies. As in SQL, the case of a name does not matter.
- * @type {(definition: Dgt.Definition, row: Dgt.Row) => Map<Dgt.Column, Cell>}
+ * @type {(definition: Dgt.Definition, row: Dgt.Row, replace: boolean) => Map<Dgt.Column, Cell>}
  */
-function cellsOf({ columns, privateColumns }, row) {
+function cellsOf({ columns, privateColumns }, row, replace) {
   if (!isRecord(row)) throw new TypeError('expected an object with a field for each column');
   const values = new Map(Object.entries(row).map(([name, value]) => [name.toLowerCase(), value]));
   if (values.size < Object.keys(row).length) throw new RangeError('it names a column twice');
@@ -68,8 +68,8 @@ function cellsOf({ columns, privateColumns }, row) {
       throw new RangeError('it was read without its private values, so writing it would erase them');
     }
     const omitted = privateColumns.find(it => values.get(it.name.toLowerCase()) === undefined);
-    if (omitted) {
-      throw new RangeError(`it would erase the private column ${omitted.name}; if you intend that, pass null`);
+    if (omitted && !replace) {
+      throw new RangeError(`it would erase the private column ${omitted.name}; pass null, or set replace`);
     }
     [COMMITMENT, STATUS.name].forEach(name => values.delete(name));
     columns = [...columns.filter(it => it.name !== COMMITMENT), ...privateColumns];
@@ -78,6 +78,16 @@ function cellsOf({ columns, privateColumns }, row) {
   columns.forEach(it => values.delete(it.name.toLowerCase()));
   if (values.size) throw new RangeError(`there is no column ${JSON.stringify([...values.keys()][0])}`);
   return cells;
+}
+
+/**
+ * The names of the public columns that a row lacks, or leaves undefined.
+ * @type {(definition: Dgt.Definition, row: Dgt.Row) => string[]}
+ */
+export function omittedColumns({ columns, privateColumns }, row) {
+  const given = new Set(Object.keys(row).flatMap(name => (row[name] === undefined ? [] : [name.toLowerCase()])));
+  if (privateColumns.length) given.add(COMMITMENT);
+  return columns.map(column => column.name).filter(name => !given.has(name.toLowerCase()));
 }
 
 /**

@@ -36,6 +36,11 @@ export class Session {
   newest = { height: 0n };
   /** How many rollbacks the client has noticed. */
   rollbacks = 0;
+  /**
+   * The first network that a node has named, or what a rollback has made of it.
+   * @type {string | undefined}
+   */
+  keptNetwork;
   /** @type {Map<string, string>} */
   networks = new Map();
   /** @type {Set<string>} */

@@ -3,7 +3,7 @@
 
 import { integerOf, listOf, timeOf } from './answers.js';
 import { randomBytes, signBatch, signTransaction } from './batch.js';
-import { isStrict, requireProtocol } from './client.js';
+import { isStrict, requirePin, requireProtocol, signingNetwork } from './client.js';
 import { fromBase64, toHex } from './core/codec/bytes.js';
 import { encodeCbor } from './encode.js';
 import { UserError, againIfRejected, reading } from './errors.js';
@@ -56,12 +56,13 @@ export async function enrol(client, admin, request, enrolment = {}) {
     const nowMs = await client.now();
     const end = lastsMs === undefined ? expires : new Date(nowMs + Number(checkedInteger(lastsMs)));
     if (old?.member === member && !old.removed) return checkedSame(old, { ...enrolment, roles }, nowMs);
-    checkRequest(asked, { member, network: await client.networkId(), force }, old);
+    checkRequest(asked, { member, network: await signingNetwork(client), force }, old);
     const wanted = { key: asked.key, member, label, roles, expires: end, removed: false, sequence: asked.sequence };
     await checkLabel(client, wanted);
     return wanted;
   };
   checkSigner(admin);
+  requirePin(client);
   await requireProtocol(client);
   return change(client, admin, asked.key, decide, asked.consent);
 }
@@ -87,6 +88,7 @@ export const removeUser = (client, admin, publicKey) =>
  */
 async function change(client, admin, key, decide, consent) {
   checkSigner(admin);
+  requirePin(client);
   return againIfRejected(async () => {
     // A node that is behind could call a user removed who is not.
     const old = await user(client.fresh(), key);
@@ -107,7 +109,7 @@ async function sign(client, admin, { key, sequence, removed, label, roles, expir
     payload: encodeCbor({ Key: key, Sequence: sequence, ...own }),
     inputs: [userAddress(key)],
     outputs: [userAddress(key)],
-    network: await client.networkId(),
+    network: await signingNetwork(client),
     nonce: `until=${(await client.now()) + VALID_MS}:${toHex(randomBytes(16))}`,
   });
   return signBatch(admin, [transaction], { final: true });

@@ -1,7 +1,7 @@
 // An account's coins and tokens, in the family `dec`.
 
 import { listOf } from './answers.js';
-import { requireProtocol, signingTime } from './client.js';
+import { requirePin, requireProtocol, signingNetwork, signingTime } from './client.js';
 import { BadAnswer, Rejected, WouldBeRejected, hasCode, reading } from './errors.js';
 import {
   DECIMAL,
@@ -20,7 +20,7 @@ import { idOf, seenAs } from './members.js';
 import { listed, offers, pendingOrders, readItems, token as readToken } from './tokens.js';
 import { decimalOf, within } from './values.js';
 import { ACCOUNT_NOT_FOUND, accountOf, checkedAccount, checkedToken, checkedTransferId } from './wallet/accounts.js';
-import { signCall, signCancel } from './wallet/commands.js';
+import { signCall, signWithdrawal } from './wallet/commands.js';
 import { currentStatus } from './wallet/current-status.js';
 import { Giving } from './wallet/giving.js';
 import { historyOf } from './wallet/history.js';
@@ -241,8 +241,7 @@ export class Wallet {
 
   /**
    * Pays, and returns only if the coins have moved. If more approvals are needed, it is rejected. The same call pays no
-   * second time, and returns the first payment: for 7 days, or for ever with `once`. So repeat it after `Undecided` or
-   * a crash.
+   * second time, and returns the first payment. So repeat it after `Undecided` or a crash.
    *
    * If it throws a `Rejected` that `isFinal`, the id has not paid, and no call that this process has made can still pay
    * it. For the calls of a process that crashed, `reject` the id.
@@ -297,17 +296,17 @@ export class Wallet {
   /**
    * Like `payRun`, for the maker or a checker of an account with several owners. Check `isPaid`.
    *
-   * Without `lines`, it approves whatever is pending under the id. To approve only what you have checked, pass your own
-   * list, or the result of `runLines`.
+   * It approves exactly these `lines`: your own list, or the result of `runLines` after you have checked it.
    * @param {string} runId
-   * @param {[] | [lines: Dgt.RunLine[], surplus?: never]} rest
+   * @param {Dgt.RunLine[]} lines
+   * @param {never} [surplus]
    * @returns {Promise<Dgt.RunOutcome>}
    */
-  async approveRun(runId, ...rest) {
-    // A list that is undefined must not approve whatever is pending.
-    if (rest.length === 0) return this.#giveRun(runId, await this.runLines(runId), { now: false, onlyPending: true });
-    const [lines, surplus] = rest;
+  async approveRun(runId, lines, surplus) {
     checkNoOptions(surplus);
+    if (lines == null) {
+      throw new TypeError('approveRun needs the lines that you have checked; runLines reads those of a pending run');
+    }
     return this.#giveRun(runId, lines, { now: false });
   }
 
@@ -350,7 +349,7 @@ export class Wallet {
   async hold(hold, target, surplus) {
     checkNoOptions(surplus);
     checkedOptions(hold, 'amount', 'transferId', 'lastsMs', 'once');
-    const { amount, transferId, lastsMs = HOLD_LASTS_MS, once = false } = hold;
+    const { amount, transferId, lastsMs = HOLD_LASTS_MS, once } = hold;
     const call = checkedCall(target);
     const [to, coins] = [accountOfContract(call.family), decimalOf(amount)];
     const giving = await this.#begin(transferId);
@@ -370,14 +369,14 @@ export class Wallet {
   async approveCall(hold, call, surplus) {
     checkNoOptions(surplus);
     checkedOptions(hold, 'amount', 'transferId', 'lastsMs', 'once');
-    const { amount, transferId, lastsMs, once = false } = hold;
+    const { amount, transferId, lastsMs, once } = hold;
     if (checkedCall(call).payload.length > APPROVED_CALL_BYTES) {
       throw new RangeError(`a call that needs approvals is limited to ${APPROVED_CALL_BYTES} bytes`);
     }
     const giving = await this.#begin(transferId);
     const terms = { order: holdForCall(call, decimalOf(amount), endOf(giving, lastsMs)), once, lastsMs };
     const pending = await giving.pendingLike(terms);
-    if (pending) return giving.approvePending({ ...pending, call }, once);
+    if (pending) return giving.approvePending({ ...pending, call }, once !== false);
     const account = await this.#read(this.account);
     const isLast = account === null || reading(() => account.owners.needed === 1);
     return giving.giveForCall(terms, call, { isLast });
@@ -389,7 +388,7 @@ export class Wallet {
    * makes that call, so check its payload. For a payment run, it approves the listed part alone.
    * It throws `Rejected` with the code `approval_void` if the order was withdrawn or has lapsed.
    * @param {Dgt.PendingOrder} pending
-   * @param {{ once?: boolean }} options
+   * @param {{ once?: boolean }} options The approval takes `once` from the order. With true, it adds that to the order.
    */
   async approvePending(pending, options = {}) {
     const { once = false } = checkedOptions(options, 'once');
@@ -543,19 +542,29 @@ export class Wallet {
   }
 
   /**
-   * Makes certain that a transfer id has not paid, and that no earlier call of this signer will. It returns only then,
-   * and is safe to repeat. Throws `AlreadyPaid` if it is too late.
+   * The same as `reject`: it returns only if the id is void for ever.
+   * @param {string} transferId
+   * @param {string} [reason]
+   * @returns {Promise<Dgt.TransferState>}
+   */
+  async cancel(transferId, reason) {
+    return this.reject(transferId, reason);
+  }
+
+  /**
+   * Takes back this signer's approval, and returns only if that does not count and the id has not paid. It is safe to
+   * repeat. Throws `AlreadyPaid` if it is too late.
    *
-   * If the account needs one approval, the id is void for 7 days. Otherwise this withdraws the signer's approval, and
-   * throws `StillPending` while others' remain. An open offer is closed for good. From protocol 7 on, use `reject`,
-   * which alone stops a line of a pending run.
+   * **The order can still pay** by other owners' approvals; see the result's `pending`. If the account needs one
+   * approval, the id is void for 7 days. An open offer is closed for good. It works under any protocol.
    * @param {string} transferId
    * @returns {Promise<Dgt.TransferState>}
    */
-  async cancel(transferId) {
+  async withdraw(transferId) {
     // It voids only what was signed with an earlier time, perhaps by another process.
     const signing = await this.#signing(transferId, { readsTime: true });
-    const batch = await signCancel(signing);
+    const owner = await this.#owner();
+    const batch = await signWithdrawal(signing);
     let rejection;
     try {
       await this.#client.submit(batch);
@@ -563,12 +572,12 @@ export class Wallet {
       if (!(error instanceof Rejected)) throw error;
       rejection = error;
     }
-    return standing.afterCancel(new Verdict(this.#client, signing, batch, rejection));
+    return standing.afterWithdrawal(new Verdict(this.#client, signing, batch, rejection), owner);
   }
 
   /** @type {(transfer: Dgt.Transfer, now: boolean) => Promise<Dgt.Payment | Dgt.PendingApproval>} */
   async #send(transfer, now) {
-    const { to, amount, transferId, once = false } = checkedOptions(transfer, 'to', 'amount', 'transferId', 'once');
+    const { to, amount, transferId, once } = checkedOptions(transfer, 'to', 'amount', 'transferId', 'once');
     const order = newOrder('send', { to: checkedAccount(to), amount: decimalOf(amount) });
     const outcome = await (await this.#begin(transferId)).give({ order, now, once });
     return /** @type {Dgt.Payment | Dgt.PendingApproval} */ (outcome);
@@ -577,12 +586,15 @@ export class Wallet {
   /**
    * @param {string} runId
    * @param {Dgt.RunLine[]} lines
-   * @param {{ now: boolean, onlyPending?: boolean }} options
+   * @param {{ now: boolean }} options
    */
   async #giveRun(runId, lines, options) {
+    requirePin(this.#client);
     const request = { id: checkedTransferId(runId), lines: checkedLines(lines), signer: await this.#owner() };
     await this.#identify();
     await requireProtocol(this.#client);
+    // The plan of another network must not pass for a paid run.
+    await signingNetwork(this.#client);
     const plan = () => readPlan(this.#client, this.account, request);
     return new RunGiving(request.lines, plan, partId => this.#begin(partId), options).give();
   }
@@ -590,6 +602,7 @@ export class Wallet {
   /** @type {(verb: string, settlement: Dgt.Settlement) => Promise<Dgt.Outcome>} */
   async #settle(verb, settlement) {
     checkedOptions(settlement, 'payer', 'name', 'payee', 'transferId', 'once');
+    checkedTransferId(settlement.transferId);
     const [payer, name] = [checkedAccount(settlement.payer), checked(settlement.name, TEXT)];
     const payee = checkedAccount(settlement.payee ?? (await this.#payeeOf(payer, name, settlement.transferId)));
     return this.#give(newOrder(verb, { name, payer, payee }), settlement);
@@ -603,7 +616,6 @@ export class Wallet {
     const account = await this.#read(payer);
     const hold = account === null ? null : reading(() => listOf(account.holds, it => it).find(it => it.name === name));
     if (hold?.payee) return hold.payee;
-    checkedTransferId(transferId);
     await this.#identify();
     const { execution } = await readTransfer(this.#client, this.account, transferId);
     if (execution?.order.payee) return execution.order.payee;
@@ -653,9 +665,10 @@ export class Wallet {
   async #signing(transferId, { readsTime = false } = {}) {
     checkedTransferId(transferId);
     const signer = this.#requireSigner();
+    const network = await signingNetwork(this.#client);
     await this.#identify();
     const timeMs = await (readsTime ? this.#client.now() : signingTime(this.#client));
-    return { signer, network: await this.#client.networkId(), account: this.account, transferId, timeMs };
+    return { signer, network, account: this.account, transferId, timeMs };
   }
 }
 

@@ -111,14 +111,37 @@ test('a safeguard without a value is refused', async () => {
       () => table.put([], { ifAbsent: lost }),
       () => table.preparePut([], { ifAbsent: lost }),
       () => table.delete([1], { ifVersions: lost }),
-      () => wallet.pay({ ...transfer, once: lost }),
       () => new dgt.Client(url, { networkId: lost }),
       () => dgt.signTransaction(key, { ...draft, network: lost }),
     );
-    await refused(/expected a string/, () => wallet.pay({ ...transfer, transferId: lost }));
-    await refused(/expected a list of lines/, () => wallet.approveRun('a', lost));
+    await refused(/the transfer id is missing/, () => wallet.pay({ ...transfer, transferId: lost }));
+    await refused(/needs the lines.*runLines/, () => wallet.approveRun('a', lost));
     await refused(/pending.transactionId/, () => wallet.approvePending({ id: 'a', transactionId: lost }));
   }
+});
+
+test('W2: no order is signed without a transfer id', () => {
+  const [wallet, to] = [new dgt.Wallet(client, key), dgt.accountOf('1'.repeat(64))];
+  const [coins, tokens] = [{ amount: '1', lastsMs: 1 }, { token: 'TEA', amount: '1' }];
+  return refused(
+    /the transfer id is missing/,
+    ...['pay', 'approve'].map(name => () => wallet[name]({ to, amount: '1' })),
+    ...['hold', 'approveCall'].map(name => () => wallet[name](coins, call)),
+    ...['release', 'refund'].map(name => () => wallet[name]({ payer: to, name: 'a' })),
+    ...['mintToken', 'transferToken'].map(name => () => wallet[name]({ ...tokens, to })),
+    ...['payRun', 'approveRun'].map(name => () => wallet[name](undefined, [])),
+    () => wallet.holdFor({ ...coins, payee: to }),
+    () => wallet.defineToken({ token: 'TEA' }),
+    () => wallet.burnToken(tokens),
+    () => wallet.offer({ ...tokens, buyer: to, price: '1', lastsMs: 1 }),
+    () => wallet.accept({ ...tokens, seller: to, price: '1', offer: 'a' }),
+  );
+});
+
+test('W9: the name of a contract, a user or a member is no payee', () => {
+  const wallet = new dgt.Wallet(client, key);
+  const pay = to => () => wallet.pay({ to, amount: '1', transferId: 'a' });
+  return refused(/expected an account/, ...['contract:shop', 'alpha/leaver', 'alpha'].map(pay));
 });
 
 test('an ordinary option may be undefined', async () => {

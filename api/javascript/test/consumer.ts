@@ -13,8 +13,9 @@ const receipt: Receipt = await new Contract(client, 'token', key).call({ transfe
 const row: Row | null = await new Container(client, 'prices').get(['tea', new Date()]);
 const payment = await new Wallet(client, key).approve({ to: accountOf(key.publicKey), amount: '1', transferId: 'a' });
 const missing: number = payment.status === 'pending' ? payment.needed - payment.approvals : 0;
-await new Wallet(client, key).pay({ to: '', amount: '1', transferId: 'a', once: true });
+await new Wallet(client, key).pay({ to: '', amount: '1', transferId: 'a', once: false });
 const cancelled: TransferState = await new Wallet(client, key).cancel('a');
+const withdrawn: TransferState = await new Wallet(client, key).withdraw('a');
 const paidAt: Date | undefined = (await new Wallet(client, key).transfer('a')).execution?.time;
 const voided: TransferState = await new Wallet(client, key).reject('a', 'a duplicate');
 const payroll = await new Wallet(client, key).approveRun('a', [{ to: '', amount: 1n, id: 'b' }]);
@@ -33,7 +34,7 @@ const prices = new Container(new Client('https://a.example', { networkId: '' }),
 const writes: Written[] = [
   await new Contract(client, 'token', key).call({}, { idempotencyKey: 'a', simulate: false }),
   await call(client, key, { family: 'xo', version: '1.0', payload: new Uint8Array() }, { idempotencyKey: 'a' }),
-  await prices.put([], { idempotencyKey: 'a', ifAbsent: true }),
+  await prices.put([], { idempotencyKey: 'a', ifAbsent: true, replace: true }),
   await prices.delete([], { idempotencyKey: 'a' }),
 ];
 const unkeyed: Receipt = await new Contract(client, 'token', key).call({}, { exact: true });
@@ -71,6 +72,7 @@ await new Wallet(client, key).pay({ to: '', amount: '12.5' });
 await new Wallet(client, key).pay({ to: '', amount: '12.5', transferId: 'a', token: 'BOND' });
 // @ts-expect-error An order has no separate options.
 await new Wallet(client, key).pay({ to: '', amount: '12.5', transferId: 'a' }, { once: true });
+// @ts-expect-error An approval names the lines that were checked.
 await new Wallet(client, key).approveRun('a');
 // @ts-expect-error A list that got lost must not approve whatever is pending.
 await new Wallet(client, key).approveRun('a', undefined);

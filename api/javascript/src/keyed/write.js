@@ -5,7 +5,7 @@
 // read of the record, which decides the outcome.
 
 import { randomBytes, signBatch, signTransaction } from '../batch.js';
-import { nodeCount, requireProtocol, signingTime } from '../client.js';
+import { nodeCount, requirePin, requireProtocol, signingNetwork, signingTime } from '../client.js';
 import { toHex } from '../core/codec/bytes.js';
 import { NOT_HOLDER } from '../decision.js';
 import { encodeCbor } from '../encode.js';
@@ -62,6 +62,7 @@ export class KeyedWrite {
    */
   constructor(client, signer, idempotencyKey) {
     checkSigner(signer);
+    requirePin(client);
     this.#client = client;
     this.#signer = signer;
     this.#key = checkedIdempotencyKey(idempotencyKey);
@@ -72,7 +73,7 @@ export class KeyedWrite {
    * @returns {Promise<Dgt.Written>}
    */
   async run(describe) {
-    await this.#requireProtocol();
+    await this.#checkNetwork();
     /** @type {Request | undefined} */
     let request;
     try {
@@ -89,7 +90,7 @@ export class KeyedWrite {
   }
 
   async cancel() {
-    await this.#requireProtocol();
+    await this.#checkNetwork();
     try {
       const timeMs = await signingTime(this.#client);
       await this.#client.submit(await this.#sign({ Verb: 'cancel' }, { transactions: [], timeMs }));
@@ -101,12 +102,14 @@ export class KeyedWrite {
   }
 
   /** A failed read says nothing about an earlier attempt. */
-  async #requireProtocol() {
+  async #checkNetwork() {
     try {
       await requireProtocol(this.#client);
+      // The record of another network must not decide the outcome.
+      await signingNetwork(this.#client);
     } catch (error) {
       if (error instanceof Unsupported) throw error;
-      throw this.#unknown('nothing was sent, because reading dgt.protocol failed', error);
+      throw this.#unknown('nothing was sent, because checking the network and dgt.protocol failed', error);
     }
   }
 
@@ -118,7 +121,7 @@ export class KeyedWrite {
     try {
       const receipt = (await (isCall ? this.#client.commit(batch) : this.#client.submit(batch))) ?? null;
       const transactionId = batch.transactions[0].id;
-      return { idempotencyKey: this.#key, isRepeat: false, transactionId, batchId: batch.id, receipt };
+      return { idempotencyKey: this.#key, isRepeat: false, firstTimeMs: null, transactionId, batchId: batch.id, receipt };
     } catch (error) {
       if (error instanceof Rejected) explain?.(error, signed.transactions);
       throw error;
@@ -138,7 +141,7 @@ export class KeyedWrite {
       payload: encodeCbor({ ...fields, Key: this.#key }),
       inputs: addresses,
       outputs: addresses,
-      network: await this.#client.networkId(),
+      network: await signingNetwork(this.#client),
       nonce: `until=${timeMs + VALID_MS}:${toHex(randomBytes(16))}`,
     });
     const batch = await signBatch(this.#signer, [record, ...transactions], { final: true });
@@ -173,7 +176,8 @@ export class KeyedWrite {
     if (!isSame) throw new IdempotencyKeyUsed(record);
     const receipt = request.isCall ? await this.#lastReceipt(record) : null;
     const transactionId = /** @type {string} */ (record.transactionId);
-    return { idempotencyKey: this.#key, isRepeat, transactionId, batchId: record.batchId, receipt };
+    const firstTimeMs = isRepeat && record.time ? record.time.getTime() : null;
+    return { idempotencyKey: this.#key, isRepeat, firstTimeMs, transactionId, batchId: record.batchId, receipt };
   }
 
   /**

@@ -24,7 +24,12 @@ export function checkedAccount(text) {
 }
 
 /** @type {(text: string) => string} */
-export const checkedTransferId = text => checkedLabel(text, 'a transfer id');
+export function checkedTransferId(text) {
+  if (text == null) {
+    throw new TypeError('the transfer id is missing; take one from your own records, such as an invoice number');
+  }
+  return checkedLabel(text, 'a transfer id');
+}
 
 /**
  * A transfer id or an idempotency key.

@@ -19,15 +19,18 @@ import { encodeCbor } from '../encode.js';
 const VALID_SECONDS = 300;
 /** The prefix of all accounts, which a run declares instead of its payees. */
 const ACCOUNTS = 'c2939ebc';
-export const TRADES = ['offer', 'accept'];
+const TRADES = ['offer', 'accept'];
 
 /** @type {(signing: Signing) => number} */
 export const expiryOf = ({ timeMs }) => timeMs + 1000 * VALID_SECONDS;
 
 /** @type {(signing: Signing, terms: Terms) => Promise<Dgt.Transaction>} */
-export function signOrder(signing, { order, now = false, once, call, run, approves = null }) {
-  if (run) return signRun(signing, run, { now, approves });
-  if (TRADES.includes(order.verb)) return signTrade(signing, order, { now, approves });
+export const signOrder = (signing, terms) => signTransaction(signing.signer, draftOf(signing, terms));
+
+/** @type {(signing: Signing, terms: Terms) => Dgt.Draft} */
+export function draftOf(signing, { order, now = false, once, call, run, approves = null }) {
+  if (run) return runDraft(signing, run, { now, approves });
+  if (TRADES.includes(order.verb)) return tradeDraft(signing, order, { now, approves });
   const { subject, fields, written = [], to } = formOf(order, signing.account);
   const command = {
     Name: [...subject, SCOPE],
@@ -39,8 +42,8 @@ export function signOrder(signing, { order, now = false, once, call, run, approv
     },
     Verb: order.verb,
   };
-  const version = once ? '1.1' : '1.0';
-  return sign(signing, { family: 'dec', version, payload: inEnvelope(command) }, written, order.token);
+  const version = once === false ? '1.0' : '1.1';
+  return declared(signing, { family: 'dec', version, payload: inEnvelope(command) }, written, order.token);
 }
 
 /**
@@ -57,7 +60,7 @@ export function signCall(signing, { family, version, payload }, { forRole }) {
 }
 
 /** @type {(signing: Signing) => Promise<Dgt.Batch>} */
-export async function signCancel(signing) {
+export async function signWithdrawal(signing) {
   return signBatch(signing.signer, [await cancelOf(signing, '1.0', {})], { final: true });
 }
 
@@ -69,7 +72,7 @@ export const signReject = (signing, { reason, isSeal }) =>
 function cancelOf(signing, version, fields) {
   const Value = valueOf(signing, 'cancel', fields);
   const payload = inEnvelope({ Name: [signing.account, 'accounts', SCOPE], Value, Verb: 'cancel' });
-  return sign(signing, { family: 'dec', version, payload }, [], null);
+  return signTransaction(signing.signer, declared(signing, { family: 'dec', version, payload }, [], null));
 }
 
 /** @type {(order: Dgt.Order, by: string) => Form} */
@@ -113,23 +116,24 @@ function tokenFormOf(order, token, by) {
 
 /** @typedef {{ now: boolean, approves: string | null }} Conditions */
 
-/** @type {(signing: Signing, order: Dgt.Order, conditions: Conditions) => Promise<Dgt.Transaction>} */
-function signTrade(signing, order, { now, approves }) {
+/** @type {(signing: Signing, order: Dgt.Order, conditions: Conditions) => Dgt.Draft} */
+function tradeDraft(signing, order, { now, approves }) {
   const { verb, to, token, price, offer } = order;
   if (!to) throw new RangeError('a trade needs the other party');
   const own = verb === 'offer' ? { buyer: to, until: endOf(order) } : { seller: to, offer };
   const common = { verb, by: signing.account, tid: signing.transferId, now, approves, token, price };
   const payload = encodeCbor(given({ ...common, ...own, ...quantityOf(order), ...validityOf(signing) }));
   const written = verb === 'offer' ? [] : heldBy(order, signing.account, to);
-  return sign(signing, { family: 'dgt_trade', version: '1.0', payload }, written, token);
+  return declared(signing, { family: 'dgt_trade', version: '1.0', payload }, written, token);
 }
 
 /**
  * @param {Signing} signing
  * @param {import('./run-lines.js').PartTerms} run
  * @param {Conditions} conditions
+ * @returns {Dgt.Draft}
  */
-function signRun(signing, { lines, part, parts }, { now, approves }) {
+function runDraft(signing, { lines, part, parts }, { now, approves }) {
   const fields = {
     ...validityOf(signing),
     approves,
@@ -143,7 +147,7 @@ function signRun(signing, { lines, part, parts }, { now, approves }) {
   };
   const call = { family: 'dgt_run', version: '1.0', payload: encodeCbor(given(fields)) };
   const addresses = { inputs: [COIN_ADDRESS, ACCOUNTS], outputs: [ACCOUNTS] };
-  return signTransaction(signing.signer, { ...call, ...addresses, network: signing.network });
+  return { ...call, ...addresses, network: signing.network };
 }
 
 /** @type {(order: Dgt.Order) => object} */
@@ -178,11 +182,11 @@ const given = fields => Object.fromEntries(Object.entries(fields).filter(([, val
 /** @type {(command: object) => Uint8Array} */
 const inEnvelope = command => encodeCbor({ val: encodeCbor(command) });
 
-/** @type {(signing: Signing, call: Dgt.Call, written: string[], token: string | null) => Promise<Dgt.Transaction>} */
-function sign({ signer, network, account }, call, written, token) {
+/** @type {(signing: Signing, call: Dgt.Call, written: string[], token: string | null) => Dgt.Draft} */
+function declared({ network, account }, call, written, token) {
   const outputs = [...new Set([accountAddress(account), ...written])];
   const inputs = [...new Set([...outputs, COIN_ADDRESS, ...(token ? [decAddress('tokens', token)] : [])])];
-  return signTransaction(signer, { ...call, inputs, outputs, network });
+  return { ...call, inputs, outputs, network };
 }
 
 /** @type {(number: number | null) => bigint | null} */

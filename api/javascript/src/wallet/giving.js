@@ -6,8 +6,8 @@ import { seenAs } from '../members.js';
 import { BUILT_IN } from '../forms.js';
 import { accountOf } from './accounts.js';
 import { beginAttempt, endAttempt, noteSigned } from './attempts.js';
-import { TRADES, signCall, signOrder } from './commands.js';
-import { mayJoin } from './repeats.js';
+import { signCall, signOrder } from './commands.js';
+import { compare } from './comparison.js';
 import { readPartLines } from './runs.js';
 import * as standing from './standing.js';
 import { isForCall, movesSameCoins, needsCall, newOrder } from './terms.js';
@@ -18,6 +18,7 @@ import { Verdict } from './verdict.js';
 /** @typedef {import('./terms.js').Terms} Terms */
 
 const UNPAID_PRICE = 'it delivers tokens without payment, although it names a price; cancel it, and offer them instead';
+const NO_REPEAT = { isRepeat: false, firstTimeMs: null };
 
 /** One call of a wallet. */
 export class Giving {
@@ -45,7 +46,7 @@ export class Giving {
     }
     // The rest of the batch must not take effect after a mere approval.
     const now = asked.now || !!call || this.companions.length > 0;
-    const terms = { ...asked, now, once: asked.once || TRADES.includes(order.verb) };
+    const terms = { ...asked, now };
     const attempt = beginAttempt(signing);
     const batch = await this.#sign(terms, call).catch(error => {
       endAttempt(signing, attempt);
@@ -62,7 +63,7 @@ export class Giving {
     if (!(result instanceof Rejected)) {
       const receipt = await this.#receiptOf(batch, call ? 1 : 0, result);
       if (!call) return outcomeOf(signing, order, batch, receipt);
-      return { status: 'paid', transactionId: batch.transactions[0].id, isRepeat: false, receipt };
+      return { status: 'paid', transactionId: batch.transactions[0].id, ...NO_REPEAT, receipt };
     }
     return standing.afterRejection(new Verdict(client, signing, batch, result), terms, earlier);
   }
@@ -83,13 +84,13 @@ export class Giving {
     if (this.companions.length) {
       throw new RangeError('a payment run cannot share its batch; use a wallet without togetherWith');
     }
-    return this.give({ order: newOrder('run', {}), now, once: true, run, approves });
+    return this.give({ order: newOrder('run', {}), now, run, approves });
   }
 
   /**
    * Without `approves`, the caller wants this order even if the other owners withdraw.
    * @param {Dgt.PendingOrder} pending
-   * @param {boolean} once
+   * @param {boolean} once Makes the id permanent even if the pending order does not.
    * @param {string} [approves]
    * @returns {Promise<Dgt.Outcome>}
    */
@@ -123,7 +124,7 @@ export class Giving {
    */
   async giveOrJoin(terms) {
     const pending = await this.pendingLike(terms);
-    return pending ? this.approvePending(pending, !!terms.once) : this.give(terms);
+    return pending ? this.approvePending(pending, terms.once !== false) : this.give(terms);
   }
 
   /**
@@ -131,8 +132,11 @@ export class Giving {
    * @param {Terms} terms
    */
   async pendingLike(terms) {
-    const { pending } = await readTransfer(this.client, this.signing.account, this.signing.transferId);
-    return pending && mayJoin(terms, pending.order) ? pending : null;
+    const { client, signing } = this;
+    const { pending } = await readTransfer(client, signing.account, signing.transferId);
+    if (!pending) return null;
+    const { isSameOrder, transfer } = await compare(client, signing, terms);
+    return isSameOrder ? transfer.pending : null;
   }
 
   /** @type {(terms: Terms, call: Dgt.Call, options: { isLast: boolean }) => Promise<Dgt.Outcome>} */
@@ -186,10 +190,10 @@ function outcomeOf(signing, order, batch, { transactionId, events }) {
     }
     const isDebit = type === 'dec/balance' && account === signing.account && change?.startsWith('-');
     if (isDebit && movesSameCoins(order, { verb: 'send', to, amount: change.slice(1) })) {
-      return { status: 'paid', transactionId, isRepeat: false };
+      return { status: 'paid', transactionId, ...NO_REPEAT };
     }
   }
-  if (order.verb === 'offer') return { status: 'offered', transactionId, isRepeat: false };
-  if (order.verb !== 'send') return { status: 'paid', transactionId, isRepeat: false };
+  if (order.verb === 'offer') return { status: 'offered', transactionId, ...NO_REPEAT };
+  if (order.verb !== 'send') return { status: 'paid', transactionId, ...NO_REPEAT };
   throw new Undecided(batch, 'it is committed, but its receipt shows neither this payment nor an approval');
 }

@@ -1,15 +1,6 @@
 // Signs the parts that the node has planned for a list of payments, one batch after the other.
 
-import {
-  BadAnswer,
-  DgtError,
-  Rejected,
-  RunIncomplete,
-  RunRefused,
-  TransferIdUsed,
-  Undecided,
-  WouldBeRejected,
-} from '../errors.js';
+import { BadAnswer, DgtError, Rejected, RunIncomplete, RunRefused, TransferIdUsed, Undecided } from '../errors.js';
 import { totalOf } from './run-lines.js';
 import { leftOutOf } from './runs.js';
 import { checkHeight } from './verdict.js';
@@ -23,7 +14,6 @@ export class RunGiving {
   #readPlan;
   #begin;
   #now;
-  #onlyPending;
   #isRepeat = true;
   #changesLeft = CHANGES;
 
@@ -31,15 +21,13 @@ export class RunGiving {
    * @param {Dgt.RunLine[]} lines
    * @param {() => Promise<Dgt.RunPlan>} readPlan
    * @param {(transferId: string) => Promise<import('./giving.js').Giving>} begin
-   * @param {{ now: boolean, onlyPending?: boolean }} options With `onlyPending`, the lines were read from the pending
-   *   run, so the caller must not enter them anew.
+   * @param {{ now: boolean }} options
    */
-  constructor(lines, readPlan, begin, { now, onlyPending = false }) {
+  constructor(lines, readPlan, begin, { now }) {
     this.#lines = lines;
     this.#readPlan = readPlan;
     this.#begin = begin;
     this.#now = now;
-    this.#onlyPending = onlyPending;
   }
 
   /** @returns {Promise<Dgt.RunOutcome>} */
@@ -84,7 +72,6 @@ export class RunGiving {
     if (state === 'paid') return paid;
     if (!this.#needsSigning(planned)) return { ...paid, isPaid: false, approvals: approvedBy.length, needed };
     const approves = state === 'pending' ? planned.transactionId : null;
-    if (this.#onlyPending && !approves) throw new WouldBeRejected(`the run ${id} is no longer pending`);
     const giving = await this.#begin(id);
     const outcome = await giving.givePart({ lines, part, parts, digest }, { now: this.#now, approves });
     if (outcome.status !== 'pending') {

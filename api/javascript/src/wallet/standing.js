@@ -1,66 +1,76 @@
-// Tells the outcome of a rejected order, or of a cancellation, from the state of its transfer id.
+// Tells the outcome of a rejected order, or of a withdrawal, from the state of its transfer id.
 //
 // A rejected batch says little about a payment, since it may be the repeat of one that was made. So the wallet asks
-// what has become of the id, at that block or a later one. If it gets no answer, the outcome is unknown. These are the
-// rules of the Rust client, in api/client/src/wallet.
+// what has become of the id, at that block or a later one. If an order has the id, the node compares the two. Without
+// an answer, the outcome is unknown.
 
-import { AlreadyPaid, StillPending, TransferIdUsed } from '../errors.js';
-import { seenAs } from '../members.js';
-import { accountOf } from './accounts.js';
-import { difference, mayJoin } from './repeats.js';
+import { AlreadyPaid, HeldWithoutCall, StillPending, TransferIdLapsed, TransferIdUsed } from '../errors.js';
+import { compare } from './comparison.js';
 import { readTransfer } from './transfers.js';
 import { checkHeight } from './verdict.js';
 
 /** @typedef {import('./attempts.js').Attempt} Attempt */
+/** @typedef {import('./comparison.js').Comparison} Comparison */
 /** @typedef {import('./terms.js').Terms} Terms */
 /** @typedef {import('./verdict.js').Verdict} Verdict */
-/**
- * What has the id, as far as one command is concerned. At most one field is set, and none if the id is unused.
- * @typedef {Partial<Pick<Dgt.TransferState, 'execution' | 'cancellation' | 'pending' | 'offer'>>} Standing
- */
+/** @typedef {'executed' | 'offered' | 'pending' | 'cancelled' | 'unused'} Standing What has the id, for one command. */
 
 /** @type {(verdict: Verdict, terms: Terms, earlier: Attempt[]) => Promise<Dgt.Outcome>} */
 export async function afterRejection(verdict, terms, earlier) {
-  const transfer = await verdict.asking(transferAfter(verdict));
-  const { run } = transfer;
-  if (run?.payment) {
-    if (isSamePart(terms, run)) return { status: 'paid', transactionId: run.payment.transactionId, isRepeat: true };
-    const message = `the transfer id ${JSON.stringify(transfer.id)} was used otherwise: ${run.text}`;
-    throw new TransferIdUsed(message, { transfer });
+  const { word, transfer, isApproved, reason } = await comparisonAfter(verdict, terms);
+  const { execution, run, offer, pending } = transfer;
+  const payment = execution ?? run?.payment;
+  if (word === 'already_done' && payment) return { status: 'paid', ...repeatOf(payment) };
+  if (word === 'still_offered' && offer) return { status: 'offered', ...repeatOf(offer) };
+  if (word === 'lapsed') throw new TransferIdLapsed(transfer);
+  if (word === 'held_without_call') {
+    throw new HeldWithoutCall('an earlier approval created the hold, and no call has settled it');
   }
-  const { execution, cancellation, pending, offer } = standingOf(verdict, transfer, terms);
-  const first = execution ?? (transfer.status === 'offered' ? offer : null);
-  // The end of an accepted offer counts from its opening.
-  const differs = first ? await difference(verdict, terms, transfer.offer ?? first) : '';
-  if (first && differs === null) {
-    const { transactionId } = first;
-    if (execution) return { status: 'paid', transactionId, isRepeat: true };
-    return { status: 'offered', transactionId, isRepeat: true };
+  if (word === 'not_called') {
+    throw idUsed(transfer, terms.paidCall ? ', without this call' : ', and that hold was settled without its call');
   }
-  if (execution || cancellation || offer) {
-    const message = `the transfer id ${JSON.stringify(transfer.id)} ${lastUse(transfer)}${differs}`;
-    throw new TransferIdUsed(message, { transfer });
-  }
-  if (pending) {
-    if (terms.now || !(await hasApproved(verdict, terms, pending))) throw stillPending(verdict, transfer);
+  if (['used', 'other_offer', 'cancelled'].includes(word)) throw idUsed(transfer);
+  if (['approved', 'blocked', 'pending'].includes(word) && pending) {
+    if (terms.now || !isApproved) throw stillPending(verdict, transfer);
     const { transactionId, approvedBy, needed } = pending;
     return { status: 'pending', transactionId, approvals: approvedBy.length, needed };
+  }
+  if (word !== 'unused') {
+    throw verdict.undecided(reason ?? `the node's verdict is ${JSON.stringify(word)}; do not pay under another id`);
   }
   await verdict.ruleOut(earlier, transfer.time);
   throw verdict.rejected({ mayBeFinal: true });
 }
 
-/** @type {(verdict: Verdict) => Promise<Dgt.TransferState>} */
-export async function afterCancel(verdict) {
+/** @type {(verdict: Verdict, terms: Terms) => Promise<Comparison>} */
+async function comparisonAfter(verdict, terms) {
   const transfer = await verdict.asking(transferAfter(verdict));
-  if (transfer.run?.payment) throw new AlreadyPaid(transfer);
-  // Whoever cancels wants to know that the id has never paid.
-  const { execution, cancellation, pending, offer } = standingOf(verdict, transfer, { once: true });
-  if (execution) throw new AlreadyPaid(transfer);
-  if (pending) throw stillPending(verdict, transfer);
-  // Nothing was cancelled, so nothing about the payment is final.
-  if (verdict.rejection && !cancellation) throw verdict.rejected({ mayBeFinal: false });
-  if (offer) throw verdict.undecided('other owners have opened the offer since');
+  const standing = standingOf(verdict, transfer, terms);
+  if (standing === 'cancelled' || standing === 'unused') return { word: standing, transfer };
+  const ask = async () => {
+    const comparison = await compare(verdict.client, verdict.signing, terms, verdict.rejection?.code);
+    checkHeight(comparison.transfer.height, await verdict.height());
+    return comparison;
+  };
+  return verdict.asking(ask());
+}
+
+/**
+ * `owner` is the account under which the signer's approvals are listed.
+ * @type {(verdict: Verdict, owner: string) => Promise<Dgt.TransferState>}
+ */
+export async function afterWithdrawal(verdict, owner) {
+  const transfer = await verdict.asking(transferAfter(verdict));
+  // Whoever withdraws wants to know that the id has never paid.
+  const standing = standingOf(verdict, transfer, { once: true });
+  if (standing === 'executed') throw new AlreadyPaid(transfer);
+  // After a rejected withdrawal, an approval that is under way may still count.
+  if (standing === 'pending' && (verdict.rejection || transfer.pending?.approvedBy.includes(owner))) {
+    throw stillPending(verdict, transfer, 'the signer has approved it again');
+  }
+  // Nothing was withdrawn, so nothing about the payment is final.
+  if (verdict.rejection && standing !== 'cancelled') throw verdict.rejected({ mayBeFinal: false });
+  if (standing === 'offered') throw verdict.undecided('other owners have opened the offer since');
   return transfer;
 }
 
@@ -73,15 +83,15 @@ export async function transferAfter(verdict, transferId = verdict.signing.transf
 
 /** @type {(verdict: Verdict, transfer: Dgt.TransferState, terms: { once?: boolean }) => Standing} */
 function standingOf(verdict, transfer, { once }) {
-  const { execution, cancellation, pending, offer, freeFrom } = transfer;
-  if (once && execution) return { execution };
+  const { execution, run, cancellation, pending, offer, freeFrom } = transfer;
+  if (run?.payment || (execution && once !== false)) return 'executed';
   // The id may have been in use for the command, and be free by now.
   const earliestMs = Math.min(transfer.time.getTime(), verdict.signing.timeMs);
   const isWithinWeek = freeFrom !== null && earliestMs < freeFrom.getTime();
-  if (!(transfer.once || isWithinWeek || verdict.saysIdIsUsed)) return { pending };
-  if (cancellation) return { cancellation };
-  if (execution) return { execution };
-  if (offer) return { offer };
+  if (!(transfer.once || isWithinWeek || verdict.saysIdIsUsed)) return pending ? 'pending' : 'unused';
+  if (cancellation) return 'cancelled';
+  if (execution) return 'executed';
+  if (offer) return 'offered';
   throw unknownUse(verdict, transfer);
 }
 
@@ -96,29 +106,26 @@ export function unknownUse(verdict, { id, once }) {
   );
 }
 
-/** @type {(terms: Terms, found: Dgt.RunSummary | null) => boolean} */
-const isSamePart = ({ run }, found) =>
-  !!run && !!found && run.digest === found.digest && run.part === found.part && run.parts === found.parts;
+/** @type {(first: Dgt.RunPayment) => Omit<Dgt.Offered, 'status'>} */
+const repeatOf = ({ transactionId, time }) => ({ transactionId, isRepeat: true, firstTimeMs: time.getTime() });
 
-/** @type {(verdict: Verdict, terms: Terms, pending: Dgt.PendingOrder) => Promise<boolean>} */
-async function hasApproved(verdict, terms, pending) {
-  const isSame = mayJoin(terms, pending.order) || isSamePart(terms, pending.run);
-  if (!isSame || (terms.once && !pending.once)) return false;
-  return pending.approvedBy.includes(accountOf(await verdict.asking(seenAs(verdict.client, verdict.signing.signer))));
-}
+/** @type {(transfer: Dgt.TransferState, difference?: string) => TransferIdUsed} */
+const idUsed = (transfer, difference = '') =>
+  new TransferIdUsed(`the transfer id ${JSON.stringify(transfer.id)} ${lastUse(transfer)}${difference}`, { transfer });
 
 /**
  * `cause` is for a batch that was committed.
  * @type {(verdict: Verdict, transfer: Dgt.TransferState, cause?: string) => StillPending}
  */
-export function stillPending({ batch, rejection }, transfer, cause = 'other owners have approved it') {
+export function stillPending({ batch, rejection }, transfer, cause = 'the order awaits approval') {
   if (rejection) return new StillPending(transfer, rejection.message, rejection);
   const ids = { batchId: batch.id, transactionId: batch.transactions[0].id, blockId: null };
   return new StillPending(transfer, cause, ids);
 }
 
 /** @type {(transfer: Dgt.TransferState) => string} */
-function lastUse({ status, execution, cancellation, offer, rejections }) {
+function lastUse({ status, execution, run, cancellation, offer, rejections }) {
+  if (run?.payment) return `was used otherwise: ${run.text}`;
   if (status === 'expired') return 'was an offer, which has expired';
   const use = execution ?? (cancellation ? null : offer);
   if (!use && cancellation && rejections.length) {

@@ -1,4 +1,4 @@
-// What a caller asks a wallet for, and whether something on the ledger is just that.
+// What a caller asks a wallet for.
 
 import { shortHash } from '../core/addresses.js';
 import { concat, toHex } from '../core/codec/bytes.js';
@@ -10,7 +10,7 @@ import { accountOf } from './accounts.js';
  * @typedef {object} Terms
  * @property {Dgt.Order} order
  * @property {boolean} [now] The order is rejected instead of waiting for more approvals.
- * @property {boolean} [once]
+ * @property {boolean} [once] Only false lets the id be used again. Trades and runs ignore it.
  * @property {Dgt.Call | null} [call] The one that a hold is named after. The other owners read it in the payload.
  * @property {Dgt.Call} [paidCall] It follows a hold that is not named after it.
  * @property {string | null} [approves] The first transaction of the only pending order that this one may join.
@@ -41,7 +41,6 @@ const NO_FIELDS = {
   on: null,
   frozen: null,
 };
-const FIELDS = /** @type {(keyof Dgt.Order)[]} */ (['verb', ...Object.keys(NO_FIELDS)]);
 
 /** @type {(verb: string, fields: Partial<Dgt.Order>) => Dgt.Order} */
 export const newOrder = (verb, fields) => ({ verb, ...NO_FIELDS, ...fields });
@@ -49,26 +48,6 @@ export const newOrder = (verb, fields) => ({ verb, ...NO_FIELDS, ...fields });
 /** @type {(order: Dgt.Order, other: Pick<Dgt.Order, 'verb' | 'to' | 'amount'>) => boolean} */
 export const movesSameCoins = (order, { verb, to, amount }) =>
   verb === order.verb && to === order.to && amount !== null && canonical(amount) === canonical(order.amount);
-
-/**
- * Compares all but the ends. Only repeats.js says whether an order repeats an earlier one.
- * @type {(order: Dgt.Order, earlier: Dgt.Order) => boolean}
- */
-export function hasSameFields(order, earlier) {
-  if (order.madeBy && earlier.madeBy && order.madeBy !== earlier.madeBy) return false;
-  const [one, other] = [order, earlier].map(asRequested);
-  return FIELDS.every(name => one[name] === other[name]);
-}
-
-/**
- * A caller settles a hold whatever its amount.
- * @type {(order: Dgt.Order) => Dgt.Order}
- */
-function asRequested(order) {
-  const [amount, price, cap, limit] = [order.amount, order.price, order.cap, order.limit].map(canonical);
-  const ofHold = ['release', 'refund'].includes(order.verb) ? { to: null, amount: null, madeBy: null } : {};
-  return { ...order, amount, price, cap, limit, text: '', until: null, ...ofHold };
-}
 
 /** @type {(name: string) => string} */
 export const accountOfContract = name => accountOf(shortHash(`dgt.contract.${checked(name, TEXT)}`, 64));
@@ -83,8 +62,14 @@ export function holdForCall({ family, version, payload }, amount, until) {
   return newOrder('hold', { to, amount, name, arbiter: to, until });
 }
 
-/** @type {(order: Dgt.Order, call: Dgt.Call) => boolean} */
-export const isForCall = (order, call) => hasSameFields(holdForCall(call, order.amount, order.until), order);
+/**
+ * An owner who reads a call signs only its hold, so this is never left to the node.
+ * @type {(order: Dgt.Order, call: Dgt.Call) => boolean}
+ */
+export function isForCall({ verb, to, name, arbiter }, call) {
+  const hold = holdForCall(call, null, null);
+  return verb === hold.verb && to === hold.to && name === hold.name && arbiter === hold.arbiter;
+}
 
 /** @type {(order: Dgt.Order) => boolean} */
 export const needsCall = ({ verb, name }) => verb === 'hold' && /^call-[0-9a-f]{56}$/.test(name ?? '');

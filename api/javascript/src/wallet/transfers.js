@@ -13,7 +13,12 @@ const STATUSES = ['free', 'pending', 'offered', 'expired', 'cancelled', 'done', 
 /** @type {(client: Client, account: string, transferId: string) => Promise<Dgt.TransferState>} */
 export async function readTransfer(client, account, transferId) {
   const { data } = await client.get(`/dec/accounts/${account}/transfer`, { id: transferId });
-  const transfer = reading(() => transferOf(data));
+  return checkedTransfer(data, account, transferId);
+}
+
+/** @type {(found: unknown, account: string, transferId: string) => Dgt.TransferState} */
+export function checkedTransfer(found, account, transferId) {
+  const transfer = reading(() => transferOf(found));
   if (transfer.account !== account || transfer.id !== transferId) {
     throw new BadAnswer('the node returned another transfer id');
   }

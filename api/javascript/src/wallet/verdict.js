@@ -47,7 +47,8 @@ export class Verdict {
    */
   asking(answer) {
     return answer.catch(error => {
-      throw this.undecided(error, 'an earlier call may have paid: ');
+      const cause = error instanceof Undecided ? error.cause : error;
+      throw this.undecided(cause, 'an earlier call may have paid: ');
     });
   }
 

@@ -1,7 +1,7 @@
 // What the scenarios that all libraries share cannot stage: tests/it/clients/guarantees/keyed.rs has those.
 
 import { Client, Container, Contract, Key, cancelWrite, encodeCbor, writeStatus } from 'dgt-client';
-import { equal, fails, newContainer, newPayer, refusal, watched } from './support.js';
+import { equal, fails, newContainer, newPayer, refusal, repeats, watched } from './support.js';
 
 const COLUMNS = { id: 'LONG', price: 'LONG' };
 const ROWS = [{ id: 1, price: 950_000 }];
@@ -33,7 +33,7 @@ export async function aRetryIsDoneAlthoughItsSimulationOrItsSignerFails({ nodes 
   const payMost = idempotencyKey => token.call(transfer(900_000n), { idempotencyKey });
   const first = await payMost('most');
   equal([first.isRepeat, first.receipt.changes.size], [false, 2]);
-  equal(await payMost('most'), { ...first, isRepeat: true });
+  repeats(await payMost('most'), first);
   await fails(payMost('another'), /WouldBeRejected/);
 
   const { status, receipts } = await writeStatus(client, key.publicKey, 'most');

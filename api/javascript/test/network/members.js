@@ -1,5 +1,5 @@
 import * as dgt from 'dgt-client';
-import { all, equal, fails, newName, watched } from './support.js';
+import { all, equal, fails, newName, repeats, watched } from './support.js';
 
 const load = ({ secret, publicKey }) => dgt.Key.fromHex(secret, publicKey);
 
@@ -14,7 +14,7 @@ export async function aRolePaysWritesAndCalls({ nodes, member, bank, officer }) 
 
   const [token, hold] = [new dgt.Contract(client, 'token', treasurer), newName()];
   const before = await token.query({ balance: { of: role } });
-  await wallet.hold({ amount: 2n, transferId: hold, once: true }, token.callOf({ buy: { hold } }));
+  await wallet.hold({ amount: 2n, transferId: hold }, token.callOf({ buy: { hold } }));
   equal((await wallet.transfer(hold)).once, true);
   const transfer = { transfer: { to: key.publicKey, amount: 5n } };
   await Promise.all([token.call(transfer), token.call(transfer, { simulate: false })]);
@@ -40,7 +40,7 @@ export async function aContractIsPaidOnceAndOnlyWithItsCall({ nodes, bank }) {
   await fails(buy('12.5', 'another'), /^Rejected/);
   const { receipt, ...payment } = await buy('12.5', 'order');
   equal([payment.isRepeat, dgt.decodeJson(receipt.data[0])], [false, '12.5']);
-  equal(await buy('12.5', 'order'), { ...payment, isRepeat: true });
+  repeats(await buy('12.5', 'order'), payment);
   await fails(buy('1', 'order'), /TransferIdUsed/);
   const { balance, holds } = (await client.get(`/dec/accounts/${wallet.account}`)).data;
   equal([Number(balance), holds], [37.5, []]);

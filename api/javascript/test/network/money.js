@@ -1,5 +1,5 @@
 import { Client, Key, Wallet, accountOf } from 'dgt-client';
-import { all, equal, fails, newName, watched } from './support.js';
+import { all, equal, fails, newName, ownersOf, repeats, watched } from './support.js';
 
 const load = ({ secret, publicKey }) => Key.fromHex(secret, publicKey);
 const newAccount = async () => accountOf((await Key.generate()).publicKey);
@@ -11,7 +11,8 @@ export async function aRepeatedPaymentIsMadeOnce({ nodes, bank }) {
   const transfer = { to, amount: '10000000000.0000010', transferId: newName() };
   equal(await balanceOf(client, to), '0');
   const payment = await wallet.pay(transfer);
-  equal([payment.isRepeat, await wallet.pay(transfer)], [false, { ...payment, isRepeat: true }]);
+  equal(payment.isRepeat, false);
+  repeats(await wallet.pay(transfer), payment);
   await fails(wallet.pay({ ...transfer, amount: 1n }), /TransferIdUsed/);
   const changes = await all(new Wallet(client, undefined, { account: to }).history());
   equal(
@@ -45,6 +46,16 @@ export async function theLastApprovalPays({ nodes, bank, partner, shared }) {
   const { status, approvals, needed } = await first.approve(transfer);
   equal([status, approvals, needed, await balanceOf(client, transfer.to)], ['pending', 1, 2, '0']);
   equal((await second.approve(transfer)).status, 'paid');
+}
+
+export async function w1AnApprovalTakesOnceFromItsOrder(site) {
+  const [maker, checker] = await ownersOf(new Client(site.nodes), site, site.shared);
+  for (const once of [undefined, false]) {
+    const transferId = newName();
+    await maker.approve({ to: await newAccount(), amount: '0.01', transferId, once });
+    await checker.approvePending((await checker.transfer(transferId)).pending);
+    equal((await checker.transfer(transferId)).once, once ?? true);
+  }
 }
 
 export async function aDoubtfulPaymentIsNotSigned({ nodes, bank }) {

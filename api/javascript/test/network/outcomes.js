@@ -1,7 +1,7 @@
 // A wallet reports the outcome of a payment, which is not that of its batch.
 
 import { Client, Key, Rejected, Wallet, accountOf } from 'dgt-client';
-import { edited, equal, fails, newName, refusal, watched } from './support.js';
+import { edited, equal, fails, newName, refusal, repeats, watched } from './support.js';
 
 const load = ({ secret, publicKey }) => Key.fromHex(secret, publicKey);
 const to = accountOf('1'.repeat(64));
@@ -35,10 +35,10 @@ export async function eachIdFindsItsOwnRecord(site) {
   const payAndFind = async (transferId, index) => {
     const transfer = { to, amount: `${index + 1}`, transferId };
     equal((await wallet.transfer(transferId)).status, 'free');
-    const payment = await wallet.pay({ ...transfer, once: true });
+    const payment = await wallet.pay(transfer);
     const { id, status, once, execution } = await wallet.transfer(transferId);
     equal([id, status, once, execution.order.amount], [transferId, 'done', true, transfer.amount]);
-    equal(await wallet.pay(transfer), { ...payment, isRepeat: true });
+    repeats(await wallet.pay(transfer), payment);
   };
   await Promise.all(['..', 'a/b', 'a+b', 'a b', '%2F', '/', 'ä', 'a&b,c', 'a', '#?='].map(payAndFind));
 }
@@ -57,16 +57,17 @@ export async function paymentsDoNotMakeTheAccountGrow(site) {
 
 export async function onlyOnceRemembersAnIdThatIsFreeAgain(site) {
   const { client, wallet, through } = await newPayer(site);
-  await wallet.pay({ to, amount: 100n, transferId: 'a' });
+  const transfer = { to, amount: 100n, transferId: 'a', once: false };
+  await wallet.pay(transfer);
   const { execution } = (await client.get(`/dec/accounts/${wallet.account}/transfer`, { id: 'a' })).data;
-  const [later, transfer] = [through(changing({ execution, free_ms: '1' })), { to, amount: 100n, transferId: 'b' }];
-  equal((await fails(later.pay(transfer), /^Rejected/)).isFinal, true);
+  const later = through(changing({ execution, free_ms: '1' }));
+  equal((await fails(later.pay({ ...transfer, transferId: 'b' }), /^Rejected/)).isFinal, true);
   equal((await later.pay({ ...transfer, once: true })).isRepeat, true);
-  await fails(later.cancel('b'), /^AlreadyPaid/);
+  await fails(later.withdraw('b'), /^AlreadyPaid/);
 }
 
 export async function aRepeatedApprovalIsStillPending({ nodes, bank, partner, shared }) {
-  const transfer = { to, amount: '3', transferId: newName() };
+  const transfer = { to, amount: '3', transferId: newName(), once: false };
   const walletOf = async owner => new Wallet(new Client(nodes), await load(owner), { account: accountOf(shared) });
   const [maker, checker] = [await walletOf(bank), await walletOf(partner)];
   equal(await maker.approve(transfer), await maker.approve(transfer));
@@ -74,14 +75,14 @@ export async function aRepeatedApprovalIsStillPending({ nodes, bank, partner, sh
     () => maker.pay(transfer),
     () => maker.approve({ ...transfer, amount: '4' }),
     () => maker.approve({ ...transfer, once: true }),
-    () => checker.cancel(transfer.transferId),
     async () => new Wallet(new Client(nodes), await Key.generate(), { account: maker.account }).approve(transfer),
   ]) {
     const error = await fails(call, /^StillPending: .*still pending, 1 of 2/);
     equal([error instanceof Rejected, error.transfer.pending.order.amount], [true, '3']);
     equal(JSON.parse(JSON.stringify(error)).isFinal, false);
   }
-  equal((await maker.cancel(transfer.transferId)).status, 'free');
+  equal((await checker.withdraw(transfer.transferId)).status, 'pending');
+  equal((await maker.withdraw(transfer.transferId)).status, 'free');
 }
 
 export async function aRejectionIsNotFinalWhileAnEarlierAttemptMayPay(site) {
@@ -105,21 +106,21 @@ export async function anAttemptIsOverWhenItIsRefusedExpiredOrFinallyRejected(sit
   equal((await fails(wallet.pay(TOO_MUCH), /^Rejected/)).isFinal, true);
 }
 
-export async function cancelReturnsOnlyIfTheIdCannotPay(site) {
+export async function withdrawReturnsOnlyIfTheIdCannotPay(site) {
   const { client, wallet, through } = await newPayer(site);
   const transfer = { to, amount: 1n, transferId: 'a' };
   const batch = await holdBack(through, transfer);
-  const { status, cancellation } = await wallet.cancel('a');
+  const { status, cancellation } = await wallet.withdraw('a');
   equal(status, 'cancelled');
   await fails(client.submit(batch), /^Rejected/);
   await fails(wallet.pay(transfer), /^TransferIdUsed: .*cancelled/);
 
   const { transactionId } = await wallet.pay({ ...transfer, transferId: 'b' });
-  equal((await fails(wallet.cancel('b'), /^AlreadyPaid/)).transfer.execution.transactionId, transactionId);
+  equal((await fails(wallet.withdraw('b'), /^AlreadyPaid/)).transfer.execution.transactionId, transactionId);
   const stranger = new Wallet(new Client(site.nodes), await Key.generate(), { account: wallet.account });
-  equal((await fails(stranger.cancel('c'), /^Rejected/)).isFinal, false);
+  equal((await fails(stranger.withdraw('c'), /^Rejected/)).isFinal, false);
 
-  equal((await wallet.cancel('a')).cancellation, cancellation);
+  equal((await wallet.withdraw('a')).cancellation, cancellation);
 }
 
 export async function aDoubtfulAnswerLeavesTheOutcomeUnknown(site) {
@@ -133,12 +134,12 @@ export async function aDoubtfulAnswerLeavesTheOutcomeUnknown(site) {
     'a later version': changing({ status: 'suspended' }),
     'cannot determine the transfer id': changing({ status: 'used', free_ms: '9000000000000', cancellation: null }),
   };
-  const payAndCancel = async ([doubt, fault], index) => {
+  const payAndWithdraw = async ([doubt, fault], index) => {
     const unknown = new RegExp(`^Undecided: .*${doubt}`);
     await fails(through(fault).pay({ ...TOO_MUCH, transferId: `${index}` }), unknown);
-    await fails(through(fault).cancel(`${index}`), unknown);
+    await fails(through(fault).withdraw(`${index}`), unknown);
   };
-  await Promise.all(Object.entries(faults).map(payAndCancel));
+  await Promise.all(Object.entries(faults).map(payAndWithdraw));
 }
 
 export async function aMissingRouteIsNeverTakenForAnUnpaidId(site) {
@@ -149,6 +150,6 @@ export async function aMissingRouteIsNeverTakenForAnUnpaidId(site) {
     const barred = through(atRoute(() => new Response('', { status })));
     equal((await fails(barred.transfer('a'), /^NodeError/)).status, status);
     await fails(barred.pay(transfer), /^Undecided/);
-    await fails(barred.cancel('a'), /^Undecided/);
+    await fails(barred.withdraw('a'), /^Undecided/);
   }
 }

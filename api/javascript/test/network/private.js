@@ -14,6 +14,8 @@ export async function privateValuesAreReadOnlyOnRequest({ nodes, member }) {
   await fails(deals.delete([-17]), /set erase/);
   await fails(deals.drop(), /set erase/);
   await deals.put([whole]);
+  await deals.put([open], { replace: true });
+  equal((await deals.get(-17, { private: true })).price, null);
   await deals.delete([-17], { erase: true });
 }
 

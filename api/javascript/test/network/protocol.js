@@ -1,4 +1,4 @@
-// Writes need protocol 7. Votes, signed batches, cancellations and removals do not.
+// Writes need protocol 7. Votes, signed batches, withdrawals and removals do not.
 
 import * as dgt from 'dgt-client';
 import { equal, fails, newAccount, newName, newPayer, newWallet, refusal, watched } from './support.js';
@@ -32,6 +32,7 @@ export async function noWriteIsSentUnderAnOlderProtocol({ nodes, bank, later, re
     () => wallet.payRun('run', [{ to, amount: '1', id: 'a' }]),
     () => wallet.defineToken({ token: 'TEA', transferId: 'a' }),
     () => wallet.reject('a'),
+    () => wallet.cancel('a'),
     () => wallet.seal('a'),
     () => table.create({ columns: [{ name: 'id', type: 'LONG' }], key: ['id'] }),
     () => table.alter({ index: ['id'] }),
@@ -39,7 +40,7 @@ export async function noWriteIsSentUnderAnOlderProtocol({ nodes, bank, later, re
     () => table.delete([1n]),
     async () => dgt.enrol(client, await load(later), request),
   ]) {
-    const { message } = await fails(write, /^Unsupported: .*the network runs 5\. Upgrade all nodes/);
+    const { message } = await fails(write, /^Unsupported: .*the network runs 5\. Upgrade all nodes.*`withdraw`/);
     equal(message.match(/(?<=`dgt proposal create dgt\.protocol=)\d+/g), ['6', '7']);
   }
   equal(hasPosts(requests), false);
@@ -51,7 +52,7 @@ export async function theExemptionsDoNotReadTheProtocol({ nodes, bank, later }) 
   await client.commit(await token.prepare(transfer(1n)));
 
   const { key } = await newWallet(unwatched, bank, '1');
-  equal((await new dgt.Wallet(client, key).cancel('a')).status, 'cancelled');
+  equal((await new dgt.Wallet(client, key).withdraw('a')).status, 'cancelled');
 
   await dgt.enrol(unwatched, admin, await dgt.enrolmentRequest(unwatched, key, 'alpha', newName()));
   client.see(unwatched.position);

@@ -56,7 +56,7 @@ export async function aStaleApprovalDoesNotEnterAWithdrawnOrderAgain(site) {
   const [[maker, checker], transfer] = [await ownersOf(new Client(site.nodes), site, site.trio), await newTransfer()];
   await maker.approve(transfer);
   const [listed] = await listedFor(checker, transfer.transferId);
-  await maker.cancel(transfer.transferId);
+  await maker.withdraw(transfer.transferId);
   equal((await fails(checker.approvePending(listed), /^Rejected/)).code, 'approval_void');
   equal((await maker.transfer(transfer.transferId)).status, 'free');
 }

@@ -13,6 +13,7 @@
 // kill       a function that has the first node killed soon
 
 import * as contracts from './contracts.js';
+import * as defaults from './defaults.js';
 import * as encodings from './encodings.js';
 import * as events from './events.js';
 import * as faults from './faults.js';
@@ -38,7 +39,7 @@ export async function run(site) {
       error => `FAILED ${name}: ${error.stack}`,
     );
   const outcomes = [];
-  const wallets = [money, payments, rejections, runs, lists, signers];
+  const wallets = [money, payments, rejections, runs, lists, signers, defaults];
   const changes = [contracts, rows, writes, privacy, idempotency];
   const modules = [encodings, ...changes, ...wallets, members, protocol, events, faults, killed];
   for (const module of modules) {

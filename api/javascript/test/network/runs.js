@@ -28,7 +28,7 @@ export async function d8ARunPaysEachLineExactlyAndOnce({ nodes, bank }) {
   equal(await wallet.runLines('run'), [lines[0], { ...lines[1], amount: '7' }]);
   const statement = await new Wallet(client, undefined, { account: to }).statement();
   equal(statement.lines.map(({ transferId, run }) => `${transferId} ${run}`), ['März run', 'b run']);
-  await fails(wallet.cancel('run'), /^AlreadyPaid/);
+  await fails(wallet.withdraw('run'), /^AlreadyPaid/);
   await fails(wallet.pay({ to, amount: '1', transferId: 'run' }), /^TransferIdUsed/);
   const { leftOut, count } = await wallet.payRun('overlap', [...lines, ...(await linesOf(1))]);
   equal([leftOut, count], [[0, 1], 1]);
@@ -46,7 +46,7 @@ export async function allBadLinesAreReportedAndNothingIsSigned({ nodes, bank }) 
   equal([await wallet.balance(), (await wallet.run('run')).status], ['1', 'none']);
 }
 
-export async function aCheckerApprovesWithoutTheLines(site) {
+export async function aCheckerApprovesTheLinesThatItHasRead(site) {
   const [[maker, checker], id] = [await ownersOf(new Client(site.nodes), site, site.shared), newName()];
   const lines = await linesOf(2);
   const { isPaid, parts } = await maker.approveRun(id, lines);
@@ -55,7 +55,8 @@ export async function aCheckerApprovesWithoutTheLines(site) {
   await fails(checker.approveRun(id, [...lines].reverse()), /^RunRefused/);
   const [listed] = (await all(checker.inbox())).filter(pending => pending.id === id);
   await fails(checker.approvePending({ ...listed, run: { ...listed.run, total: '0.01' } }), /differ from the listed/);
-  equal([(await checker.approveRun(id)).isPaid, (await checker.approvePending(listed)).isRepeat], [true, true]);
+  equal((await checker.approveRun(id, await checker.runLines(id))).isPaid, true);
+  equal((await checker.approvePending(listed)).isRepeat, true);
 }
 
 export async function aRejectionVoidsThePartsThatHaveNotPaid(site) {
@@ -105,17 +106,14 @@ export async function aPlanThatDoesNotFitTheLinesIsRefused({ nodes, bank }) {
 }
 
 export async function aCheckerDoesNotEnterAWithdrawnRunAgain(site) {
-  const [maker] = await ownersOf(new Client(site.nodes), site, site.shared);
-  const failures = { '/batches': /^Rejected/, '/run-plan': /^WouldBeRejected.*no longer pending/ };
-  for (const [route, failure] of Object.entries(failures)) {
-    const id = newName();
-    await maker.approveRun(id, await linesOf(2));
-    const { client } = watched(site.nodes, async (url, pass) => {
-      if (url.pathname.endsWith(route)) await maker.cancel(id);
-      return pass();
-    });
-    const [, checker] = await ownersOf(client, site, site.shared);
-    await fails(checker.approveRun(id), failure);
-    equal((await maker.run(id)).status, 'none');
-  }
+  const [[maker], id] = [await ownersOf(new Client(site.nodes), site, site.shared), newName()];
+  const lines = await linesOf(2);
+  await maker.approveRun(id, lines);
+  const { client } = watched(site.nodes, async (url, pass) => {
+    if (url.pathname === '/batches') await maker.withdraw(id);
+    return pass();
+  });
+  const [, checker] = await ownersOf(client, site, site.shared);
+  await fails(checker.approveRun(id, lines), /^Rejected/);
+  equal((await maker.run(id)).status, 'none');
 }

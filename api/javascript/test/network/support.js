@@ -29,6 +29,12 @@ export async function fails(action, pattern) {
   throw new Error(`expected the error ${pattern}`);
 }
 
+/** A result must be the repeat of `first`, with the time at which that took effect. */
+export function repeats(result, first) {
+  equal([first.firstTimeMs, result.firstTimeMs > 0], [null, true]);
+  equal(result, { ...first, isRepeat: true, firstTimeMs: result.firstTimeMs });
+}
+
 export async function all(items) {
   const list = [];
   for await (const item of items) list.push(item);

@@ -49,7 +49,7 @@ export async function aPutTakesNoDefinitionThatWasReadBeforeItBegan({ nodes }) {
     return response;
   });
   await owned.create(texts('id', 'a', 'b'));
-  const first = table.put([{ id: '1' }]);
+  const first = table.put([{ id: '1', a: null, b: null }]);
   await hasRead;
   for (const rename of [{ a: 'c' }, { b: 'a' }]) await owned.alter({ rename });
   await table.put([{ id: '2', a: 'in a' }]);
@@ -85,7 +85,7 @@ export async function theTimeIsRememberedOnlyWhileItIsTheClock({ nodes, bank }) 
   await client.now();
   equal(await readsOf(() => Promise.all([pay(), pay(), pay()])), 0);
   await client.now();
-  equal(await readsOf(() => wallet.cancel(newName())), 1);
+  equal(await readsOf(() => wallet.withdraw(newName())), 1);
   await fails(pay('800000000000'), /^Rejected/);
   equal(await readsOf(pay), 1);
 

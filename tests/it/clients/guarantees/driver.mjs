@@ -135,6 +135,7 @@ async function useWallet({ op, id, account, to, amount, once, reason, lines }) {
   if (op === 'seal') return wallet.seal(id).then(() => ({ ok: 'sealed' }));
   if (op.endsWith('run')) return useRun(wallet, op, id, lines?.map(line => ({ ...line, amount: `${line.amount}` })));
   if (op === 'cancel') return wallet.cancel(id).then(() => ({ ok: 'cancelled' }));
+  if (op === 'withdraw') return wallet.withdraw(id).then(() => ({ ok: 'withdrawn' }));
   const outcome = await wallet[op]({ to, amount: `${amount}`, transferId: id, ...(once != null && { once }) });
   if (outcome.status === 'pending') return { ok: 'pending', tally: `${outcome.approvals} of ${outcome.needed}` };
   return { ok: 'paid', is_repeat: outcome.isRepeat, transaction: outcome.transactionId };
@@ -149,8 +150,9 @@ async function useRun(wallet, op, id, lines) {
     const plan = await wallet.planRun(id, lines);
     return { ok: 'planned', list: findings(plan, plan.notes), parts: plan.parts.length };
   }
-  const given = lines ? [lines] : [];
-  const { isPaid, parts } = await (op === 'pay_run' ? wallet.payRun(id, lines) : wallet.approveRun(id, ...given));
+  // A checker without a list of its own reads the pending one.
+  lines ??= await wallet.runLines(id);
+  const { isPaid, parts } = await (op === 'pay_run' ? wallet.payRun(id, lines) : wallet.approveRun(id, lines));
   if (isPaid) return { ok: 'paid' };
   const { approvals, needed } = parts.find(part => !part.isPaid);
   return { ok: 'pending', tally: `${approvals} of ${needed}` };
@@ -174,6 +176,7 @@ function failureOfWallet(error) {
   if (error instanceof dgt.WouldBeRejected) return { error: 'invalid', text };
   if (error instanceof dgt.AlreadyPaid) return { error: 'too late', text };
   if (error instanceof dgt.TransferIdUsed) return { error: 'id used', text };
+  if (error instanceof dgt.TransferIdLapsed) return { error: 'id lapsed', text };
   return failure(error);
 }
 

@@ -9,7 +9,7 @@ const key = await dgt.Key.fromHex(readFileSync(keyFile, 'utf8'), readFileSync(ke
 const payee = dgt.accountOf((await dgt.Key.generate()).publicKey);
 
 /** @param {dgt.Client} client */
-const pay = client => new dgt.Wallet(client, key).pay({ to: payee, amount: '1', transferId: randomUUID(), once: true });
+const pay = client => new dgt.Wallet(client, key).pay({ to: payee, amount: '1', transferId: randomUUID() });
 
 /**
  * The transaction names no network, so it is valid on a fork too.

@@ -49,7 +49,7 @@ function write(client, key, order) {
     ...Object.fromEntries(Object.entries(row).map(([name, cell]) => [name, valueOf(cell)])),
     ...(ifVersions && { _version: ifVersions[at] }),
   }));
-  return table.put(rows, { ifAbsent: order.if_absent ?? false, idempotencyKey });
+  return table.put(rows, { ifAbsent: order.if_absent ?? false, replace: order.replace, idempotencyKey });
 }
 
 function valueOf(cell) {

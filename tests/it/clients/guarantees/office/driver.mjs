@@ -30,6 +30,8 @@ export async function perform(client, defaultKey, folder, asked) {
       return { ok: (await wallet.transfer(order.id)).status };
     case 'cancel':
       return wallet.cancel(order.id).then(() => ({ ok: 'cancelled' }));
+    case 'withdraw':
+      return wallet.withdraw(order.id).then(() => ({ ok: 'withdrawn' }));
     case 'roleAccount':
       return { ok: await dgt.roleAccount(client, 'alpha', order.of) };
     case 'enrol': {

@@ -14,6 +14,7 @@ const OUTCOMES = {
   AlreadyPaid: 'TooLate',
   TooLate: 'TooLate',
   TransferIdUsed: 'Used',
+  TransferIdLapsed: 'Lapsed',
   IdempotencyKeyUsed: 'Used',
   IdempotencyKeyCancelled: 'Used',
   SigningError: 'NotSigned',
@@ -50,7 +51,7 @@ async function give(wallet, request) {
   const lot = { token: 'BOND', amount: String(request.bonds), price: amount, transferId };
   switch (request.do) {
     case 'send':
-      return wallet.approve({ to, amount, transferId, once: request.once });
+      return wallet.approve({ to, amount, transferId, ...('once' in request && { once: request.once }) });
     case 'run':
       return wallet.approveRun(transferId, request.lines);
     case 'offer':
@@ -58,11 +59,11 @@ async function give(wallet, request) {
     case 'accept':
       return wallet.accept({ ...lot, seller: to, offer });
     case 'hold':
-      return wallet.holdFor({ payee: to, amount, lastsMs, transferId, once: true });
+      return wallet.holdFor({ payee: to, amount, lastsMs, transferId });
     case 'release':
-      return wallet.release({ payer: request.signer.account, name: request.hold, transferId, once: true });
+      return wallet.release({ payer: request.signer.account, name: request.hold, transferId });
     case 'purchase':
-      return wallet.hold({ amount, lastsMs, transferId, once: true }, callOf(request));
+      return wallet.hold({ amount, lastsMs, transferId }, callOf(request));
   }
   for await (const pending of await wallet.inbox()) {
     if (pending.id === transferId) return wallet.approvePending(pending);
@@ -78,6 +79,7 @@ async function perform(request) {
   const close = {
     reject: () => wallet.reject(id, 'disputed'),
     cancel: () => wallet.cancel(id),
+    withdraw: () => wallet.withdraw(id),
     cancel_key: () => dgt.cancelWrite(client, key, id),
   }[verb];
   if (close) return close().then(() => ({ outcome: 'Closed' }));
