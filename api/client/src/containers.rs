@@ -13,6 +13,7 @@ use txfamilies::container::{
 
 use crate::client::Client;
 use crate::error::{Error, Result};
+use crate::omissions::{Finding, PartialRow};
 use crate::signer::Signer;
 
 /// How long prepared rows can be posted.
@@ -129,6 +130,15 @@ impl ContainerChanges {
         Ok(())
     }
 
+    /// Whether these are changes that the container has already. A removal never counts as made, because what is absent
+    /// may be mistyped.
+    #[doc(hidden)]
+    pub fn are_made(&self, container: &Definition) -> bool {
+        let nothing = Self { erase: self.erase, ..Self::default() };
+        let removes = self.drop_index.len() + self.drop_writers.len() + self.drop_holders.len() > 0;
+        !removes && *self != nothing && self.outstanding(container) == nothing
+    }
+
     /// The changes that the container still lacks.
     fn outstanding(&self, old: &Definition) -> Self {
         let (mut left, columns) = (self.clone(), old.schema.columns());
@@ -219,18 +229,43 @@ impl Signer {
 impl Client {
     /// The transaction that puts up to 1,000 rows, for [`Wallet::together_with`](crate::Wallet::together_with). It is valid
     /// for an hour. The container must have no private columns.
+    ///
+    /// It fails if a row ends before a column in which the stored row has a value. To erase that value, give NULL. The
+    /// transaction has no condition, so only [`Signer::write`] also protects a value that is written afterwards.
     pub fn prepare_put(&self, container: &str, rows: Vec<Row>) -> Result<UnsignedTransaction> {
-        let Definition { id, name, options, .. } = self.existing_definition(container)?;
+        let definition = self.existing_definition(container)?;
+        let Definition { id, name, options, .. } = definition.clone();
         if options.private.is_some() {
             return Err(self.unsigned(&format_args!(
                 "{name} has private columns, so its rows cannot share a batch with other transactions. Write the \
                  rows in a batch of their own"
             )));
         }
+        if !options.insert_only {
+            self.refuse_erasure(&definition, &rows)?;
+        }
         let until_ms = Some(self.signing_time_ms()?.saturating_add(VALID_MS));
         let put = Payload { of: Some(id), until_ms, ..Payload::new(name, Verb::Put(rows)) }.transaction();
         Payload::decode(&put.payload).map_err(|problem| self.unsigned(&problem))?;
         Ok(put)
+    }
+
+    fn refuse_erasure(&self, container: &Definition, rows: &[Row]) -> Result<()> {
+        let (schema, mut partial) = (&container.schema, Vec::new());
+        for (index, row) in rows.iter().enumerate() {
+            let omitted: Vec<usize> = (row.len()..schema.columns().len()).collect();
+            if !omitted.is_empty()
+                && let Ok(key) = schema.check_key(schema.key_of(row))
+            {
+                partial.push(PartialRow { index, key, omitted, expected: None });
+            }
+        }
+        match self.unpinned().fresh().find_erasure(container, partial)? {
+            Finding::Safe(_) => Ok(()),
+            Finding::Erases { row, column } => Err(self.unsigned(&format_args!(
+                "rows[{row}] omits the column {column}, whose stored value would be erased. Give a value or NULL for it"
+            ))),
+        }
     }
 
     /// It is never remembered. If the name now belongs to a container with private columns, a put for the old one is

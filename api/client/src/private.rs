@@ -41,6 +41,8 @@ impl SealedPut {
     /// Each row has its public values without the commitment, and then the private ones. The salts are random, so to
     /// retry, post the same batch and bodies again. `now_ms` is from [`Client::now_ms`].
     ///
+    /// The put replaces whole rows, and nothing compares them with the stored ones. [`Put`](crate::Put) does that.
+    ///
     /// It fails on a certain [`Slip`], and logs a warning of the first possible one.
     pub fn new(container: &Definition, rows: Vec<Row>, now_ms: u64) -> io::Result<Self> {
         let mut possible = None;

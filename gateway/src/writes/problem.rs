@@ -14,7 +14,7 @@ pub(super) enum Problem {
     /// The request does not fit a container's definition.
     #[error("{0}")]
     Misfit(String),
-    /// The request would erase or publish private values.
+    /// The request would erase values, or publish private ones.
     #[error("{0}")]
     Risky(String),
     /// The text names the missing right.

@@ -52,7 +52,13 @@ impl<'a> RowReader<'a> {
         objects * self.columns.len() + DEFINITION_ROWS * self.definition.schema.columns().len()
     }
 
-    pub(super) fn row(&self, object: &Members, consent: Consent, place: &str) -> Result<Row, Problem> {
+    /// The row, and the positions of the public columns that the object leaves out.
+    pub(super) fn row(
+        &self,
+        object: &Members,
+        consent: Consent,
+        place: &str,
+    ) -> Result<(Row, Vec<usize>), Problem> {
         // A node returns the commitment in place of the private values that it has not included.
         let has_commitment = object.0.keys().any(|name| name.eq_ignore_ascii_case(COMMITMENT));
         if has_commitment && self.definition.options.private.is_some() {
@@ -69,12 +75,13 @@ impl<'a> RowReader<'a> {
                 self.columns[at].name
             )));
         }
+        let gaps = (0..self.first_private).filter(|at| values[*at].is_none()).collect();
         let row = Row::from_iter(values.into_iter().map(|value| value.unwrap_or(Value::Null)));
         match self.definition.slip_in(&row, false).filter(|_| !consent.may_publish) {
             Some(Slip::Certain(slip) | Slip::Possible(slip)) => {
                 Err(Problem::Risky(format!("{}. If you intend that, set publish", slip.at(place))))
             }
-            None => Ok(row),
+            None => Ok((row, gaps)),
         }
     }
 

@@ -43,7 +43,7 @@ struct WriteStep {
     call: Option<CallStep>,
 }
 
-/// Writes rows. Each replaces the whole row with its key.
+/// Writes rows. Each replaces the row with its key, and is refused if it leaves out a column in which that has a value.
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct PutStep {
@@ -56,6 +56,8 @@ struct PutStep {
     /// For each row, the version that it must still have, or null if it must not exist.
     #[schemars(with = "Option<Vec<Option<String>>>")]
     if_versions: Option<Vec<Option<Hash>>>,
+    /// Confirms that every column which a row leaves out becomes null.
+    replace: Option<bool>,
     /// Confirms that a private column which a row leaves out is erased.
     erase: Option<bool>,
     /// Confirms that a text which looks like private values is public.
@@ -108,9 +110,15 @@ struct CallPayment {
 
 /// A step that is well-formed, but whose rows have no types yet.
 pub(super) enum UntypedStep {
-    Put { rows: UntypedRows, publish: bool },
+    Put { rows: UntypedRows, options: PutOptions },
     Delete(UntypedRows),
     Call { contract: String, call: Box<Call>, is_paid: bool },
+}
+
+#[derive(Clone, Copy)]
+pub(super) struct PutOptions {
+    pub(super) replace: bool,
+    pub(super) publish: bool,
 }
 
 /// The rows of a put, or the keys of a delete.
@@ -156,7 +164,9 @@ impl PutStep {
         }
         let versions = self.if_versions.or_else(|| if_absent.then(|| vec![None; self.rows.len()]));
         let rows = UntypedRows::new(&self.container, self.rows, versions, self.erase, place)?;
-        Ok(UntypedStep::Put { rows, publish: self.publish.unwrap_or(false) })
+        let options =
+            PutOptions { replace: self.replace.unwrap_or(false), publish: self.publish.unwrap_or(false) };
+        Ok(UntypedStep::Put { rows, options })
     }
 }
 

@@ -7,7 +7,7 @@
 use std::fmt::Display;
 
 use dgt_client::{
-    Client, Delete, KeyState, Put, StatusCode, Step, WriteError, Written, check_idempotency_key,
+    Client, Delete, KeyState, Put, StatusCode, Step, StepProblem, WriteError, Written, check_idempotency_key,
 };
 
 use super::json::parse_body;
@@ -15,7 +15,7 @@ use super::outcome::{CallResult, Reply};
 use super::problem::Problem;
 use super::rights::{PAY_CONTRACT, check_contract, check_order_right, check_owners, writable_container};
 use super::rows::{Consent, RowReader};
-use super::step_request::{UntypedRows, UntypedStep, WriteRequest};
+use super::step_request::{PutOptions, UntypedRows, UntypedStep, WriteRequest};
 use crate::caller::Caller;
 use crate::values::{NoRoom, Reservation};
 
@@ -84,7 +84,7 @@ fn typed_steps(
     room: &mut Reservation<'_>,
 ) -> Result<Vec<Step>, Problem> {
     let typed = |(at, step): (usize, &UntypedStep)| match step {
-        UntypedStep::Put { rows, publish } => typed_put(caller, client, (at, rows), *publish, room),
+        UntypedStep::Put { rows, options } => typed_put(caller, client, (at, rows), *options, room),
         UntypedStep::Delete(keys) => typed_delete(caller, client, (at, keys), room),
         UntypedStep::Call { contract, call, .. } => {
             check_contract(caller, contract).map(|()| Step::from((**call).clone()))
@@ -103,19 +103,24 @@ fn typed_put(
     caller: &Caller,
     client: &Client,
     (step, untyped): (usize, &UntypedRows),
-    publish: bool,
+    PutOptions { replace, publish }: PutOptions,
     room: &mut Reservation<'_>,
 ) -> Result<Step, Problem> {
     let definition = writable_container(caller, client, &untyped.container)?;
     let reader = RowReader::of_rows(&definition);
     room.add(reader.values_of(untyped.objects.len()))?;
-    let mut rows = Vec::with_capacity(untyped.objects.len());
+    let (mut rows, mut gaps) = (Vec::new(), Vec::new());
     for (at, object) in untyped.objects.iter().enumerate() {
         let is_new = untyped.versions.as_ref().is_some_and(|versions| versions[at].is_none());
-        let consent = Consent { may_omit: untyped.erase || is_new, may_publish: publish };
-        rows.push(reader.row(object, consent, &format!("steps[{step}].put.rows[{at}]"))?);
+        let consent = Consent { may_omit: untyped.erase || replace || is_new, may_publish: publish };
+        let (row, omitted) = reader.row(object, consent, &format!("steps[{step}].put.rows[{at}]"))?;
+        rows.push(row);
+        gaps.push(omitted);
     }
-    let mut put = Put::new(definition, rows);
+    let mut put = Put::new(definition, rows).with_gaps(gaps);
+    if replace {
+        put = put.replace();
+    }
     if let Some(versions) = &untyped.versions {
         put = put.if_versions(versions.clone());
     }
@@ -153,6 +158,13 @@ fn reply_to_failure<E: Display>(error: WriteError<E>) -> Reply {
     match error {
         WriteError::InvalidKey(_) | WriteError::NoSteps => Problem::Malformed(message).into(),
         WriteError::Unsupported { .. } => Problem::Misfit(message).into(),
+        WriteError::InvalidStep { step, problem: StepProblem::Erases { row, column } } => {
+            let message = format!(
+                "steps[{step}].put.rows[{row}] leaves out the column {column}, whose stored value would be erased. \
+                 Give a value or null, or set replace"
+            );
+            Problem::Risky(message).into()
+        }
         WriteError::InvalidStep { step, problem } => {
             Problem::Misfit(format!("steps[{step}]: {problem}")).into()
         }
@@ -177,6 +189,7 @@ impl Reply {
     /// Adds what the batch that used the key has done.
     fn of(mut self, written: Written) -> Self {
         self.body.batch_id = written.batch;
+        self.body.first_time_ms = written.first_time_ms.map(dgt_client::api::U64);
         self.body.transaction_id = Some(written.transaction);
         self.body.results = written.calls.map(|calls| {
             calls.into_iter().map(|call| CallResult::new(call.contract, call.receipt)).collect()

@@ -5,6 +5,7 @@
 //! failure, the client reads the record, fresh, and compares it with the request. If the record cannot be read, the
 //! outcome is unknown. The clients for Python and JavaScript follow the same rules, and `dgt` and the gateway use this one.
 
+mod guard;
 mod json_payload;
 mod known;
 mod outcome;
@@ -21,6 +22,7 @@ use dgt_api_types::{Receipt, RejectionCode, is_unambiguous_id};
 use ledger_types::TransactionId;
 use txfamilies::dec::Label;
 
+use self::guard::Guard;
 pub use self::json_payload::{JSON_DEPTH, JsonMembers, canonical_json};
 pub(crate) use self::known::KnownForWrites;
 pub use self::outcome::{CallResult, Cancellation, InvalidKey, KeyState, StepProblem, WriteError, Written};
@@ -104,6 +106,15 @@ impl Signer {
 /// The receipts of a committed batch, or the reason why it is not known to be committed.
 type Delivered<E> = Result<Option<Vec<Receipt>>, WriteError<E>>;
 
+/// What has become of one batch of a write.
+enum Round<E> {
+    Written(Box<Written>),
+    /// Another batch has used the key.
+    Used(Box<Usage>),
+    /// The key is unused, and a condition did not hold.
+    Conflict(WriteError<E>),
+}
+
 /// One call with a key. All its requests share the signer's timeout.
 struct Attempt<'a> {
     signer: &'a Signer,
@@ -152,22 +163,51 @@ impl<'a> Attempt<'a> {
             Ok(plan) => plan,
             Err(failure) => return self.compare(&self.usage_after(failure)?, make_plan()),
         };
-        let signed = match SignedWrite::of_plan(&self.client(), self.signer, &self.key, &plan) {
-            Ok(signed) => signed,
+        let mut guard = match Guard::new(&self.client(), &plan) {
+            Ok(guard) => guard,
             Err(failure) => return self.compare(&self.usage_after(failure)?, Ok(plan)),
         };
-        let usage = match self.post(&signed) {
-            Ok(receipts) => return Ok(signed.written(receipts)),
-            Err(failure) => {
-                // The contract's version may have been the cause.
-                self.signer.client.forget_versions();
-                self.usage_after(failure)?
+        loop {
+            let conflict = match self.write_guarded(&plan, &guard)? {
+                Round::Written(written) => return Ok(*written),
+                Round::Used(usage) => return self.compare(&usage, Ok(plan)),
+                Round::Conflict(conflict) => conflict,
+            };
+            if guard.0.is_empty() || self.time_left().is_zero() {
+                return Err(conflict);
             }
-        };
-        if usage.transaction == signed.record {
-            return Ok(Written { is_repeat: false, first_time_ms: None, ..self.results(&usage, &plan)? });
+            // Another writer may have changed a row or a definition since it was checked.
+            guard = match Guard::fresh(&self.client(), &plan) {
+                Ok(newer) if newer == guard && plan.may_conflict() => return Err(conflict),
+                Ok(newer) => newer,
+                Err(failure) => return self.compare(&self.usage_after(failure)?, Ok(plan)),
+            };
         }
-        self.compare(&usage, Ok(plan))
+    }
+
+    /// Signs and posts one batch.
+    fn write_guarded<E: Display>(&self, plan: &Plan, guard: &Guard) -> Result<Round<E>, WriteError<E>> {
+        let signed = match SignedWrite::of_plan(&self.client(), self.signer, &self.key, plan, guard) {
+            Ok(signed) => signed,
+            Err(failure) => return Ok(Round::Used(Box::new(self.usage_after(failure)?))),
+        };
+        let failure = match self.post(&signed) {
+            Ok(receipts) => return Ok(Round::Written(signed.written(receipts).into())),
+            Err(failure) => failure,
+        };
+        // The contract's version may have been the cause.
+        self.signer.client.forget_versions();
+        match self.usage_after(failure) {
+            Ok(usage) if usage.transaction == signed.record => {
+                let written = self.results(&usage, plan)?;
+                Ok(Round::Written(Written { is_repeat: false, first_time_ms: None, ..written }.into()))
+            }
+            Ok(usage) => Ok(Round::Used(Box::new(usage))),
+            Err(conflict @ WriteError::Rejected { code: RejectionCode::Conflict, .. }) => {
+                Ok(Round::Conflict(conflict))
+            }
+            Err(failure) => Err(failure),
+        }
     }
 
     fn cancel(&self) -> Result<Cancellation, WriteError> {

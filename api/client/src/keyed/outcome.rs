@@ -4,7 +4,7 @@ use std::convert::Infallible;
 
 use dgt_api_types::{Receipt, RejectionCode};
 use ledger_types::{BatchId, TransactionId};
-use txfamilies::container::RowError;
+use txfamilies::container::{Identifier, RowError};
 
 use crate::error::{Error, escaped};
 use crate::write_protocol::upgrade_advice;
@@ -153,6 +153,12 @@ pub enum StepProblem {
     /// A public text looks like private values. See [`Put::publishing`](crate::Put::publishing).
     #[error("rows[{row}]: {error}")]
     Slip { row: usize, error: RowError },
+    /// The row omits a column in which the stored row has a value. See [`Put::replace`](crate::Put::replace).
+    #[error(
+        "rows[{row}] omits the column {column}, whose stored value would be erased. Give a value or NULL for it, or \
+         use Put::replace"
+    )]
+    Erases { row: usize, column: Identifier },
 }
 
 impl StepProblem {

@@ -21,7 +21,7 @@ pub(super) struct Plan {
 
 /// A step with its container's definition.
 pub(super) enum Operation {
-    Put { container: Box<Definition>, rows: Rows, may_publish: bool },
+    Put { container: Box<Definition>, rows: Rows, may_publish: bool, replaces: bool },
     Delete { container: Box<Definition>, keys: Rows },
     Call(Call),
 }
@@ -35,12 +35,12 @@ impl Plan {
         let (mut operations, mut hasher) = (Vec::new(), RequestHasher::new());
         for (at, step) in steps.into_iter().enumerate() {
             let operation = match step {
-                Step::Put(Put { container, rows, may_publish }) => {
+                Step::Put(Put { container, rows, may_publish, replaces }) => {
                     let is_named = matches!(container, ContainerRef::Named(_));
                     let container = definitions.resolve(container, at)?;
                     check_private_places(&container, is_named, &rows)
                         .map_err(|problem| problem.in_step(at))?;
-                    Operation::Put { container, rows, may_publish }
+                    Operation::Put { container, rows, may_publish, replaces }
                 }
                 Step::Delete(Delete { container, keys }) => {
                     Operation::Delete { container: definitions.resolve(container, at)?, keys }
@@ -55,6 +55,14 @@ impl Plan {
 
     pub(super) fn has_calls(&self) -> bool {
         self.operations.iter().any(|operation| matches!(operation, Operation::Call(_)))
+    }
+
+    /// Whether a step's own condition, or a contract, may reject the write with a conflict.
+    pub(super) fn may_conflict(&self) -> bool {
+        self.operations.iter().any(|operation| match operation {
+            Operation::Put { rows, .. } | Operation::Delete { keys: rows, .. } => rows.versions.is_some(),
+            Operation::Call(_) => true,
+        })
     }
 
     pub(super) fn containers(&self) -> impl Iterator<Item = &Definition> {

@@ -67,7 +67,13 @@ impl Usage {
     }
 
     pub(super) fn with_calls(&self, calls: Option<Vec<CallResult>>) -> Written {
-        Written { is_repeat: true, first_time_ms: Some(self.time_ms), transaction: self.transaction, batch: self.batch, calls }
+        Written {
+            is_repeat: true,
+            first_time_ms: Some(self.time_ms),
+            transaction: self.transaction,
+            batch: self.batch,
+            calls,
+        }
     }
 
     /// Only the batch shows which receipts belong to calls: that attempt may have had other conditions than this one.

@@ -12,6 +12,7 @@ use txfamilies::container::{Condition, Definition, Payload, Row, Slip, Verb, enc
 use txfamilies::dec::{self, ContractCall, Label};
 use txfamilies::request::{self, Digests, private_digest};
 
+use super::guard::Guard;
 use super::plan::{Operation, Plan};
 use super::private_values::seal;
 use super::steps::{Call, Coins, HoldName, Rows};
@@ -46,11 +47,15 @@ impl SignedWrite {
         signer: &Signer,
         key: &Label,
         plan: &Plan,
+        guard: &Guard,
     ) -> Result<Self, WriteError<E>> {
         let mut draft = Draft::new(client, signer, key, client.signing_time_ms()?);
+        for condition in &guard.0 {
+            draft.require(condition.clone());
+        }
         for (step, operation) in plan.operations.iter().enumerate() {
             match operation {
-                Operation::Put { container, rows, may_publish } => {
+                Operation::Put { container, rows, may_publish, .. } => {
                     draft.put(container, rows, *may_publish, step)?;
                 }
                 Operation::Delete { container, keys } => {
@@ -78,7 +83,13 @@ impl SignedWrite {
             Some(CallResult { contract: contract.clone(), receipt: receipts.get(*at)?.clone() })
         };
         let calls = self.calls.iter().map(result).collect();
-        Written { is_repeat: false, first_time_ms: None, transaction: self.record, batch: Some(self.id), calls }
+        Written {
+            is_repeat: false,
+            first_time_ms: None,
+            transaction: self.record,
+            batch: Some(self.id),
+            calls,
+        }
     }
 }
 
@@ -165,11 +176,20 @@ impl<'a> Draft<'a> {
         if versions.len() != rows {
             return Err(StepProblem::VersionCount { rows, versions: versions.len() });
         }
-        let expected = keys.zip(versions.iter().copied());
-        for rows in in_payloads(expected, |(key, _)| encoded_len(key) + VERSION_BYTES) {
-            self.transactions.push(Condition { name: container.name.clone(), was: None, rows }.transaction());
-        }
+        let rows = keys.zip(versions.iter().copied()).collect();
+        self.require(Condition { name: container.name.clone(), was: None, rows });
         Ok(())
+    }
+
+    /// Adds a condition, in as many transactions as its rows need.
+    fn require(&mut self, Condition { name, mut was, rows }: Condition) {
+        let mut lists = in_payloads(rows, |(key, _)| encoded_len(key) + VERSION_BYTES);
+        if lists.is_empty() {
+            lists.push(Vec::new());
+        }
+        for rows in lists {
+            self.transactions.push(Condition { name: name.clone(), was: was.take(), rows }.transaction());
+        }
     }
 
     fn change_rows(&mut self, container: &Definition, rows: Vec<Row>, verb: fn(Vec<Row>) -> Verb) {

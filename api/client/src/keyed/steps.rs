@@ -33,6 +33,20 @@ pub(super) struct Rows {
     pub(super) values: Vec<Row>,
     /// One for each row, if the step has a condition. `None` requires that the row does not exist.
     pub(super) versions: Option<Vec<Option<Hash>>>,
+    /// For each row of a put, the positions whose NULL stands for an omitted column. Empty if there are none.
+    pub(super) gaps: Vec<Vec<usize>>,
+}
+
+impl Rows {
+    fn new(values: Vec<Row>) -> Self {
+        Self { values, versions: None, gaps: Vec::new() }
+    }
+
+    /// Whether the condition requires that none of the rows exists.
+    pub(super) fn are_all_new(&self) -> bool {
+        let Some(versions) = &self.versions else { return false };
+        versions.iter().all(Option::is_none)
+    }
 }
 
 /// Inserts or replaces rows.
@@ -42,6 +56,7 @@ pub struct Put {
     pub(super) container: ContainerRef,
     pub(super) rows: Rows,
     pub(super) may_publish: bool,
+    pub(super) replaces: bool,
 }
 
 impl Put {
@@ -49,8 +64,24 @@ impl Put {
     ///
     /// A container with private columns must be given as a [`Definition`], and its rows need a value for every column. A
     /// column that is added later then cannot receive a private value.
+    ///
+    /// A row omits the columns after its last value, including those that were added later. If the stored row has a value
+    /// in one of them, the write fails with [`StepProblem::Erases`](crate::StepProblem::Erases). An explicit NULL erases it.
     pub fn new(container: impl Into<ContainerRef>, rows: Vec<Row>) -> Self {
-        Self { container: container.into(), rows: Rows { values: rows, versions: None }, may_publish: false }
+        Self { container: container.into(), rows: Rows::new(rows), may_publish: false, replaces: false }
+    }
+
+    /// Replaces the stored rows entirely, so that the omitted columns become NULL.
+    pub fn replace(self) -> Self {
+        Self { replaces: true, ..self }
+    }
+
+    /// For the gateway, whose rows name their columns. For each row, the positions whose NULL stands for an omitted
+    /// column. The caller must check the private columns itself.
+    #[doc(hidden)]
+    pub fn with_gaps(mut self, gaps: Vec<Vec<usize>>) -> Self {
+        self.rows.gaps = gaps;
+        self
     }
 
     /// Rejects the write with a conflict if any of the rows exists.
@@ -82,7 +113,7 @@ pub struct Delete {
 impl Delete {
     /// Each key has one value for each of the key's columns.
     pub fn new(container: impl Into<ContainerRef>, keys: Vec<Row>) -> Self {
-        Self { container: container.into(), keys: Rows { values: keys, versions: None } }
+        Self { container: container.into(), keys: Rows::new(keys) }
     }
 
     /// Like [`Put::if_versions`].

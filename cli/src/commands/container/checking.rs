@@ -3,6 +3,7 @@
 use anyhow::{Result, bail, ensure};
 use import::{SourceRow, StagedRow, StagedRows, Staging};
 use ledger_types::{Address, Hash};
+use serde::Serialize;
 use txfamilies::container::{Definition, Row, RowError, StoredRow};
 
 use super::existing::{ExistingRow, ExistingRows};
@@ -10,7 +11,7 @@ use super::failover::Failover;
 use super::holding::SlipGuard;
 use super::omitted::{Omission, OmissionFlags};
 use super::rejects::RejectsFile;
-use crate::ask::{NoDoubt, confirm, unasked, warn};
+use crate::ask::{NoDoubt, confirm, tell, unasked, warn};
 use crate::output::progress::Progress;
 use crate::output::{printable, rows_text};
 
@@ -18,7 +19,7 @@ use crate::output::{printable, rows_text};
 const EXPLAINED: u64 = 20;
 
 /// Counts of the rows that an import skips, by reason.
-#[derive(Default)]
+#[derive(Clone, Copy, Default, Serialize)]
 pub(super) struct SkippedRows {
     pub(super) unchanged: u64,
     pub(super) repeated: u64,
@@ -31,16 +32,16 @@ pub(super) struct CheckedRows {
     pub(super) skipped: SkippedRows,
     /// Whether the checks hold only as long as nobody else writes these rows.
     pub(super) guard: Guard,
+    /// Whether they hold only as long as the container gets no further column.
+    pub(super) relies_on_columns: bool,
 }
 
 /// What an import has concluded from the rows that it has read.
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum Guard {
     Nothing,
-    /// It erases no value by omitting its column.
+    /// It erases no value by omitting its column, or has merged those values into its own.
     Omission,
-    /// It has merged their values into its own.
-    Merge,
     /// It changes none of them.
     Protection,
 }
@@ -96,7 +97,7 @@ impl<'a> RowChecker<'a> {
     /// Declares the positions of the columns that the file does not supply.
     pub(super) fn omit(&mut self, flags: OmissionFlags, columns: Vec<usize>) {
         self.omission = Omission::new(self.definition, flags, columns);
-        self.omission.notes().for_each(|note| eprintln!("note: {note}"));
+        self.omission.notes().for_each(|note| tell(format_args!("note: {note}")));
     }
 
     /// Checks rows once more that others have changed since. The notes on the file are not repeated.
@@ -137,7 +138,7 @@ impl<'a> RowChecker<'a> {
         }
         if self.rejects.is_some() || self.skipped.bad <= EXPLAINED {
             self.progress.clear();
-            eprintln!("{}: {}", printable(file), problem.at(format_args!("line {}", row.line)));
+            tell(format_args!("{}: {}", printable(file), problem.at(format_args!("line {}", row.line))));
         }
         let Some(rejects) = &mut self.rejects else { return Ok(()) };
         rejects.add(&row.text)
@@ -217,11 +218,11 @@ impl<'a> RowChecker<'a> {
             // The ledger itself protects those.
             _ if self.definition.options.insert_only && !self.omission.merges() => Guard::Nothing,
             Some(_) => Guard::Protection,
-            None if self.omission.merges() => Guard::Merge,
-            None if self.omission.relies_on_old_rows() => Guard::Omission,
+            None if self.omission.merges() || self.omission.relies_on_old_rows() => Guard::Omission,
             None => Guard::Nothing,
         };
-        Ok(CheckedRows { staged: self.staged, skipped: self.skipped, guard })
+        let relies_on_columns = self.omission.relies_on_columns();
+        Ok(CheckedRows { staged: self.staged, skipped: self.skipped, guard, relies_on_columns })
     }
 
     /// Removes staged rows that already exist on the ledger with the same values, so that a repeated import sends only

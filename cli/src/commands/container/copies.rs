@@ -10,6 +10,7 @@ use txfamilies::container::Definition;
 
 use super::writer::ContainerWriter;
 use crate::ask::{NoDoubt, warn};
+use crate::outcome::{Outcome, Report};
 use crate::output::printable;
 use crate::parties::holders::confirmations;
 
@@ -54,7 +55,18 @@ impl CopiesFlag {
         if definition.options.private.is_none() || writer.wait.is_zero() {
             return Ok(());
         }
-        let name = definition.name.as_str();
+        // Also if an earlier run has committed the rows.
+        let incomplete = |error| Report::of(Outcome::Incomplete).failing(error);
+        self.await_holders(out, writer, definition.name.as_str(), rows).map_err(incomplete)
+    }
+
+    fn await_holders(
+        self,
+        out: &mut dyn Write,
+        writer: &ContainerWriter,
+        name: &str,
+        rows: &[Address],
+    ) -> Result<()> {
         let (members, patience) =
             self.copies.map_or((usize::MAX, PATIENCE), |copies| (copies.into(), writer.wait));
         let reports = match writer.nodes.client.await_copies(name, rows, members, patience) {
@@ -73,8 +85,7 @@ impl CopiesFlag {
             )?,
         };
         let (have, lack) = confirmations(&reports);
-        // That nobody reads it is no reason to fail a command that has taken effect.
-        let _ = writeln!(out, "held by: {}", printable(&have.join(", ")));
+        writeln!(out, "held by: {}", printable(&have.join(", ")))?;
         let lack = printable(&lack.join(", "));
         if let Some(copies) = self.copies {
             let awaited = match lack.is_empty() {

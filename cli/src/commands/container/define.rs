@@ -12,20 +12,23 @@ use ledger_types::user::Group;
 use ledger_types::{Protocol, PublicKey};
 use query::ColumnList;
 use txfamilies::container::{
-    Alteration, Column, Definition, Identifier, TableOptions, TableSchema, Verb, Writers,
+    Alteration, Column, Definition, Groups, Identifier, TableOptions, TableSchema, Verb, Writers,
 };
 
 use super::edit::{pair, position};
 use super::erasure::{Erasure, age_in_words};
 use super::holding;
 use super::names::new_name;
-use super::writer::ContainerWriter;
+use super::remote;
+use super::writer::{ContainerWriter, print_effect};
 use crate::ask::{NoDoubt, tell, warn};
 use crate::connection::client::Connection;
+use crate::outcome::{Outcome, Report};
 use crate::output::printable;
 use crate::parties::acting;
 use crate::parties::member_ids::as_id;
 use crate::parties::{contract_keys, names};
+use crate::writing::commit::BatchRejected;
 use crate::writing::signing::Signing;
 use dgt::home::keys::read_public;
 
@@ -59,7 +62,7 @@ pub(crate) struct CreateContainer {
 }
 
 impl CreateContainer {
-    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<Report> {
         let list = column_list(&self.columns)?;
         let parsed = list.schema().map_err(Error::msg)?;
         let mut columns = parsed.columns().to_vec();
@@ -78,6 +81,9 @@ impl CreateContainer {
         let options = TableOptions { keep_ms: self.keep.0, insert_only: self.insert_only, writers, private };
         options.check(&schema).map_err(Error::msg)?;
         let writer = ContainerWriter::connect(&self.signing, &[])?;
+        if self.exists_as(&writer, &schema, &options, &groups)? {
+            return self.unchanged(out);
+        }
         if let Some(privacy) = &options.private {
             let is_role = writer.signer.actor().is_some();
             ensure!(
@@ -100,12 +106,40 @@ impl CreateContainer {
                 ));
             }
         }
-        writer.send_with(
-            out,
-            (&writer.payload(&self.name, Verb::Create(schema, options)), &groups),
-            None,
-            &[],
-        )
+        let payload = writer.payload(&self.name, Verb::Create(schema.clone(), options.clone()));
+        let error = match writer.send_with(out, (&payload, &groups), None, &[]) {
+            Ok(sent) => return print_effect(out, sent, format_args!("created the container {}", self.name)),
+            Err(error) => error,
+        };
+        // The batch of another run may have come first.
+        if BatchRejected::code_of(&error).is_some() && self.exists_as(&writer, &schema, &options, &groups)? {
+            return self.unchanged(out);
+        }
+        Err(error)
+    }
+
+    /// Whether the signer owns a container that is exactly as the command would create it.
+    fn exists_as(
+        &self,
+        writer: &ContainerWriter,
+        public: &TableSchema,
+        options: &TableOptions,
+        groups: &Groups,
+    ) -> Result<bool> {
+        let Some(found) = writer.nodes.retry(|node| remote::find(node, &self.name))? else {
+            return Ok(false);
+        };
+        let schema = match &options.private {
+            Some(privacy) => privacy.ledger_schema(public).map_err(Error::msg)?,
+            None => public.clone(),
+        };
+        let is_own = found.owner == writer.public_key() && found.contract.is_none();
+        Ok(is_own && found.schema == schema && found.options == *options && found.groups == *groups)
+    }
+
+    fn unchanged(&self, out: &mut dyn Write) -> Result<Report> {
+        writeln!(out, "the container {} already exists with this definition", self.name)?;
+        Ok(Report::of(Outcome::Unchanged))
     }
 }
 
@@ -154,11 +188,16 @@ pub(crate) struct AlterContainer {
 }
 
 impl AlterContainer {
-    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<Report> {
         let writer = ContainerWriter::connect(&self.signing, &[])?;
         let definition = writer.definition(&self.name)?;
         let node = &self.signing.connection;
-        let plan = self.changes(&definition)?.plan(&definition).map_err(Error::msg)?;
+        let changes = self.changes(&definition)?;
+        if changes.are_made(&definition) {
+            writeln!(out, "the container {} already has these changes", self.name)?;
+            return Ok(Report::of(Outcome::Unchanged));
+        }
+        let plan = changes.plan(&definition).map_err(Error::msg)?;
         let alteration = &plan.alteration;
         ensure!(*alteration != Alteration::default(), "nothing to change; see `dgt container alter --help`");
         if definition.options.private.is_some() {
@@ -194,7 +233,8 @@ impl AlterContainer {
             Erasure::Expire(&writer, &definition, age_ms).confirm()?;
         }
         let payload = writer.payload_for(&definition, Verb::Alter(plan.alteration));
-        writer.send_with(out, (&payload, &plan.groups), None, &[])
+        let sent = writer.send_with(out, (&payload, &plan.groups), None, &[])?;
+        print_effect(out, sent, format_args!("altered the container {}", self.name))
     }
 
     /// The flags, with keys in place of names and files.
@@ -240,7 +280,7 @@ impl AlterContainer {
 /// Parses a list of columns, and prints its notes.
 fn column_list(text: &str) -> Result<ColumnList> {
     let list = ColumnList::parse(text, new_name).map_err(Error::msg)?;
-    list.notes.iter().for_each(|note| eprintln!("note: {}", printable(note)));
+    list.notes.iter().for_each(|note| tell(format_args!("note: {}", printable(note))));
     Ok(list)
 }
 

@@ -8,19 +8,20 @@ use clap::Args;
 use dgt_client::api::Container;
 use ledger_types::{TransactionId, nonce, setting};
 use txfamilies::BatchSigner as _;
-use txfamilies::container::{Definition, Identifier, Payload, Verb};
+use txfamilies::container::{Definition, DefinitionSlot, Identifier, Payload, Verb};
 use txfamilies::settings::authorized_keys;
 
 use super::erasure::Erasure;
-use super::listing;
-use super::writer::ContainerWriter;
+use super::writer::{ContainerWriter, print_effect};
+use super::{listing, remote};
 use crate::ask::{NoDoubt, confirm, tell, warn};
 use crate::connection::client::Connection;
 use crate::connection::settings::read_setting;
+use crate::outcome::{Outcome, Report};
 use crate::output::printable;
 use crate::parties::names;
+use crate::writing::commit::Sent;
 use crate::writing::signing::Signing;
-use crate::writing::submit;
 
 /// Even the widest containers then stay below a batch's limit on steps.
 const DROPS_PER_BATCH: usize = 100;
@@ -68,24 +69,31 @@ impl Target {
 }
 
 impl DropContainers {
-    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<Report> {
         let writer = ContainerWriter::connect(&self.signing, &[])?;
         let names = Vec::from_iter(BTreeSet::from_iter(&self.names));
         let targets = match (&self.member, &names[..]) {
             (Some(member), _) => self.owned_by(&writer, member)?,
             (None, [name]) => return self.drop_one(out, &writer, name),
-            (None, _) => names
-                .iter()
-                .map(|name| writer.definition(name).map(Target::defined))
-                .collect::<Result<_>>()?,
+            (None, _) => {
+                let mut targets = Vec::new();
+                for name in &names {
+                    targets.extend(unless_dropped(&writer, name)?.map(Target::defined));
+                }
+                targets
+            }
         };
+        if targets.is_empty() {
+            writeln!(out, "these containers are already dropped")?;
+            return Ok(Report::of(Outcome::Unchanged));
+        }
         check_permitted(&writer, &targets)?;
         if !self.force {
             warn_of(&targets);
             confirm("Drop them?")?;
         }
         let network = writer.nodes.retry(Connection::network_id)?;
-        let nodes = Connection::of(&writer.nodes.client.retrying_for(writer.nodes.patience));
+        let mut sent = Sent::Committed;
         for (number, some) in targets.chunks(DROPS_PER_BATCH).enumerate() {
             // With the id, a container that was created again after the prompt is safe.
             let payload =
@@ -93,23 +101,28 @@ impl DropContainers {
             let nonce = nonce::naming(network, dgt_client::new_nonce()?);
             let drops =
                 Vec::from_iter(some.iter().map(|target| payload(target).transaction().with_nonce(&nonce)));
-            let sent = submit::send(out, &nodes, writer.signer.sign_round(&drops, 1)?, &[], writer.wait);
-            if sent.is_err() && number > 0 {
+            let result = writer.commit(out, &writer.signer.sign_round(&drops, 1)?, &[]);
+            if result.is_err() && number > 0 {
                 let (done, all) = (number * DROPS_PER_BATCH, targets.len());
                 tell(format_args!("note: this error does not affect the first {done} of the {all} drops"));
             }
-            sent?;
+            sent = result?;
         }
         tell("note: the rows occupy space until `dgt container sweep` removes them");
-        Ok(())
+        let dropped: Vec<&Target> = targets.iter().collect();
+        print_effect(out, sent, format_args!("dropped {}", some_names(&dropped)))
     }
 
-    fn drop_one(&self, out: &mut dyn Write, writer: &ContainerWriter, name: &Identifier) -> Result<()> {
-        let definition = writer.definition(name)?;
+    fn drop_one(&self, out: &mut dyn Write, writer: &ContainerWriter, name: &Identifier) -> Result<Report> {
+        let Some(definition) = unless_dropped(writer, name)? else {
+            writeln!(out, "the container {name} is already dropped")?;
+            return Ok(Report::of(Outcome::Unchanged));
+        };
         if definition.options.private.is_some() && !self.force {
             Erasure::Drop(writer, &definition).confirm()?;
         }
-        writer.send(out, &writer.payload_for(&definition, Verb::Drop))
+        let sent = writer.send(out, &writer.payload_for(&definition, Verb::Drop))?;
+        print_effect(out, sent, format_args!("dropped the container {name}"))
     }
 
     fn owned_by(&self, writer: &ContainerWriter, member: &str) -> Result<Vec<Target>> {
@@ -133,6 +146,15 @@ impl DropContainers {
             if prefix.is_empty() { "" } else { " whose name begins with that prefix" }
         );
         containers.into_iter().map(Target::listed).collect()
+    }
+}
+
+/// `None` if the container is dropped already. A name that no container has had is an error, because it may be mistyped.
+fn unless_dropped(writer: &ContainerWriter, name: &Identifier) -> Result<Option<Definition>> {
+    match writer.nodes.retry(|node| remote::slot(node, name))? {
+        Some(DefinitionSlot::Dropped { name: dropped, .. }) if dropped == *name => Ok(None),
+        Some(DefinitionSlot::Live(definition)) if definition.name == *name => Ok(Some(*definition)),
+        _ => bail!(remote::unknown(name)),
     }
 }
 

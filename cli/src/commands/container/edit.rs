@@ -6,11 +6,11 @@ use std::io::{Read as _, Write};
 use std::str::FromStr;
 use std::time::{Duration, Instant};
 
-use anyhow::{Context as _, Result, anyhow, bail, ensure};
+use anyhow::{Context as _, Error, Result, anyhow, bail, ensure};
 use clap::Args;
 use dgt_client::api::RejectionCode;
 use dgt_client::{Delete, Put, Step};
-use ledger_types::{Address, Hash};
+use ledger_types::Hash;
 use txfamilies::container::limits::BODY_BYTES;
 use txfamilies::container::{
     Column, ColumnType, Condition, Definition, Groups, Identifier, Row, Slip, TableSchema, Value, Verb,
@@ -23,12 +23,12 @@ use super::existing::ExistingRow;
 use super::holding::{PublishFlag, SlipGuard};
 use super::omitted::{Omission, OmissionFlags};
 use super::remote;
-use super::writer::{ContainerWriter, Needs, back_off};
+use super::writer::{ContainerWriter, Needs, back_off, print_effect};
 use crate::ask::{NoDoubt, confirm, doubt, warn};
-use crate::outcome;
-use crate::writing::idempotency::{IdempotencyFlag, KeyedWriter, Purpose};
+use crate::outcome::{Outcome, RefusalCode, Report, WithReport as _, refusal};
+use crate::writing::commit::BatchRejected;
+use crate::writing::keyed::{IdempotencyFlag, KeyedWriter, Purpose};
 use crate::writing::signing::Signing;
-use crate::writing::submit::NotCommitted;
 
 pub(super) const VALUE_ONLY: &str = "give only the key's value, without COLUMN=";
 
@@ -43,8 +43,8 @@ struct VersionFlag {
 pub(crate) struct PutRow {
     /// The container's name.
     name: Identifier,
-    /// The column values; omitted columns become NULL, unless you pass --merge. Give times in ISO 8601 or as `now`, and
-    /// blobs in hex or as @FILE.
+    /// The column values. If the existing row has a value in a column that you omit, pass --merge or --replace. Give
+    /// times in ISO 8601 or as `now`, and blobs in hex or as @FILE.
     #[arg(required = true, value_name = "COLUMN=VALUE", value_parser = pair::<Identifier, String>)]
     values: Vec<(Identifier, String)>,
     #[command(flatten)]
@@ -73,22 +73,22 @@ enum CheckedRow {
 }
 
 impl PutRow {
-    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<Report> {
         if let Some(key) = self.idempotency.key() {
-            ensure!(
-                !self.omission.merges(),
-                "--merge cannot be combined with --idempotency-key, because a retry could merge other values. Give all \
-                 columns, or use --merge with --if-version"
-            );
+            if self.omission.merges() {
+                return Err(refusal(
+                    RefusalCode::Usage,
+                    "--merge cannot be combined with --idempotency-key, because a retry could merge other values. Give \
+                     all columns, or use --merge with --if-version",
+                ));
+            }
             return self.run_with_key(out, key);
         }
         let writer = self.writer()?;
-        let (definition, addresses) =
-            self.retrying(out, |out, is_first_try| self.write(out, &writer, is_first_try))?;
-        self.copies.confirm(out, &writer, &definition, &addresses)
+        self.retrying(|is_first_try| self.write(out, &writer, is_first_try))
     }
 
-    fn run_with_key(&self, out: &mut dyn Write, key: &Label) -> Result<()> {
+    fn run_with_key(&self, out: &mut dyn Write, key: &Label) -> Result<Report> {
         let keyed = KeyedWriter::new(key, &self.signing)?;
         let mut target = None;
         let mut steps = |purpose, is_first_try| {
@@ -109,18 +109,36 @@ impl PutRow {
             row.resize(definition.whole().schema.columns().len(), Value::Null);
             target = Some((definition.clone(), definition.row_address(&definition.schema.key_of(&row))));
             let mut put = Put::new(definition, vec![row]).publishing();
-            if let Some(condition) = condition {
-                put = put.if_versions(condition.rows.into_iter().map(|(_, version)| version).collect());
+            // The client adds the condition on the definition itself.
+            if let Some(Condition { rows, .. }) = condition
+                && !rows.is_empty()
+            {
+                put = put.if_versions(rows.into_iter().map(|(_, version)| version).collect());
+            }
+            if self.omission.replaces() {
+                put = put.replace();
             }
             Ok(vec![put.into()])
         };
-        let written =
-            self.retrying(out, |out, is_first_try| keyed.write(out, |purpose| steps(purpose, is_first_try)))?;
-        let private = target.filter(|(definition, _)| definition.options.private.is_some());
-        match private.filter(|_| !written.is_repeat || self.copies.is_given()) {
-            Some((definition, address)) => self.copies.confirm(out, &self.writer()?, &definition, &[address]),
-            None => Ok(()),
+        let write = self.retrying(|is_first_try| keyed.write(out, |purpose| steps(purpose, is_first_try)))?;
+        if write.is_new() {
+            writeln!(out, "{}", self.effect())?;
         }
+        if let Some((definition, address)) = target
+            && definition.options.private.is_some()
+            && (write.is_new() || self.copies.is_given())
+        {
+            let copied = match self.writer() {
+                Ok(writer) => self.copies.confirm(out, &writer, &definition, &[address]),
+                Err(error) => Err(Report::of(Outcome::Incomplete).failing(error)),
+            };
+            return copied.map(Report::from).with_report(write.report);
+        }
+        Ok(write.report)
+    }
+
+    fn effect(&self) -> String {
+        format!("wrote 1 row to {}", self.name)
     }
 
     /// The version that the user demands of the row, if any. `Some(None)` demands that there is no row.
@@ -134,55 +152,43 @@ impl PutRow {
         ContainerWriter::new(&self.signing, &[], needs)
     }
 
-    /// Calls `write` again while other writers change the row that it has read. Only the last try's output is printed.
-    fn retrying<T>(
-        &self,
-        out: &mut dyn Write,
-        mut write: impl FnMut(&mut dyn Write, bool) -> Result<T>,
-    ) -> Result<T> {
+    /// Calls `write` again while other writers change the row or the definition that it has read. Its argument is true
+    /// for the first try.
+    fn retrying<T>(&self, mut write: impl FnMut(bool) -> Result<T>) -> Result<T> {
         let (began, mut is_first_try) = (Instant::now(), true);
         loop {
-            let mut said = Vec::new();
-            let written = write(&mut said, std::mem::take(&mut is_first_try));
-            let is_overtaken =
-                self.expected().is_none() && written.as_ref().is_err_and(NotCommitted::is_conflict);
-            if is_overtaken && back_off(began, Duration::from_secs(self.signing.wait)) {
-                continue;
-            }
-            // That nobody reads it is no reason to fail a command that has taken effect.
-            let _ = out.write_all(&said);
-            return match written {
-                Err(error) if is_overtaken => {
-                    let advice = "\nother writers kept changing the row, so nothing was written; try again, or raise \
-                         --wait";
-                    Err(NotCommitted::explained(&error, advice))
-                }
-                written => written,
+            let error = match write(std::mem::take(&mut is_first_try)) {
+                Err(error) if self.expected().is_none() && is_conflict(&error) => error,
+                written => return written,
             };
+            if !back_off(began, Duration::from_secs(self.signing.wait)) {
+                let advice =
+                    "other writers kept changing the row, so nothing was written; try again, or raise --wait";
+                return Err(Report::default().and(advice).failing(error));
+            }
         }
     }
 
     /// Reads what it needs, and posts one batch.
-    fn write(
-        &self,
-        out: &mut dyn Write,
-        writer: &ContainerWriter,
-        is_first_try: bool,
-    ) -> Result<(Definition, Vec<Address>)> {
+    fn write(&self, out: &mut dyn Write, writer: &ContainerWriter, is_first_try: bool) -> Result<Report> {
         let definition = writer.definition(&self.name)?;
-        let addresses = match self.check(writer, &definition, is_first_try)? {
+        let (report, addresses) = match self.check(writer, &definition, is_first_try)? {
             CheckedRow::Identical(row) => {
-                outcome::declare(outcome::Outcome::AlreadyDone);
                 writeln!(out, "{}: the row exists with these values", self.name)?;
-                vec![definition.row_address(&definition.schema.key_of(&row))]
+                (
+                    Report::of(Outcome::AlreadyDone),
+                    vec![definition.row_address(&definition.schema.key_of(&row))],
+                )
             }
             CheckedRow::New(row, condition) => {
                 let put = writer.put(&definition, vec![row])?;
-                writer.send_with(out, (&put.payload, &Groups::new()), condition.as_ref(), &put.bodies)?;
-                put.addresses
+                let sent =
+                    writer.send_with(out, (&put.payload, &Groups::new()), condition.as_ref(), &put.bodies)?;
+                (print_effect(out, sent, self.effect())?, put.addresses)
             }
         };
-        Ok((definition, addresses))
+        self.copies.confirm(out, writer, &definition, &addresses)?;
+        Ok(report)
     }
 
     /// The whole row as the arguments give it. `now_ms` is `None` if the row must be the same in each run.
@@ -263,25 +269,35 @@ impl PutRow {
         let is_merged = omission.merges() && omission.needs_old_rows();
         if let Some(expected) = expected.filter(|it| is_merged && *it != version) {
             // The row could return to that version, and would then get the values of this one.
-            outcome::note_rejection(RejectionCode::Conflict);
-            bail!(
-                "{}the row does not have the version {}",
-                Condition::CONFLICT,
-                expected.unwrap_or(Hash::ZERO)
-            );
+            let version = expected.unwrap_or(Hash::ZERO);
+            return Err(conflict(format_args!("the row does not have the version {version}")));
         }
-        // Without waiting, nobody would read the row again after a conflict.
-        let is_guarded = omission.relies_on_old_rows() && !writer.wait.is_zero();
-        if is_merged && expected.is_none() && writer.wait.is_zero() {
-            doubt("with --wait 0, --merge can overwrite a change that is not committed yet")?;
+        // Without waiting, nobody reads the row again after a conflict, so only an omitted value is worth one.
+        let is_guarded =
+            omission.relies_on_old_rows() && (omission.omits_columns() || !writer.wait.is_zero());
+        let rows = match expected {
+            Some(expected) => vec![(key, expected)],
+            None if is_guarded => vec![(key, version)],
+            None => Vec::new(),
+        };
+        // A version that the user gives is older than the definition, so that row has no value in a later column.
+        let needs_definition = is_merged || (expected.is_none() && omission.relies_on_columns());
+        if rows.is_empty() && !needs_definition {
+            return Ok(CheckedRow::New(row, None));
         }
-        let condition = expected.or(is_guarded.then_some(version)).map(|version| Condition {
-            name: definition.name.clone(),
-            was: is_merged.then(|| definition.digest()),
-            rows: vec![(key, version)],
-        });
+        let was = if needs_definition { Some(definition.digest()) } else { None };
+        let condition = Some(Condition { name: definition.name.clone(), was, rows });
         Ok(CheckedRow::New(row, condition))
     }
+}
+
+/// The error of a condition that a read has shown not to hold.
+fn conflict(reason: impl Display) -> Error {
+    Report::rejected(RejectionCode::Conflict).failing(anyhow!("{}{reason}", Condition::CONFLICT))
+}
+
+fn is_conflict(error: &Error) -> bool {
+    BatchRejected::code_of(error).or(Report::of_error(error).rejection()) == Some(RejectionCode::Conflict)
 }
 
 fn read_blob(path: &str) -> Result<Value> {
@@ -315,9 +331,14 @@ pub(crate) struct DeleteRow {
 }
 
 impl DeleteRow {
-    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<Report> {
+        let effect = format!("deleted 1 row from {}", self.name);
         if let Some(key) = self.idempotency.key() {
-            return KeyedWriter::new(key, &self.signing)?.write(out, |purpose| self.steps(purpose)).map(drop);
+            let write = KeyedWriter::new(key, &self.signing)?.write(out, |purpose| self.steps(purpose))?;
+            if write.is_new() {
+                writeln!(out, "{effect}")?;
+            }
+            return Ok(write.report);
         }
         let writer = self.writer()?;
         let definition = writer.definition(&self.name)?;
@@ -330,7 +351,8 @@ impl DeleteRow {
         };
         let condition = self.version.if_version.map(condition);
         let payload = writer.payload_for(&definition, Verb::Delete(vec![key]));
-        writer.send_with(out, (&payload, &Groups::new()), condition.as_ref(), &[])
+        let sent = writer.send_with(out, (&payload, &Groups::new()), condition.as_ref(), &[])?;
+        print_effect(out, sent, effect)
     }
 
     fn steps(&self, purpose: Purpose) -> Result<Vec<Step>> {
@@ -353,11 +375,9 @@ impl DeleteRow {
     fn check(&self, writer: &ContainerWriter, definition: &Definition, key: &Row) -> Result<()> {
         // Check that the row exists. Deleting a missing row succeeds, which would hide a mistyped key.
         let address = definition.row_address(key);
-        let conflict = self.version.if_version.map_or("", |_| Condition::CONFLICT);
-        let missing = || format!("{conflict}{}", no_row(&self.name, &self.row));
         if writer.nodes.retry(|node| node.state(&address))?.is_none() {
-            self.version.if_version.iter().for_each(|_| outcome::note_rejection(RejectionCode::Conflict));
-            bail!(missing());
+            let missing = no_row(&self.name, &self.row);
+            return Err(if self.version.if_version.is_some() { conflict(missing) } else { anyhow!(missing) });
         }
         // An insert-only container rejects it.
         if definition.options.private.is_some() && !definition.options.insert_only && !self.force {

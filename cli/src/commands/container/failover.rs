@@ -8,7 +8,7 @@ use dgt_client::api::NodeState;
 use dgt_client::{Client, Error};
 
 use crate::connection::client::Connection;
-use crate::connection::in_flight;
+use crate::connection::slowdown;
 use crate::writing::signing::Signing;
 
 // The options of commands that send many batches.
@@ -36,7 +36,7 @@ impl Failover {
     /// Connects to the first node that responds, and also returns its status. If no node responds, the URL is probably
     /// wrong, so this fails without retrying.
     pub(super) fn connect(signing: &Signing, fallbacks: &[String]) -> Result<(Self, NodeState)> {
-        let client = signing.connection.with_fallbacks(fallbacks, in_flight::warn_of_retry)?;
+        let client = signing.connection.with_fallbacks(fallbacks, slowdown::warn_of_retry)?;
         let impatient = Self { client, patience: Duration::ZERO };
         let status = impatient.retry(Connection::node_state)?;
         Ok((Self { patience: Duration::from_secs(signing.wait), ..impatient }, status))

@@ -16,8 +16,9 @@ use super::holding::check_not_private;
 use super::names::new_name;
 use super::rejects::RejectsFile;
 use super::target::ImportTarget;
-use super::upload::upload;
+use super::upload::{ImportTotals, upload};
 use super::writer::ContainerWriter;
+use crate::ask::tell;
 use crate::output::{printable, shell_word};
 use dgt::text_file::read_text_file;
 
@@ -77,6 +78,7 @@ impl ExportImport {
         options: &CsvOptions,
         flags: &ExportFlags,
         rejects: Option<PathBuf>,
+        totals: &mut ImportTotals,
     ) -> Result<()> {
         let containers = self.containers(options)?;
         let mut targets = Vec::new();
@@ -91,7 +93,7 @@ impl ExportImport {
                 check_not_private(writer, &target.definition, false)?;
             }
             targets.push((container, target));
-            table.notes.iter().for_each(|note| eprintln!("note: {name}: {note}"));
+            table.notes.iter().for_each(|note| tell(format_args!("note: {name}: {note}")));
         }
         let mut rejects = rejects.map(|path| RejectsFile::new(path, None));
         let mut check =
@@ -119,11 +121,12 @@ impl ExportImport {
             let recheck = |staged| {
                 let checker = RowChecker::new(&definition, writer.now_ms(), None)?;
                 let mut checker = checker.again(staged, Default::default(), Vec::new());
-                // Nothing else makes an export depend on the rows that it has read.
-                checker.protect_existing_rows(KEYLESS);
+                if container.table.numbers_rows() {
+                    checker.protect_existing_rows(KEYLESS);
+                }
                 checker.finish(&writer.nodes, &definition)
             };
-            upload(out, writer, &definition, rows, &recheck)?;
+            upload(out, writer, &definition, rows, &recheck, totals)?;
         }
         Ok(())
     }
@@ -193,7 +196,7 @@ impl ExportImport {
 /// The properties files that a folder or an index stands for; otherwise the path itself.
 fn properties_files(path: &Path) -> Result<Vec<PathBuf>> {
     if path.file_name().and_then(OsStr::to_str).is_some_and(|name| WITHOUT_ROWS.contains(&name)) {
-        eprintln!("note: skipping {}: views and users are not imported", shown(path));
+        tell(format_args!("note: skipping {}: views and users are not imported", shown(path)));
         return Ok(Vec::new());
     }
     if !path.is_dir() {

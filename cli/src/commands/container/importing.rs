@@ -22,10 +22,11 @@ use super::omitted::OmissionFlags;
 use super::plain_keys::Readings;
 use super::rejects::RejectsFile;
 use super::target::ImportTarget;
-use super::upload::upload;
+use super::upload::{ImportTotals, upload};
 use super::writer::{ContainerWriter, Needs};
-use crate::ask::{NoDoubt, confirm, doubt, unasked, warn};
+use crate::ask::{NoDoubt, confirm, doubt, tell, unasked, warn};
 use crate::local::files::open_input;
+use crate::outcome::{Report, WithReport as _, interruption};
 use crate::output::rows_text;
 
 #[derive(Debug, Args)]
@@ -65,7 +66,14 @@ pub(crate) struct ImportRows {
 }
 
 impl ImportRows {
-    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<Report> {
+        let mut totals = ImportTotals::default();
+        interruption::set_progress(totals.report());
+        let imported = self.import(out, &mut totals);
+        imported.map(Report::from).with_report(totals.report())
+    }
+
+    fn import(&self, out: &mut dyn Write, totals: &mut ImportTotals) -> Result<()> {
         let needs = if self.dry_run { Needs::Nothing } else { Needs::Freshness };
         let connect = || ContainerWriter::new(&self.bulk.signing, &self.bulk.fallback, needs);
         if let Some(export) = ExportImport::of(&self.name_or_export, &self.files)? {
@@ -79,7 +87,7 @@ impl ImportRows {
                 "--dry-run, --type and --primary-key do not apply to a GridDB export"
             );
             let options = self.csv.clone().into_options(self.times.clone().into());
-            return export.run(out, &connect()?, &options, &self.griddb, self.rejects.clone());
+            return export.run(out, &connect()?, &options, &self.griddb, self.rejects.clone(), totals);
         }
         ensure!(self.griddb.is_empty(), "--map-container applies only to a GridDB export");
         let [path] = &self.files[..] else {
@@ -88,7 +96,7 @@ impl ImportRows {
             )
         };
         let name = new_name(&self.name_or_export).map_err(Error::msg)?;
-        self.import_file(out, &connect()?, &name, path)
+        self.import_file(out, &connect()?, &name, path, totals)
     }
 
     fn import_file(
@@ -97,6 +105,7 @@ impl ImportRows {
         writer: &ContainerWriter,
         name: &Identifier,
         path: &Path,
+        totals: &mut ImportTotals,
     ) -> Result<()> {
         let existing = (!self.creation.create).then(|| ImportTarget::existing(writer, name)).transpose()?;
         let (label, source) = open_input(path)?;
@@ -107,7 +116,7 @@ impl ImportRows {
         let has_formats = file.has_two_readings();
         let suggest_plain = |_: &Error| {
             if has_formats {
-                eprintln!("note: the cell formats are applied; to ignore them, add --cells plain");
+                tell("note: the cell formats are applied; to ignore them, add --cells plain");
             }
         };
         let target = match existing {
@@ -158,11 +167,11 @@ impl ImportRows {
         table.rows(&mut file)?.try_for_each(|row| checker.check(&label, row?)).inspect_err(suggest_plain)?;
         let rows = checker.finish(&writer.nodes, &target.definition).inspect_err(suggest_plain)?;
         if table.numbered_column().is_some() && rows.skipped.unchanged > 0 {
-            eprintln!(
+            tell(format_args!(
                 "note: skipping {} that {name} already contains under the same row numbers; if this is a \
                  different file, add --first-row",
                 rows_text(rows.skipped.unchanged)
-            );
+            ));
         }
         if !table.warnings().is_empty() {
             (if self.dry_run { unasked } else { confirm })("Import the file anyway?")?;
@@ -171,7 +180,7 @@ impl ImportRows {
             let summary = format!("{name}: {} would be written", rows_text(rows.staged.count()));
             // With --create, the output is the argument of another command.
             match self.creation.create {
-                true => eprintln!("{summary}"),
+                true => tell(summary),
                 false => writeln!(out, "{summary}")?,
             }
             return Ok(());
@@ -184,7 +193,7 @@ impl ImportRows {
             protection.iter().for_each(|reason| checker.protect_existing_rows(reason));
             checker.finish(&writer.nodes, &definition)
         };
-        upload(out, writer, &definition, rows, &recheck)?;
+        upload(out, writer, &definition, rows, &recheck, totals)?;
         self.copies.confirm(out, writer, &definition, &addresses)
     }
 
@@ -237,5 +246,5 @@ fn plan(
 }
 
 fn print_notes(notes: &[String]) {
-    notes.iter().for_each(|note| eprintln!("note: {note}"));
+    notes.iter().for_each(|note| tell(format_args!("note: {note}")));
 }

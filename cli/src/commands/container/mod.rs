@@ -33,6 +33,8 @@ use std::io::Write;
 use anyhow::Result;
 use clap::Subcommand;
 
+use crate::outcome::Report;
+
 #[derive(Debug, Subcommand)]
 pub(super) enum ContainerCommand {
     /// Create a container. The signing key becomes its owner.
@@ -45,7 +47,7 @@ pub(super) enum ContainerCommand {
     Rows(read::ListRows),
     /// List the changes to a row, newest first, also if it has been deleted.
     History(history::RowHistory),
-    /// Write one row. An existing row with the same key is replaced entirely, unless you pass --merge.
+    /// Write one row. To change only some columns of an existing row, pass --merge.
     Put(edit::PutRow),
     /// Delete one row.
     Delete(edit::DeleteRow),
@@ -63,20 +65,20 @@ pub(super) enum ContainerCommand {
 }
 
 impl ContainerCommand {
-    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<Report> {
         match self {
             Self::Create(command) => command.run(out),
-            Self::List(command) => command.run(out),
-            Self::Show(command) => command.run(out),
-            Self::Rows(command) => command.run(out),
-            Self::History(command) => command.run(out),
+            Self::List(command) => command.run(out).map(Report::from),
+            Self::Show(command) => command.run(out).map(Report::from),
+            Self::Rows(command) => command.run(out).map(Report::from),
+            Self::History(command) => command.run(out).map(Report::from),
             Self::Put(command) => command.run(out),
             Self::Delete(command) => command.run(out),
             Self::Alter(command) => command.run(out),
             Self::Drop(command) => command.run(out),
             Self::Sweep(command) => command.run(out),
             Self::Import(command) => command.run(out),
-            Self::Export(command) => command.run(out),
+            Self::Export(command) => command.run(out).map(Report::from),
         }
     }
 }

@@ -1,5 +1,5 @@
-//! The columns that a `put` or an import does not supply. The ledger replaces whole rows, so their values are erased
-//! unless they are copied from the existing row.
+//! The columns that a `put` or an import does not supply. The ledger replaces whole rows, so a write that would
+//! erase their values is refused, unless the user chooses to copy them from the existing row or to erase them.
 
 use std::collections::BTreeSet;
 
@@ -8,14 +8,15 @@ use clap::Args;
 use txfamilies::container::{Column, Definition, Row, RowError, TableSchema, Value};
 
 use super::erasure::Erasure;
-use crate::ask::{NoDoubt, confirm, unasked, warn};
+use crate::ask::{NoDoubt, confirm_or_refuse, has_person, unasked, warn};
+use crate::outcome::{Outcome, RefusalCode, Report, refusal};
 
 #[derive(Clone, Copy, Debug, Default, Args)]
 pub(super) struct OmissionFlags {
     /// In existing rows, keep the values of the columns that you leave out.
     #[arg(long)]
     merge: bool,
-    /// Replace existing rows entirely, without a prompt or a warning: the columns that you leave out become NULL.
+    /// Replace existing rows entirely: the columns that you leave out become NULL.
     #[arg(long, conflicts_with = "merge")]
     replace: bool,
     /// The position of the first private column in a whole row. Its erased values are gone for good.
@@ -31,6 +32,10 @@ impl OmissionFlags {
 
     pub(super) fn merges(self) -> bool {
         self.merge
+    }
+
+    pub(super) fn replaces(self) -> bool {
+        self.replace
     }
 
     /// The schema that the input must satisfy. When merging, an existing row can supply the NOT NULL columns.
@@ -61,11 +66,25 @@ impl<'a> Omission<'a> {
         self.flags.merge
     }
 
-    /// Whether [`Self::meet`] can have an effect. An insert-only container loses nothing: it rejects the change.
+    /// Whether the write must not erase an omitted value. An insert-only container loses nothing: it rejects the change.
+    fn may_lose(&self) -> bool {
+        !self.flags.replace && !self.definition.options.insert_only
+    }
+
+    /// Whether the write is right only as long as the container gets no further column, which it would omit unchecked.
+    pub(super) fn relies_on_columns(&self) -> bool {
+        self.flags.merge || self.may_lose()
+    }
+
+    pub(super) fn omits_columns(&self) -> bool {
+        self.has_absent || !self.columns.is_empty()
+    }
+
+    /// Whether [`Self::meet`] can have an effect.
     pub(super) fn needs_old_rows(&self) -> bool {
-        let may_lose = !self.flags.replace && !self.definition.options.insert_only;
+        let may_lose = self.may_lose();
         let may_replace = may_lose && !self.flags.merge && self.flags.private_from.is_some();
-        may_replace || ((self.has_absent || !self.columns.is_empty()) && (self.flags.merge || may_lose))
+        may_replace || (self.omits_columns() && self.relies_on_columns())
     }
 
     /// Notes the further columns that one row omits.
@@ -76,8 +95,7 @@ impl<'a> Omission<'a> {
     /// Whether the write is right only as long as the old rows are those that it has met. It is not if the user has
     /// been told of all that it may erase, and has gone on.
     pub(super) fn relies_on_old_rows(&self) -> bool {
-        let omits_nothing = self.columns.is_empty() && !self.has_absent;
-        self.needs_old_rows() && self.losses.1 == 0 && !(omits_nothing && self.replaced > 0)
+        self.needs_old_rows() && self.losses.1 == 0 && (self.omits_columns() || self.replaced == 0)
     }
 
     pub(super) fn notes(&self) -> impl Iterator<Item = String> {
@@ -147,48 +165,49 @@ impl<'a> Omission<'a> {
         checked.map_err(|error| anyhow!("{}; nothing was imported", error.at(format_args!("line {line}"))))
     }
 
-    /// If values would be lost, warns, and asks a person at a terminal. With private columns, it fails.
+    /// If values would be lost, asks a person at a terminal, and refuses a script. With private columns, it refuses both.
     pub(super) fn confirm_losses(&self) -> Result<()> {
-        if !self.warn_of_losses() {
-            return self.replacement().iter().try_for_each(Erasure::confirm);
-        }
-        ensure!(
-            self.flags.private_from.is_none(),
-            "nothing was written: the write would erase values in a container with private columns. Add --merge to \
-             keep those values, or --replace to erase them"
-        );
-        confirm("Erase them?")
+        let Some(loss) = self.loss() else { return self.replacement().iter().try_for_each(Erasure::confirm) };
+        let consent = if self.flags.private_from.is_some() {
+            Err(refusal(RefusalCode::Usage, &loss))
+        } else {
+            confirm_or_refuse(&format!("{loss}.\nErase them?"), &loss)
+        };
+        // The value may have appeared after the first check, so that a batch of this command was rejected.
+        consent.map_err(|error| Report::of(Outcome::Refused).failing(error))
     }
 
     /// The same for a dry run, which asks nothing.
     pub(super) fn rehearse_losses(&self) -> Result<()> {
-        let (loses, replacement) = (self.warn_of_losses(), self.replacement());
-        replacement.iter().try_for_each(Erasure::warn)?;
-        if loses || replacement.is_some() { unasked("Erase them?") } else { Ok(()) }
+        if let Some(loss) = self.loss() {
+            if !has_person() || self.flags.private_from.is_some() {
+                return Err(refusal(RefusalCode::Usage, loss));
+            }
+            warn(NoDoubt::Certain, loss);
+        }
+        let Some(replacement) = self.replacement() else { return Ok(()) };
+        replacement.warn()?;
+        unasked("Erase them?")
     }
 
     fn replacement(&self) -> Option<Erasure<'a>> {
         (self.replaced > 0).then_some(Erasure::Replace(&self.definition.name, self.replaced))
     }
 
-    /// Returns whether values would be lost.
-    fn warn_of_losses(&self) -> bool {
+    /// Says which values would be lost, if any.
+    fn loss(&self) -> Option<String> {
         let rows = match self.losses.1 {
-            0 => return false,
+            0 => return None,
             1 => "1 existing row".to_owned(),
             count => format!("{count} existing rows"),
         };
         let names: Vec<_> = self.losses.0.iter().map(|at| self.column(*at).name.as_str()).collect();
-        warn(
-            NoDoubt::Asked,
-            format_args!(
-                "this erases the values of {} in {rows} of {}; add --merge to keep the values, or --replace to erase \
-                 them without this warning",
-                names.join(", "),
-                self.definition.name
-            ),
-        );
-        true
+        Some(format!(
+            "this would erase the values of {} in {rows} of {}. Add --merge to keep those values, or --replace to \
+             erase them",
+            names.join(", "),
+            self.definition.name
+        ))
     }
 
     /// The positions of the NOT NULL columns in which `row` has no value.

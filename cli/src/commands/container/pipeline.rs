@@ -6,17 +6,16 @@ use std::collections::VecDeque;
 use std::time::{Duration, Instant};
 
 use anyhow::Result;
-use dgt_client::api::{RejectionCode, WaitingCode};
+use dgt_client::api::RejectionCode;
 use dgt_client::{Bytes, Error, Pipeline};
 use import::StagedRows;
-use ledger_types::Address;
 use ledger_types::proto::client as proto;
+use ledger_types::{Address, Hash};
 use txfamilies::container::{Condition, Definition, Groups, Payload, Row, Verb};
 
-use super::checking::Guard;
 use super::writer::{ContainerWriter, VALID_MS};
-use crate::connection::{in_flight, slowdown};
-use crate::writing::submit::BatchRejected;
+use crate::connection::slowdown;
+use crate::writing::commit::BatchRejected;
 
 /// The maximum number of batches in flight. This is enough to fill three blocks, so that the network never waits for
 /// the client, and still leaves room in the pool for other clients.
@@ -35,14 +34,14 @@ pub(super) struct BatchPipeline<'a> {
     batches: Pipeline,
     /// The payload of each batch in flight, oldest first. Its rows are whole.
     pending: VecDeque<Payload>,
-    /// The id of the last batch that was posted.
-    newest: String,
     pub(super) committed_rows: u64,
     /// Is called with `committed_rows` after each committed batch.
     pub(super) on_commit: &'a dyn Fn(u64),
     /// With this, a put takes effect only if its rows still have the versions against which they were checked.
-    pub(super) guard: Option<(&'a StagedRows, Guard)>,
-    /// The rows of the puts for which that did not hold.
+    pub(super) checked: Option<&'a StagedRows>,
+    /// With this, a put takes effect only if the container's definition still has this digest.
+    pub(super) digest: Option<Hash>,
+    /// The rows of the puts for which either did not hold.
     pub(super) overtaken: Vec<Address>,
 }
 
@@ -54,10 +53,10 @@ impl<'a> BatchPipeline<'a> {
             target,
             batches,
             pending: VecDeque::new(),
-            newest: String::new(),
             committed_rows: 0,
             on_commit: &|_| (),
-            guard: None,
+            checked: None,
+            digest: None,
             overtaken: Vec::new(),
         }
     }
@@ -76,7 +75,7 @@ impl<'a> BatchPipeline<'a> {
             self.settle_oldest()?;
         }
         match self.post(payload) {
-            Ok(id) => self.newest = id,
+            Ok(()) => {}
             // Admitted batches commit whatever the budget is, so the command can still report them exactly.
             Err(error) if error.downcast_ref().and_then(Error::over_budget).is_some() => {
                 return self.drain(|_| ()).and(Err(error));
@@ -87,21 +86,15 @@ impl<'a> BatchPipeline<'a> {
         Ok(())
     }
 
-    /// Returns the batch's id. Waiting for a budget has no time limit, unless the user has given `--wait`.
-    fn post(&mut self, payload: &Payload) -> Result<String> {
+    /// Waiting for a budget has no time limit, unless the user has given `--wait`.
+    fn post(&mut self, payload: &Payload) -> Result<()> {
         let ((mut batch, mut bodies), mut signed) = (self.sign(payload)?, Instant::now());
         let (mut may_have_arrived, first_try) = (false, Instant::now());
         loop {
-            in_flight::add([batch.header_signature.clone()].into_iter(), self.writer.nodes.client.clone())?;
             let began = Instant::now();
-            let Err(error) = self.batches.push_private(&batch, &bodies) else {
-                return Ok(batch.header_signature);
-            };
+            let Err(error) = self.batches.push_private(&batch, &bodies) else { return Ok(()) };
             may_have_arrived |= matches!(error, Error::Undecided { .. });
-            if !may_have_arrived {
-                in_flight::remove_unless_open([&batch.header_signature], &error);
-            }
-            let error = in_flight::last_failure(error);
+            let error = last_failure(error);
             if slowdown::is_wait_given() && first_try.elapsed() >= self.writer.wait {
                 return Err(error.into());
             }
@@ -129,15 +122,18 @@ impl<'a> BatchPipeline<'a> {
     }
 
     fn condition(&self, verb: &Verb) -> Result<Option<Condition>> {
-        let (Some((checked, guard)), Some(definition), Verb::Put(rows)) = (self.guard, self.target, verb)
-        else {
+        let (Some(definition), Verb::Put(rows)) = (self.target, verb) else { return Ok(None) };
+        let mut versions = Vec::new();
+        if let Some(checked) = self.checked {
+            for key in rows.iter().map(|row| definition.schema.key_of(row)) {
+                let version = checked.version(&definition.row_address(&key))?;
+                versions.push((key, version));
+            }
+        }
+        if versions.is_empty() && self.digest.is_none() {
             return Ok(None);
-        };
-        let keys = rows.iter().map(|row| definition.schema.key_of(row));
-        let rows =
-            keys.map(|key| checked.version(&definition.row_address(&key)).map(|version| (key, version)));
-        let (name, was) = (definition.name.clone(), (guard == Guard::Merge).then(|| definition.digest()));
-        Ok(Some(Condition { name, was, rows: rows.collect::<Result<_, _>>()? }))
+        }
+        Ok(Some(Condition { name: definition.name.clone(), was: self.digest, rows: versions }))
     }
 
     /// Waits for all batches in flight. After each batch, calls `report` with the number of rows committed so far.
@@ -147,13 +143,6 @@ impl<'a> BatchPipeline<'a> {
             report(self.committed_rows);
         }
         Ok(())
-    }
-
-    /// Whether the last batch has yet to leave its node.
-    fn waits_for_links(&self) -> bool {
-        let client = self.writer.nodes.client.retrying_for(Duration::ZERO);
-        let statuses = client.statuses(&[&self.newest], Duration::ZERO).unwrap_or_default();
-        statuses.iter().any(|status| status.waits_for() == Some(WaitingCode::Unsent))
     }
 
     /// Keeps rows for another check, instead of sending them.
@@ -168,10 +157,9 @@ impl<'a> BatchPipeline<'a> {
         else {
             return Ok(());
         };
-        let status = verdict.map_err(in_flight::last_failure)?;
-        in_flight::is_settled_by(&status);
+        let status = verdict.map_err(last_failure)?;
         let Some(rejected) = BatchRejected::of(&status) else {
-            if began.elapsed() >= SLOW && self.waits_for_links() {
+            if began.elapsed() >= SLOW && self.batches.waits_for_links() {
                 slowdown::note_backlog();
             }
             match &verb {
@@ -202,6 +190,14 @@ impl<'a> BatchPipeline<'a> {
         let soon_ms = self.writer.now_ms().saturating_add(EXPIRY_MARGIN_MS);
         rows.retain(|row| !definition.has_expired(row, soon_ms));
         (rows.len() < count).then(|| self.writer.payload_for(definition, Verb::Put(rows)))
+    }
+}
+
+/// Names only what went wrong, because the command ends with advice on the batches that may still be committed.
+fn last_failure(error: Error) -> Error {
+    match error {
+        Error::Undecided { cause: Some(cause), .. } => *cause,
+        error => error,
     }
 }
 

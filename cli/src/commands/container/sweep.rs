@@ -11,8 +11,9 @@ use txfamilies::container::{DefinitionSlot, Identifier, NAMESPACE, Verb, next_de
 
 use super::failover::{BulkSigning, Failover};
 use super::pipeline::BatchPipeline;
-use super::writer::ContainerWriter;
+use super::writer::{ContainerWriter, print_effect};
 use super::{edit, remote};
+use crate::outcome::Report;
 use crate::output::progress::Progress;
 use crate::output::rows_text;
 use dgt::containers::sweepable;
@@ -29,7 +30,7 @@ pub(crate) struct SweepRows {
 }
 
 impl SweepRows {
-    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<Report> {
         let writer = ContainerWriter::connect(&self.bulk.signing, &self.bulk.fallback)?;
         let mut sweeper = Sweeper {
             writer: &writer,
@@ -45,10 +46,12 @@ impl SweepRows {
             Some(name) => {
                 let definition = writer.definition(name)?;
                 let address = definition.row_address(&edit::key(&definition.schema, &self.row)?);
-                return writer.send(out, &writer.payload(name, Verb::Sweep(vec![address.into()])));
+                let sent = writer.send(out, &writer.payload(name, Verb::Sweep(vec![address.into()])))?;
+                return print_effect(out, sent, format_args!("swept the row with this key from {name}"));
             }
         }
-        Ok(writeln!(out, "{} swept", rows_text(sweeper.finish()?))?)
+        writeln!(out, "{} swept", rows_text(sweeper.finish()?))?;
+        Ok(Report::default())
     }
 }
 

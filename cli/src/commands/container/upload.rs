@@ -14,8 +14,8 @@ use super::checking::{CheckedRows, Guard, SkippedRows};
 use super::pipeline::BatchPipeline;
 use super::writer::{ContainerWriter, back_off};
 use crate::connection::client::Connection;
-use crate::connection::{in_flight, slowdown};
-use crate::outcome;
+use crate::connection::slowdown;
+use crate::outcome::{Report, interruption};
 use crate::output::progress::Progress;
 use crate::output::rows_text;
 use crate::writing::list_size;
@@ -26,16 +26,40 @@ const PUT_BYTES: usize = PAYLOAD_BYTES / 4;
 /// Checks rows once more against those of the ledger.
 pub(super) type Recheck<'a> = &'a dyn Fn(StagedRows) -> Result<CheckedRows>;
 
+/// What an import has done so far, in all its containers.
+#[derive(Clone, Copy, Default)]
+pub(super) struct ImportTotals {
+    written: u64,
+    skipped: SkippedRows,
+}
+
+impl ImportTotals {
+    pub(super) fn report(self) -> Report {
+        Report::default().with("rows_written", self.written).with("rows_skipped", self.skipped)
+    }
+
+    fn plus(self, written: u64, skipped: SkippedRows) -> Self {
+        let skipped = SkippedRows {
+            unchanged: self.skipped.unchanged + skipped.unchanged,
+            repeated: self.skipped.repeated + skipped.repeated,
+            expired: self.skipped.expired + skipped.expired,
+            bad: self.skipped.bad + skipped.bad,
+        };
+        Self { written: self.written + written, skipped }
+    }
+}
+
 /// Sends the rows, waits until all are committed, and prints how many were written and skipped. A guarded row is written
 /// only over the version that was checked, and is otherwise given to `recheck`.
 pub(super) fn upload(
     out: &mut dyn Write,
     writer: &ContainerWriter,
     definition: &Definition,
-    CheckedRows { mut staged, mut skipped, guard }: CheckedRows,
+    CheckedRows { mut staged, mut skipped, guard, relies_on_columns }: CheckedRows,
     recheck: Recheck<'_>,
+    totals: &mut ImportTotals,
 ) -> Result<()> {
-    let mut is_guarded = guard != Guard::Nothing;
+    let (before, mut is_guarded, mut digest) = (*totals, guard != Guard::Nothing, definition.digest());
     let (all, unchanged_before) = (staged.count(), skipped.unchanged);
     let (mut written, mut most_rows, mut advanced) = (0, ROWS_PER_TRANSACTION, Instant::now());
     let node = Connection::of(&writer.nodes.client);
@@ -45,15 +69,20 @@ pub(super) fn upload(
         format!("stopped after at least {written} of {}; run the import again to continue", rows_text(all))
     };
     let mut send = || loop {
-        let earlier = written;
+        let (earlier, skipped_so_far) = (written, skipped);
         let note_written = |done: u64| {
-            outcome::add("rows_written", earlier + done);
-            in_flight::note_progress(Some(stopped(earlier + done)));
+            let report = before.plus(earlier + done, skipped_so_far).report();
+            interruption::set_progress(report.and(stopped(earlier + done)));
         };
         note_written(0);
         let mut pipeline = BatchPipeline::new(writer, Some(definition));
         pipeline.on_commit = &note_written;
-        pipeline.guard = is_guarded.then_some((&staged, guard));
+        if is_guarded {
+            pipeline.checked = Some(&staged);
+        }
+        if relies_on_columns {
+            pipeline.digest = Some(digest);
+        }
         let mut show = |done| progress.show(&slowdown::task("import"), "rows", written + done, Some(all));
         let pushed = for_each_put(&staged, most_rows, most_bytes, |rows| {
             show(pipeline.committed_rows);
@@ -61,7 +90,8 @@ pub(super) fn upload(
             if is_guarded && guard == Guard::Protection && pipeline.committed_rows == 0 {
                 pipeline.drain(|_| ())?;
             }
-            if guard == Guard::Protection && !pipeline.overtaken.is_empty() {
+            // Without a guard, only an altered definition causes a conflict, and it would for every further batch.
+            if matches!(guard, Guard::Protection | Guard::Nothing) && !pipeline.overtaken.is_empty() {
                 pipeline.put_off(definition, &rows);
                 return Ok(());
             }
@@ -76,11 +106,14 @@ pub(super) fn upload(
         if pipeline.committed_rows > 0 {
             advanced = Instant::now();
         }
+        let current = writer.definition(&definition.name)?;
         ensure!(
-            writer.definition(&definition.name)? == *definition,
-            "{} was altered during the import",
+            current.id == definition.id
+                && current.schema.columns().len() == definition.schema.columns().len(),
+            "{} has got a new column or was replaced during the import",
             definition.name
         );
+        let is_altered = mem::replace(&mut digest, current.digest()) != current.digest();
         ensure!(
             back_off(advanced, writer.wait),
             "other writers kept changing {}",
@@ -88,7 +121,7 @@ pub(super) fn upload(
         );
         let again = recheck(staged.unmerged(&pipeline.overtaken)?)?;
         // One row that others keep changing must not hold up the rest of its batch.
-        if guard != Guard::Protection {
+        if guard != Guard::Protection && !is_altered {
             most_rows = most_rows.div_ceil(10);
         }
         is_guarded = again.guard != Guard::Nothing;
@@ -97,15 +130,15 @@ pub(super) fn upload(
     };
     let sent: Result<()> = send();
     progress.clear();
+    if sent.is_ok() {
+        skipped.expired += all - written - (skipped.unchanged - unchanged_before);
+    }
+    *totals = before.plus(written, skipped);
+    interruption::set_progress(totals.report());
     sent.with_context(|| stopped(written))?;
-    in_flight::note_progress(None);
     let SkippedRows { unchanged, repeated, expired, bad } = skipped;
-    let expired = expired + all - written - (unchanged - unchanged_before);
     let skipped =
         [(unchanged, "unchanged"), (repeated, "repeated in the file"), (expired, "expired"), (bad, "bad")];
-    let counts =
-        serde_json::json!({"bad": bad, "expired": expired, "repeated": repeated, "unchanged": unchanged});
-    outcome::add("rows_skipped", counts);
     write!(out, "{}: {} written", definition.name, rows_text(written))?;
     for (count, reason) in skipped.into_iter().filter(|(count, _)| *count > 0) {
         write!(out, ", {count} {reason}")?;

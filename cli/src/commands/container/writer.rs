@@ -1,5 +1,6 @@
 //! Signs and submits container transactions.
 
+use std::fmt::Display;
 use std::hash::{BuildHasher as _, RandomState};
 use std::io::Write;
 use std::time::{Duration, Instant};
@@ -15,9 +16,10 @@ use txfamilies::container::{Condition, Definition, Groups, Identifier, Payload, 
 use super::failover::Failover;
 use super::remote;
 use crate::connection::client::Connection;
+use crate::outcome::Report;
 use crate::parties::acting::Signer;
+use crate::writing::commit::{Sent, commit};
 use crate::writing::signing::Signing;
-use crate::writing::submit;
 
 /// How long a signed transaction stays valid.
 pub(super) const VALID_MS: u64 = 3_600_000;
@@ -40,6 +42,14 @@ pub(super) fn back_off(since: Instant, patience: Duration) -> bool {
         std::thread::sleep(Duration::from_millis(RandomState::new().hash_one(()) % longest_ms));
     }
     is_in_time
+}
+
+/// Prints what a write has done, unless the command has not waited for it.
+pub(super) fn print_effect(out: &mut dyn Write, sent: Sent, effect: impl Display) -> Result<Report> {
+    if sent == Sent::Committed {
+        writeln!(out, "{effect}")?;
+    }
+    Ok(Report::default())
 }
 
 /// A signing key, and the nodes to which the signed batches are submitted.
@@ -166,8 +176,8 @@ impl ContainerWriter {
         })
     }
 
-    /// Submits one transaction and prints its status.
-    pub(super) fn send(&self, out: &mut dyn Write, payload: &Payload) -> Result<()> {
+    /// Commits one transaction.
+    pub(super) fn send(&self, out: &mut dyn Write, payload: &Payload) -> Result<Sent> {
         self.send_with(out, (payload, &Groups::new()), None, &[])
     }
 
@@ -177,10 +187,14 @@ impl ContainerWriter {
         (payload, groups): (&Payload, &Groups),
         condition: Option<&Condition>,
         bodies: &[Bytes],
-    ) -> Result<()> {
+    ) -> Result<Sent> {
         // Check the family's limits locally, to avoid leaving a rejection on the ledger.
         Payload::decode(&payload.transaction_with(groups).payload).map_err(Error::msg)?;
+        self.commit(out, &self.sign((payload, groups), condition)?, bodies)
+    }
+
+    pub(super) fn commit(&self, out: &mut dyn Write, batch: &proto::Batch, bodies: &[Bytes]) -> Result<Sent> {
         let nodes = Connection::of(&self.nodes.client.retrying_for(self.nodes.patience));
-        submit::send(out, &nodes, self.sign((payload, groups), condition)?, bodies, self.wait)
+        commit(out, &nodes, batch, bodies, self.wait)
     }
 }

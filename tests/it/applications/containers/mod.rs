@@ -2,6 +2,7 @@
 
 mod common;
 mod creating;
+mod exit_codes;
 mod expiry;
 mod files;
 mod formats;

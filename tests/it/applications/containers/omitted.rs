@@ -1,6 +1,6 @@
 //! Writing only some columns of existing rows.
 
-use tests::user::{User, assert_says};
+use tests::user::{User, assert_says, assert_says_all};
 
 use crate::applications::containers::common::with_container;
 
@@ -19,6 +19,33 @@ fn save_files(user: &User) {
     user.save("prices.csv", "id,price\n1,5\n");
     user.save("all.csv", "id,name,price\n1,Nut,5\n");
     user.save("bare.csv", "1,5\n");
+}
+
+#[test]
+fn a_script_cannot_erase_a_value_by_omitting_its_column() {
+    let (user, node) = with_container(COLUMNS);
+    save_files(&user);
+    user.ok("dgt container import t rows.csv");
+    let head = node.client().head();
+    for write in
+        WRITES.into_iter().chain(["put t id=1 price=5 --wait 0", "put t id=1 price=5 --idempotency-key k"])
+    {
+        let refusal = user.run(&format!("dgt container {write}")).failed(2);
+        assert_says_all(
+            &refusal,
+            &["erase the values of name in 1 existing row of t", "--merge", "--replace"],
+        );
+    }
+    assert_eq!(node.client().head(), head);
+
+    // A retry finds its first result, although it would erase a value by now.
+    let keyed = "dgt container put t id=2 price=3 --idempotency-key k";
+    user.ok(&format!("{keyed} && dgt container put t id=2 name=Nut --merge"));
+    assert_eq!(user.json(keyed)["outcome"], "already_done");
+    user.ok(r"dgt container import t <(printf 'id,name,price\n1,,5')");
+    assert_eq!(user.ok("dgt container export t"), "id,name,price,remark\n1,,5.0,\n2,Nut,3.0,\n");
+    user.ok("dgt container put t id=2 --replace --idempotency-key replace");
+    assert_says(&user.ok("dgt container export t"), "\n2,,,\n");
 }
 
 #[test]
@@ -46,8 +73,8 @@ fn each_json_object_omits_the_keys_that_it_lacks() {
     save_files(&user);
     user.save("changes.jsonl", r#"{"id": 1, "price": null} {"id": 2, "name": "Nut"}"#.replace("} ", "}\n"));
     user.ok("dgt container import t rows.csv");
-    let warning = user.run("dgt container import t changes.jsonl --dry-run").stderr;
-    assert_says(&warning, "erases the values of name, price in 2 existing rows");
+    let refusal = user.run("dgt container import t changes.jsonl --dry-run").failed(2);
+    assert_says(&refusal, "would erase the values of name, price in 2 existing rows");
     user.ok("dgt container import t changes.jsonl --merge");
     assert_eq!(user.ok("dgt container export t"), "id,name,price,remark\n1,Bolt,,\n2,Nut,2.0,\n");
 }
@@ -95,17 +122,14 @@ mod long {
 
     #[test]
     #[ignore = "slow"]
-    fn omitted_values_are_kept_or_erased_as_the_flag_says_and_a_script_is_warned() {
+    fn omitted_values_are_kept_or_erased_as_the_flag_says() {
         let (user, _node) = with_container(COLUMNS);
         save_files(&user);
         for write in WRITES {
-            for (flag, row, warns) in
-                [("", "1,,5.0,", true), ("--replace", "1,,5.0,", false), ("--merge", "1,Bolt,5.0,", false)]
-            {
+            for (flag, row) in [("--replace", "1,,5.0,"), ("--merge", "1,Bolt,5.0,")] {
                 user.ok("dgt container import t rows.csv");
                 let ran = user.run(&format!("dgt container {write} {flag}"));
-                let warning = "warning: this erases the values of name in 1 existing row of t; add --merge";
-                assert_eq!(ran.stderr.contains(warning), warns, "{write} {flag}: {ran:?}");
+                assert!(!ran.stderr.contains("warning"), "{write} {flag}: {ran:?}");
                 ran.ok();
                 assert_eq!(
                     user.ok("dgt container export t"),

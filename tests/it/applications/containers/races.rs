@@ -9,7 +9,7 @@ use tests::user::assert_says;
 use crate::applications::containers::common::{first_row, lone, with_container};
 
 /// A URL of the node, at which `rival` runs just before a post of batches. The posts are counted from 0.
-fn overtaken_by(node: &Node, rival: &'static str, post: usize) -> String {
+pub(super) fn overtaken_by(node: &Node, rival: &'static str, post: usize) -> String {
     let (url, user, posts) = (node.client().url().to_owned(), node.user(), AtomicUsize::new(0));
     front::serve(move |request| {
         if request.posts_batches() && posts.fetch_add(1, Ordering::SeqCst) == post {
@@ -41,7 +41,7 @@ fn of_two_imports_that_create_a_container_the_second_changes_no_row() {
     user.save("first.csv", "id,name\n1,Bolt\n");
     user.save("second.csv", "id,name\n1,Nut\n");
     let url = overtaken_by(&node, "dgt container import t first.csv --create", 1);
-    user.fails(&format!("dgt container import t second.csv --create --url {url}"));
+    user.run(&format!("dgt container import t second.csv --create --url {url}")).failed(5);
     assert_eq!(user.ok("dgt container export t"), "id,name\n1,Bolt\n");
 }
 
@@ -52,10 +52,27 @@ fn a_value_that_appears_after_the_check_is_not_erased_unnoticed() {
     for write in ["put t id=1 price=5", "import t prices.csv"] {
         user.ok("dgt container put t id=1 price=1 --replace");
         let url = overtaken_by(&node, "dgt container put t id=1 name=Bolt price=1", 0);
-        user.refused(
-            &format!("dgt container {write} --strict --url {url}"),
-            "this erases the values of name",
-        );
+        let refusal = user.run(&format!("dgt container {write} --url {url}")).failed(2);
+        assert_says(&refusal, "this would erase the values of name");
         assert_eq!(user.ok("dgt container export t"), "id,name,price\n1,Bolt,1\n", "{write}");
     }
+}
+
+#[test]
+fn a_column_that_is_added_after_the_check_is_not_erased() {
+    let (user, node) = lone();
+    user.save("names.csv", "id,name\n1,Nut\n");
+    let fill = "dgt container alter t --add 'price LONG' && dgt container put t id=1 name=Bolt price=1";
+    for (write, code) in [("put t id=1 name=Nut", 2), ("import t names.csv", 1)] {
+        user.ok("dgt container create t 'id LONG PRIMARY KEY, name STRING'");
+        let url = overtaken_by(&node, fill, 0);
+        user.run(&format!("dgt container {write} --url {url}")).failed(code);
+        assert_eq!(user.ok("dgt container export t"), "id,name,price\n1,Bolt,1\n", "{write}");
+        user.ok("dgt container drop t");
+    }
+
+    // Any other alteration only makes the import send its rows again.
+    user.ok("dgt container create t 'id LONG PRIMARY KEY, name STRING'");
+    let url = overtaken_by(&node, "dgt container alter t --index name", 0);
+    assert_eq!(user.ok(&format!("dgt container import t names.csv --url {url}")), "t: 1 row written\n");
 }

@@ -48,7 +48,7 @@ fn a_clean_file_passes_and_a_flag_answers_the_question() {
 
     let refused = user.run("dgt container put t id=A amount=1 -F json");
     let outcome: serde_json::Value = serde_json::from_str(&refused.stdout).unwrap();
-    assert_eq!([&outcome["outcome"], &outcome["code"]], [&json!("refused"), &json!("strict")]);
+    assert_eq!([&outcome["outcome"], &outcome["code"]], [&json!("refused"), &json!("usage")]);
     user.ok("dgt container put t id=A amount=1 --merge");
     user.refused("dgt container put t id=Z code=01067", "leading zeros");
 

@@ -29,7 +29,10 @@ fn declined_rows_are_visible_to_everybody_and_are_fetched_once_accepted() {
     let put = writer.run(&format!("dgt container put deals id=D-1 note={MARKER} --key m0.priv"));
     assert_says(&put.stderr, "m1 (it declines to store the values)");
     assert_says(&put.ok(), "held by: m0\n");
-    writer.refused("dgt container put deals id=D-2 note=x --key m0.priv --copies 2", "it declines");
+    assert_says(
+        &writer.run("dgt container put deals id=D-2 note=x --key m0.priv --copies 2").failed(5),
+        "it declines",
+    );
     holder.wait_for("dgt status", "rows: 0 ok, 2 missing, 0 invalid; 2 of the missing rows are declined");
     let reports = writer.json("dgt private status deals");
     assert_eq!(
@@ -57,7 +60,10 @@ fn declined_rows_are_visible_to_everybody_and_are_fetched_once_accepted() {
     // The cost stays with the writer.
     writer
         .ok("dgt container alter deals --owner m1.pub --holder m0.pub --writer m0.pub --key m0.priv --force");
-    writer.refused("dgt container put deals id=D-3 note=x --key m0.priv --copies 2", "it declines");
+    assert_says(
+        &writer.run("dgt container put deals id=D-3 note=x --key m0.priv --copies 2").failed(5),
+        "it declines",
+    );
     members.network.wait_same_head();
     holder.ok("dgt container put deals id=own note=x --key m1.priv --copies 2");
     assert_eq!(members.marked_files(1), [""; 0]);
@@ -76,7 +82,10 @@ fn a_limit_stays_with_the_member_that_had_the_name() {
     members.create("deals", 0, "--holder m1.pub");
     accept(&mut members, "m9=1kB, *");
     members.at(1).wait_for("dgt status", "private.accept lists m9");
-    members.at(0).refused("dgt container put deals id=D-0 note=x --key m0.priv --copies 2", "it declines");
+    assert_says(
+        &members.at(0).run("dgt container put deals id=D-0 note=x --key m0.priv --copies 2").failed(5),
+        "it declines",
+    );
     accept(&mut members, "M0=2kB, *");
     members.wait_counts(1, [1, 0, 0]);
     members.at(0).ok("dgt member set renamed --node c1-1 --key m0.priv");

@@ -1,5 +1,6 @@
 //! Holders get what they lack by themselves.
 
+use tests::user::assert_says;
 use tests::wait::PATIENCE;
 
 use super::common::{Members, STORE, sealed};
@@ -10,10 +11,8 @@ const ROWS: u64 = 10_000;
 fn the_last_copy_is_not_given_up_by_mistake() {
     let mut members = Members::with_deals(4, "--holder m1.pub");
     members.network.stop(1);
-    members.at(0).refused(
-        "dgt container put deals id=D-1 note=x --key m0.priv --copies 2 --wait 3",
-        "the rows are committed, but only 1 of 2 holders have confirmed",
-    );
+    let put = members.at(0).run("dgt container put deals id=D-1 note=x --key m0.priv --copies 2 --wait 3");
+    assert_says(&put.failed(5), "the rows are committed, but only 1 of 2 holders have confirmed");
     let hand_over = "dgt container alter deals --owner m1.pub --key m0.priv";
     members.at(0).refused(hand_over, "no remaining holder is known to store all of the values");
     members.network.start_node(1);
@@ -28,10 +27,8 @@ fn one_node_does_not_count_as_a_copy_of_two_members() {
     let members = Members::with_deals(4, "--holder m1.pub --holder m2.pub");
     members.at(0).ok("dgt member set m2 --node c1-1 --node c1-2 --force --key m2.priv");
     members.network.wait_same_head();
-    members.at(0).refused(
-        "dgt container put deals id=D-1 note=x --key m0.priv --copies 3 --wait 3",
-        "m2 (that node holds values for another member",
-    );
+    let put = members.at(0).run("dgt container put deals id=D-1 note=x --key m0.priv --copies 3 --wait 3");
+    assert_says(&put.failed(5), "m2 (that node holds values for another member");
 }
 
 mod long {

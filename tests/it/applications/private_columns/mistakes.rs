@@ -32,11 +32,6 @@ fn commands_refuse_what_cannot_be_undone() {
         ("container alter deals --holder m9.pub --drop-holder m9.pub --key m0.priv", "name the same key"),
         ("container import dealz grid_properties.json --key m0.priv", "the column note is private in deals"),
         ("container import grid_properties.json --key m0.priv", "deals exists and has private columns"),
-        ("container put deals id=D-1 contract=00 --key m0.priv", "Add --merge to keep those values"),
-        (
-            "container import deals <(printf 'id,contract\\nD-1,00\\n') --key m0.priv",
-            "Add --merge to keep those values",
-        ),
         ("container put deals id=D-2 contract=deals.csv --key m0.priv", "as @FILE"),
         ("container alter deals --holder m9.pub --key m0.priv", "is not in `dgt member list`"),
         (
@@ -50,6 +45,10 @@ fn commands_refuse_what_cannot_be_undone() {
         let said = members.at(0).fails(&format!("dgt {command}"));
         assert_says(&said, words);
         assert!(!said.contains(&stranger), "a key that is no member's may be a private one: {said}");
+    }
+    for write in ["put deals id=D-1 contract=00", r"import deals <(printf 'id,contract\nD-1,00\n')"] {
+        let refusal = members.at(0).run(&format!("dgt container {write} --key m0.priv")).failed(2);
+        assert_says(&refusal, "Add --merge to keep those values");
     }
     members.at(0).refused(
         "unset DGT_HOME; dgt container import dealz deals.csv --create --key m0.priv",
@@ -139,7 +138,7 @@ fn an_alteration_names_the_definition_that_it_was_made_from() {
 fn a_put_into_an_insert_only_container_can_be_repeated() {
     let members = Members::with_deals(1, "--insert-only");
     let put = |note| members.at(0).run(&format!("dgt container put deals id=D-1 note={note} --key m0.priv"));
-    assert_says(&put("first").ok(), "COMMITTED");
+    assert_says(&put("first").ok(), "wrote 1 row to deals");
     assert_says(&put("first").ok(), "the row exists with these values\nheld by: m0");
     assert_says(&put("second").failed(1), "a different row with this key exists");
 }

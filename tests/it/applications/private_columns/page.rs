@@ -29,7 +29,7 @@ fn four_members_follow_the_page() {
         ("read", "40000"),
         ("prove", "950000"),
         ("usage", "deals"),
-        ("change-holders", "COMMITTED"),
+        ("change-holders", "altered the container deals"),
         ("erase", "purged"),
     ];
     assert_eq!(page.blocks().filter(|(language, _)| *language == "sh").count(), expected.len());

@@ -140,9 +140,8 @@ fn a_nearly_full_disk_stops_private_writes_but_neither_a_purge_nor_the_ledger() 
     members.at(0).ok(&format!("mv $DGT_HOME/data/{STORE} disk; ln -s $PWD/disk/{STORE} $DGT_HOME/data"));
     members.network.start_node(0);
     members.wait_counts(0, [1, 0, 0]);
-    members
-        .at(0)
-        .refused("dgt container put deals id=D-2 note=x --key m0.priv --wait 2", "less than 1 GiB is free");
+    let put = members.at(0).run("dgt container put deals id=D-2 note=x --key m0.priv --wait 2");
+    assert_says(&put.failed(3), "less than 1 GiB is free");
     assert_eq!(members.note(0, "D-1"), (MARKER.into(), "ok".into()));
     members.at(0).ok("dgt container delete deals D-1 --key m0.priv");
     members.wait_counts(0, [0, 0, 0]);
@@ -174,7 +173,8 @@ mod long {
             members.network.start_node(1);
             members.network.wait_ready();
             members.network.commit(1, &batch(name));
-            members.at(1).refused("dgt container put deals id=D-2 note=x --key m0.priv --wait 2", STORE);
+            let put = members.at(1).run("dgt container put deals id=D-2 note=x --key m0.priv --wait 2");
+            assert_says(&put.failed(3), STORE);
             let mistyped = "import dealz <(printf 'id,note\\nD-2,x\\n') --create --key m1.priv --wait 1";
             members.at(1).refused(&format!("dgt container {mistyped}"), "is private in deals");
             members.network.stop(1);

@@ -60,6 +60,33 @@ fn rows_of_every_type_are_exact_and_can_be_put_back_as_they_were_read() {
 }
 
 #[test]
+fn a_put_erases_no_column_that_it_leaves_out_unless_it_says_so() {
+    let bank = Bank::new().with_prices_and_echo();
+    let gateway = bank.gateway(WRITER);
+    let app = gateway.app();
+    let write = |key: &str, row: Value| app.put(&format!("/writes?key={key}"), &steps([put("prices", &row)]));
+    let stored = || bank.rows("prices")[0]["row"].clone();
+    expect(write("create", json!({"id": 1, "price": "10"})), "200 committed");
+    bank.user.ok("dgt container alter prices --add 'approver STRING' --key alice.priv
+         dgt container put prices id=1 approver=ann --merge --key alice.priv");
+
+    expect(write("create", json!({"id": 1, "price": "10"})), "200 already_done");
+    for (row, column) in
+        [(json!({"id": 1, "price": "11"}), "approver"), (json!({"id": 1, "approver": "bob"}), "price")]
+    {
+        let words = format!("steps[0].put.rows[0] leaves out the column {column}");
+        expect_saying(write("correct", row), "422 refused strict", &words);
+    }
+    assert_eq!(stored(), json!({"id": 1, "price": "10.00", "approver": "ann"}));
+
+    expect(write("correct", json!({"id": 1, "price": "11", "approver": null})), "200 committed");
+    expect(write("again", json!({"id": 1, "price": "12"})), "200 committed");
+    let replacing = json!({"put": {"container": "prices", "rows": [{"id": 1}], "replace": true}});
+    expect(app.put("/writes?key=replace", &steps([replacing])), "200 committed");
+    assert_eq!(stored(), json!({"id": 1, "price": null, "approver": null}));
+}
+
+#[test]
 fn i3_no_field_of_a_step_is_ignored() {
     let bank = Bank::new().with_prices_and_echo();
     let tap = Tap::new(bank.url(), Fate::Passed);

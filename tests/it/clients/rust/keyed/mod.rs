@@ -2,6 +2,7 @@
 
 mod commands;
 mod faults;
+mod omitted;
 mod private_values;
 mod shop;
 
