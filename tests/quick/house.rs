@@ -11,6 +11,7 @@ use modules::Modules;
 
 mod doubts;
 mod modules;
+mod writes;
 
 /// For each package, the workspace packages that it may depend on, including in its tests. The prefix `dgt-` is left out.
 const MAY_IMPORT: &[(&str, &str)] = &[

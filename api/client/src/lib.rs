@@ -3,6 +3,7 @@
 
 #[cfg(unix)]
 mod agent_key;
+mod batch_list;
 mod batch_log;
 mod client;
 mod clock_check;
@@ -23,6 +24,7 @@ mod members;
 mod money;
 mod network_pin;
 mod node;
+mod omissions;
 mod past;
 mod private;
 pub mod proof;
@@ -56,6 +58,7 @@ pub use {dgt_api_types as api, genesis, ledger_types as types, serde_json as jso
 
 #[cfg(unix)]
 pub use agent_key::{AgentError, AgentKey, InvalidAgentKey};
+pub use batch_list::{ListStep, ListSubmission};
 pub use client::{Builder, Client};
 pub use containers::ContainerChanges;
 pub use contracts::{Declare, Prepared};
@@ -93,7 +96,7 @@ pub use relay::Relayed;
 #[doc(hidden)]
 pub use transfers::{typed_rejections, typed_signers};
 #[doc(hidden)]
-pub use wallet::{Recovery, RunStep, RunSteps};
+pub use wallet::{RunPurpose, RunStep, RunSteps};
 #[doc(hidden)]
 pub use {containers::PlannedAlteration, users::UserPlan, users::check_user_label, users::decode_user};
 #[doc(hidden)]

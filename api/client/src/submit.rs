@@ -33,8 +33,8 @@ const SHORT_POLL: Duration = Duration::from_secs(2);
 /// The least that a node is asked to wait, even if the caller's time is over.
 const LEAST_POLL: Duration = Duration::from_secs(1);
 /// How long a post that awaits no verdict waits for a node's [backlog](Error::is_backlog).
-const BACKLOG_PATIENCE: Duration = Duration::from_secs(300);
-const IDS_PER_REQUEST: usize = 100;
+pub(crate) const BACKLOG_PATIENCE: Duration = Duration::from_secs(300);
+pub(crate) const IDS_PER_REQUEST: usize = 100;
 
 /// What came of one post to one node.
 pub(crate) struct Handover {
@@ -413,7 +413,7 @@ impl fmt::Debug for Posted {
     }
 }
 
-fn is_decided(status: &BatchStatus) -> bool {
+pub(crate) fn is_decided(status: &BatchStatus) -> bool {
     matches!(status.status, BatchState::Committed | BatchState::Invalid)
 }
 
@@ -471,6 +471,16 @@ impl Pipeline {
             |_| true,
         );
         open(&self.pending) < before
+    }
+
+    /// For `dgt`, which says why an import is slow. Whether the newest batch has yet to leave its node.
+    #[doc(hidden)]
+    pub fn waits_for_links(&self) -> bool {
+        let Some(newest) = self.pending.back() else { return false };
+        let ids = [&newest.batches[0].header_signature];
+        let client = self.client.retrying_for(Duration::ZERO);
+        let statuses = client.statuses(&ids, Duration::ZERO).unwrap_or_default();
+        statuses.iter().any(|status| status.waits_for() == Some(dgt_api_types::WaitingCode::Unsent))
     }
 
     /// The number of batches that are posted and not settled.

@@ -1,5 +1,8 @@
 //! `dgt batch`.
 
+mod status;
+mod submit;
+
 use std::io::Write;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -13,16 +16,15 @@ use txfamilies::dec::Label;
 use crate::ask::doubt;
 use crate::connection::client::Connection;
 use crate::connection::pages::{Window, path_of, read_list};
+use crate::outcome::Report;
 use crate::output::{Cell, Column, DocumentStyle, List, ListStyle, Row, print_document};
 use crate::parties::acting::library_signer;
 use crate::parties::names;
 use crate::reading::readable::{annotate, part};
 use crate::reading::short_ids::{Kind, whole_id};
-use crate::reading::statuses::raw_statuses;
-use crate::writing::idempotency::KeyedWriter;
+use crate::writing::keyed::KeyedWriter;
 use crate::writing::role_keys::RoleKeys;
-use crate::writing::signing::{Signing, client_key};
-use crate::writing::submit;
+use crate::writing::signing::{Signing, existing_client_key};
 
 const COLUMNS: &[Column] = &[
     Column { key: "batch_id", heading: "BATCH_ID" },
@@ -63,7 +65,8 @@ enum Command {
         /// Batch ids, separated by commas or spaces.
         #[arg(required = true, value_delimiter = ',')]
         batch_ids: Vec<String>,
-        /// Wait up to this many seconds until no batch is PENDING.
+        /// Wait up to this many seconds until no batch is PENDING. The exit code is then 0 if all are COMMITTED, and
+        /// otherwise 1 for INVALID, 3 for UNKNOWN or 4 for PENDING.
         #[arg(long, default_value_t = 0, value_name = "SECONDS")]
         wait: u64,
         #[command(flatten)]
@@ -102,7 +105,7 @@ enum Command {
 }
 
 impl Batch {
-    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<Report> {
         let connection = &self.connection;
         match self.command {
             Command::List { window, style } => {
@@ -116,22 +119,21 @@ impl Batch {
                         batches.iter().map(row).collect(),
                     ))
                 })?;
-                end.finish(list)
+                end.finish(list).map(Report::from)
             }
             Command::Show { batch_id, key, style } => {
                 let id = whole_id(connection, Kind::Batch, &batch_id)?;
                 let mut found = connection.data(&path_of("batches", &id)?, &[])?;
                 annotate(std::slice::from_mut(&mut found), connection)?;
                 names::of_signers(connection, &mut found);
-                print_document(out, style.format, &part(&found, key.as_deref())?)
+                print_document(out, style.format, &part(&found, key.as_deref())?).map(Report::from)
             }
             Command::Status { batch_ids, wait, style } => {
-                let statuses = raw_statuses(connection, &batch_ids, Duration::from_secs(wait))?;
-                print_document(out, style.format, &statuses.into())
+                status::run(out, connection, &batch_ids, Duration::from_secs(wait), style.format)
             }
             Command::Submit { file, wait } => submit::run(out, connection, &file, Duration::from_secs(wait)),
             Command::KeyStatus { idempotency_key, key, acting, style } => {
-                let key = client_key(key.as_deref())?;
+                let key = existing_client_key(key.as_deref())?;
                 let user = key.public_key();
                 let signer = library_signer(connection, key, acting.as_deref())?;
                 let status = key_status(&signer, &idempotency_key)?;
@@ -139,9 +141,10 @@ impl Batch {
                     let roles = RoleKeys::read(connection, user, signer.id(), &idempotency_key)?;
                     roles.describe_use(&idempotency_key).map_or(Ok(()), doubt)?;
                 }
-                print_document(out, style.format, &status)
+                print_document(out, style.format, &status).map(Report::from)
             }
             Command::CancelKey { idempotency_key, signing } => {
+                signing.require_existing_key()?;
                 KeyedWriter::new(&idempotency_key, &signing)?.cancel(out)
             }
         }

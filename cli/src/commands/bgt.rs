@@ -5,18 +5,21 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
 use clap::{Args, Subcommand};
+use dgt_client::api::{MatchKind, RejectionCode};
 use serde_json::json;
 use txfamilies::BatchSigner as _;
 use txfamilies::bgt::{NAMESPACE, Payload, Verb, Wallets, address, decode_wallets};
 
-use crate::ask::tell;
 use crate::connection::client::Connection;
-use crate::connection::in_flight::{self, Enforced};
 use crate::connection::pages::{Window, read_values};
-use crate::output::{Cell, Column, DocumentFormat, List, ListStyle, Row, print_document, printable};
+use crate::outcome::{self, Outcome, Report, interruption};
+use crate::output::{
+    Cell, Column, DocumentFormat, List, ListStyle, Row, print_document, printable, shell_word,
+};
 use crate::parties::history::HistoryOptions;
-use crate::writing::attempt::{Attempt, Run, tell_of_repeat};
+use crate::writing::commit::{BatchRejected, Sent, commit};
 use crate::writing::signing::Signing;
+use dgt::clock::wall_ms;
 
 const COLUMNS: &[Column] = &[
     Column { key: "name", heading: "NAME" },
@@ -107,7 +110,7 @@ fn wallet(name: &str) -> Result<String, String> {
 }
 
 impl Bgt {
-    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<Report> {
         match self {
             Self::Set(change) => change.submit(out, Verb::Set),
             Self::Inc(change) => change.submit(out, Verb::Inc),
@@ -116,75 +119,84 @@ impl Bgt {
                 posting.submit(out, &Payload { verb: Verb::Trans { to }, name, value })
             }
             Self::Show { name, block, connection, format } => {
-                show(out, &block.pin(&connection)?, &name, format)
+                show(out, &block.pin(&connection)?, &name, format).map(Report::from)
             }
-            Self::History { name, connection, history } => history.of_wallet(out, &connection, &name),
+            Self::History { name, connection, history } => {
+                history.of_wallet(out, &connection, &name).map(Report::from)
+            }
             Self::List { connection, window, style } => {
-                list(out, &connection, &window.printed(style.format), style)
+                list(out, &connection, &window.printed(style.format), style).map(Report::from)
             }
         }
     }
 }
 
 impl Change {
-    fn submit(self, out: &mut dyn Write, verb: Verb) -> Result<()> {
+    fn submit(self, out: &mut dyn Write, verb: Verb) -> Result<Report> {
         self.posting.submit(out, &Payload { verb, name: self.name, value: self.value })
     }
 }
 
 impl Posting {
-    fn submit(&self, out: &mut dyn Write, payload: &Payload) -> Result<()> {
-        let key = self.signing.signer_without_id()?;
-        let intent = format!("bgt {} {payload:?}", key.seen);
-        let mut attempt = match &self.nonce {
-            Some(nonce) => Attempt::with_token(&intent, nonce)?,
-            None => Attempt::begin(&intent, dgt_client::new_nonce()?)?,
+    fn submit(&self, out: &mut dyn Write, payload: &Payload) -> Result<Report> {
+        let (key, connection) = (self.signing.signer_without_id()?, &self.signing.connection);
+        let is_repeatable = key.key.is_repeatable()?;
+        ensure!(
+            is_repeatable || self.nonce.is_none(),
+            "nothing was sent: --nonce cannot protect a retry, because the key's agent gives different signatures \
+             for the same message. Leave out --nonce, and check the batch's status before a retry"
+        );
+        let nonce = match &self.nonce {
+            Some(nonce) => nonce.clone(),
+            None => dgt_client::new_nonce()?,
         };
         // With the same signature, the same nonce gives the same transaction, which is committed at most once.
-        if key.key.is_repeatable()? {
-            let added = ["--nonce".to_owned(), attempt.token.text().to_owned()];
-            in_flight::repeat_with(if self.nonce.is_some() { &[] } else { &added }, Enforced::ForEver);
-        } else {
-            ensure!(
-                self.nonce.is_none(),
-                "nothing was sent: --nonce cannot protect a retry, because the key's agent gives different signatures \
-                 for the same message. Leave out --nonce, and retry an interrupted command on this machine"
-            );
-            attempt.rely_on_note();
-        }
         let signed =
-            key.sign_transaction(&payload.transaction().with_nonce(attempt.token.text()), &key.public_key())?;
-        let ([verb, done], what) = words(payload);
-        let wait = Duration::from_secs(self.signing.wait);
-        let (run, _) = attempt.post(
-            out,
-            &self.signing.connection,
-            &key.key,
-            || Ok(vec![signed]),
-            &format!("{verb} {what}"),
-            wait,
-        )?;
-        attempt.finish();
-        match &payload.verb {
-            _ if wait.is_zero() => tell("nothing is done until the batch is committed"),
-            _ if run == Run::Earlier => tell_of_repeat(&format!("{verb} {what}")),
-            Verb::Trans { to } if *to == payload.name => {
-                tell("nothing was paid: payer and payee are the same wallet");
-            }
-            _ => tell(format_args!("{done} {what}")),
+            key.sign_transaction(&payload.transaction().with_nonce(nonce.as_str()), &key.public_key())?;
+        if self.nonce.is_some() && is_committed(connection, &signed.header_signature)? {
+            return already_done(out, payload);
         }
-        Ok(())
+        let mut advice = Report::default();
+        if is_repeatable {
+            advice =
+                advice.and(format!("to retry safely, run the command with --nonce {}", shell_word(&nonce)));
+        }
+        interruption::set_progress(advice.clone());
+        // A rejection is final for its round, so each run tries the transaction in a round of its own.
+        let batch = key.key.round_of(vec![signed], wall_ms())?;
+        match commit(out, connection, &batch, &[], Duration::from_secs(self.signing.wait)) {
+            Ok(Sent::Committed) => writeln!(out, "{}", effect(payload))?,
+            Ok(Sent::Pending) => {}
+            Err(error) if BatchRejected::code_of(&error) == Some(RejectionCode::Duplicate) => {
+                return already_done(out, payload);
+            }
+            Err(error) if outcome::has_open_batch() => return Err(advice.failing(error)),
+            Err(error) => return Err(error),
+        }
+        Ok(Report::default())
     }
 }
 
-/// A verb in the present and the past tense, and what follows it.
-fn words(Payload { verb, name, value }: &Payload) -> ([&'static str; 2], String) {
-    let name = printable(name);
+fn is_committed(connection: &Connection, transaction: &str) -> Result<bool> {
+    let matches = connection.ask(|node| node.find(transaction))?;
+    Ok(matches.iter().any(|found| found.kind == MatchKind::Transaction))
+}
+
+fn already_done(out: &mut dyn Write, payload: &Payload) -> Result<Report> {
+    writeln!(out, "already done: {}", effect(payload))?;
+    Ok(Report::of(Outcome::AlreadyDone).id_checked())
+}
+
+fn effect(Payload { verb, name, value }: &Payload) -> String {
+    let shown = printable(name);
     match verb {
-        Verb::Set => (["open", "opened"], format!("{name} with {value}")),
-        Verb::Inc => (["add", "added"], format!("{value} to {name}")),
-        Verb::Dec => (["remove", "removed"], format!("{value} from {name}")),
-        Verb::Trans { to } => (["pay", "paid"], format!("{value} from {name} to {}", printable(to))),
+        Verb::Set => format!("opened {shown} with {value}"),
+        Verb::Inc => format!("added {value} to {shown}"),
+        Verb::Dec => format!("removed {value} from {shown}"),
+        Verb::Trans { to } if to == name => {
+            "nothing was paid: payer and payee are the same wallet".to_owned()
+        }
+        Verb::Trans { to } => format!("paid {value} from {shown} to {}", printable(to)),
     }
 }
 

@@ -25,12 +25,14 @@ use crate::connection::settings::read_setting;
 use crate::connection::settings::require_rule;
 use crate::families::Families;
 use crate::local::local_node::HomeFlag;
+use crate::outcome::Report;
 use crate::output::{Cell, Column, List, ListStyle, Row, printable};
 use crate::parties::admin_key::AdminKey;
 use crate::parties::member_ids::as_id;
 use crate::parties::openings::{Permissions, permits_strangers};
 use crate::parties::{names, users};
-use crate::writing::{governance, submit};
+use crate::writing::commit::{Sent, commit};
+use crate::writing::governance;
 
 const POLICY_COLUMNS: &[Column] = &[
     Column { key: "policy", heading: "POLICY" },
@@ -209,7 +211,7 @@ fn check_opening(connection: &Connection, change: impl FnOnce(&mut Permissions))
 }
 
 impl Identity {
-    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<Report> {
         let connection = &self.url.or(HomeFlag::default());
         match self.command {
             Command::Policy(PolicyCommand::Create { name, mut entries, signing }) => {
@@ -237,7 +239,7 @@ impl Identity {
                 }
                 let is_open = permits_strangers(entries.iter().map(|(kind, key)| (*kind, key.as_str())));
                 check_opening(connection, |next| _ = next.policies.insert(name.clone(), is_open))?;
-                signing.submit(out, connection, &Payload::policy(&name, entries))
+                signing.set(out, connection, &Payload::policy(&name, entries), &format!("the policy {name}"))
             }
             Command::Role(RoleCommand::Create { name, policy, signing }) => {
                 warn_unless_enforced(&name, &Families::read(connection)?);
@@ -247,26 +249,37 @@ impl Identity {
                     check_admin_keys(connection, &Vec::from_iter(entries.map(|entry| entry.key.as_str())))?;
                 }
                 check_opening(connection, |next| _ = next.roles.insert(name.clone(), policy.clone()))?;
-                signing.submit(out, connection, &Payload::role(&name, &policy))
+                let what = format!("the role {name} to the policy {policy}");
+                signing.set(out, connection, &Payload::role(&name, &policy), &what)
             }
             Command::Policy(PolicyCommand::List { home, style }) => {
                 let connection = &self.url.or(home);
                 let rows = names::in_column(connection, style.format, 2, policy_rows(connection)?);
-                List::new(out, style.format, POLICY_COLUMNS).print_all(&rows)
+                List::new(out, style.format, POLICY_COLUMNS).print_all(&rows).map(Report::from)
             }
             Command::Role(RoleCommand::List { home, style }) => {
-                List::new(out, style.format, ROLE_COLUMNS).print_all(&role_rows(&self.url.or(home))?)
+                let rows = role_rows(&self.url.or(home))?;
+                List::new(out, style.format, ROLE_COLUMNS).print_all(&rows).map(Report::from)
             }
         }
     }
 }
 
 impl Signing {
-    fn submit(&self, out: &mut dyn Write, connection: &Connection, payload: &Payload) -> Result<()> {
+    fn set(
+        &self,
+        out: &mut dyn Write,
+        connection: &Connection,
+        payload: &Payload,
+        what: &str,
+    ) -> Result<Report> {
         require_rule(connection, Rule::Permissions, "policies and roles need")?;
         let key = self.key.among(connection, &allowed_keys(connection)?, "change policies and roles")?;
         let batch = governance::sign(connection, &key, [payload.transaction()])?;
-        submit::send(out, connection, batch, &[], Duration::from_secs(self.wait))
+        if commit(out, connection, &batch, &[], Duration::from_secs(self.wait))? == Sent::Committed {
+            writeln!(out, "set {}", printable(what))?;
+        }
+        Ok(Report::default())
     }
 }
 

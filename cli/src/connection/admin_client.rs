@@ -12,7 +12,7 @@ use serde_json::Value;
 
 use crate::connection::client::PATIENCE;
 use crate::connection::credentials::pins_of;
-use crate::connection::in_flight::warn_of_retry;
+use crate::connection::slowdown::warn_of_retry;
 use crate::local::local_node::{HomeFlag, Port};
 use crate::local::own_node::OwnNode;
 use crate::local::process::may_be_held;

@@ -1,8 +1,10 @@
 //! Signs declarations on behalf of a validator whose folder is on this machine.
 
+use std::io::sink;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, ensure};
+use dgt_client::api::RejectionCode;
 use ledger_types::NetworkId;
 use ledger_types::topology::Validator;
 use txfamilies::topology::{Declaration, Membership};
@@ -10,8 +12,8 @@ use txfamilies::topology::{Declaration, Membership};
 use super::read_changeable;
 use crate::connection::client::Connection;
 use crate::output::printable;
+use crate::writing::commit::{BatchRejected, commit};
 use crate::writing::governance;
-use crate::writing::submit::{BatchRejected, commit};
 use dgt::home::Home;
 use dgt::home::network_file::read_network;
 use dgt::home::signing_key::SigningKey;
@@ -61,14 +63,12 @@ impl<'a> NodeSigner<'a> {
     /// committee change landed in the same block.
     pub(crate) fn declare(&self, declaration: &Declaration, wait: Duration) -> Result<()> {
         let deadline = Instant::now() + wait;
-        let is_second_change =
-            |rejected: &BatchRejected| rejected.code == dgt_client::api::RejectionCode::Conflict;
         loop {
             let batch = governance::sign(self.connection, &self.key, [declaration.clone().transaction()])?;
-            match commit(self.connection, batch, wait) {
-                Err(error)
-                    if error.downcast_ref().is_some_and(is_second_change) && Instant::now() < deadline => {}
-                outcome => return outcome,
+            let Err(error) = commit(&mut sink(), self.connection, &batch, &[], wait) else { return Ok(()) };
+            let is_second_change = BatchRejected::code_of(&error) == Some(RejectionCode::Conflict);
+            if !is_second_change || Instant::now() >= deadline {
+                return Err(error);
             }
         }
     }

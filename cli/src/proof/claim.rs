@@ -114,6 +114,11 @@ fn undecodable(anchor: &Anchor, what: &str) -> Error {
     cause.context(format!("cannot decode {what}"))
 }
 
+/// Whether the statement shows an order that is recorded, but neither executed nor stopped for ever.
+pub(crate) fn is_mere_approval(claim: &Value) -> bool {
+    claim[EXECUTED] == false && claim[OUTCOME] != REJECTION && claim["void"] != true
+}
+
 /// A valid proof is easily taken for a proof of payment.
 pub(crate) fn warn_unless_executed(claim: &Value) -> Result<()> {
     let run = &claim["execution"]["run"];

@@ -1,6 +1,7 @@
 //! Determines what a settings transaction did. The answer comes from the transaction's receipt, which concurrent votes
 //! cannot affect.
 
+use std::io::Write;
 use std::time::Duration;
 
 use anyhow::Result;
@@ -10,9 +11,10 @@ use txfamilies::UnsignedTransaction;
 use txfamilies::settings::CLOSED_EVENT;
 
 use crate::connection::client::Connection;
+use crate::outcome::{Outcome, Report};
 use crate::reading::open_proposals::{self, OpenProposal};
+use crate::writing::commit::{Sent, commit};
 use crate::writing::governance;
-use crate::writing::submit::{commit, submit};
 use dgt::home::signing_key::SigningKey;
 
 pub(super) struct Decided {
@@ -31,18 +33,25 @@ pub(super) struct Decided {
 /// # Errors
 /// If the batch is rejected (the error includes the reason) or is not committed in time.
 pub(super) fn decide(
+    out: &mut dyn Write,
     connection: &Connection,
     key: &SigningKey,
     transactions: impl IntoIterator<Item = UnsignedTransaction>,
     wait: Duration,
 ) -> Result<Option<Vec<Decided>>> {
     let batch = governance::sign(connection, key, transactions)?;
-    if wait.is_zero() {
-        return submit(connection, batch).map(|()| None);
+    if commit(out, connection, &batch, &[], wait)? == Sent::Pending {
+        return Ok(None);
     }
-    let signed = batch.transactions.clone();
-    commit(connection, batch, wait)?;
-    signed.iter().map(|one| Decided::read(connection, &one.header_signature)).collect::<Result<_>>().map(Some)
+    let mut effects = Vec::new();
+    for transaction in &batch.transactions {
+        let effect = Decided::read(connection, &transaction.header_signature).map_err(|error| {
+            Report::of(Outcome::Unknown)
+                .failing(error.context("the vote is committed, but its result is unknown"))
+        })?;
+        effects.push(effect);
+    }
+    Ok(Some(effects))
 }
 
 impl Decided {

@@ -8,6 +8,7 @@ use ledger_types::external::{self, ExternalFamily};
 
 use crate::ask::{NoDoubt, warn};
 use crate::connection::client::Connection;
+use crate::outcome::Report;
 use crate::output::{printable, shell_word};
 use crate::proposals::{Voting, set_up_tables};
 use crate::reading::open_proposals;
@@ -65,18 +66,27 @@ impl Definition {
         Ok(!self.is_in_force && same.is_empty() && !rivals.is_empty())
     }
 
-    pub(crate) fn propose(self, out: &mut dyn Write, connection: &Connection, how: &Voting) -> Result<()> {
+    pub(crate) fn propose(
+        self,
+        out: &mut dyn Write,
+        connection: &Connection,
+        how: &Voting,
+    ) -> Result<Report> {
         self.warn_of_rivals(connection)?;
         self.send(out, connection, how)
     }
 
     /// Like [`Self::propose`], for a command that has already warned.
-    pub(crate) fn send(self, out: &mut dyn Write, connection: &Connection, how: &Voting) -> Result<()> {
+    pub(crate) fn send(self, out: &mut dyn Write, connection: &Connection, how: &Voting) -> Result<Report> {
         if self.is_in_force {
             writeln!(out, "unchanged {} = {}", self.key, printable(&self.value))?;
             // The command that decided the vote may have been interrupted.
-            let set_up = |signer| set_up_tables(out, connection, &signer, (&self.key, &self.value));
-            return self.has_tables.then(|| how.key(connection).ok()).flatten().map_or(Ok(()), set_up);
+            if self.has_tables
+                && let Ok(signer) = how.key(connection)
+            {
+                set_up_tables(out, connection, &signer, (&self.key, &self.value))?;
+            }
+            return Ok(Report::default());
         }
         how.create_or_accept(out, connection, self.key, self.value)
     }

@@ -1,6 +1,6 @@
 //! The empty call with which a contract sets up its tables. The vote cannot do that, because it never reads the module.
 
-use std::io::Write;
+use std::io::{Write, sink};
 
 use crate::ask::{NoDoubt, warn};
 use anyhow::{Result, bail, ensure};
@@ -13,8 +13,8 @@ use txfamilies::container::Identifier;
 
 use crate::connection::client::{Connection, PATIENCE};
 use crate::output::printable;
+use crate::writing::commit::commit;
 use crate::writing::governance;
-use crate::writing::submit::commit;
 
 /// Call it once a setting has this value. A failure is only a warning, since the vote stands.
 pub(crate) fn set_up_tables(
@@ -68,5 +68,7 @@ fn call(
         "calling the contract with an empty payload would do more than create them"
     );
     let transaction = UnsignedTransaction::new(name, version, &definitions, Vec::new());
-    commit(connection, governance::sign(connection, signer, [transaction])?, PATIENCE).map(|()| true)
+    let batch = governance::sign(connection, signer, [transaction])?;
+    commit(&mut sink(), connection, &batch, &[], PATIENCE)?;
+    Ok(true)
 }

@@ -3,9 +3,11 @@
 mod admin_keys;
 pub(super) mod budget;
 mod checks;
+mod committee_change;
 mod decided;
 mod definition;
 mod first_call;
+mod repeats;
 pub(super) mod replacement;
 pub(super) mod setting_slips;
 mod topology;
@@ -13,6 +15,8 @@ mod versions;
 mod voting;
 
 pub(super) use checks::{VoteChecks, print_notes, review_of};
+pub(super) use committee_change::propose_change;
 pub(super) use definition::Definition;
 pub(super) use first_call::set_up_tables;
-pub(super) use voting::{Voting, propose_change};
+pub(super) use repeats::{repeated_proposal, repeated_vote};
+pub(super) use voting::Voting;

@@ -4,11 +4,10 @@ use std::io::Write;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use anyhow::{Error, Result, anyhow, bail, ensure};
+use anyhow::{Error, Result, anyhow, ensure};
 use clap::Args;
 use ledger_types::{Rule, setting};
 use txfamilies::settings::{CHANGED_VOTE, proposal_id, propose, proposer_nonce, vote};
-use txfamilies::topology::TopologyChange;
 
 use super::budget;
 use super::checks::check_room;
@@ -18,14 +17,13 @@ use super::replacement;
 use super::topology;
 use crate::connection::client::Connection;
 use crate::membership::words;
-use crate::outcome::{self, Outcome};
+use crate::outcome::{self, Outcome, Report};
 use crate::output::printable;
 use crate::parties::admin_key::AdminKey;
 use crate::parties::member_ids::id_of;
 use crate::reading::open_proposals::change_in;
-use crate::reading::open_proposals::{self, OpenProposal, open_changes};
+use crate::reading::open_proposals::{self, OpenProposal};
 use crate::reading::voters::Voters;
-use crate::writing::submit::BatchRejected;
 use dgt::home::signing_key::SigningKey;
 
 #[derive(Debug, Args)]
@@ -72,7 +70,7 @@ impl Voting {
         out: &mut dyn Write,
         connection: &Connection,
         settings: &[(String, String)],
-    ) -> Result<()> {
+    ) -> Result<Report> {
         let voters = Voters::read(connection)?;
         let signer = self.by.among(connection, &voters.keys, "change settings")?;
         check_room(connection, &voters, settings.len())?;
@@ -85,60 +83,74 @@ impl Voting {
             .collect::<Result<Vec<_>>>()?;
         let transactions =
             settings.iter().zip(&nonces).map(|((key, value), nonce)| propose(key, value, nonce));
-        let decided = decide(connection, &signer, transactions, Duration::from_secs(self.wait));
+        let decided = decide(out, connection, &signer, transactions, self.wait());
         let protocol =
             settings.iter().find(|(key, _)| key == setting::PROTOCOL).map(|(_, value)| value.as_str());
         let Some(decided) = decided.map_err(|error| explain_stop(error, protocol))? else {
-            return Ok(writeln!(
-                out,
-                "sent; check the result with `dgt proposal list` and `dgt settings list`"
-            )?);
+            writeln!(out, "sent; check the result with `dgt proposal list` and `dgt settings list`")?;
+            return Ok(Report::default());
         };
+        let mut report = Report::default();
         for (((key, value), nonce), decided) in settings.iter().zip(&nonces).zip(&decided) {
             let matter = Matter { id: &proposal_id(key, value, nonce), key, value };
-            matter.tell(out, connection, (&signer, Act::Propose), decided, voters.needed_for(key))?;
+            report = matter
+                .tell(out, connection, (&signer, Act::Propose), decided, voters.needed_for(key))?
+                .or(report);
         }
-        Ok(())
+        Ok(report)
     }
 
     /// Proposes a value, or accepts an open proposal of it. A second proposal would split the votes.
+    ///
+    /// # Errors
+    /// Also if this vote is the last one, and too many of the others are against the value.
     pub(crate) fn create_or_accept(
         &self,
         out: &mut dyn Write,
         connection: &Connection,
         key: String,
         value: String,
-    ) -> Result<()> {
-        let Some(proposal) = open_proposals::read(connection)?.into_iter().find(|it| it.is_of(&key, &value))
+    ) -> Result<Report> {
+        let Some(proposal) =
+            open_proposals::read(connection)?.into_iter().find(|open| open.is_of(&key, &value))
         else {
             return self.create(out, connection, &[(key, value)]);
         };
-        let voters = Voters::read(connection)?;
-        let signer = self.by.among(connection, &voters.keys, "change settings")?;
-        if !proposal.has_voted(&id_of(connection, &signer)?.to_string(), true) {
-            return self.vote(out, connection, &proposal, true);
+        let report = self.send_vote(out, connection, &proposal, true)?;
+        if report.outcome() == Some(Outcome::Rejected) {
+            return Err(report.failing(anyhow!("rejected: all keys have voted, and too few have accepted")));
         }
-        writeln!(out, "this key has already accepted {} = {}", printable(&key), printable(&value))?;
-        print_next_vote(out, &proposal, voters.needed_for(&key))
+        Ok(report)
     }
 
+    /// Succeeds if the vote counts, whatever becomes of the proposal.
     pub(crate) fn vote(
         &self,
         out: &mut dyn Write,
         connection: &Connection,
         proposal: &OpenProposal,
         accept: bool,
-    ) -> Result<()> {
+    ) -> Result<Report> {
+        let report = self.send_vote(out, connection, proposal, accept)?;
+        Ok(if report.outcome() == Some(Outcome::Rejected) { Report::default() } else { report })
+    }
+
+    fn send_vote(
+        &self,
+        out: &mut dyn Write,
+        connection: &Connection,
+        proposal: &OpenProposal,
+        accept: bool,
+    ) -> Result<Report> {
         let voters = Voters::read(connection)?;
         let signer = self.by.among(connection, &voters.keys, "change settings")?;
         let public = id_of(connection, &signer)?.to_string();
+        // The ledger would reject the repeat, but the first vote counts.
+        if proposal.has_voted(&public, accept) {
+            return print_earlier_vote(out, proposal, accept, &voters);
+        }
         if accept {
             budget::check_voter(&public, proposal.key(), proposal.value())?;
-        }
-        // The ledger rejects the repeat, but the first vote counts.
-        if accept && proposal.has_voted(&public, true) {
-            outcome::declare(Outcome::AwaitingApproval);
-            outcome::add("proposal_id", proposal.id());
         }
         if proposal.has_voted(&public, !accept) {
             require_changed_votes(connection, "this key has already voted, and changing a vote", &voters)?;
@@ -156,7 +168,7 @@ impl Voting {
         out: &mut dyn Write,
         connection: &Connection,
         proposal: &OpenProposal,
-    ) -> Result<()> {
+    ) -> Result<Report> {
         let voters = Voters::read(connection)?;
         require_changed_votes(connection, "withdrawing a proposal", &voters)?;
         let signer =
@@ -172,47 +184,44 @@ impl Voting {
         proposal: &OpenProposal,
         act: Act,
         voters: &Voters,
-    ) -> Result<()> {
+    ) -> Result<Report> {
         let matter = Matter { id: proposal.id(), key: proposal.key(), value: proposal.value() };
         // A withdrawal is the proposer's vote to reject, so that Sawtooth's clients can send it, too.
         let accept = act == Act::Accept;
         let is_change = proposal.has_voted(&id_of(connection, signer)?.to_string(), !accept);
         let transaction =
             vote(matter.key, matter.id, accept).with_nonce(if is_change { CHANGED_VOTE } else { "" });
-        let decided = decide(connection, signer, [transaction], Duration::from_secs(self.wait));
+        let decided = decide(out, connection, signer, [transaction], self.wait());
         let protocol = (act == Act::Accept && matter.key == setting::PROTOCOL).then_some(matter.value);
-        match decided.map_err(|error| explain_stop(error, protocol))? {
-            Some(decided) => decided.iter().try_for_each(|it| {
-                matter.tell(out, connection, (signer, act), it, voters.needed_for(matter.key))
-            }),
-            None => Ok(writeln!(out, "sent; check the votes with `dgt proposal list`")?),
-        }
+        let decided = decided.map_err(|error| explain_stop(error, protocol))?;
+        let Some([decided]) = decided.as_deref() else {
+            writeln!(out, "sent; check the votes with `dgt proposal list`")?;
+            return Ok(Report::default());
+        };
+        matter.tell(out, connection, (signer, act), decided, voters.needed_for(matter.key))
     }
 }
 
-pub(crate) fn propose_change(
+/// Reports a vote that the user's key has cast before.
+pub(super) fn print_earlier_vote(
     out: &mut dyn Write,
-    connection: &Connection,
-    change: &TopologyChange,
-    how: &Voting,
-) -> Result<()> {
-    // Refuse to propose the same change twice, because that would split the votes.
-    if let Some(open) = open_changes(connection)?.iter().find(|open| open.change == *change) {
-        bail!(
-            "this change is already proposed and has {}; accept it with `{}`",
-            open.votes,
-            open.vote_command(connection)
-        );
+    proposal: &OpenProposal,
+    accept: bool,
+    voters: &Voters,
+) -> Result<Report> {
+    let setting = format!("{} = {}", printable(proposal.key()), printable(proposal.value()));
+    if !accept {
+        writeln!(out, "this key has already voted to reject {setting}")?;
+        return Ok(Report::of(Outcome::Unchanged));
     }
-    topology::review(out, connection, change, false)?;
-    how.create(out, connection, &[(setting::TOPOLOGY.to_owned(), change.to_json())])
+    writeln!(out, "this key has already accepted {setting}")?;
+    print_next_vote(out, proposal, voters.needed_for(proposal.key()))
 }
 
-fn print_next_vote(out: &mut dyn Write, proposal: &OpenProposal, threshold: u64) -> Result<()> {
-    outcome::declare(Outcome::AwaitingApproval);
-    outcome::add("proposal_id", proposal.id());
+fn print_next_vote(out: &mut dyn Write, proposal: &OpenProposal, threshold: u64) -> Result<Report> {
     writeln!(out, "{}; to accept it with another key, run", proposal.tally(threshold))?;
-    Ok(writeln!(out, "  dgt proposal vote {} accept", printable(proposal.id()))?)
+    writeln!(out, "  dgt proposal vote {} accept", printable(proposal.id()))?;
+    Ok(Report::of(Outcome::AwaitingApproval).with("proposal_id", proposal.id()))
 }
 
 fn require_changed_votes(connection: &Connection, action: &str, voters: &Voters) -> Result<()> {
@@ -228,21 +237,22 @@ fn require_changed_votes(connection: &Connection, action: &str, voters: &Voters)
 
 /// Adds the probable cause if the outcome of a vote for the protocol `number` is unknown.
 fn explain_stop(error: Error, number: Option<&str>) -> Error {
-    outcome::note_cause(&error);
-    match number {
-        Some(number) if !error.is::<BatchRejected>() => anyhow!(
-            "{error:#}. The vote may have been counted and put {}={} into effect. A node that does not support this \
-             setting stops at once, possibly before it responds. Such a node logs the reason, and continues once \
-             it is upgraded",
-            setting::PROTOCOL,
-            printable(number)
-        ),
-        _ => error,
+    let Some(number) = number else { return error };
+    if !outcome::may_have_effect() {
+        return error;
     }
+    let cause = format!(
+        "The vote may have been counted and put {}={} into effect. A node that does not support this setting stops \
+         at once, possibly before it responds. Such a node logs the reason, and continues once it is upgraded",
+        setting::PROTOCOL,
+        printable(number)
+    );
+    Report::default().and(cause).failing(error)
 }
 
 impl Matter<'_> {
-    /// Prints the status of the proposal after the user's transaction, and completes a contract's deployment.
+    /// Prints the status of the proposal after the user's transaction, and completes a contract's deployment. The
+    /// outcome is `rejected` if the proposal has failed although the user has accepted it.
     fn tell(
         &self,
         out: &mut dyn Write,
@@ -250,7 +260,7 @@ impl Matter<'_> {
         (signer, act): (&SigningKey, Act),
         decided: &Decided,
         threshold: u64,
-    ) -> Result<()> {
+    ) -> Result<Report> {
         let Self { id, key, value } = *self;
         let setting = match change_in(key, value) {
             Some(change) => format!("the change: {}", words::summary(&change)),
@@ -258,6 +268,7 @@ impl Matter<'_> {
                 .or_else(|| budget::summary(connection, key, value))
                 .unwrap_or_else(|| format!("{} = {}", printable(key), printable(value))),
         };
+        let mut report = Report::default();
         if let Some(open) = decided.open.iter().find(|open| open.id() == id) {
             if matches!(act, Act::Reject | Act::Withdraw) {
                 let tally = open.tally(threshold);
@@ -272,7 +283,7 @@ impl Matter<'_> {
                     "{} {setting}",
                     if act == Act::Propose { "proposed" } else { "voted to accept" }
                 )?;
-                print_next_vote(out, open, threshold)?;
+                report = print_next_vote(out, open, threshold)?;
             }
         } else if decided.is_change_agreed {
             writeln!(out, "agreed on {setting}")?;
@@ -283,10 +294,14 @@ impl Matter<'_> {
             replacement::advise(connection, key, value);
         } else {
             writeln!(out, "{} {setting}", if act == Act::Withdraw { "withdrew" } else { "rejected" })?;
+            if act == Act::Accept {
+                // The receipt shows the proposal's end, which the vote's own commit must not hide.
+                report = Report::of(Outcome::Rejected).id_checked();
+            }
         }
         for closed in &decided.closed {
             writeln!(out, "closed the outdated proposal {}", printable(closed))?;
         }
-        Ok(())
+        Ok(report)
     }
 }

@@ -1,4 +1,4 @@
-//! Reads of the chain that several commands share: blocks, proposals, statuses and a node's status.
+//! Reads of the chain that several commands share: blocks, proposals and a node's status.
 
 pub(super) mod block_rate;
 pub(super) mod claimed_history;
@@ -7,5 +7,4 @@ pub(super) mod node_status;
 pub(super) mod open_proposals;
 pub(super) mod readable;
 pub(super) mod short_ids;
-pub(super) mod statuses;
 pub(super) mod voters;

@@ -69,12 +69,6 @@ impl RemoteNode {
         Self::with_limit(url, credentials, ANSWER_BYTES)
     }
 
-    /// Like [`Self::new`], but the source gets a request only while it belongs to this network.
-    pub fn of_network(url: &str, credentials: &Credentials, id: NetworkId) -> Self {
-        let builder = builder(url, credentials).without_position().response_bytes(ANSWER_BYTES);
-        Self(builder.network_id(id).build().map_err(|error| error.to_string()))
-    }
-
     /// For requests whose answers, of up to `answer_bytes`, are read into memory.
     pub(crate) fn with_limit(url: &str, credentials: &Credentials, answer_bytes: u64) -> Self {
         let builder = builder(url, credentials).without_position().response_bytes(answer_bytes);
@@ -124,11 +118,6 @@ impl RemoteNode {
         }
     }
 
-    /// Posts batches. Those that this node only passes on have a `mark`.
-    pub fn submit(&self, batches: &[Batch], mark: Option<ForwardMark>) -> Result<(), SourceFailure> {
-        self.ask(|client| client.deliver(&post_of(batches, mark)))
-    }
-
     /// Passes on batches that a node of `network` has received. A source of another network refuses them.
     pub(crate) fn forward(
         &self,
@@ -136,7 +125,10 @@ impl RemoteNode {
         mark: ForwardMark,
         network: NetworkId,
     ) -> Result<(), SourceFailure> {
-        let request = post_of(batches, Some(mark)).header(Position::NETWORK_HEADER, network);
+        let batches: Vec<_> = batches.iter().map(Batch::to_proto).collect();
+        let request = Request::batches(&batches)
+            .header(ForwardMark::HEADER, mark)
+            .header(Position::NETWORK_HEADER, network);
         self.ask(|client| client.deliver(&request))
     }
 
@@ -156,11 +148,6 @@ impl RemoteNode {
     }
 }
 
-fn post_of(batches: &[Batch], mark: Option<ForwardMark>) -> Request {
-    let request = Request::batches(&Vec::from_iter(batches.iter().map(Batch::to_proto)));
-    mark.into_iter().fold(request, |request, mark| request.header(ForwardMark::HEADER, mark))
-}
-
 fn builder(url: &str, credentials: &Credentials) -> Builder {
     // A source must not be able to direct a node to other hosts.
     Client::builder(url)
@@ -172,7 +159,7 @@ fn builder(url: &str, credentials: &Credentials) -> Builder {
 
 impl SourceFailure {
     /// Leaves out the URL, because messages name the source themselves.
-    fn of(error: Error) -> Self {
+    pub fn of(error: Error) -> Self {
         let (status, is_own) = (error.status(), matches!(error, Error::Refused(_)));
         let (may_have_arrived, cause) = (error.may_have_arrived(), error.refusal_cause());
         let over_budget = error.over_budget().cloned().map(Box::new);

@@ -9,6 +9,7 @@ mod debian;
 mod deploy;
 mod docker;
 mod doctor;
+mod exit_codes;
 mod following_doctor;
 mod full_site;
 mod hsm;

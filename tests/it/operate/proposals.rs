@@ -110,7 +110,7 @@ fn the_key_of_a_new_node_changes_settings() {
     assert_says(&proposal(&node, "create a=1 --key none.priv").failed(1), "none.priv does not exist");
     assert_says(&proposal(&node, "create motto").failed(2), "expected KEY=VALUE");
     assert_says(&proposal(&node, "vote ab accept").failed(1), "no open proposal \"ab\"");
-    assert!(proposal(&node, "create example.motto=d --wait 0").ok().starts_with("sent"));
+    assert!(proposal(&node, "create example.motto=d --wait 0").ok().starts_with("PENDING "));
     node.stop();
 }
 
@@ -138,8 +138,8 @@ fn with_a_threshold_of_two_the_second_vote_decides() {
     let row = format!("{headings}\n{id},example.motto,a,1,0,2,{0},{0},\n", keys[0]);
     assert_eq!(listed.replace('\r', ""), row);
     assert!(!proposal(&node, "list --filter dgt.").ok().contains("example"));
-    let again = by(&node, "one", &format!("vote {id} accept")).failed(1);
-    assert_eq!(again, format!("error: rejected: \"{}\" already has voted\n", keys[0]));
+    let again = by(&node, "one", &format!("vote {id} accept")).ok();
+    assert!(again.starts_with("this key has already accepted example.motto = a\n"), "{again}");
     // The public key file is not needed, whichever signature scheme the key uses.
     std::fs::remove_file(home.scratch("keys").join("two.pub")).unwrap();
     assert_eq!(by(&node, "two", &format!("vote {} accept", &id[..10])).ok(), "applied example.motto = a\n");
@@ -238,7 +238,8 @@ fn a_network_with_protocol_1_is_told_to_vote_for_2_before_3() {
 
     dgt("proposal create dgt.protocol=2").ok();
     dgt("proposal create dgt.protocol=3").ok();
-    let refusal = dgt("proposal create dgt.protocol=3").failed(1);
+    assert_eq!(dgt("proposal create dgt.protocol=3").ok(), "unchanged dgt.protocol = 3\n");
+    let refusal = dgt("proposal create dgt.protocol=2").failed(1);
     assert_says(&refusal, "dgt.protocol is 3 and can only be raised to 4");
 }
 

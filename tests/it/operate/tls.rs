@@ -86,7 +86,7 @@ fn commands_and_replicas_use_https_only_with_a_trusted_certificate() {
     let node = start(&home, &chain, &key).serve();
     let url = node.client().url();
     assert_says_all(
-        &node.user().fails("dgt bgt set alice 1"),
+        &node.user().run("dgt bgt set alice 1").failed(3),
         &["invalid peer certificate", "SSL_CERT_FILE"],
     );
     node.user().refused(&format!("dgt block list --url {}", url.replace("https", "http")), "DGT_API_URL");

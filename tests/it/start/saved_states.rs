@@ -69,7 +69,7 @@ fn recipe(block: &str, name: &str) -> String {
 }
 
 fn write(user: &User, urls: &[String], words: &str) {
-    assert_says(&user.ok(&format!("dgt bgt {words} --url {}", urls[0])), "COMMITTED");
+    assert_eq!(user.json(&format!("dgt bgt {words} --url {}", urls[0]))["outcome"], "committed");
 }
 
 fn check_carol(user: &User, urls: &[String], value: u32) {

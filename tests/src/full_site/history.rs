@@ -43,7 +43,6 @@ fn found(site: &FullSite) {
         // `dgt member init` keeps this bundle, and makes an admin key that stays away from the node.
         company.user().ok(&format!(
             "umask 077
-             dgt keygen
              dgt init --name {node}
              rm node/keys/admin.* node/{node}.pub
              mkdir {name}
@@ -89,7 +88,14 @@ fn deploy_board(site: &FullSite) {
     let module = board_module();
     site.companies().iter().for_each(|company| company.user().save("board.wasm", &module));
     for company in [&site.alpha, &site.beta, &site.gamma] {
-        as_admin(site, company, "dgt contract deploy board.wasm --name board");
+        let ran = company.user().run(&format!(
+            "dgt contract deploy board.wasm --name board --key {}/admin.priv",
+            company.name()
+        ));
+        // The third vote decides. A release may exit with 0 before that.
+        let awaits_votes = ran.code == Some(4) && company.name() != site.gamma.name();
+        assert!(ran.code == Some(0) || awaits_votes, "{ran:?}");
+        site.wait_same_head();
     }
     site.alpha.user().ok(&format!("dgt contract call board '{NOTICE}'"));
 }

@@ -17,6 +17,7 @@ use crate::ask::confirm;
 use crate::connection::client::UrlFlag;
 use crate::families::{Code, Families, Review};
 use crate::local::local_node::HomeFlag;
+use crate::outcome::Report;
 use crate::output::printable;
 use crate::proposals::Definition;
 use crate::proposals::Voting;
@@ -47,7 +48,7 @@ pub(crate) struct Deploy {
 }
 
 impl Deploy {
-    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<Report> {
         let connection = &self.url.or(HomeFlag::default());
         let source = Source::at(&self.path)?;
         let name = self
@@ -105,7 +106,10 @@ impl Deploy {
         }
         let definition = Definition::contract(name, old, Some(&new));
         let splits_votes = definition.warn_of_rivals(connection)?;
-        let Some(admin) = admin else { return Ok(writeln!(out, "dry run: nothing was sent")?) };
+        let Some(admin) = admin else {
+            writeln!(out, "dry run: nothing was sent")?;
+            return Ok(Report::default());
+        };
         if review.endangers_rows {
             confirm("Deploy it anyway?")?;
         }

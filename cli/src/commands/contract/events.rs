@@ -19,7 +19,7 @@ use super::outcome;
 use crate::ask::{NoDoubt, warn};
 use crate::connection::chosen_block::{self, Timeline as _};
 use crate::connection::client::Connection;
-use crate::connection::in_flight::warn_of_retry;
+use crate::connection::slowdown::warn_of_retry;
 use crate::output::printable;
 use dgt::clock::utc;
 use journal::{Journal, Start};

@@ -21,6 +21,7 @@ use crate::ask::confirm;
 use crate::connection::client::{Connection, UrlFlag};
 use crate::families::{Review, contract_named};
 use crate::local::local_node::HomeFlag;
+use crate::outcome::Report;
 use crate::output::{DocumentStyle, ListStyle};
 use crate::proposals::Definition;
 use crate::proposals::Voting;
@@ -74,14 +75,14 @@ pub(super) struct Switch {
 }
 
 impl Contracts {
-    pub(super) fn run(self, out: &mut dyn Write, approver: Approver) -> Result<()> {
+    pub(super) fn run(self, out: &mut dyn Write, approver: Approver) -> Result<Report> {
         match self {
-            Self::Project(command) => project::run(command, out),
+            Self::Project(command) => project::run(command, out).map(Report::from),
             Self::Deploy(deploy) => deploy.run(out),
             Self::Call(call) => call.run(out, approver),
-            Self::Events(events) => events.run(out),
-            Self::List { connection, style } => show::list(out, &connection, style.format),
-            Self::Show { name, connection, style } => show::show(out, &connection, &name, style.format),
+            Self::Events(events) => events.run(out).map(Report::from),
+            Self::List { connection, style } => show::list(out, &connection, style.format).map(Report::from),
+            Self::Show { name, connection, style } => show::show(out, &connection, &name, style.format).map(Report::from),
             Self::Pause(switch) => switch.set_paused(out, true),
             Self::Resume(switch) => switch.set_paused(out, false),
             Self::Remove(switch) => switch.remove(out),
@@ -90,7 +91,7 @@ impl Contracts {
 }
 
 impl Switch {
-    fn set_paused(&self, out: &mut dyn Write, paused: bool) -> Result<()> {
+    fn set_paused(&self, out: &mut dyn Write, paused: bool) -> Result<Report> {
         let connection = &self.url.or(HomeFlag::default());
         let old = contract_named(connection, &self.name)?;
         if old.paused == paused {
@@ -101,7 +102,7 @@ impl Switch {
         Definition::contract(&self.name, Some(&old), Some(&new)).propose(out, connection, &self.how)
     }
 
-    fn remove(&self, out: &mut dyn Write) -> Result<()> {
+    fn remove(&self, out: &mut dyn Write) -> Result<Report> {
         let connection = &self.url.or(HomeFlag::default());
         let old = contract_named(connection, &self.name)?;
         Review::of_removal(&self.name, &old).print(out)?;

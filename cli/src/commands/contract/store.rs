@@ -1,8 +1,9 @@
 //! Splits a module into parts, and stores those that the state lacks.
 
+use std::io::sink;
 use std::time::Duration;
 
-use anyhow::{Result, anyhow, bail, ensure};
+use anyhow::{Result, bail, ensure};
 use dgt::reason::reason;
 use ledger_types::contract::{Contract, PARTS, code_address};
 use ledger_types::hash::sha256;
@@ -14,8 +15,9 @@ use crate::ask::tell;
 use crate::connection::client::{Connection, PATIENCE};
 use crate::connection::settings::read_setting;
 use crate::families::{Code, unpermitted};
+use crate::outcome::Report;
+use crate::writing::commit::commit;
 use crate::writing::governance;
-use crate::writing::submit::commit;
 use dgt::home::signing_key::SigningKey;
 
 /// More than the headers and signatures of a part's batch.
@@ -73,21 +75,17 @@ impl Parts {
         for (index, (_, transaction)) in self.missing.into_iter().enumerate() {
             let what = format!("storing part {} of {count}", index + 1);
             tell(format_args!("{what}: {} bytes", transaction.payload.len()));
-            commit(connection, governance::sign(connection, key, [transaction])?, wait.max(PATIENCE))
-                .map_err(|error| {
-                    let cause = reason(&error);
-                    let advice = match cause.contains("not permitted by") {
-                        true => format!(
-                            "Pass --code-key with a key that may sign batches and has the role {}",
-                            identity::family_role(code::FAMILY)
-                        ),
-                        false => {
-                            "Nothing is proposed yet; run the same command again to continue with this part"
-                                .to_owned()
-                        }
-                    };
-                    anyhow!("{what}: {}. {advice}", cause.trim_end_matches('.'))
-                })?;
+            let batch = governance::sign(connection, key, [transaction])?;
+            if let Err(error) = commit(&mut sink(), connection, &batch, &[], wait.max(PATIENCE)) {
+                let advice = if reason(&error).contains("not permitted by") {
+                    let role = identity::family_role(code::FAMILY);
+                    format!("Pass --code-key with a key that may sign batches and has the role {role}")
+                } else {
+                    "Nothing is proposed yet; run the same command again to continue with this part"
+                        .to_owned()
+                };
+                return Err(Report::default().and(advice).failing(error.context(what)));
+            }
         }
         Ok(())
     }

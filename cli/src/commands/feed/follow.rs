@@ -117,7 +117,7 @@ impl<'a, 'out> Following<'a, 'out> {
                 SchemaRemark::Outdated(text) => doubt(text)?,
             }
         }
-        let publisher = Publisher::start(&plan.sources)?;
+        let publisher = Publisher::start(&plan.sources, plan.lineage.current())?;
         Ok(Self {
             plan,
             report,

@@ -2,50 +2,53 @@
 
 use std::time::Duration;
 
-use anyhow::{Context as _, Result};
-use dgt_client::StatusCode;
+use anyhow::{Context as _, Result, anyhow};
 use dgt_client::api::OverBudget;
-use ledger_types::{Batch, BatchId};
+use dgt_client::{Client, Error, StatusCode};
+use ledger_types::{Batch, BatchId, NetworkId};
 use tokio::sync::mpsc;
 
 use crate::connection::client::Connection;
-use crate::connection::{credentials, network_pin};
+use crate::connection::credentials;
 use crate::output::printable;
 use crate::writing::signing::require_write_protocol;
-use dgt::runs::{ChainSource, RemoteNode, SourceFailure};
+use dgt::runs::{ChainSource, SourceFailure};
 use dgt::thread;
 
-/// How long a node may take to tell its protocol.
-const PROTOCOL_TIMEOUT: Duration = Duration::from_secs(10);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
+/// How long to wait for a node that has stopped responding.
+const STALL_TIMEOUT: Duration = Duration::from_secs(10);
+/// Size limit of a node's response.
+const RESPONSE_BYTES: u64 = 1 << 20;
 
 /// A source that takes batches.
 struct PostTarget {
     name: String,
-    url: String,
-    node: RemoteNode,
-    /// The node is queried only until it has the protocol that writes need.
-    has_write_protocol: bool,
+    /// The error says why the source's URL cannot be used.
+    client: Result<Client, Error>,
 }
 
 impl PostTarget {
-    fn of(source: &ChainSource) -> Option<Self> {
+    fn of(source: &ChainSource, network: NetworkId) -> Option<Self> {
         let ChainSource::Node(url) = source else { return None };
-        Some(Self {
-            name: source.to_string(),
-            url: url.clone(),
-            node: node_at(url),
-            has_write_protocol: false,
-        })
+        // A `Connection`'s own client would log each batch, for as long as the feed runs.
+        let builder = Client::builder(url)
+            .credentials(credentials::all())
+            // Blocks are verified against the network file, but a post is not: a fork would accept it too.
+            .network_id(network)
+            .no_redirects()
+            .connect_timeout(CONNECT_TIMEOUT)
+            .stall_timeout(STALL_TIMEOUT)
+            .response_bytes(RESPONSE_BYTES)
+            .without_position();
+        Some(Self { name: source.to_string(), client: builder.build() })
     }
 
-    fn check_protocol(&mut self) -> Result<()> {
-        if !self.has_write_protocol {
-            let client = Connection::new(self.url.clone())
-                .client_with(|builder| builder.timeout(PROTOCOL_TIMEOUT).no_redirects())?;
-            require_write_protocol(&Connection::of(&client))?;
-            self.has_write_protocol = true;
-        }
-        Ok(())
+    /// Fails until the node has the protocol that writes need.
+    fn writing_client(&self) -> Result<&Client> {
+        let client = self.client.as_ref().map_err(|error| anyhow!("{error}"))?;
+        require_write_protocol(&Connection::of(client))?;
+        Ok(client)
     }
 }
 
@@ -76,13 +79,13 @@ pub(super) struct Poster {
 }
 
 impl Poster {
-    pub(super) fn start(sources: &[ChainSource]) -> Result<Self> {
-        let mut targets: Vec<_> = sources.iter().map(PostTarget::of).collect();
+    pub(super) fn start(sources: &[ChainSource], network: NetworkId) -> Result<Self> {
+        let targets: Vec<_> = sources.iter().map(|source| PostTarget::of(source, network)).collect();
         let (requests, mut queue) = mpsc::channel(1);
         let (answers, results) = mpsc::channel(1);
         let serve = move || {
             while let Some(PostRequest { batch, sources }) = queue.blocking_recv() {
-                let result = post(&mut targets, &sources, &batch);
+                let result = post(&targets, &sources, &batch);
                 // Sending fails if the feed has reconnected in the meantime. The feed then posts the rows again.
                 let _ = answers.blocking_send((batch.id, result));
             }
@@ -106,26 +109,21 @@ impl Poster {
     }
 }
 
-/// Blocks are verified against the network file, but a post is not: a fork that shares the newest block would accept it.
-fn node_at(url: &str) -> RemoteNode {
-    match network_pin::pinned() {
-        Some(id) => RemoteNode::of_network(url, &credentials::all(), id),
-        None => RemoteNode::new(url, &credentials::all()),
-    }
-}
-
 /// Tries the `sources` among the targets in order until one accepts or refuses the batch.
-fn post(targets: &mut [Option<PostTarget>], sources: &[usize], batch: &Batch) -> PostResult {
+fn post(targets: &[Option<PostTarget>], sources: &[usize], batch: &Batch) -> PostResult {
     let mut trouble = "no working node is available".to_owned();
     let mut is_too_large = false;
     for index in sources {
-        let Some(target) = &mut targets[*index] else { continue };
-        // This is no verdict on the rows. They wait in the outbox until the members have voted.
-        if let Err(error) = target.check_protocol() {
-            trouble = format!("{}: {}", target.name, printable(&format!("{error:#}")));
-            continue;
-        }
-        trouble = match target.node.submit(std::slice::from_ref(batch), None) {
+        let Some(target) = &targets[*index] else { continue };
+        let client = match target.writing_client() {
+            Ok(client) => client,
+            // This is no verdict on the rows. They wait in the outbox until the members have voted.
+            Err(error) => {
+                trouble = format!("{}: {}", target.name, printable(&format!("{error:#}")));
+                continue;
+            }
+        };
+        trouble = match client.submit(&[batch.to_proto()]).map_err(last_failure) {
             Ok(()) => return PostResult::Accepted,
             Err(failure) if failure.is_final() => return PostResult::Refused(failure.message),
             Err(SourceFailure { over_budget: Some(refusal), .. }) => return PostResult::OverBudget(refusal),
@@ -136,4 +134,12 @@ fn post(targets: &mut [Option<PostTarget>], sources: &[usize], batch: &Batch) ->
         };
     }
     PostResult::Failed { trouble, is_too_large }
+}
+
+/// It does not matter whether the batch may have arrived, because the outbox posts the same transactions again.
+fn last_failure(error: Error) -> SourceFailure {
+    match error {
+        Error::Undecided { cause: Some(cause), .. } => SourceFailure::of(*cause),
+        error => SourceFailure::of(error),
+    }
 }

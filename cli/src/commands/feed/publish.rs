@@ -9,8 +9,8 @@
 use std::time::{Duration, Instant};
 
 use anyhow::Result;
-use ledger_types::BatchId;
 use ledger_types::block::RejectionReason;
+use ledger_types::{BatchId, NetworkId};
 use mirror::{Mirror, OutboxBatch, RunRows};
 
 use super::post::{PostResult, Poster};
@@ -35,9 +35,9 @@ pub(super) struct Publisher {
 }
 
 impl Publisher {
-    pub(super) fn start(sources: &[ChainSource]) -> Result<Self> {
+    pub(super) fn start(sources: &[ChainSource], network: NetworkId) -> Result<Self> {
         Ok(Self {
-            poster: Poster::start(sources)?,
+            poster: Poster::start(sources, network)?,
             sent: None,
             limit: SUBMISSIONS,
             resume_at: Instant::now(),

@@ -21,8 +21,9 @@ use crate::parties::member_ids::id_of;
 use crate::parties::names::Names;
 use crate::parties::sole_control::{self, SoleControl};
 use crate::parties::users;
+use crate::writing::commit::commit;
+use crate::writing::governance;
 use crate::writing::signing::require_write_protocol;
-use crate::writing::{governance, submit};
 use dgt::home::signing_key::SigningKey;
 
 /// So many changes fit into the smallest block that a network can have.
@@ -190,14 +191,12 @@ impl Admin {
 
     /// Commits the planned changes, and prints a line for each.
     pub(super) fn commit(&self, out: &mut dyn Write) -> Result<()> {
-        // That nobody reads the lines is no reason to leave half of the users as they were.
-        let mut printed = Ok(());
         for (changes, done) in
             self.plan.changes.chunks(CHANGES_PER_BATCH).zip((0..).step_by(CHANGES_PER_BATCH))
         {
             let transactions = changes.iter().map(|(payload, _)| payload.transaction_under(self.protocol));
             governance::sign(&self.node, &self.key, transactions)
-                .and_then(|batch| submit::commit(&self.node, batch, self.wait))
+                .and_then(|batch| commit(out, &self.node, &batch, &[], self.wait))
                 .with_context(|| {
                     format!(
                         "{done} of {} changes are committed; run the command again for the rest",
@@ -210,9 +209,9 @@ impl Admin {
                     Verb::Change(terms) => format!("changed {}/{terms}", self.name),
                     Verb::Remove => format!("removed {}/{}", self.name, record.label),
                 };
-                printed = printed.and_then(|()| writeln!(out, "{line}: {key}")).and_then(|()| out.flush());
+                writeln!(out, "{line}: {key}")?;
             }
         }
-        Ok(printed?)
+        Ok(())
     }
 }

@@ -13,9 +13,10 @@ use crate::ask::{doubt, tell};
 use crate::connection::client::{Connection, UrlFlag};
 use crate::connection::settings::read_setting;
 use crate::local::local_node::HomeFlag;
+use crate::outcome::Report;
 use crate::output::{Cell, Column, Format, List, ListStyle, Row};
 use crate::parties::{names, users};
-use crate::proposals::{VoteChecks, Voting, budget};
+use crate::proposals::{VoteChecks, Voting, budget, repeated_vote};
 use crate::reading::open_proposals;
 
 const TABLE: &[Column] = &[
@@ -138,13 +139,25 @@ struct Vote {
 
 impl Vote {
     /// Proposes the budget, or accepts an open proposal of it. `None` removes the setting.
-    fn cast(&self, out: &mut dyn Write, node: &Connection, key: String, new: Option<Budget>) -> Result<()> {
+    fn cast(
+        &self,
+        out: &mut dyn Write,
+        node: &Connection,
+        key: String,
+        new: Option<Budget>,
+    ) -> Result<Report> {
         let value = new.map(|budget| budget.to_string()).unwrap_or_default();
         if read_setting(node, &key)?.unwrap_or_default() == value {
-            return Ok(writeln!(out, "unchanged: {}", budget::summary(node, &key, &value).unwrap_or(key))?);
+            writeln!(out, "unchanged: {}", budget::summary(node, &key, &value).unwrap_or(key))?;
+            return Ok(Report::default());
         }
         match open_proposals::read(node)?.iter().find(|proposal| proposal.is_of(&key, &value)) {
-            Some(proposal) => self.checks.check_open(out, node, proposal)?,
+            Some(proposal) => {
+                if let Some(report) = repeated_vote(out, node, proposal, &self.how)? {
+                    return Ok(report);
+                }
+                self.checks.check_open(out, node, proposal)?;
+            }
             None => self.checks.check_new(out, node, &[(key.clone(), value.clone())])?,
         }
         self.how.create_or_accept(out, node, key, value)
@@ -152,15 +165,17 @@ impl Vote {
 }
 
 impl Budgets {
-    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<Report> {
         let node = &self.url.or(HomeFlag::default());
         ensure!(
             self.command.is_none() || self.style.format == Format::Default,
             "--format must follow the subcommand"
         );
         match self.command {
-            None => list(out, node, self.style.format),
-            Some(Command::List { home, style }) => list(out, &self.url.or(home), style.format),
+            None => list(out, node, self.style.format).map(Report::from),
+            Some(Command::List { home, style }) => {
+                list(out, &self.url.or(home), style.format).map(Report::from)
+            }
             Some(Command::Set { target, budget, vote }) => {
                 vote.cast(out, node, target.key(node)?, Some(budget))
             }
@@ -171,7 +186,8 @@ impl Budgets {
                 let key = target.key(node)?;
                 let (own, default) = (stored(node, &key)?, stored(node, DEFAULT_KEY)?);
                 if own.or(default) != Some(Budget::Suspended) {
-                    return Ok(writeln!(out, "unchanged: there is no suspension to end")?);
+                    writeln!(out, "unchanged: there is no suspension to end")?;
+                    return Ok(Report::default());
                 }
                 if key != DEFAULT_KEY && default == Some(Budget::Suspended) {
                     bail!(

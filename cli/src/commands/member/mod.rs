@@ -18,6 +18,8 @@ use std::io::Write;
 use anyhow::Result;
 use clap::Subcommand;
 
+use crate::outcome::Report;
+
 #[derive(Debug, Subcommand)]
 pub(super) enum Members {
     /// Create a member's admin key, a key bundle for each of its nodes, and NAME.pub for the other members.
@@ -47,18 +49,18 @@ pub(super) enum Members {
 }
 
 impl Members {
-    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<Report> {
         match self {
-            Self::Init(init) => init.run(out),
-            Self::Set(set) => set.run(out),
-            Self::List(list) => list.run(out),
+            Self::Init(init) => init.run(out).map(Report::from),
+            Self::Set(set) => set.run(out).map(Report::from),
+            Self::List(list) => list.run(out).map(Report::from),
             Self::ReplaceKey(replace) => replace.run(out),
-            Self::Request(request) => request.run(out),
-            Self::Enrol(enrol) => enrol.run(out),
-            Self::Change(change) => change.run(out),
-            Self::Remove(remove) => remove.run(out),
-            Self::Users(users) => users.run(out),
-            Self::Usage(usage) => usage.run(out),
+            Self::Request(request) => request.run(out).map(Report::from),
+            Self::Enrol(enrol) => enrol.run(out).map(Report::from),
+            Self::Change(change) => change.run(out).map(Report::from),
+            Self::Remove(remove) => remove.run(out).map(Report::from),
+            Self::Users(users) => users.run(out).map(Report::from),
+            Self::Usage(usage) => usage.run(out).map(Report::from),
             Self::Budget(budget) => budget.run(out),
         }
     }

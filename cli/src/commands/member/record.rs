@@ -20,8 +20,8 @@ use crate::output::{Cell, Column, List, ListStyle, printable};
 use crate::parties::holders::record_of;
 use crate::parties::member_ids::{admin_keys, id_of};
 use crate::parties::users;
+use crate::writing::commit::{Sent, commit};
 use crate::writing::signing::require_write_protocol;
-use crate::writing::submit;
 use dgt::home::company::Company;
 use dgt::home::keys::{ADMIN, read_if_public, read_private};
 
@@ -91,8 +91,9 @@ impl SetMember {
         let batch = key.sign_round(&[record.transaction().with_nonce(nonce)], 1)?;
         let runs =
             if record.nodes.is_empty() { "no node".to_owned() } else { names(&record.nodes, &validators) };
-        let what = format!("{} runs: {}", record.name, printable(&runs));
-        submit::post(out, node, batch, &what, Duration::from_secs(self.wait))?;
+        if commit(out, node, &batch, &[], Duration::from_secs(self.wait))? == Sent::Committed {
+            writeln!(out, "recorded that {} runs: {}", record.name, printable(&runs))?;
+        }
         if !record.nodes.is_empty() {
             tell(format_args!(
                 "To hold private values, each of these nodes needs the setting private.member={key}\n\

@@ -14,6 +14,7 @@ use crate::ask::{confirm, tell};
 use crate::connection::client::{Connection, UrlFlag};
 use crate::connection::settings::require_rule;
 use crate::local::local_node::HomeFlag;
+use crate::outcome::Report;
 use crate::parties::member_ids::{admin_keys, id_of};
 use crate::parties::{names, users};
 use crate::proposals::Voting;
@@ -41,7 +42,7 @@ pub(crate) struct ReplaceKey {
 }
 
 impl ReplaceKey {
-    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<Report> {
         let node = &self.url.or(HomeFlag::default());
         require_rule(node, Rule::ReplacedAdminKeys, "replacing an admin key in one step needs")?;
         // A node that is behind could take a retired key for the present one.
@@ -64,7 +65,8 @@ impl ReplaceKey {
         {
             let id = all.id_of(&key);
             ensure!(self.member(node)? == id, "{key} is the admin key of another member: make a new key");
-            return Ok(writeln!(out, "unchanged: {key} is the admin key of {} already", name_of(node, &id))?);
+            writeln!(out, "unchanged: {key} is the admin key of {} already", name_of(node, &id))?;
+            return Ok(Report::default());
         }
         let id = match &self.lost {
             Some(member) => names::voting_member(node, member)?,
@@ -74,7 +76,8 @@ impl ReplaceKey {
         let Some(file) = &self.new else {
             return match all.line(&id) {
                 Some(_) => {
-                    Ok(writeln!(out, "unchanged: the other members can replace the admin key of {name}")?)
+                    writeln!(out, "unchanged: the other members can replace the admin key of {name}")?;
+                    Ok(Report::default())
                 }
                 None => self.take(out, node, Step { id, new: None }),
             };
@@ -109,7 +112,7 @@ impl ReplaceKey {
         let step =
             Step { id, new: Some((key, new.try_sign(consent(node.network_id()?, &id, &key).as_bytes())?)) };
         if self.lost.is_none() {
-            self.take(out, node, step)?;
+            let report = self.take(out, node, step)?;
             let when = match admin_keys(node).is_ok_and(|all| all.present(&id) == key) {
                 true => "From now on",
                 false => "The old key signs until that is applied. Afterwards",
@@ -118,10 +121,11 @@ impl ReplaceKey {
                 "{when}, sign with --key {}. Keep the old key in a safe: a rollback can make the old key valid again",
                 file.display()
             ));
-            return Ok(());
+            return Ok(report);
         }
         tell(format_args!("Give this command to another member, and confirm the key {key} with each voter:"));
-        Ok(writeln!(out, "dgt proposal create '{}={step}'", setting::ADMIN_KEYS)?)
+        writeln!(out, "dgt proposal create '{}={step}'", setting::ADMIN_KEYS)?;
+        Ok(Report::default())
     }
 
     /// The member that the options mean, also if `--key` is retired by now.
@@ -132,7 +136,7 @@ impl ReplaceKey {
         }
     }
 
-    fn take(&self, out: &mut dyn Write, node: &Connection, step: Step) -> Result<()> {
+    fn take(&self, out: &mut dyn Write, node: &Connection, step: Step) -> Result<Report> {
         if warn_of_opening(node, &step.id)? {
             confirm("Go on?")?;
         }

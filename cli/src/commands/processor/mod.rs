@@ -15,6 +15,7 @@ use crate::connection::client::{Connection, UrlFlag};
 use crate::connection::settings::require_rule;
 use crate::families::{Families, suggestion};
 use crate::local::local_node::HomeFlag;
+use crate::outcome::Report;
 use crate::output::{DocumentFormat, Format, ListStyle, print_document};
 use crate::proposals::Definition;
 use crate::proposals::Voting;
@@ -61,10 +62,10 @@ struct Switch {
 }
 
 impl Processor {
-    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<Report> {
         let connection = &self.url.or(HomeFlag::default());
         match self.command {
-            Command::List { home, style } => list(out, &self.url.or(home), style.format),
+            Command::List { home, style } => list(out, &self.url.or(home), style.format).map(Report::from),
             Command::Enable { what, how } => {
                 let families = Families::with_processors(connection)?;
                 let new = what.definition(&connection.node_state()?, &families)?;
@@ -89,7 +90,7 @@ impl Processor {
 }
 
 impl Switch {
-    fn run(&self, out: &mut dyn Write, connection: &Connection, paused: bool) -> Result<()> {
+    fn run(&self, out: &mut dyn Write, connection: &Connection, paused: bool) -> Result<Report> {
         let Self { name, how } = self;
         let Families { external: enabled, contracts, .. } = Families::with_processors(connection)?;
         let old = enabled.get(name).with_context(|| match contracts.contains_key(name) {

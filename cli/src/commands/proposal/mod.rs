@@ -9,8 +9,9 @@ use clap::{Args, Subcommand, ValueEnum};
 
 use crate::connection::client::UrlFlag;
 use crate::local::local_node::HomeFlag;
+use crate::outcome::Report;
 use crate::output::ListStyle;
-use crate::proposals::{VoteChecks, Voting};
+use crate::proposals::{VoteChecks, Voting, repeated_proposal, repeated_vote};
 use crate::reading::open_proposals;
 
 #[derive(Debug, Args)]
@@ -85,18 +86,32 @@ fn key_and_value(text: &str) -> Result<(String, String), String> {
 }
 
 impl Proposal {
-    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<Report> {
+        self.execute(out).map(Report::step_only)
+    }
+
+    fn execute(self, out: &mut dyn Write) -> Result<Report> {
         let connection = &self.url.or(HomeFlag::default());
         match self.command {
             Command::Create { settings, how, checks } => {
+                if let Some(report) = repeated_proposal(out, connection, &settings, &how)? {
+                    return Ok(report);
+                }
                 checks.check_new(out, connection, &settings)?;
                 how.create(out, connection, &settings)
             }
-            Command::List { filter, home, style } => list::run(out, &self.url.or(home), &filter, style),
-            Command::Show { proposal_id, home } => list::show(out, &self.url.or(home), &proposal_id),
+            Command::List { filter, home, style } => {
+                list::run(out, &self.url.or(home), &filter, style).map(Report::from)
+            }
+            Command::Show { proposal_id, home } => {
+                list::show(out, &self.url.or(home), &proposal_id).map(Report::from)
+            }
             Command::Vote { proposal_id, vote, how, checks } => {
                 let proposal = open_proposals::find(connection, &proposal_id)?;
                 if vote == Answer::Accept {
+                    if let Some(report) = repeated_vote(out, connection, &proposal, &how)? {
+                        return Ok(report);
+                    }
                     checks.check_open(out, connection, &proposal)?;
                 }
                 how.vote(out, connection, &proposal, vote == Answer::Accept)

@@ -22,6 +22,7 @@ use crate::local::local_node::Port;
 use crate::local::process::{holder, wait_until};
 use crate::membership::read_membership;
 use crate::membership::signer::NodeSigner;
+use crate::outcome::{self, Outcome, Report};
 use crate::output::shell_word;
 use crate::reading::open_proposals::open_changes;
 use dgt::home::Home;
@@ -52,7 +53,7 @@ pub(super) struct Rotate {
 }
 
 impl Rotate {
-    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<Report> {
         let home = Home::new(&self.home)?;
         check_node_can_read(&home)?;
         if !self.forget {
@@ -67,7 +68,7 @@ impl Rotate {
         });
         let signer = NodeSigner::read(&home, &connection)?;
         if self.forget {
-            return forget(out, &connection, &signer);
+            return forget(out, &connection, &signer).map(Report::from);
         }
         let key = rotate(&home, &connection, &signer, to.as_ref(), Duration::from_secs(self.wait))?;
         writeln!(out, "{} now votes with the key {key}", signer.name())?;
@@ -82,7 +83,10 @@ impl Rotate {
         writeln!(out, "The old key is kept for a rollback, and for older backups. To delete it, run")?;
         let url =
             self.url.map(|url| format!(" --url {}", shell_word(&without_password(&url)))).unwrap_or_default();
-        Ok(writeln!(out, "  dgt rotate --forget --home {home}{url}")?)
+        writeln!(out, "  dgt rotate --forget --home {home}{url}")?;
+        // The committee lists the key, so it does not matter whether this run's declaration is still undecided.
+        let ending = if outcome::may_have_effect() { Outcome::Committed } else { Outcome::AlreadyDone };
+        Ok(Report::of(ending).id_checked())
     }
 }
 

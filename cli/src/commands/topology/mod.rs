@@ -18,6 +18,7 @@ use crate::local::local_node::HomeFlag;
 use crate::membership::quorum::{QuorumBy, print_quorum};
 use crate::membership::signer::NodeSigner;
 use crate::membership::{check_address, evidence, read_changeable, read_membership};
+use crate::outcome::Report;
 use crate::output::ListStyle;
 use crate::proposals::{Voting, propose_change};
 use dgt::config::parse_endpoint;
@@ -146,15 +147,15 @@ struct Proposing {
 }
 
 impl Topology {
-    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<Report> {
         let connection = &self.url.or(HomeFlag::default());
         let (step, how) = match self.command {
-            Command::Show { home, style } => return show::run(out, &self.url.or(home), style),
+            Command::Show { home, style } => return show::run(out, &self.url.or(home), style).map(Report::from),
             Command::Quorum { rule: None, .. } => {
-                return print_quorum(out, &read_membership(connection)?.committee);
+                return print_quorum(out, &read_membership(connection)?.committee).map(Report::from);
             }
             Command::Address { address, home, wait } => {
-                return announce(out, connection, &home, &address, wait);
+                return announce(out, connection, &home, &address, wait).map(Report::from);
             }
             Command::Change { files, how } => return how.propose(out, connection, read_changes(&files)?),
             Command::Add { machine, cluster, no_delegate, how } => {
@@ -186,7 +187,7 @@ impl Proposing {
         out: &mut dyn Write,
         connection: &Connection,
         mut change: TopologyChange,
-    ) -> Result<()> {
+    ) -> Result<Report> {
         change.force |= self.force;
         propose_change(out, connection, &change, &self.voting)
     }

@@ -69,7 +69,8 @@ impl Companies {
 
     /// Alpha, gamma and delta each run a command that is a vote.
     pub(super) fn agree(&self, command: &str) {
-        self.alpha.user().ok(&format!("for name in {MAJORITY}; do {command} --key $name/admin.priv; done"));
+        let vote = format!("{command} --for-approval --key $name/admin.priv");
+        self.alpha.user().ok(&format!("for name in {MAJORITY}; do {vote}; done"));
         self.wait_for_alphas_blocks();
     }
 

@@ -109,7 +109,9 @@ fn assert_beta_pays_and_votes(companies: &Companies) {
     user.ok("dgt dec send member:gamma 7 --key beta/admin.priv");
     assert_says(&user.ok("dgt dec balance member:gamma"), "7");
     let proposal = "dgt member budget set delta 20GB/day --key";
-    user.ok(&format!("{proposal} alpha/admin.priv; {proposal} gamma/admin.priv"));
+    for name in ["alpha", "gamma"] {
+        user.run(&format!("{proposal} {name}/admin.priv")).failed(4);
+    }
     assert_says(&user.ok(&format!("{proposal} beta/admin.priv")), "applied");
 }
 

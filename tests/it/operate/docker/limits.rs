@@ -114,7 +114,7 @@ mod long {
         let project = network.project();
         let printed =
             project.compose(&["exec", "-T", "c1-1", "dgt", "bgt", "set", "carol", "100", "--wait", "20"]);
-        assert_says(&printed, "COMMITTED");
+        assert_says(&printed, "opened carol with 100");
         assert!(project.compose(&["exec", "-T", "c1-1", "dgt", "bgt", "show", "carol"]).contains("100"));
 
         // The image has no shell.

@@ -196,12 +196,10 @@ mod long {
     fn a_retry_that_cannot_sign_never_passes_for_the_outcome_of_the_first_run() {
         let shop = Shop::open();
         let ((append, address), countdown) = (shop.appending_call(), shop.flaky_key());
-        shop.user.ok(&format!(
-            "dgt proposal create dgt.dec.faucet=100 {ADMIN}; dgt bgt set till 0 --key till.priv"
-        ));
+        shop.user.ok(&format!("dgt proposal create dgt.dec.faucet=100 {ADMIN}"));
         let payments =
             ["dgt dec send bob.pub 1", "dgt dec send bob.pub 10 --tid R-1", "dgt dec faucet bob.pub 100"];
-        for command in payments.into_iter().chain([append, "dgt bgt inc till 7"]) {
+        for command in payments.into_iter().chain([append]) {
             let (url, kept) = shop.withholding();
             let withheld = format!("{command} --key flaky.priv --wait 1 --url {url}");
             shop.user.refused(&withheld, "may still be");
@@ -226,7 +224,6 @@ mod long {
         }
         assert_eq!([shop.balance("till"), shop.balance("bob")], ["89", "111"]);
         assert_eq!(shop.network.client(0).value(address).unwrap(), "1.0");
-        assert_says(&shop.user.ok("dgt bgt show till"), "7");
     }
 
     #[test]
@@ -234,12 +231,9 @@ mod long {
     fn retried_calls_take_effect_once() {
         let shop = Shop::open();
         let (append, address) = shop.appending_call();
-        shop.user.ok("dgt bgt set till 0 --key till.priv");
         for fate in FATES {
             shop.interrupt_and_retry(append, fate);
-            shop.interrupt_and_retry("dgt bgt inc till 1", fate);
         }
         assert_eq!(shop.network.client(0).value(address).unwrap(), "1.0".repeat(3));
-        assert_says(&shop.user.ok("dgt bgt show till"), "3");
     }
 }

@@ -157,16 +157,3 @@ fn a_peer_gets_only_a_small_share_of_a_slow_key_and_the_doctor_warns_of_it() {
         "ms for a signature. This slows the node down, because each block needs four",
     );
 }
-
-#[test]
-#[ignore = "slow"]
-fn a_repeat_that_cannot_sign_names_the_unfinished_run() {
-    let (network, agent) = lone_node();
-    network.wait_ready();
-    // The command can sign, but the node cannot propose its batch.
-    agent.set(Defect::Refuses, PROPOSE);
-    let line = "dgt bgt set a 1 --wait 1 --key net/dgt_clust/c1/dgt1/keys/vote.priv";
-    assert_ne!(network.user().run(line).code, Some(0));
-    agent.set(Defect::Refuses, ALL);
-    network.user().refused(line, "the last run of this command may have taken effect");
-}

@@ -78,9 +78,9 @@ fn refusals_name_their_cause() {
         ("remove c1-9", "There is no validator c1-9"),
         ("remove c1-1 --evidence", "no evidence against c1-1"),
         ("delegate c1-1 no", "needs at least 1 delegates"),
-        ("delegate c1-1 yes", "no effect"),
         ("change typo.json", "unknown variant `drop`"),
     ] {
         assert_says(&refusal(change), cause);
     }
+    assert_says(&user.ok(&format!("dgt topology delegate c1-1 yes {ADMIN}")), "unchanged");
 }

@@ -21,19 +21,20 @@ fn two_members_replace_a_machine_and_the_old_one_is_told_when_it_returns() {
     assert!(!joined.contains("was retired"), "{joined}");
     let replace = suggested(&joined, "dgt topology replace c1-3");
     let node = newcomer.start();
-    let proposed = user.ok(&format!("{replace} {ADMIN}"));
+    let proposed = user.ok(&format!("{replace} --for-approval {ADMIN}"));
     node.user().wait_for("dgt status", "joining    waits");
     let api = node.client().url().trim_start_matches("http://");
     assert_says(&user.ok(&format!("dgt doctor --home new --api {api}")), "has not joined yet");
     assert_says(&user.ok("dgt proposal list"), "replace c1-3 with a machine at");
     assert_says(&user.ok("dgt topology show"), "1 of 2 required votes");
-    user.refused(&format!("{replace} {SECOND_ADMIN}"), "already proposed");
+    user.run(&format!("{replace} {ADMIN}")).failed(4);
     let vote = format!("{} {SECOND_ADMIN}", suggested(&proposed, "dgt proposal vote"));
     assert_says(&user.ok(&vote), "agreed on the change: replace c1-3");
     node.client().wait_votes_in(1);
     network.wait_votes_in(1);
     network.stop(3);
     network.commit(0, &batch("needs the new one"));
+    assert_says(&user.ok(&format!("{replace} {ADMIN}")), "unchanged");
 
     network.start_node(2);
     network.user_of(2).wait_for("dgt status", "replaced");
@@ -90,7 +91,8 @@ mod long {
             ran.stdout
         };
         let joined = warned(&stale.join);
-        let proposed = warned(&format!("{} {ADMIN}", suggested(&joined, "dgt topology replace c1-3")));
+        let replace = suggested(&joined, "dgt topology replace c1-3");
+        let proposed = warned(&format!("{replace} --for-approval {ADMIN}"));
         let url = network.client(0).url().to_owned();
         let withholding = front::serve(move |request| match request.target().starts_with("/network") {
             true => front::response("404 Not Found"),

@@ -66,9 +66,8 @@ fn a_validator_without_its_vote_key_is_not_ready_and_the_others_name_it() {
     assert_eq!([&status["network_state"], &status["is_ready"]], [&json!("WAIT"), &json!(false)]);
     let reason = status["obstacle"]["detail"].as_str().unwrap();
     assert_says(reason, "Missing: c1-3 (place c1-4). Linked, but not voting: gamma (place c1-3)");
-    for line in ["dgt healthcheck", "dgt bgt set alice 1"] {
-        user.refused(line, reason);
-    }
+    user.refused("dgt healthcheck", reason);
+    assert_says(&user.run("dgt bgt set alice 1 --wait 1").failed(3), reason);
     assert_says(&user.ok("dgt status"), &format!("ready      no\nobstacle   {reason}\n"));
     assert_says(&network.stop(0), "peer=gamma (place c1-3)");
 }

@@ -42,8 +42,10 @@ fn one_of_two_members_who_decide_together_needs_the_others_vote() {
          dgt genesis new --approval-threshold 2 $(sed 's/^/--authorized-key /' a.pub b.pub)");
     let node = Start::new(&home).arg("--network").arg("network.toml").serve();
     let (user, replace) = (node.user(), "dgt member replace-key new.priv --key a.priv");
-    assert_says_all(&user.ok(&format!("{replace} 2>&1")), &["1 of 2", "The old key signs until"]);
-    assert_says(&user.ok(replace), "already accepted");
+    assert_says_all(&user.ok(&format!("{replace} --for-approval 2>&1")), &["1 of 2", "The old key signs until"]);
+    let repeated = user.run(replace);
+    assert_says(&repeated.stdout, "already accepted");
+    repeated.failed(4);
     assert_says(
         &user.ok(&format!("dgt proposal vote {PROPOSAL} accept --key b.priv")),
         "applied the admin key",
@@ -70,7 +72,7 @@ fn endow(site: &FullSite) {
         company.user().save("consortium.pub", alpha.read("consortium.pub"));
     }
     for company in &site.companies()[..3] {
-        as_admin(company, "dgt contract deploy board.wasm --name board");
+        as_admin(company, "dgt contract deploy board.wasm --name board --for-approval");
         as_admin(company, "dgt dec emission coin.toml");
     }
     for command in [
@@ -89,8 +91,8 @@ fn endow(site: &FullSite) {
 /// At this company's node, each command fails with alpha's `old` key, and works with its `new` one.
 fn owns_everything(at: &Company, old: &str, new: &str) {
     for (command, words) in [
-        ("dgt dec send consortium.pub 1", "COMMITTED"),
-        ("dgt container put own id=1", "COMMITTED"),
+        ("dgt dec send consortium.pub 1", "paid 1 "),
+        ("dgt container put own id=1", "wrote 1 row to own"),
         ("dgt contract call board '\"of-alpha\"'", "of-alpha"),
         (&format!("dgt member change teller-7 --role teller,{old}-{new}-{}", at.name()), "teller-7"),
         ("dgt proposal create size=1", "1 of 3"),
@@ -153,7 +155,7 @@ mod long {
                     assert_says(&alpha.user().ok(&replace), "unchanged");
                     owns_everything(alpha, old, new);
                 }
-                assert_says(&put_deal(alpha, "third", 120), "COMMITTED");
+                assert_says(&put_deal(alpha, "third", 120), "wrote 1 row to deals");
 
                 let proposal = alpha.user().ok("dgt member replace-key alpha/voted.priv --lost alpha");
                 as_admin(beta, proposal.trim());

@@ -54,7 +54,8 @@ fn replace_lost_keys(site: &FullSite) {
     run(beta, &quoted(REFERENCE, BY_HAND, "dgt backup restore"), &[("SET", "set")]);
     add_teller(beta);
     let node = start_with(beta, "");
-    alpha.user().ok(&format!("{} --key alpha/admin.priv", suggested(&printed, "dgt topology replace")));
+    let replace = suggested(&printed, "dgt topology replace");
+    alpha.user().ok(&format!("{replace} --for-approval --key alpha/admin.priv"));
     accept(site, "replace b1");
     beta.user().wait_for("dgt status", ", votes\n");
     let record = quoted(REFERENCE, BY_HAND, "dgt member set");
