@@ -28,13 +28,14 @@ use std::time::{Duration, Instant};
 use ledger::Reader;
 use ledger_types::Address;
 use parking_lot::FairMutex;
-use txfamilies::dec::RecordGroup;
+use txfamilies::dec::{AccountId, RecordGroup};
 
 pub(crate) use self::candidates::{Candidate, Search};
-use self::index::{Index, IndexError, Work};
+use self::index::{Index, IndexError, Source, Work};
 pub(crate) use self::terms::Term;
 use crate::http::paging::SEARCH_TIME;
 use crate::metrics::ListMetrics;
+use crate::reading::scan::addresses_under;
 
 /// How often the background task looks for new blocks.
 const TICK: Duration = Duration::from_secs(1);
@@ -63,11 +64,34 @@ impl RecordIndex {
         Arc::new(Self { reader, folder, metrics, slot: FairMutex::default(), background_task: Once::new() })
     }
 
-    /// Begins to index a group, and works for a bounded time towards `height`.
-    fn prepare(self: &Arc<Self>, group: RecordGroup, height: u64) {
+    /// The addresses of the shared accounts of which this owner has approved an order. An approval that was withdrawn
+    /// or has lapsed may be forgotten. `None` if the index cannot serve `height`: no search could replace it.
+    pub(crate) fn accounts_signed_by(
+        self: &Arc<Self>,
+        owner: AccountId,
+        height: u64,
+    ) -> Option<Vec<Address>> {
+        let group = RecordGroup::Accounts;
+        self.prepare(Source::Records(group), height);
+        self.prepare(Source::Transfers, height);
+        self.with_index(|index| {
+            if !index.serves(Source::Transfers, height) {
+                return Ok(None);
+            }
+            index.addresses(
+                (group, &Term::SignedBy(owner)),
+                &addresses_under(group.prefix()),
+                height,
+                usize::MAX,
+            )
+        })?
+    }
+
+    /// Begins to index a source, and works for a bounded time towards `height`.
+    fn prepare(self: &Arc<Self>, source: Source, height: u64) {
         self.background_task.call_once(|| drop(tokio::spawn(maintain(Arc::downgrade(self)))));
         let began = Instant::now();
-        while self.with_index(|index| index.advance(group, height)) == Some(Work::Remains)
+        while self.with_index(|index| index.advance(source, height)) == Some(Work::Remains)
             && began.elapsed() < SEARCH_TIME
         {}
     }

@@ -79,6 +79,11 @@ impl Window {
         }
     }
 
+    /// All items, in few requests.
+    pub(crate) fn in_large_pages() -> Self {
+        Self { page_size: Some(EXPORT_PAGE), ..Self::default() }
+    }
+
     /// All items.
     pub(crate) fn whole(outliving: Outliving) -> Self {
         Self { outliving, ..Self::default() }

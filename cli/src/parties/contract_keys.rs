@@ -48,7 +48,8 @@ pub(crate) fn named_by(node: &Connection, text: &str) -> Result<Option<String>> 
     Ok(known_names(node)?.into_iter().find(|name| contract::signer(name) == key))
 }
 
-/// The name of a contract that has one of these accounts.
+/// The name of a deployed or proposed contract that has one of these accounts. It takes two requests, and fails rather
+/// than miss a contract.
 pub(crate) fn of_account(node: &Connection, accounts: &[AccountId]) -> Result<Option<String>> {
     let has_one = |name: &String| accounts.contains(&AccountId::of_key(&contract::signer(name)));
     Ok(known_names(node)?.into_iter().find(has_one))
@@ -56,15 +57,18 @@ pub(crate) fn of_account(node: &Connection, accounts: &[AccountId]) -> Result<Op
 
 /// Reads the proposals first, so that one that is accepted meanwhile is not missed.
 fn known_names(node: &Connection) -> Result<Vec<String>> {
+    let node = &node.kept()?;
     let proposals = open_proposals::read(node)?;
     let proposed = proposals.iter().filter(|proposal| ContractSetting::parse(proposal.value()).is_ok());
     let mut names = Vec::from_iter(proposed.filter_map(|it| contract::name_in(it.key())).map(str::to_owned));
-    read_values(node, &contract::definitions().to_string(), &Window::default(), |values| {
+    let end = read_values(node, &contract::definitions().to_string(), &Window::in_large_pages(), |values| {
         names.extend(
             values.iter().filter_map(|value| ContractSetting::read(&value.data.0)).map(|(name, _)| name),
         );
         Ok(())
-    })?
-    .whole("contracts")?;
+    })?;
+    if let Some(gap) = end.gap("contracts") {
+        bail!("cannot read the network's contracts: {gap}");
+    }
     Ok(names)
 }

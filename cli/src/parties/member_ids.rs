@@ -19,11 +19,16 @@ pub(crate) fn id_of(node: &Connection, key: &SigningKey) -> Result<PublicKey> {
 
 /// What a later admin key is given belongs to a key that its member uses only with `--as`. So its id gets it instead.
 pub(crate) fn as_id(node: &Connection, key: PublicKey) -> Result<PublicKey> {
-    let id = admin_keys(node)?.id_of(&key);
+    Ok(as_id_among(&admin_keys(node)?, key))
+}
+
+/// Like [`as_id`], for a caller that has read the admin keys.
+pub(crate) fn as_id_among(admin_keys: &AdminKeys, key: PublicKey) -> PublicKey {
+    let id = admin_keys.id_of(&key);
     if id != key {
         tell(format_args!("note: {key} is an admin key of the member {id}; using that member's id instead"));
     }
-    Ok(id)
+    id
 }
 
 /// Like [`as_id`], for a command that also works without a node.

@@ -4,6 +4,7 @@ pub(super) mod acting;
 pub(super) mod admin_key;
 pub(super) mod belongings;
 pub(super) mod contract_keys;
+pub(super) mod departed;
 pub(super) mod expiry;
 pub(super) mod history;
 pub(super) mod holders;

@@ -145,11 +145,7 @@ pub(crate) fn of_signers(node: &Connection, document: &mut Value) {
 /// The id that a member's name, a public key or a .pub file stands for.
 pub(crate) fn member(node: &Connection, text: &str) -> Result<PublicKey> {
     // A member could call itself like another's file.
-    if text.parse::<PublicKey>().is_ok()
-        || text.contains('/')
-        || is_public_file(text, Path::new(""))
-        || text.ends_with(".priv")
-    {
+    if is_key_or_file(text) {
         return as_id(node, member_key(text)?);
     }
     let voters = Vec::from_iter(users::members(node)?.0);
@@ -162,6 +158,14 @@ pub(crate) fn member(node: &Connection, text: &str) -> Result<PublicKey> {
             suggestion(text, names.iter().map(|it| &it.name))
         ),
     }
+}
+
+/// Whether a member is given by its key, and not by its name.
+pub(crate) fn is_key_or_file(text: &str) -> bool {
+    text.parse::<PublicKey>().is_ok()
+        || text.contains('/')
+        || is_public_file(text, Path::new(""))
+        || text.ends_with(".priv")
 }
 
 /// Like [`member`], but the key must vote on settings.

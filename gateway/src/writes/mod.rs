@@ -13,6 +13,7 @@ mod json;
 mod order_request;
 mod orders;
 mod outcome;
+mod payees;
 mod problem;
 mod rights;
 mod rows;

@@ -50,6 +50,9 @@ pub(crate) struct OrderRequest {
     /// The `transaction_id` of the pending order that a checker has read. Only that order is approved.
     #[schemars(with = "Option<String>", pattern(r"^[0-9a-f]{128}$"))]
     approves: Option<TransactionId>,
+    /// Pay coins or tokens to one of the token's contracts although no call is made.
+    #[serde(default)]
+    pub(super) without_call: bool,
 }
 
 /// An order as `/dec/pending` lists it. The fields that its verb does not have must be absent or null.

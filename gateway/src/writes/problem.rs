@@ -14,7 +14,7 @@ pub(super) enum Problem {
     /// The request does not fit a container's definition.
     #[error("{0}")]
     Misfit(String),
-    /// The request would erase values, or publish private ones.
+    /// The request would erase values, publish private ones, or pay a contract without a call.
     #[error("{0}")]
     Risky(String),
     /// The text names the missing right.

@@ -8,7 +8,7 @@ use ledger::reader::ReadError;
 use ledger_types::{Address, AddressPrefix};
 use txfamilies::dec::{Coin, DecRecord, RecordGroup, RecordName, Violation};
 
-use super::{RecordIndex, Term};
+use super::{RecordIndex, Source, Term};
 use crate::http::paging::Listed;
 use crate::reading::committed::StateAtHeight;
 use crate::reading::scan::{ScannedState, addresses_under, adjacent, ascending};
@@ -69,7 +69,7 @@ impl RecordIndex {
         start: Address,
     ) -> impl Iterator<Item = Result<Candidate, ReadError>> + use<'a> {
         if search.term.is_some() {
-            self.prepare(search.group, state.height);
+            self.prepare(Source::Records(search.group), state.height);
         }
         let addresses = addresses_under(search.prefix);
         let rest = Some(start.max(*addresses.start())).filter(|first| addresses.contains(first));

@@ -1,6 +1,6 @@
 //! Builds the entries from the state, in short steps, and knows for which heights they are complete.
 //!
-//! A value at some height was written either before the group's scan began, or by a later block. In the first case, the
+//! A value at some height was written either before the source's scan began, or by a later block. In the first case, the
 //! scan finds the value, provided that the scan reads no later height. In the second case, the walk through the blocks
 //! finds the value, unless the value was pruned; then no readable state contains it.
 
@@ -11,8 +11,8 @@ use std::time::{Duration, Instant};
 
 use ledger::Reader;
 use ledger::reader::{ReadError, StateQuery, ValueWalk};
-use ledger_types::Address;
-use txfamilies::dec::{DecRecord, RecordGroup, Violation};
+use ledger_types::{Address, AddressPrefix, transfer};
+use txfamilies::dec::{DecRecord, RecordGroup, RecordName, TransferRecord, Violation};
 
 use super::entries::{Entries, Entry};
 use super::terms::Term;
@@ -43,10 +43,39 @@ pub(super) enum Work {
     Done,
 }
 
+/// The values from which some entries are derived.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Source {
+    Records(RecordGroup),
+    /// The records of transfer ids. Their entries have the addresses of their accounts, so they add few.
+    Transfers,
+}
+
+impl Source {
+    fn prefix(self) -> AddressPrefix {
+        match self {
+            Self::Records(group) => group.prefix(),
+            Self::Transfers => transfer::NAMESPACE.parse().expect("invariant: a namespace is a valid prefix"),
+        }
+    }
+
+    fn entries_of(self, address: Address, value: &[u8]) -> Result<Vec<Entry>, IndexError> {
+        let damaged = |violation| IndexError::Record(address, violation);
+        let (terms, indexed) = match self {
+            Self::Records(_) => (Term::of(&DecRecord::decode(value).map_err(damaged)?), address),
+            Self::Transfers => {
+                let record = TransferRecord::decode(value).map_err(damaged)?;
+                (Term::of_transfer(&record), RecordName::Account(record.account).address())
+            }
+        };
+        Ok(terms.iter().map(|term| (term.key(), indexed)).collect())
+    }
+}
+
 pub(super) struct Index {
     reader: Reader,
     entries: Entries,
-    groups: BTreeMap<RecordGroup, Progress>,
+    sources: BTreeMap<Source, Progress>,
     /// Entries that only lower heights need may have been deleted.
     oldest: u64,
     /// The next value of `oldest`, and when that height was the head.
@@ -55,7 +84,7 @@ pub(super) struct Index {
     last_checked: Option<Entry>,
 }
 
-/// How far one group of records is indexed.
+/// How far one source is indexed.
 struct Progress {
     /// The highest state that the scan has read. Lower heights are not served.
     scanned_height: u64,
@@ -74,7 +103,7 @@ impl Index {
         Ok(Self {
             reader: reader.clone(),
             entries: Entries::create(folder)?,
-            groups: BTreeMap::new(),
+            sources: BTreeMap::new(),
             oldest: 0,
             next_oldest: (0, Instant::now()),
             checks_due: 0,
@@ -83,10 +112,10 @@ impl Index {
     }
 
     /// Takes one step towards a committed height.
-    pub(super) fn advance(&mut self, group: RecordGroup, height: u64) -> Result<Work, IndexError> {
+    pub(super) fn advance(&mut self, source: Source, height: u64) -> Result<Work, IndexError> {
         let head = self.reader.head().height;
-        let progress = self.groups.entry(group).or_insert_with(|| {
-            let addresses = addresses_under(group.prefix());
+        let progress = self.sources.entry(source).or_insert_with(|| {
+            let addresses = addresses_under(source.prefix());
             let unscanned = Some(*addresses.start());
             Progress { scanned_height: head, unscanned, later_blocks: ValueWalk::after(head, addresses) }
         });
@@ -95,7 +124,7 @@ impl Index {
         }
         let mut found = BTreeSet::new();
         if let Some(start) = progress.unscanned {
-            let (prefix, height, limit) = (group.prefix(), progress.scanned_height, usize::from(STEP));
+            let (prefix, height, limit) = (source.prefix(), progress.scanned_height, usize::from(STEP));
             let query = StateQuery { prefix, height, start: Some(start), reverse: false, limit: limit + 1 };
             let values = match self.reader.state_range(&query) {
                 Err(ReadError::NoState { .. }) => {
@@ -105,14 +134,14 @@ impl Index {
                 values => values?,
             };
             for (address, value) in values.iter().take(limit) {
-                found.extend(entries_of(*address, value)?);
+                found.extend(source.entries_of(*address, value)?);
             }
             progress.unscanned = values.get(limit).map(|(address, _)| *address);
             self.entries.put(found, height)?;
         } else {
             let mut outcome = Ok(());
             progress.later_blocks.advance(&self.reader, height, STEP.into(), |address, value| {
-                match entries_of(address, value) {
+                match source.entries_of(address, value) {
                     Ok(entries) => found.extend(entries),
                     Err(error) => outcome = Err(error),
                 }
@@ -124,10 +153,10 @@ impl Index {
         Ok(Work::Remains)
     }
 
-    fn serves(&self, group: RecordGroup, height: u64) -> bool {
+    pub(super) fn serves(&self, source: Source, height: u64) -> bool {
         let is_complete =
             |progress: &Progress| height >= progress.scanned_height && progress.has_reached(height);
-        height >= self.oldest && self.groups.get(&group).is_some_and(is_complete)
+        height >= self.oldest && self.sources.get(&source).is_some_and(is_complete)
     }
 
     pub(super) fn addresses(
@@ -138,7 +167,7 @@ impl Index {
         limit: usize,
     ) -> Result<Option<Vec<Address>>, IndexError> {
         // The walk may have missed the values of a pruned state, whose list must fail rather than seem empty.
-        if !self.serves(group, height) || height < self.reader.oldest_state()? {
+        if !self.serves(Source::Records(group), height) || height < self.reader.oldest_state()? {
             return Ok(None);
         }
         Ok(Some(self.entries.addresses(term.key(), range, height, limit)?))
@@ -148,12 +177,12 @@ impl Index {
         Ok(self.entries.mark_absent((term.key(), address), height)?)
     }
 
-    /// Takes one step of the background work: for each group towards the head, and in removing obsolete entries.
+    /// Takes one step of the background work: for each source towards the head, and in removing obsolete entries.
     pub(super) fn maintain(&mut self) -> Result<Work, IndexError> {
         let head = self.reader.head().height;
         let mut is_behind = false;
-        for group in Vec::from_iter(self.groups.keys().copied()) {
-            is_behind |= self.advance(group, head)? == Work::Remains;
+        for source in Vec::from_iter(self.sources.keys().copied()) {
+            is_behind |= self.advance(source, head)? == Work::Remains;
         }
         if self.next_oldest.1.elapsed() >= RETENTION {
             (self.oldest, self.next_oldest) = (self.next_oldest.0, (head, Instant::now()));
@@ -171,22 +200,19 @@ impl Index {
         let entries = self.entries.after(self.last_checked, count)?;
         self.checks_due -= count;
         self.last_checked = entries.get(count - 1).copied();
-        for entry @ (_, address) in entries {
+        for entry @ (key, address) in entries {
             let value = match self.reader.state(&address, height) {
                 Err(ReadError::NoState { .. }) => break,
                 value => value?,
             };
-            let current = value.map(|value| entries_of(address, &value)).transpose()?;
+            let record = value.as_deref().map(DecRecord::decode).transpose();
+            let record = record.map_err(|violation| IndexError::Record(address, violation))?;
+            let is_kept = record.iter().flat_map(Term::kept_by).any(|term| term.key() == key);
             // A block that the walk has yet to visit removes the mark again if it writes the term.
-            if !current.is_some_and(|current| current.contains(&entry)) {
+            if !is_kept {
                 self.entries.mark_absent(entry, height)?;
             }
         }
         Ok(())
     }
-}
-
-fn entries_of(address: Address, value: &[u8]) -> Result<Vec<Entry>, IndexError> {
-    let record = DecRecord::decode(value).map_err(|violation| IndexError::Record(address, violation))?;
-    Ok(Term::of(&record).iter().map(|term| (term.key(), address)).collect())
 }

@@ -1,243 +1,123 @@
-//! Stops a signer who has forgotten `--by` or `--as` from paying out of the wrong account.
+//! Stops a signer who has forgotten `--by` or `--as` from using the wrong account.
 
-use std::collections::BTreeSet;
-use std::io::{IsTerminal as _, stdin};
+use anyhow::Result;
+use dgt_client::api::{PendingOrder, TransferIdUse};
+use ledger_types::acting::Actor;
+use txfamilies::dec::{Account, AccountId, Label, Payer, RecordName};
 
-use anyhow::{Result, bail, ensure};
-use txfamilies::dec::{
-    Account, AccountId, Coin, Command, DecRecord, Instruction, Label, Payer, RecordName, Reuse,
-};
-
-use super::key_accounts::{LOOKED_AT, doubt_payer, own_and_role_accounts, personal_account};
+use super::id_uses;
 use super::lookup::Lookup;
-use super::payers::{EXAMINED, KnownId, PendingAccounts, Stage, approvals_in, begun, pending_accounts};
-use super::run_lines::runs_with_line;
-use super::standing::{command_line, payer_flag};
-use crate::ask::{NoDoubt, confirm, warn};
-use crate::connection::pages::Window;
+use super::payers::EXAMINED;
+use super::standing::command_line;
+use crate::ask::tell;
+use crate::outcome::{RefusalCode, refusal};
+use crate::output::printable;
 use crate::parties::acting::Signer;
 
-/// Refuses a command for the key's own account if its transfer id shows that another payer was meant.
-pub(super) fn check_own(
-    node: Lookup<'_>,
-    key: &Signer,
-    tid: &Label,
-    command: &Instruction,
-    reuse: Reuse,
-) -> Result<()> {
-    let (coin, own) = (node.coin()?, AccountId::of_key(&key.seen));
-    let is_cancel = command.command() == Some(&Command::Cancel);
-    if !is_cancel && KnownId::find(node, &coin, own.into(), tid)?.is_some_and(|known| !known.is_freed()) {
-        return Ok(());
-    }
-    let found = other_payers(node, key, &coin, tid)?;
-    let otherwise = format!(
-        "To send this order from the key's own account, add --by {own}, or choose a transfer id \
-         that no other account has used"
-    );
-    for transfer in found.iter().take(EXAMINED) {
-        let (payer, flag) = (transfer.payer, payer_flag(transfer.payer).join(" "));
-        // This only warns, because released scripts may reuse an id after 7 days.
-        if let Some(former) =
-            transfer.former_request(node)?.filter(|former| command.repeats(&former.instruction))
-        {
-            warn(
-                NoDoubt::Asked,
-                format_args!(
-                    "{flag} may be missing, or --as may be wrong. The same order was executed for that payer over 7 \
-                     days ago, and this command would execute it again: {}",
-                    former.asks(None)
-                ),
-            );
-            return confirm("Use the key's own account as well?");
-        }
-        let theirs = transfer.request(node)?;
-        let is_same = theirs.as_ref().is_ok_and(|it| command.repeats(&it.instruction));
-        let is_offer = theirs.as_ref().is_ok_and(|it| it.instruction.is_offer());
-        let request = theirs.map_or_else(|why| why.to_string(), |it| it.asks(None));
-        match (&transfer.stage, command.command()) {
-            // A refusal would let a stranger keep the key from voiding a payment.
-            (Stage::Pending(_) | Stage::Used, Some(Command::Cancel)) => {
-                let stage = match transfer.stage {
-                    Stage::Used if is_offer => "an offer of",
-                    Stage::Used => "already used for",
-                    _ => "pending for",
-                };
-                warn(
-                    NoDoubt::Asked,
-                    format_args!(
-                        "{tid} is {stage} {payer}, but this command cancels the id for the key's own account. To cancel \
-                 the id for that payer instead, add {flag}"
-                    ),
-                );
-                return confirm("Cancel the id for this key's own account instead?");
-            }
-            // Released scripts may mean both payments.
-            _ if is_same && Some(payer) == personal_account(key).map(Payer::Account) => {
-                warn(
-                    NoDoubt::Asked,
-                    format_args!(
-                        "--as may be a mistake. The same order already exists on this key's account without a role: \
-                         {request}"
-                    ),
-                );
-                return confirm("Use the role's account as well?");
-            }
-            _ if !transfer.has_signer(own) && !is_same => {}
-            _ if !transfer.has_signer(own) => {
-                let slip = format!(
-                    "--as and {flag} may be missing. The same order already exists on another account, and one of \
-                     this key's roles is a signer of that account. The existing order is: {request}"
-                );
-                // Without `--once`, a script may mean both payments.
-                ensure!(reuse == Reuse::AfterAWeek, "nothing was sent: {slip}\n{otherwise}");
-                warn(NoDoubt::Asked, slip);
-                return confirm("Use the key's own account as well?");
-            }
-            (Stage::Pending(_), _) => bail!(
-                "nothing was sent: this key is a signer of a pending command with this transfer id: \
-                 {request}\n{}, so this command would use the key's own account. To approve the pending order, \
-                 run:\n  {}\n{otherwise}",
-                match payer {
-                    Payer::Pools => "The pending order is a `dgt dec payout`".to_owned(),
-                    Payer::Account(_) => format!("{flag} is missing"),
-                },
-                command_line(node, "approve", payer, tid)
-            ),
-            (Stage::Used, _) if is_same => bail!(
-                "nothing was sent: {flag} is missing, so this command would use the key's own account. The other \
-                 account has already executed this order: {request}\n{otherwise}"
-            ),
-            (Stage::Lapsed(_), _) if is_same => bail!(
-                "nothing was sent: {flag} is missing, so this command would use the key's own account. The same \
-                 order was begun on the other account, but its approvals have lapsed: {request}\n{otherwise}"
-            ),
-            _ => {}
-        }
-    }
-    if found.len() > EXAMINED {
-        doubt_payer(format!(
-            "dgt checked only {EXAMINED} of the accounts that have used the transfer id {tid}"
-        ))?;
-    }
-    if let Some((account, run)) = runs_with_line(node, key, tid)?.first() {
-        let slip = format!(
-            "--by or --as may be missing: {tid} is a line of the pending run {run} of {account}, but this command \
-             uses the key's own account"
-        );
-        ensure!(is_cancel, "nothing was sent: {slip}\n{otherwise}");
-        warn(NoDoubt::Asked, slip);
-        return confirm("Cancel the id for this key's own account instead?");
-    }
-    if is_cancel { check_had_coins(node, own) } else { Ok(()) }
-}
-
-/// The payers that have `tid` pending or lapsed, or have ever used it, and for which the key or one of its roles signs. The key's own
-/// account is left out. The key's own payers come first, and among them those with a pending order.
-pub(super) fn other_payers(node: Lookup<'_>, key: &Signer, coin: &Coin, tid: &Label) -> Result<Vec<KnownId>> {
+/// Refuses an order without `--by` if another account for which the key has signed has one of these ids pending or used.
+/// `tids` has the order's id, followed for a run by the ids of its lines.
+pub(super) fn check_payer(node: Lookup<'_>, key: &Signer, tids: &[Label]) -> Result<()> {
     let own = AccountId::of_key(&key.seen);
-    let acting = own_and_role_accounts(node, key)?;
-    let personal = personal_account(key).map(Payer::Account);
-    let mut found = payers_with_id(node, coin, &acting, tid)?;
-    let mut seen = vec![Payer::from(own)];
-    found.retain(|known| {
-        let is_new = !seen.contains(&known.payer);
-        seen.push(known.payer);
-        is_new && acting.iter().any(|signer| known.has_signer(*signer))
-    });
-    if let Some(personal) = personal.filter(|personal| !seen.contains(personal)) {
-        found.extend(KnownId::find(node, coin, personal, tid)?);
-    }
-    found.sort_by_key(|known| (!known.has_signer(own), !matches!(known.stage, Stage::Pending(_))));
-    Ok(found)
-}
-
-/// The payers that know `tid`, among them all for which one of `acting` signs. A payer may be repeated.
-fn payers_with_id(node: Lookup<'_>, coin: &Coin, acting: &[AccountId], tid: &Label) -> Result<Vec<KnownId>> {
-    let mut found = KnownId::of_offices(node, coin, tid)?;
-    // The owners whose accounts were not all examined. Their pending orders can still be found.
-    let mut unfinished = Vec::new();
-    for owner in acting {
-        let (owned, end) =
-            KnownId::among_accounts_of(node, coin, *owner, tid, &Window::first(LOOKED_AT as u64))?;
-        found.extend(owned);
-        if let Some(gap) = end.gap("accounts that name this key as an owner") {
-            doubt_payer(gap)?;
-            unfinished.push(*owner);
-        }
-    }
-    for owner in unfinished {
-        KnownId::add_accounts(&mut found, node, coin, accounts_with_pending(node, owner, Some(tid))?, tid)?;
-    }
-    Ok(found)
-}
-
-/// The owner's accounts that have an order pending, with this transfer id or with any.
-fn accounts_with_pending(
-    node: Lookup<'_>,
-    owner: AccountId,
-    tid: Option<&Label>,
-) -> Result<BTreeSet<AccountId>> {
-    let PendingAccounts { accounts, gap } = pending_accounts(node, Some(owner), tid, LOOKED_AT);
-    gap.map_or(Ok(()), doubt_payer)?;
-    Ok(accounts)
-}
-
-pub(super) fn has_had_coins(node: Lookup<'_>, account: AccountId) -> Result<bool> {
-    let account = node.record::<Account>(&RecordName::Account(account))?;
-    Ok(account.is_some_and(|account| account.last_transaction.is_some()))
-}
-
-/// A cancellation succeeds with any key, and is then taken as proof that the invoice is not paid.
-fn check_had_coins(node: Lookup<'_>, own: AccountId) -> Result<()> {
-    if has_had_coins(node, own)? {
+    let uses = id_uses::find(node, key, tids)?;
+    let is_retry = uses.iter().any(|(payer, _)| *payer == Payer::Account(own));
+    if is_retry {
         return Ok(());
     }
-    warn(
-        NoDoubt::Asked,
-        format_args!(
-            "this command cancels the transfer id for the account {own}, which has never had coins. You may mean \
-             another account, so check --key, --as and --by"
-        ),
-    );
-    confirm("Go on anyway?")
+    // An executed payout is no sign of a slip: no flag turns an account's order into one.
+    let mut others = uses.iter().filter(|(payer, found)| *payer != Payer::Pools || found.pending);
+    let Some((payer, found)) = others.next() else { return Ok(()) };
+    let tid: Label = found.id.parse()?;
+    let stage = match &found.run {
+        Some(run) => format!("a line of the pending run {} of", printable(run)),
+        None if found.pending => "pending for".to_owned(),
+        None => "already used by".to_owned(),
+    };
+    let acting = acting_flag(found, own, key);
+    let mut lines = vec![format!(
+        "nothing was sent: --by may be missing. The transfer id {tid} is {stage} {payer}, for which this key signs"
+    )];
+    if let Payer::Account(account) = payer {
+        lines.push(format!("To use that account, run the command with --by {account}{acting}"));
+    }
+    let own_acting = match key.actor() {
+        Some(Actor::Role { role, .. }) => format!(" --as {role}"),
+        Some(Actor::LaterKey(later)) => format!(" --as {later}"),
+        None => String::new(),
+    };
+    lines.push(format!("To use the signer's own account, run the command with --by {own}{own_acting}"));
+    if found.pending && found.run.is_none() {
+        lines.push(format!(
+            "To approve the pending order:\n  {}",
+            command_line(node, "approve", *payer, &tid)
+        ));
+    }
+    Err(refusal(RefusalCode::Usage, lines.join("\n")))
 }
 
-/// Warns if the key could approve the same payment for another account, whatever its transfer id. Only a person's
-/// payment waits for a search of the accounts: for scripts, the consortium's account is enough.
-pub(super) fn check_twin(node: Lookup<'_>, own: AccountId, command: &Instruction) -> Result<()> {
-    let Some(coin) = node.record::<Coin>(&RecordName::Coin)? else { return Ok(()) };
-    let (mut waiting, now_ms) = (Vec::new(), node.0.now_ms()?);
-    let mut examine = |records: &[DecRecord]| {
-        for (payer, signers, approvals) in records.iter().filter_map(|record| approvals_in(record, &coin)) {
-            let is_shared = signers.terms.contains_key(&own) && payer != Payer::Account(own);
-            let open = approvals.pending.iter().filter(|(_, first)| is_shared && now_ms < first.lapses_ms);
-            waiting.extend(open.map(|(tid, first)| (payer, tid.clone(), first.clone())));
+/// What follows `--by ACCOUNT` so that the key signs as that account's owner.
+fn acting_flag(found: &TransferIdUse, own: AccountId, key: &Signer) -> String {
+    match &found.role {
+        Some(role) => format!(" --as {}", printable(role)),
+        None if key.actor().is_some() && found.owner != own.to_string() => ", and without --as".to_owned(),
+        None => String::new(),
+    }
+}
+
+/// The payer that a rejection without `--by` means. A rejection succeeds on any account of the signer, so a wrong guess
+/// would pass for a stopped payment.
+pub(super) fn only_payer(node: Lookup<'_>, key: &Signer, tid: &Label) -> Result<Payer> {
+    let own = AccountId::of_key(&key.seen);
+    let uses = id_uses::find(node, key, std::slice::from_ref(tid))?;
+    let mut payers: Vec<Payer> = uses.iter().map(|(payer, _)| *payer).collect();
+    if !payers.contains(&own.into()) && has_had_coins(node, own)? {
+        payers.insert(0, own.into());
+    }
+    if payers.is_empty() {
+        // A checker's first act for an account may be a rejection.
+        payers = awaiting_owner(node, own, tid)?;
+    } else if payers == [Payer::Account(own)] {
+        tell_of_other_order(node, own, tid);
+    }
+    let problem = match payers[..] {
+        [payer] => return Ok(payer),
+        [] => format!(
+            "no account for which this key signs has an order with the transfer id {tid}, and the key's own account has \
+             never had coins. Check --key and --as, and name the paying account with --by"
+        ),
+        _ => {
+            let lines: Vec<String> =
+                payers.iter().take(EXAMINED).map(|payer| command_line(node, "reject", *payer, tid)).collect();
+            format!(
+                "{tid} may belong to {} payers; choose one with --by or --payout:\n  {}",
+                payers.len(),
+                lines.join("\n  ")
+            )
         }
     };
-    examine(node.any_record(&RecordName::Account(coin.charter.consortium))?.as_slice());
-    if stdin().is_terminal() {
-        for account in accounts_with_pending(node, own, None)? {
-            if account != coin.charter.consortium {
-                examine(node.any_record(&RecordName::Account(account))?.as_slice());
-            }
-        }
+    Err(refusal(RefusalCode::Usage, format_args!("nothing was sent: {problem}")))
+}
+
+fn has_had_coins(node: Lookup<'_>, account: AccountId) -> Result<bool> {
+    let Some(account) = node.record::<Account>(&RecordName::Account(account))? else { return Ok(false) };
+    Ok(account.last_transaction.is_some())
+}
+
+/// Accounts that name this owner and have the id pending. Anybody can open such accounts, so only one page is read.
+fn awaiting_owner(node: Lookup<'_>, owner: AccountId, tid: &Label) -> Result<Vec<Payer>> {
+    let (owner, limit) = (owner.to_string(), EXAMINED.to_string());
+    let query = [("owner", owner.as_str()), ("id", tid.as_str()), ("limit", limit.as_str())];
+    let orders: Vec<PendingOrder> = node.0.data("/dec/pending", &query)?;
+    orders.iter().map(|order| Ok(Payer::Account(order.account.parse()?))).collect()
+}
+
+/// The account may be a stranger's, so neither its order nor a failed search may keep the key from closing its own id.
+fn tell_of_other_order(node: Lookup<'_>, own: AccountId, tid: &Label) {
+    let payers = awaiting_owner(node, own, tid).unwrap_or_default();
+    if let Some(payer) = payers.into_iter().find(|payer| *payer != Payer::Account(own)) {
+        tell(format_args!(
+            "note: this command is for the key's own account, and does not stop the order {tid} of {payer}, which names \
+             this key as an owner. To stop that order:\n  {}",
+            command_line(node, "reject", payer, tid)
+        ));
     }
-    let is_cut = waiting.len() > LOOKED_AT;
-    for (payer, tid, first) in waiting.into_iter().take(LOOKED_AT) {
-        let theirs = begun(node, payer, &tid, &first)?;
-        if theirs.is_ok_and(|it| command.repeats(&it.instruction)) {
-            let (verb, noun) = if command.is_offer() { ("offers", "offer") } else { ("pays", "payment") };
-            warn(
-                NoDoubt::Asked,
-                format_args!(
-                    "this command {verb} from the key's own account, but the same {noun} is pending for {payer}, and \
-                     will remain pending. To approve the pending {noun} instead:\n  {}",
-                    command_line(node, "approve", payer, &tid)
-                ),
-            );
-            return confirm("Use the key's own account as well?");
-        }
-    }
-    if is_cut { doubt_payer(format!("only {LOOKED_AT} pending orders were compared")) } else { Ok(()) }
 }

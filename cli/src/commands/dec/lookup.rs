@@ -17,8 +17,8 @@ use crate::ask::{NoDoubt, confirm, doubt, tell, warn};
 use crate::connection::client::Connection;
 use crate::connection::pages::{End, Window, read_values};
 use crate::parties::contract_keys;
-use crate::parties::member_ids::as_id;
-use crate::parties::{acting, names, record_lists, users};
+use crate::parties::member_ids::{admin_keys, as_id, as_id_among};
+use crate::parties::{acting, departed, names, record_lists};
 use crate::reading::readable::events_of;
 use dgt::home::keys::{has_standard_extension, is_public_file, read_public};
 
@@ -170,8 +170,8 @@ impl Lookup<'_> {
             }
             return Ok(AccountId::of_key(&contract::signer(&name)));
         }
-        if let Some(key) = self.role(name, acting::receiving_role)? {
-            return Ok(AccountId::of_key(&key));
+        if let Some(account) = self.receiving_group(name)? {
+            return Ok(account);
         }
         let kind =
             name.split_once(':').map(|(kind, _)| kind).filter(|kind| ["contract", "member"].contains(kind));
@@ -191,16 +191,8 @@ impl Lookup<'_> {
             confirm("Go on anyway?")?;
         }
         let bare_key = name.to_ascii_lowercase().parse::<PublicKey>().ok();
-        let id = match &bare_key {
-            Some(key) => AccountId::of_key(&as_id(self.0, *key)?),
-            None => self.account(name)?,
-        };
+        let id = self.receiving_account(name, bare_key)?;
         self.check_owned(id)?;
-        self.check_not_removed(
-            bare_key.or_else(|| {
-                is_public_file(name, Path::new("")).then(|| read_public(Path::new(name)).ok())?
-            }),
-        )?;
         if let Some(key) = bare_key {
             account_of(&key)?;
             if !self.has_account(id)? {
@@ -217,20 +209,44 @@ impl Lookup<'_> {
         Ok(id)
     }
 
-    fn check_not_removed(self, key: Option<PublicKey>) -> Result<()> {
-        let record = key.map(|key| users::record(self.0, &key)).transpose()?.flatten();
-        if let Some(removed) = record.filter(|it| it.removed) {
-            warn(
-                NoDoubt::Asked,
-                format_args!(
-                    "this is the key of {}, a user who has been removed. If the network admits only permitted keys, \
-                     this key cannot spend the coins or tokens that you send",
-                    removed.label
-                ),
-            );
-            confirm("Go on anyway?")?;
+    /// The account of `member:NAME` or `member:NAME:ROLE`, unless the member has left.
+    fn receiving_group(self, name: &str) -> Result<Option<AccountId>> {
+        let key = match self.role(name, acting::receiving_role) {
+            Ok(Some(key)) => key,
+            Ok(None) => return Ok(None),
+            Err(error) if error.is::<dgt_client::Error>() => return Err(error),
+            Err(error) => return Err(departed::refusal_of_name(self.0, name)?.unwrap_or(error)),
+        };
+        let account = AccountId::of_key(&key);
+        match departed::owner_of_group(self.0, name)? {
+            Some(owner) => Err(departed::refuse(name, &owner, account)),
+            None => Ok(Some(account)),
         }
-        Ok(())
+    }
+
+    /// The account of an id, a key, a key's file or an alias. Only an id may name an owner who was removed or has left.
+    fn receiving_account(self, name: &str, bare_key: Option<PublicKey>) -> Result<AccountId> {
+        let key = match (bare_key, direct_account(name, Path::new(""))) {
+            (Some(key), _) => Some(key),
+            (None, Some(account)) => {
+                let account = account?;
+                let Some(key) = direct_key(name, Path::new("")) else { return Ok(account) };
+                Some(key)
+            }
+            (None, None) => None,
+        };
+        let admin_keys = admin_keys(self.0)?;
+        let (account, owner) = if let Some(key) = key {
+            let id = as_id_among(&admin_keys, key);
+            (AccountId::of_key(&id), departed::owner_of_key(self.0, &admin_keys, &id)?)
+        } else {
+            let account = self.account(name)?;
+            (account, departed::owner_of_account(self.0, &admin_keys, account)?)
+        };
+        match owner {
+            Some(owner) => Err(departed::refuse(name, &owner, account)),
+            None => Ok(account),
+        }
     }
 
     pub(super) fn optional_party(self, name: Option<&str>) -> Result<Option<AccountId>> {

@@ -1,4 +1,4 @@
-//! Finds the payers that know a transfer id, for a signer who has named none.
+//! Finds the pending order that an approval means, for a signer who has named no payer.
 
 use std::collections::BTreeSet;
 
@@ -34,22 +34,17 @@ pub(super) fn approvals_in<'r>(record: &'r DecRecord, coin: &Coin) -> Option<(Pa
 }
 
 /// Accounts that have an order pending.
-pub(super) struct PendingAccounts {
-    pub(super) accounts: BTreeSet<AccountId>,
-    /// Why accounts may be missing.
-    pub(super) gap: Option<String>,
+struct PendingAccounts {
+    accounts: BTreeSet<AccountId>,
+    /// Whether no account is missing.
+    is_complete: bool,
 }
 
-/// Up to `most` accounts with a pending order: those of one owner, or all, and those with one transfer id, or any.
-pub(super) fn pending_accounts(
-    node: Lookup<'_>,
-    owner: Option<AccountId>,
-    tid: Option<&Label>,
-    most: usize,
-) -> PendingAccounts {
+/// Up to `most` accounts that have `tid` pending: those of one owner, or all.
+fn pending_accounts(node: Lookup<'_>, owner: Option<AccountId>, tid: &Label, most: usize) -> PendingAccounts {
     let owner = owner.map(|owner| owner.to_string());
     let mut query = Vec::from_iter(owner.as_deref().map(|owner| ("owner", owner)));
-    query.extend(tid.map(|tid| ("id", tid.as_str())));
+    query.push(("id", tid.as_str()));
     let (mut accounts, mut is_cut) = (BTreeSet::new(), false);
     // Without an owner, anybody can make the list long.
     let window = if owner.is_some() { Window::default() } else { Window::first(most as u64) };
@@ -63,14 +58,8 @@ pub(super) fn pending_accounts(
         }
         Ok(())
     });
-    let gap = match end {
-        Ok(_) if is_cut => {
-            Some(format!("dgt compared this order with the pending orders of only {most} accounts"))
-        }
-        Ok(end) => end.gap("pending orders"),
-        Err(error) => Some(format!("the search for pending orders failed: {error:#}")),
-    };
-    PendingAccounts { accounts, gap }
+    let is_complete = !is_cut && matches!(end, Ok(end) if end.is_whole());
+    PendingAccounts { accounts, is_complete }
 }
 
 /// A transfer id that one payer knows.
@@ -152,7 +141,7 @@ impl KnownId {
             }
         }
         // These only explain a failure, so a few are enough.
-        let others = pending_accounts(node, None, Some(tid), EXAMINED).accounts;
+        let others = pending_accounts(node, None, tid, EXAMINED).accounts;
         Self::add_accounts(&mut found, node, coin, others, tid)?;
         Ok((found, end))
     }
@@ -166,8 +155,8 @@ impl KnownId {
     ) -> Result<Option<Vec<Self>>> {
         let mut found = Vec::from_iter(Self::find(node, coin, Payer::Pools, tid)?);
         for owner in acting {
-            let PendingAccounts { accounts, gap: None } =
-                pending_accounts(node, Some(*owner), Some(tid), ASKED)
+            let PendingAccounts { accounts, is_complete: true } =
+                pending_accounts(node, Some(*owner), tid, ASKED)
             else {
                 return Ok(None);
             };
@@ -180,13 +169,13 @@ impl KnownId {
     }
 
     /// Looks for the id in the pools and the consortium's account.
-    pub(super) fn of_offices(node: Lookup<'_>, coin: &Coin, tid: &Label) -> Result<Vec<Self>> {
+    fn of_offices(node: Lookup<'_>, coin: &Coin, tid: &Label) -> Result<Vec<Self>> {
         let payers = [Payer::Pools, Payer::Account(coin.charter.consortium)];
         payers.into_iter().filter_map(|payer| Self::find(node, coin, payer, tid).transpose()).collect()
     }
 
     /// Looks for the id in those of the accounts that `found` does not have yet.
-    pub(super) fn add_accounts(
+    fn add_accounts(
         found: &mut Vec<Self>,
         node: Lookup<'_>,
         coin: &Coin,
@@ -202,7 +191,7 @@ impl KnownId {
     }
 
     /// Looks for the id in one owner's accounts, except the consortium's.
-    pub(super) fn among_accounts_of(
+    fn among_accounts_of(
         node: Lookup<'_>,
         coin: &Coin,
         owner: AccountId,
@@ -242,17 +231,6 @@ impl KnownId {
 
     pub(super) fn is_freed(&self) -> bool {
         matches!(self.stage, Stage::Freed)
-    }
-
-    /// The order that was executed before the id became free again. The id may have been cancelled since.
-    pub(super) fn former_request(&self, node: Lookup<'_>) -> Result<Option<Request>> {
-        if !matches!(self.stage, Stage::Used | Stage::Freed) {
-            return Ok(None);
-        }
-        let transfer = node.transfer(self.payer, &self.tid)?;
-        let execution =
-            transfer.execution.as_ref().filter(|_| self.is_freed() || transfer.cancellation.is_some());
-        Ok(execution.map(|execution| standing::executed(&transfer, execution)))
     }
 
     pub(super) fn request(&self, node: Lookup<'_>) -> Result<Result<Request, Hidden>> {

@@ -1,11 +1,13 @@
-//! The guards against slips see the whole ledger, or `--strict` refuses.
+//! The guards against slips see the whole ledger, or the command fails.
 
+use serde_json::json;
 use tests::front::{response, serve};
 use tests::money::{Payer, batches, commit_everywhere, payout};
 use tests::notes::{self, NOTES};
 use tests::testnet::Testnet;
 use tests::user::{User, assert_says, assert_says_all};
-use txfamilies::dec::{AccountId, RecordName};
+use tests::wait::now_ms;
+use txfamilies::dec::{AccountId, AccountOptions, Command, Order, RecordName, Signers, Ticket};
 
 const ADMIN: &str = "--key net/keys/admin.priv";
 const COIN: &str = r#"name = "DEC"
@@ -31,20 +33,176 @@ fn with_keys(names: &str) -> (Testnet, User) {
 
 /// Issues the coin, and gives alice 1,000.
 fn issue(user: &User) {
-    user.ok(&format!("dgt dec emission coin.toml {ADMIN}; dgt dec payout sale 1000 --to alice.pub {ADMIN}"));
+    user.ok(&format!(
+        "dgt dec emission coin.toml {ADMIN}; dgt dec payout sale 1000 --to alice.pub --tid first {ADMIN}"
+    ));
 }
 
 fn said(user: &User, script: &str) -> String {
     user.ok(&format!("exec 2>&1; {script}"))
 }
 
-/// A user behind a proxy that does not pass the route for an account's records.
-fn without_records(network: &Testnet) -> User {
+fn account(user: &User, name: &str) -> String {
+    user.ok(&format!("dgt dec account id {name}")).trim().to_owned()
+}
+
+/// The error of a command that must ask for a flag or another name, and send nothing.
+#[track_caller]
+fn usage_error(user: &User, command: &str) -> String {
+    let ran = user.run(command);
+    assert_eq!(ran.stdout, "", "{command}");
+    ran.failed(2)
+}
+
+fn approve(user: &User, tid: &str, signer: &str) {
+    let pending = user.json(&format!("dgt dec approvals {tid}"));
+    let transaction = pending[0]["transaction"].as_str().unwrap();
+    user.ok(&format!("dgt dec approve {tid} --transaction {transaction} {signer}"));
+}
+
+/// A user behind a proxy that answers the requests which begin with `route` itself.
+fn behind_front(network: &Testnet, route: &'static str, status: &'static str) -> User {
     let url = network.client(0).url().to_owned();
-    let front = serve(move |request| {
-        if request.target().contains("/records?") { response("404 Not Found") } else { request.pass_to(&url) }
-    });
+    let front =
+        serve(
+            move |request| {
+                if request.target().starts_with(route) { response(status) } else { request.pass_to(&url) }
+            },
+        );
     network.user().with("DGT_API_URL", front)
+}
+
+/// Opens accounts that name `owner`, and that have the id `pending` pending and the id `paid` used.
+fn open_strangers_accounts(network: &Testnet, owner: AccountId, count: usize) {
+    let strangers: Vec<Payer> = (0..count).map(Payer::numbered).collect();
+    let accomplice = Payer::numbered(count);
+    let order = |signer: &Payer, by: AccountId, tid: &str| {
+        let options = Order::Options(AccountOptions { is_on: Some(true), ..AccountOptions::default() });
+        let ticket = Ticket { by: Some(by), tid: tid.parse().ok(), ..Ticket::new(options, now_ms()) };
+        ticket.transaction(signer.account)
+    };
+    let mut transactions = Vec::new();
+    for stranger in &strangers {
+        let owners = Signers { needed: 2, members: vec![stranger.account, accomplice.account, owner] };
+        transactions.extend([
+            stranger.gives(Command::Open { options: AccountOptions::default(), owners: Some(owners) }),
+            (stranger, order(stranger, stranger.account, "pending")),
+            (stranger, order(stranger, stranger.account, "paid")),
+            (&accomplice, order(&accomplice, stranger.account, "paid")),
+        ]);
+    }
+    for batch in batches(transactions) {
+        network.client(0).commit(&batch);
+    }
+}
+
+#[test]
+fn w6_an_order_without_by_is_refused_only_for_an_account_that_the_key_has_signed_for() {
+    let (mut network, user) = with_keys("alice bob carol firm");
+    issue(&user);
+    let [firm, carol] = ["firm.pub", "carol.pub"].map(|name| account(&user, name));
+    let slip = |tid: &str| format!("dgt dec send bob.pub 10 --tid {tid} --key carol.priv");
+    user.ok("dgt dec account open --owners 2 alice.pub carol.pub --key firm.priv
+        for name in firm carol; do dgt dec send $name.pub 100 --tid fund-$name --key alice.priv; done");
+
+    open_strangers_accounts(&network, carol.parse().unwrap(), 40);
+    for tid in ["pending", "paid"] {
+        let paid = user.run(&slip(tid));
+        assert_eq!((paid.code, paid.stderr.as_str()), (Some(0), ""), "{paid:?}");
+    }
+
+    let enter = |tid: &str| {
+        user.ok(&format!("dgt dec send bob.pub 1 --by firm.pub --tid {tid} --for-approval --key alice.priv"));
+    };
+    enter("A");
+    approve(&user, "A", "--key carol.priv");
+    enter("B");
+    enter("paid");
+    let flags = [format!("--by {firm}"), format!("--by {carol}")];
+    assert_says_all(&usage_error(&user, &slip("A")), &["A is already used by", &flags[0], &flags[1]]);
+    assert_says_all(&usage_error(&user, &slip("B")), &["B is pending for", &flags[0], &flags[1]]);
+    assert_says(&usage_error(&user, "dgt dec reject B --key carol.priv"), "may belong to 2 payers");
+    assert_says(&user.ok(&slip("paid")), "already paid");
+
+    let failed = behind_front(&network, "/dec/payers", "403 Forbidden").run(&slip("C"));
+    assert_says(&failed.failed(3), "name the paying account with --by");
+    let without_route = behind_front(&network, "/dec/payers", "404 Not Found");
+    assert_says(&usage_error(&without_route, &slip("B")), "upgrade the node to 0.7.0");
+    without_route.ok("dgt dec send bob.pub 1 --tid C --key alice.priv");
+    assert_says(&usage_error(&without_route, "dgt dec send bob.pub 1 --tid B --key alice.priv"), "--by");
+    assert_eq!(user.ok("dgt dec balance carol.pub"), "80\n");
+
+    let client = dgt_client::Client::new(network.client(0).url()).unwrap();
+    let body = json!({"ids": [], "key": user.read("carol.pub"), "signer": carol});
+    let invalid = client.call::<serde_json::Value>(&dgt_client::Request::post("/dec/payers", &body));
+    assert!(invalid.unwrap_err().is(dgt_client::api::ErrorKind::PayersRequestInvalid));
+
+    // After a restart, only the record of A shows that carol has signed for the firm.
+    network.stop(0);
+    network.start_all();
+    network.wait_ready();
+    let user = network.user();
+    assert_says(&usage_error(&user, &slip("B")), "B is pending for");
+    user.ok(&format!("{} --by carol.pub", slip("B")));
+    assert_eq!(user.ok("dgt dec balance carol.pub"), "70\n");
+}
+
+#[test]
+fn w6_a_rejection_without_by_finds_the_only_payer_or_is_refused() {
+    let (network, user) = with_keys("alice bob carol firm");
+    issue(&user);
+    user.ok("dgt dec account open --owners 2 alice.pub carol.pub --key firm.priv
+        dgt dec send firm.pub 100 --tid fund --key alice.priv
+        dgt dec send bob.pub 1 --by firm.pub --tid A --for-approval --key alice.priv");
+    for verb in ["reject", "cancel"] {
+        let error = usage_error(&user, &format!("dgt dec {verb} fund --key bob.priv"));
+        assert_says(&error, "the key's own account has never had coins");
+    }
+    user.ok("dgt dec reject A --key carol.priv");
+    assert_eq!(user.json("dgt dec approvals"), json!([]));
+
+    open_strangers_accounts(&network, account(&user, "alice.pub").parse().unwrap(), 1);
+    assert_says(
+        &said(&user, "dgt dec cancel pending --key alice.priv"),
+        "does not stop the order pending of",
+    );
+    assert_eq!(user.json("dgt dec approvals").as_array().unwrap().len(), 1);
+}
+
+#[test]
+fn w9_a_removed_user_and_a_former_member_are_paid_only_by_their_account_ids() {
+    let (_network, user) = with_keys("alice ann ben chair");
+    issue(&user);
+    user.ok(&format!(
+        "dgt member set alpha --no-nodes {ADMIN}
+        dgt member enrol ann.priv ben.priv --role desk {ADMIN}
+        dgt dec alias ann@example.org ann.pub {ADMIN}
+        dgt dec send member:alpha:desk 1 --tid desk --key alice.priv
+        dgt member remove ann {ADMIN}"
+    ));
+    let [ann, ben, alpha, desk] =
+        ["ann.pub", "ben.pub", "member:alpha", "member:alpha:desk"].map(|name| account(&user, name));
+    let assert_refused = |name: &str, owner: &str, id: &str| {
+        let error = usage_error(&user, &format!("dgt dec send {name} 1 --tid T --key alice.priv"));
+        assert_says_all(&error, &[owner, &format!("write its id {id}")]);
+    };
+    for name in ["ann.pub", &user.read("ann.pub"), "ann@example.org"] {
+        assert_refused(name, "ann, a user who has been removed", &ann);
+    }
+
+    user.ok(&format!(
+        "dgt member replace-key next.priv {ADMIN}
+        dgt proposal create sawtooth.settings.vote.authorized_keys=$(cat chair.pub) --key next.priv"
+    ));
+    for name in ["member:alpha", "net/keys/admin.pub", "next.pub", "member:net/keys/admin.pub"] {
+        assert_refused(name, "a member that has left", &alpha);
+    }
+    assert_refused("member:alpha:desk", "a member that has left", &desk);
+    assert_refused("ben.pub", "ben, a user of a member that has left", &ben);
+    assert_eq!(user.ok("dgt dec balance alice.pub"), "999\n");
+
+    user.ok(&format!("for id in {ann} {alpha}; do dgt dec send $id 1 --tid $id --key alice.priv; done"));
+    assert_eq!(user.ok("dgt dec balance alice.pub"), "997\n");
 }
 
 #[test]
@@ -95,34 +253,31 @@ fn an_amount_whose_dot_may_separate_thousands_is_refused() {
 }
 
 #[test]
-#[ignore = "slow"]
-fn tokens_and_payouts_for_a_contract_get_the_warning_of_coins() {
+fn w9_coins_and_tokens_for_a_contract_need_without_call() {
     let (network, user) = with_keys("alice");
     issue(&user);
     user.save("notes.wasm", notes::module(NOTES));
     user.ok(&format!(
         "dgt contract deploy notes.wasm --name notes --calls dec {ADMIN}
-        dgt dec token define BOND {ADMIN}; dgt dec token mint BOND 100 {ADMIN}"
+        dgt dec token define BOND {ADMIN}; dgt dec token mint BOND 100 --tid mint {ADMIN}"
     ));
-    for command in ["token transfer BOND 40", "token mint BOND 40", "payout sale 40"] {
-        let line = format!("dgt dec {command} --to contract:notes {ADMIN}");
-        user.refused(&format!("{line} --strict"), "pays the contract notes without a call");
-        assert_says(&said(&user, &line), "pays the contract notes without a call");
+    let contract = account(&user, "contract:notes");
+    for command in [
+        "send contract:notes 1 --tid A --key alice.priv".to_owned(),
+        format!("send {contract} 2 --tid B --key alice.priv"),
+        format!("token transfer BOND 40 --to contract:notes --tid C {ADMIN}"),
+        format!("token mint BOND 40 --to contract:notes --tid D {ADMIN}"),
+        format!("payout sale 40 --to contract:notes --tid E {ADMIN}"),
+    ] {
+        let error = usage_error(&user, &format!("dgt dec {command}"));
+        assert_says_all(&error, &["this pays the contract notes without a call", "add --without-call"]);
+        assert!(!user.ok(&format!("dgt dec {command} --without-call")).contains("already"), "{command}");
     }
 
-    // The guard cannot read the contracts.
-    let url = network.client(0).url().to_owned();
-    let front = serve(move |request| {
-        if request.target().starts_with("/state?") {
-            response("403 Forbidden")
-        } else {
-            request.pass_to(&url)
-        }
-    });
-    let contract = user.ok("dgt dec account id contract:notes").trim().to_owned();
-    let send = format!("dgt dec send {contract} 1 --key alice.priv --url {front}");
-    user.refused(&format!("{send} --strict"), "cannot check whether");
-    assert_says(&said(&user, &send), "cannot check whether");
+    let without_contracts = behind_front(&network, "/state?", "403 Forbidden");
+    let failed = without_contracts.run(&format!("dgt dec send {contract} 1 --tid F --key alice.priv"));
+    assert_says(&failed.failed(3), "403");
+    assert_eq!(user.ok("dgt dec balance contract:notes"), "43\n");
 }
 
 #[test]
@@ -132,7 +287,7 @@ fn no_list_in_csv_has_a_formula_but_rows_keep_their_bytes() {
     issue(&user);
     user.ok("dgt dec send bob.pub 1 --tid 'x;=2+3;y' --key alice.priv
         dgt dec token define DEED --unique --key alice.priv
-        dgt dec token mint DEED --item==1+1 --to bob.pub --key alice.priv
+        dgt dec token mint DEED --item==1+1 --to bob.pub --tid deed --key alice.priv
         dgt bgt set =1+1 5 --key alice.priv
         dgt container create notes 'text STRING PRIMARY KEY' --key alice.priv
         dgt container put notes 'text==1;=2' --key alice.priv");
@@ -191,20 +346,19 @@ mod long {
         let earlier = others.filter(|account| address(*account) < last).take(5_000);
         commit_everywhere(&network, &batches(earlier.map(|account| admin.gives(payout(account, 1)))));
         user.ok(&format!(
-        "dgt dec account open --owners 2 alice.pub carol.pub dave.pub --key {firm}.priv
-        for name in {firm} carol; do dgt dec payout sale 100 --to $name.pub {ADMIN}; done
-        for id in pending paid; do dgt dec send bob.pub 10 --by {firm}.pub --tid $id --once --key alice.priv; done
-        dgt dec approve paid --by {firm}.pub --key dave.priv"
-    ));
-        let slip = |id: &str| format!("dgt dec send bob.pub 10 --tid {id} --once --key carol.priv");
-        let strict = |id: &str| slip(id) + " --strict";
-        user.refused(&strict("pending"), "this key is a signer of a pending command");
-        user.refused(&strict("paid"), "The other account has already executed this order");
-
-        without_records(&network).refused(&slip("paid"), "not found");
+            "dgt dec account open --owners 2 alice.pub carol.pub dave.pub --key {firm}.priv
+            for name in {firm} carol; do dgt dec payout sale 100 --to $name.pub --tid $name {ADMIN}; done
+            for id in pending paid; do
+                dgt dec send bob.pub 10 --by {firm}.pub --tid $id --for-approval --key alice.priv
+            done"
+        ));
+        approve(&user, "paid", "--key carol.priv");
+        let slip = |id: &str| format!("dgt dec send bob.pub 10 --tid {id} --key carol.priv");
+        assert_says(&usage_error(&user, &slip("pending")), "pending is pending for");
+        assert_says(&usage_error(&user, &slip("paid")), "paid is already used by");
         assert_eq!(user.ok("dgt dec balance carol.pub"), "100\n");
 
-        user.ok(&strict("own"));
+        user.ok(&slip("own"));
         assert_eq!(user.ok("dgt dec balance carol.pub"), "90\n");
     }
 
@@ -219,11 +373,11 @@ mod long {
         dgt member enrol dealer.priv successor.priv --role desk {ADMIN}
         dgt dec token define BOND --key alice.priv
         dgt dec account open --owners 2 member:alpha:desk alice.pub --key joint.priv
-        for to in member:alpha:desk joint.pub; do dgt dec send $to 100 --key alice.priv; done
+        for to in member:alpha:desk joint.pub; do dgt dec send $to 100 --tid $to --key alice.priv; done
         dgt dec trade offer BOND 5000 --price 0.01 --to alice.pub --until 365d --tid cheap {desk}
         dgt dec trade offer BOND 7 --price 1 --to alice.pub --until 1d --tid private --key dealer.priv
-        dgt dec hold deposit alice.pub 5 --until 1d {desk}
-        dgt dec send alice.pub 9 --by joint.pub --tid half-approved {desk}"
+        dgt dec hold deposit alice.pub 5 --until 1d --tid deposit {desk}
+        dgt dec send alice.pub 9 --by joint.pub --tid half-approved --for-approval {desk}"
         ));
         let open = [
             "warning: member:alpha:desk still approves the pending order half-approved",

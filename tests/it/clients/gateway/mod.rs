@@ -3,6 +3,7 @@ mod attempts;
 mod bank;
 mod orders;
 mod pages;
+mod payees;
 mod server_login;
 mod server_routes;
 mod server_setup;

@@ -15,7 +15,7 @@ use txfamilies::dec::{AccountId, Alias, RecordName};
 use crate::ask::tell;
 use crate::commands::dec::lookup::{Lookup, direct_account, direct_key};
 use crate::parties::member_ids::admin_keys;
-use crate::parties::{contract_keys, users};
+use crate::parties::{contract_keys, departed};
 use dgt::home::keys::has_standard_extension;
 
 /// The longest text that is looked up, or shown in a message. It has room for the path of a `.pub` file.
@@ -72,8 +72,8 @@ impl<'a> Payees<'a> {
     fn of_key(&self, name: &str, key: &PublicKey) -> Result<AccountId> {
         let account = AccountId::of_key(&self.admin_keys.id_of(key));
         let fix = format!("To pay it anyway, write the account id {account}");
-        if let Some(user) = users::record(self.node.0, key)?.filter(|user| user.removed) {
-            bail!("{name:?} is the key of {}, a user who has been removed. {fix}", user.label);
+        if let Some(owner) = departed::owner_of_key(self.node.0, &self.admin_keys, key)? {
+            bail!("{name:?} is the key of {owner}. {fix}");
         }
         let is_typed = name.to_ascii_lowercase().parse::<PublicKey>().is_ok();
         ensure!(
@@ -92,6 +92,11 @@ impl<'a> Payees<'a> {
                  id {account}"
             ),
             Some(Some(account)) => {
+                if let Some(owner) = departed::owner_of_account(self.node.0, &self.admin_keys, account)? {
+                    bail!(
+                        "{name:?} is an alias of {owner}. To pay it anyway, write the account id {account}"
+                    );
+                }
                 // Anyone can register an alias, so the signer must see where it leads.
                 tell(format_args!("{name:?} is {account}"));
                 Ok(account)

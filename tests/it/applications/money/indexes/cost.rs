@@ -38,7 +38,7 @@ impl Bank {
         network.client(0).commit(&batches(setup)[0]);
         network.user().ok("for name in firm maker checker; do dgt keygen $name --key-dir .; done
             dgt dec account open --owners 2 maker.pub checker.pub --key firm.priv
-            for name in firm maker; do dgt dec send $name.pub 1000 --key net/keys/admin.priv; done");
+            for name in firm maker; do dgt dec send $name.pub 1000 --tid $name --key net/keys/admin.priv; done");
         Self { network, admin, orders: 0 }
     }
 
@@ -51,18 +51,23 @@ impl Bank {
     fn approve_an_order(&mut self) -> [Cost; 3] {
         self.orders += 1;
         let tid = format!("T{:03}", self.orders);
-        let payment = format!("dgt dec send maker.pub 1 --tid {tid} --once");
-        self.network.user().ok(&format!("{payment} --by firm.pub --key maker.priv"));
+        let payment = format!("dgt dec send maker.pub 1 --tid {tid}");
+        self.network.user().ok(&format!("{payment} --by firm.pub --for-approval --key maker.priv"));
+        let approve =
+            format!("dgt dec approve {tid} --transaction {} --key checker.priv", self.first_approval(&tid));
         [
             self.measure(|user| assert_says(&user.ok("dgt dec approvals --mine --key checker.priv"), &tid)),
             self.measure(|user| {
-                user.refused(
-                    &format!("{payment} --key checker.priv --strict"),
-                    "a signer of a pending command",
-                );
+                let slip = user.run(&format!("{payment} --key maker.priv"));
+                assert_says(&slip.failed(2), "--by may be missing");
             }),
-            self.measure(|user| drop(user.ok(&format!("dgt dec approve {tid} --key checker.priv")))),
+            self.measure(|user| drop(user.ok(&approve))),
         ]
+    }
+
+    fn first_approval(&self, tid: &str) -> String {
+        let pending = self.network.user().json(&format!("dgt dec approvals {tid} --by firm.pub"));
+        pending[0]["transaction"].as_str().unwrap().to_owned()
     }
 
     fn measure(&self, step: impl Fn(&User)) -> Cost {
@@ -112,9 +117,10 @@ fn the_inventory_after_a_revocation_reads_no_accounts_of_others() {
     let (bank, admin) = (Bank::open(), "--key net/keys/admin.priv");
     bank.network.user().ok(&format!(
         "dgt member set alpha --no-nodes {admin}; dgt member enrol maker.priv checker.priv {admin}
-        dgt dec hold deposit net/keys/admin.pub 1 --until 1d --by firm.pub --tid H --key maker.priv
-        dgt dec approve H --key checker.priv"
+        dgt dec hold deposit net/keys/admin.pub 1 --until 1d --by firm.pub --tid H --for-approval --key maker.priv"
     ));
+    let first = bank.first_approval("H");
+    bank.network.user().ok(&format!("dgt dec approve H --transaction {first} --key checker.priv"));
     let removal = |name: &str| {
         bank.measure(|user| {
             let warnings = user.ok(&format!("dgt member remove {name} {admin} 2>&1"));
