@@ -29,7 +29,9 @@ impl Bank {
         bank.says(&format!(
             "{KEYGEN}
             dgt dec emission coin.toml --key net/keys/admin.priv
-            for bank in 1 2; do dgt dec payout sale 1000 --to alice.pub --tid first --key bank$bank.priv; done"
+            for bank in 1 2; do
+                dgt dec payout sale 1000 --to alice.pub --tid first --for-approval --key bank$bank.priv
+            done"
         ));
         bank
     }
@@ -62,7 +64,7 @@ impl Bank {
         self.says(&format!(
             "dgt keygen {name} --key-dir .
             dgt dec account open --owners 2 bank1.pub bank2.pub bank3.pub --key {name}.priv
-            dgt dec send {name}.pub 100 --key alice.priv"
+            dgt dec send {name}.pub 100 --tid opening-{name} --key alice.priv"
         ));
     }
 
@@ -71,18 +73,59 @@ impl Bank {
     }
 
     /// The standard error of a command that must succeed.
+    #[track_caller]
     pub(super) fn says(&self, line: &str) -> String {
         let ran = self.run(line);
         assert_eq!(ran.code, Some(0), "{line}: {ran:?}");
         self.named(&ran.stderr)
     }
 
-    /// The standard error of a command that must fail.
+    /// The standard output of a command that must succeed.
+    #[track_caller]
+    pub(super) fn prints(&self, line: &str) -> String {
+        let ran = self.run(line);
+        assert_eq!(ran.code, Some(0), "{line}: {ran:?}");
+        self.named(&ran.stdout)
+    }
+
+    /// The standard output and then the standard error of a command that must end with this exit code.
+    #[track_caller]
+    pub(super) fn exits(&self, code: i32, line: &str) -> String {
+        let ran = self.run(line);
+        assert_eq!(ran.code, Some(code), "{line}: {ran:?}");
+        self.named(&(ran.stdout + &ran.stderr))
+    }
+
+    /// The transaction that began a pending order. `order` is `ID --by ACCOUNT` or `ID --payout`.
+    #[track_caller]
+    pub(super) fn pending_transaction(&self, order: &str) -> String {
+        let transfer = self.0.user().json(&format!("dgt dec transfer {order}"));
+        let Some(transaction) = transfer["pending"]["transaction"].as_str() else {
+            panic!("{order} is not pending: {transfer}");
+        };
+        transaction.to_owned()
+    }
+
+    /// The command, without `--key`, that approves what is pending now under `ID --by ACCOUNT` or `ID --payout`.
+    #[track_caller]
+    pub(super) fn approval(&self, order: &str) -> String {
+        format!("dgt dec approve {order} --transaction {}", self.pending_transaction(order))
+    }
+
+    /// Runs [`Self::approval`] with the key `SIGNER.priv`, and returns all its output. It must succeed.
+    #[track_caller]
+    pub(super) fn approve(&self, order: &str, signer: &str) -> String {
+        self.exits(0, &format!("{} --key {signer}.priv", self.approval(order)))
+    }
+
+    /// The standard error of a command that must end with exit code 1.
+    #[track_caller]
     pub(super) fn fails(&self, line: &str) -> String {
         self.named(&self.run(line).failed(1))
     }
 
-    /// The error of a command that must fail without posting anything.
+    /// The error of a command that must end with exit code 1, and print no result.
+    #[track_caller]
     pub(super) fn refuses(&self, line: &str) -> String {
         let ran = self.run(line);
         assert_eq!(ran.stdout, "", "{line}: {ran:?}");
