@@ -21,7 +21,8 @@ impl Wallet {
             return self.give(intent, vec![(&self.signer, unsigned)]);
         }
         let Some(call) = intent.ticket.call.clone() else { return self.give_with_call(intent, None, None) };
-        let pending = self.pending_like(&intent)?;
+        let tid = intent.ticket.tid.as_ref().ok_or_else(|| self.signer.client.unsigned(&Violation::NoTid))?;
+        let pending = self.client().known_transfer(self.account(), tid)?.pending;
         self.give_with_call(intent, Some(&call), pending.as_ref())
     }
 
