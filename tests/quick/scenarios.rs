@@ -13,10 +13,8 @@ use tests::{stopped, workspace};
 #[test]
 fn the_first_examples_print_what_the_pages_show() {
     // Where `dgt start` puts it.
-    let node = Home::within(&folder(), "dgt_clust/c1/dgt1").start();
+    let node = Home::of_newcomer("dgt_clust/c1/dgt1").start();
     node.user().follow(&Page::read("README.md").block("example"));
-    // The README's example has created the default key, which the next page expects to be new.
-    node.user().ok("rm -r .dgt");
     node.user().follow(&Page::read("docs/start/first-table.md").all("console"));
     node.user().follow(&Page::read("docs/start/first-payment.md").all("console"));
 }

@@ -3,13 +3,16 @@
 
 use std::ffi::{OsStr, OsString};
 use std::io::{BufRead as _, BufReader, Read};
+use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::time::Duration;
 
+use data_encoding::HEXLOWER;
 use ledger::store::FileName;
+use ledger_types::signature::Curve;
 use rustix::process::{Pid, Signal, kill_process};
 use tempfile::TempDir;
 
@@ -21,12 +24,15 @@ use crate::user::User;
 const PATIENCE: Duration = Duration::from_secs(120);
 /// The last line of the startup banner, printed once the node is ready to serve requests.
 const SERVING: &str = "Ctrl-C stops the node.";
+const KNOWN_NETWORKS: &str = ".dgt/known_networks";
 
 /// A node's folder, removed after the test.
 #[derive(Clone)]
 pub struct Home {
     folder: Arc<TempDir>,
     place: PathBuf,
+    /// Whether the user accepts the network of each node that the test starts, as if with `--network-id`.
+    confirms_networks: bool,
 }
 
 impl Default for Home {
@@ -36,20 +42,44 @@ impl Default for Home {
 }
 
 impl Home {
-    /// Creates an empty folder.
+    /// Creates a test's folder that has only the user's default key.
     pub fn new() -> Self {
         Self::within(&folder(), "c1/dgt1")
     }
 
-    /// Returns a home in the subfolder `place` of `folder`. Several nodes can share `folder`.
+    /// Creates an empty folder, for a user who has never run `dgt`. The tests do nothing for this user: only `dgt` makes
+    /// the default key, and a network that takes the place of another is not accepted.
+    pub fn of_newcomer(place: &str) -> Self {
+        Self { folder: folder(), place: place.into(), confirms_networks: false }
+    }
+
+    /// Returns a home in the subfolder `place` of `folder`. Several nodes can share `folder`. The user gets a default
+    /// key, as from a first start.
     pub fn within(folder: &Arc<TempDir>, place: impl AsRef<Path>) -> Self {
-        Self { folder: folder.clone(), place: place.as_ref().to_owned() }
+        provide_default_key(folder.path());
+        Self { folder: folder.clone(), place: place.as_ref().to_owned(), confirms_networks: true }
     }
 
     /// The folder of another node, in the same test folder.
     #[must_use]
     pub fn beside(&self, place: &str) -> Self {
-        Self::within(&self.folder, place)
+        Self { place: place.into(), ..self.clone() }
+    }
+
+    /// Makes the user's commands forget for which networks they have signed, as if the user had confirmed a new id with
+    /// `--network-id`. [`Start`] does that by itself, if a node's port has led to another network before.
+    pub fn forget_networks(&self) {
+        let _ = std::fs::remove_file(self.scratch(KNOWN_NETWORKS));
+    }
+
+    fn confirm_network(&self, url: &str, greeting: &[String]) {
+        let id = greeting.iter().find_map(|line| line.trim().strip_prefix("network "));
+        let (Some(id), Some((_, port))) = (id, url.rsplit_once(':')) else { return };
+        let known = std::fs::read_to_string(self.scratch(KNOWN_NETWORKS)).unwrap_or_default();
+        let is_outdated = |line: &str| line.contains(&format!(":{port} ")) && !line.ends_with(id.trim());
+        if self.confirms_networks && known.lines().any(is_outdated) {
+            self.forget_networks();
+        }
     }
 
     /// The folder to pass as `--home`.
@@ -241,6 +271,7 @@ impl Process {
         }
         let url = greeting.iter().find_map(|line| line.trim().strip_prefix("API"));
         let url = url.unwrap_or_else(|| panic!("no API address in {greeting:?}")).trim().to_owned();
+        self.home.confirm_network(&url, &greeting);
         let pid = std::fs::read_to_string(self.home.file("node.lock")).expect("reading the node's lock file");
         let pid =
             pid.trim().parse().ok().and_then(Pid::from_raw).expect("node.lock should contain a process id");
@@ -377,6 +408,19 @@ impl Drop for Node {
 /// Creates an empty folder, removed after the test.
 pub fn folder() -> Arc<TempDir> {
     Arc::new(TempDir::with_prefix("dgt-").expect("cannot create a temporary folder"))
+}
+
+/// Writes `.dgt/keys/default.priv` and its `.pub` file, unless the folder has had keys.
+fn provide_default_key(folder: &Path) {
+    let keys = folder.join(".dgt/keys");
+    if keys.exists() || std::fs::create_dir_all(&keys).is_err() {
+        return;
+    }
+    let key = dgt_client::new_key(Curve::Ed25519).expect("making a key");
+    let private = keys.join("default.priv");
+    std::fs::write(&private, HEXLOWER.encode(key.secret_bytes()) + "\n").expect("writing the key");
+    std::fs::set_permissions(&private, std::fs::Permissions::from_mode(0o600)).expect("protecting the key");
+    std::fs::write(keys.join("default.pub"), format!("{}\n", key.public_key())).expect("writing the key");
 }
 
 /// The names in a folder, sorted.

@@ -43,6 +43,18 @@ impl User {
         self
     }
 
+    /// Pins the network if the node is not on loopback, where commands sign only for a pinned one.
+    #[must_use]
+    pub fn pinning_if_remote(self, node: &Client, id: impl FnOnce() -> String) -> Self {
+        if dgt_client::url::is_own_machine(node.url()) { self } else { self.with("DGT_NETWORK_ID", id()) }
+    }
+
+    /// The id in the user's `DGT_NETWORK_ID`.
+    pub fn pinned_network(&self) -> Option<String> {
+        let (_, id) = self.variables.iter().rfind(|(name, _)| name == "DGT_NETWORK_ID")?;
+        Some(id.as_ref()?.to_string_lossy().into_owned())
+    }
+
     /// Sets and removes the same variables as this command, but keeps the `PATH`.
     #[must_use]
     pub fn with_variables_of(mut self, command: &Command) -> Self {

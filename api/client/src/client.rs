@@ -248,7 +248,8 @@ impl Client {
 
     /// Whether another node may serve the request, although waiting for this one does not help.
     fn is_unsuitable(&self, error: &Error) -> bool {
-        matches!(error, Error::OtherNetwork { .. }) || self.seeks_holder && error.is(ErrorKind::NotHolder)
+        matches!(error, Error::OtherNetwork { .. } | Error::NoVerdict { .. })
+            || self.seeks_holder && error.is(ErrorKind::NotHolder)
     }
 
     fn moves_on(&self, error: &Error) -> bool {
@@ -355,7 +356,8 @@ impl Builder {
         self
     }
 
-    /// Pins the network's id, which `dgt genesis show` prints. Otherwise the client adopts the id that its nodes report.
+    /// Pins the network's id, which `dgt genesis id` prints. Without it, the client signs only if all its nodes are on
+    /// loopback, for the id that they report. Reads need no id.
     ///
     /// The client then signs only for this id, and skips any node that reports another. If all do, each request fails
     /// with [`Error::OtherNetwork`]. That includes the time after a rollback, which gives a network a new id.

@@ -233,6 +233,7 @@ impl Client {
     /// It fails if a row ends before a column in which the stored row has a value. To erase that value, give NULL. The
     /// transaction has no condition, so only [`Signer::write`] also protects a value that is written afterwards.
     pub fn prepare_put(&self, container: &str, rows: Vec<Row>) -> Result<UnsignedTransaction> {
+        self.require_pinned_network()?;
         let definition = self.existing_definition(container)?;
         let Definition { id, name, options, .. } = definition.clone();
         if options.private.is_some() {

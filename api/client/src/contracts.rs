@@ -49,6 +49,11 @@ impl Client {
         self.simulate_for(None, request)
     }
 
+    /// Like [`Client::simulate`], for a transaction that acts for a role.
+    pub fn simulate_as(&self, actor: &Actor, request: &SimulationRequest) -> Result<Simulation> {
+        self.simulate_for(Some(actor), request)
+    }
+
     pub(crate) fn simulate_for(
         &self,
         actor: Option<&Actor>,
@@ -81,6 +86,7 @@ impl Client {
         request: &SimulationRequest,
         declare: Declare,
     ) -> Result<Prepared> {
+        self.require_pinned_network()?;
         let simulation = self.simulate_for(actor, request)?;
         let declared = |addresses: &[Address], namespaces: &[String]| match declare == Declare::Addresses
             && addresses.len() <= limits::ADDRESSES_PER_TRANSACTION
@@ -173,7 +179,12 @@ impl Client {
 
     /// The id for which this client signs: the [pinned](crate::Builder::network_id) one, or else the one in the newest
     /// response. It needs a request only if there is neither.
+    ///
+    /// # Errors
+    /// [`Error::Unpinned`] if the id is not pinned and a node is not on loopback. [`Client::status`] has the id that a
+    /// node claims.
     pub fn network_id(&self) -> Result<NetworkId> {
+        self.require_pinned_network()?;
         let known = self.pinned_network().or_else(|| self.position()?.network);
         known.map_or_else(|| self.reported_network(), Ok)
     }

@@ -58,6 +58,15 @@ pub enum Error {
     /// The network's protocol is older than [`WRITE_PROTOCOL`](crate::WRITE_PROTOCOL). Nothing was sent.
     #[error("{}", upgrade_advice(*protocol))]
     Unsupported { protocol: u64 },
+    /// The node is too old to compare an order with what its transfer id has done.
+    #[error("{url} cannot say what this retry means; upgrade that node to 0.7.0, or ask another")]
+    NoVerdict { url: String },
+    /// The client has a node that is not on loopback, and no [pinned id](crate::Builder::network_id). Nothing was signed.
+    #[error(
+        "{url} is not on loopback, so signing needs the network's id. Pass it to `Builder::network_id`. \
+         `dgt genesis id FILE` prints the id from your copy of the network file"
+    )]
+    Unpinned { url: String },
     /// The network has decided that the batch is invalid. Nothing of it took effect. Its
     /// [status](crate::Client::statuses) has the code of the reason, and says whether that is final.
     #[error("rejected: {reason}")]

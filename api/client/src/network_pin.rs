@@ -12,9 +12,28 @@ use dgt_api_types::Position;
 use ledger_types::NetworkId;
 use ureq::http::StatusCode;
 
+use crate::client::Client;
 use crate::error::{Error, Result};
 use crate::node::Opened;
 use crate::request::Request;
+
+impl Client {
+    /// Fails with [`Error::Unpinned`] unless the network's id is [pinned](crate::Builder::network_id), or all nodes are
+    /// on loopback. Otherwise, whoever answers at a URL would choose the network for which the client signs.
+    ///
+    /// The library calls this before it signs anything. It makes no request.
+    pub fn require_pinned_network(&self) -> Result<()> {
+        match self.nodes.iter().find(|node| node.network_pin.is_none() && !node.is_loopback) {
+            Some(node) => Err(Error::Unpinned { url: node.url.clone() }),
+            None => Ok(()),
+        }
+    }
+
+    /// The URLs of all nodes, without any password.
+    pub fn urls(&self) -> impl Iterator<Item = &str> {
+        self.nodes.iter().map(|node| node.url.as_str())
+    }
+}
 
 /// The pinned id, and what one node has last reported.
 pub(crate) struct NetworkPin {

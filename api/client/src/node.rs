@@ -70,6 +70,7 @@ impl Rules {
 pub(crate) struct Node {
     /// Without credentials, which only the agents have.
     pub(crate) url: String,
+    pub(crate) is_loopback: bool,
     ways: Ways,
     rules: Rules,
     pub(crate) lanes: Arc<Lanes>,
@@ -146,6 +147,7 @@ impl Node {
         let lanes = Arc::new(Lanes::new(rules.connections));
         let gathering = rules.gathers.then(|| Arc::new(Gathering::new(Arc::clone(&lanes), rules.linger)));
         Ok(Self {
+            is_loopback: is_own_machine(&url),
             url,
             ways,
             network_pin: rules.network_id.map(|id| Arc::new(NetworkPin::new(id))),

@@ -14,11 +14,13 @@ use crate::error::{Error, Result};
 pub const WRITE_PROTOCOL: Protocol = Rule::IdempotencyKeys.since();
 
 impl Client {
-    /// Fails with [`Error::Unsupported`] unless the network runs [`WRITE_PROTOCOL`] or a later one.
+    /// Fails with [`Error::Unsupported`] unless the network runs [`WRITE_PROTOCOL`] or a later one. It first
+    /// [requires a pinned network](Client::require_pinned_network), whose protocol that then is.
     ///
     /// The library calls this before it signs a write. After the first success, the client and its clones make no
     /// further request for it, until they notice a rollback.
     pub fn require_write_protocol(&self) -> Result<()> {
+        self.require_pinned_network()?;
         if self.knows_write_protocol() {
             return Ok(());
         }
@@ -41,7 +43,7 @@ impl Client {
     /// Like [`Client::require_write_protocol`], unless the transaction is allowed under any protocol.
     pub(crate) fn require_protocol_for(&self, transaction: &UnsignedTransaction) -> Result<()> {
         if self.knows_write_protocol() || is_exempt(transaction) {
-            return Ok(());
+            return self.require_pinned_network();
         }
         self.require_write_protocol()
     }
@@ -81,7 +83,7 @@ pub(crate) fn upgrade_advice(protocol: u64) -> String {
         missing.map(|number| format!("`dgt proposal create dgt.protocol={number}`")).collect();
     format!(
         "writes need dgt.protocol {WRITE_PROTOCOL}, but the network runs {protocol}. Upgrade all nodes, then vote with \
-         {}. Until then, `cancel` still stops a payment. Ids that paid before protocol 6 can pay again, so seal them \
+         {}. Until then, `withdraw` still stops a payment. Ids that paid before protocol 6 can pay again, so seal them \
          after the vote: see docs/operate/upgrading.md",
         votes.join(" and then ")
     )

@@ -253,6 +253,9 @@ fn parse() -> Result<(Command, Invocation), clap::Error> {
     network_pin::note(&matches);
     crate::connection::slowdown::note_flags(&matches);
     let invocation = Invocation::of(&program, &matches);
+    if invocation.is_write {
+        network_pin::pin_named_folder();
+    }
     let Cli { command, strict } =
         Cli::from_arg_matches_mut(&mut matches).map_err(|error| error.format(&mut program))?;
     ask::set_strict(strict.unwrap_or(false));

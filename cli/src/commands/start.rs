@@ -1,14 +1,16 @@
 //! `dgt start`: runs a node, and takes care of the process around it: signals, limits and the log.
 
 use std::io::Write;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::Result;
 use clap::Args;
 
 use crate::ask::{NoDoubt, confirm, doubt, is_strict, warn};
+use crate::connection::known_networks::KnownNetworks;
 use crate::connection::url_flag::url_flag;
+use crate::local::default_key;
 use crate::local::local_node::reached;
 use crate::local::node_flags::{NodeFlags, environment};
 use crate::local::process::{has_proc, own_program};
@@ -105,12 +107,29 @@ impl Start {
         node.run(|started| {
             // Install the handlers before reporting the node as up: after that report, a signal must cause a clean stop.
             stop_at_signals(started.stopper.clone())?;
+            let new_key = prepare_founder(started);
             let mut greeting = Vec::new();
             // The node keeps running even if the startup banner cannot be written.
-            let _ = greet(&mut greeting, started).and_then(|()| log::greet(greeting));
+            let _ = greet(&mut greeting, started, new_key.as_deref()).and_then(|()| log::greet(greeting));
             Ok(())
         })
     }
+}
+
+/// Lets the user who has just created a network write to it without a flag. Returns the file of a new default key.
+fn prepare_founder(started: &Started<'_>) -> Option<PathBuf> {
+    if started.beginning == Beginning::Nothing || is_service() {
+        return None;
+    }
+    let id = started.genesis.lineage.current();
+    KnownNetworks::read().note_creation(started.home.path(), id, &[started.api.port()]);
+    default_key::provide()
+}
+
+/// Whether systemd has started this very process, or its user cannot log in. Nobody types commands as such a user.
+fn is_service() -> bool {
+    let is_unit = std::env::var("SYSTEMD_EXEC_PID").is_ok_and(|pid| pid == std::process::id().to_string());
+    is_unit || std::env::var("SHELL").is_ok_and(|shell| shell.ends_with("/nologin"))
 }
 
 /// Keys that have voted, or that lack an admin key, are probably a validator's whose restore was skipped. The node
@@ -165,7 +184,7 @@ fn running_program() -> std::io::Result<PathBuf> {
 }
 
 /// Prints the startup banner: the node's folders and addresses, and some commands to try.
-fn greet(out: &mut dyn Write, started: &Started<'_>) -> std::io::Result<()> {
+fn greet(out: &mut dyn Write, started: &Started<'_>, new_key: Option<&Path>) -> std::io::Result<()> {
     let Started { home, genesis, topology, seat, api, scheme, height, beginning, .. } = started;
     let new = match beginning {
         Beginning::Nothing => "",
@@ -182,6 +201,9 @@ fn greet(out: &mut dyn Write, started: &Started<'_>) -> std::io::Result<()> {
         sources => sources.iter().try_for_each(|source| writeln!(out, "  follows  {source}"))?,
     }
     writeln!(out, "  data     {}", home.data().display())?;
+    if let Some(file) = new_key {
+        writeln!(out, "  your key {}", file.display())?;
+    }
     writeln!(out, "  API      {scheme}://{api}")?;
     if started.has_login {
         writeln!(out, "  login    requests need a token from `dgt client add`")?;
@@ -214,9 +236,11 @@ fn suggest(out: &mut dyn Write, started: &Started<'_>) -> std::io::Result<()> {
     let api = reached(*api);
     // Otherwise a command needs the certificate or the token from the folder.
     let is_open = *scheme == "http" && !started.has_login;
-    let node = match is_open {
-        true => url_flag(&format!("{scheme}://{api}")),
-        false => format!(" --home {}", shell_word(&started.home.path().to_string_lossy())),
+    // Beyond loopback, a command that signs also needs the network's id from there.
+    let node = if is_open && api.ip().is_loopback() {
+        url_flag(&format!("{scheme}://{api}"))
+    } else {
+        format!(" --home {}", shell_word(&started.home.path().to_string_lossy()))
     };
     let count = topology.validators().count();
     if let Some(refusal) = refusal {

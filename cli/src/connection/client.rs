@@ -155,6 +155,9 @@ impl Connection {
     }
 
     fn url(&self) -> Result<String> {
+        if self.given.url.is_none() && network_pin::excludes_default_folder() {
+            return Ok(Port::Rest.default_url().to_owned());
+        }
         self.home.url_or(Port::Rest, self.given.url.as_deref())
     }
 

@@ -3,8 +3,10 @@
 //! The parser [offers](offered) the flag to each command that reads or writes a ledger through REST, and
 //! [notes](note) its value once. The pin belongs to the whole process, so no code path can build a
 //! [`Connection`](super::client::Connection) without it. The library's client then checks every node.
+//!
+//! Without the flag, a command that writes takes the pin from the node's folder that `--home` or `DGT_HOME` names.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
 use anyhow::{Result, ensure};
@@ -14,8 +16,10 @@ use dgt_client::Error;
 use genesis::Genesis;
 use ledger_types::NetworkId;
 
+use crate::local::own_node::{Naming, OwnNode};
 use crate::local::place::read_network;
 use crate::outcome::Report;
+use dgt::home::{Home, network_file};
 
 const VARIABLE: &str = "DGT_NETWORK_ID";
 /// The flag's id in the parser. `dgt join` and others have a `--network-id` of their own, which verifies a network file.
@@ -27,12 +31,23 @@ static PIN: OnceLock<Pin> = OnceLock::new();
 
 struct Pin {
     id: NetworkId,
-    is_from_flag: bool,
+    origin: Origin,
+}
+
+#[derive(PartialEq, Eq)]
+enum Origin {
+    Flag,
+    Variable,
+    NetworkFile(PathBuf),
 }
 
 impl Pin {
-    fn origin(&self) -> &'static str {
-        if self.is_from_flag { "--network-id" } else { VARIABLE }
+    fn origin(&self) -> String {
+        match &self.origin {
+            Origin::Flag => "--network-id".to_owned(),
+            Origin::Variable => VARIABLE.to_owned(),
+            Origin::NetworkFile(file) => file.display().to_string(),
+        }
     }
 }
 
@@ -71,11 +86,47 @@ pub(crate) fn note(matches: &ArgMatches) {
     let levels = std::iter::successors(Some(matches), |level| level.subcommand().map(|(_, inner)| inner));
     let pins = levels.filter_map(|level| {
         let id = *level.try_get_one(FLAG).ok()??;
-        Some(Pin { id, is_from_flag: level.value_source(FLAG) == Some(ValueSource::CommandLine) })
+        let is_typed = level.value_source(FLAG) == Some(ValueSource::CommandLine);
+        Some(Pin { id, origin: if is_typed { Origin::Flag } else { Origin::Variable } })
     });
     if let Some(pin) = pins.last() {
         PIN.get_or_init(|| pin);
     }
+}
+
+/// For a command that signs, before it builds a client. Reads stay free, because `DGT_HOME` is often set beside the URL
+/// of another network's node.
+pub(crate) fn pin_named_folder() {
+    if let Some(own) = OwnNode::noted()
+        && own.naming != Naming::Nothing
+    {
+        pin_folder(&own.home);
+    }
+}
+
+/// Pins the network of a node's folder, unless an id is pinned already or the folder has no readable network file.
+pub(crate) fn pin_folder(home: &Home) {
+    if PIN.get().is_none()
+        && let Some(id) = network_in(home)
+    {
+        PIN.get_or_init(|| Pin { id, origin: Origin::NetworkFile(home.network_file()) });
+    }
+}
+
+/// The id that the network file in a node's folder defines.
+pub(crate) fn network_in(home: &Home) -> Option<NetworkId> {
+    Some(network_file::read_network(&home.network_file()).ok()?.lineage().current())
+}
+
+/// Whether the pinned id is only that of a folder, and the user has not stated it.
+pub(crate) fn is_from_file() -> bool {
+    matches!(PIN.get(), Some(Pin { origin: Origin::NetworkFile(_), .. }))
+}
+
+/// Whether no folder is named, and the pinned id shows that the node in the default folder is not meant.
+pub(crate) fn excludes_default_folder() -> bool {
+    let (Some(pin), Some(own)) = (PIN.get(), OwnNode::noted()) else { return false };
+    own.naming == Naming::Nothing && network_in(&own.home).is_some_and(|id| id != pin.id)
 }
 
 /// The id of the only network that this command may use.
@@ -102,7 +153,7 @@ pub(crate) fn read_pinned_network(file: &Path) -> Result<Genesis> {
 /// Returns ` --network-id ID` for a command that is suggested to the user, unless that command inherits the variable.
 pub(crate) fn repeated_flag() -> String {
     PIN.get()
-        .filter(|pin| pin.is_from_flag)
+        .filter(|pin| pin.origin == Origin::Flag)
         .map(|pin| format!(" --network-id {}", pin.id))
         .unwrap_or_default()
 }

@@ -4,16 +4,16 @@ use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
-use anyhow::{Context as _, Result, bail, ensure};
+use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches, Args, Command, FromArgMatches, value_parser};
 use dgt_client::url::masked;
 
-use crate::ask::{NoDoubt, confirm, doubt, warn};
 use crate::local::node_flags::settings_of;
-use crate::local::own_node::{Naming, OwnNode, open_ports};
+use crate::local::own_node::{OwnNode, open_ports};
 use crate::local::ports::{addresses_of, is_of_another_process};
 use crate::local::process::{holder, is_free};
+use crate::outcome::{Outcome, Report};
 use crate::output::printable;
 use dgt::config::Settings;
 use dgt::home::Home;
@@ -88,30 +88,25 @@ impl Port {
         Ok(self.url(&self.owned_by(home, must_exist)?))
     }
 
-    /// The URL for a command that was given none: that of the node in its folder, if one is named and runs. It is chosen
-    /// once, so that a command does not go on at another node when its own stops.
+    /// The URL for a command that was given none: that of the node in its folder, or the default if the folder has no
+    /// node. It is chosen once, so that a command does not go on at another node when its own stops.
     fn implied_url(self) -> Result<String> {
         static CHOSEN: [OnceLock<String>; 2] = [const { OnceLock::new() }; 2];
         let chosen = &CHOSEN[self as usize];
         if let Some(url) = chosen.get() {
             return Ok(url.clone());
         }
-        let default = self.default_url();
-        let named = OwnNode::noted().filter(|own| own.naming != Naming::Nothing);
-        let url = match named.map(|own| (self.url_in(&own.home, true), &own.home)) {
-            Some((Ok(url), _)) => url,
-            // A folder without a ledger only holds keys or a network file.
-            Some((Err(error), home)) if has_ledger(&home.data()) => {
-                let fallback = format!("{error:#}. This command goes to {default} instead");
-                if matches!(self, Self::Admin) {
-                    warn(NoDoubt::Asked, fallback);
-                    confirm("Go on?")?;
-                } else {
-                    doubt(fallback)?;
-                }
-                default.to_owned()
+        let Some(OwnNode { home, .. }) = OwnNode::noted() else { return Ok(self.default_url().to_owned()) };
+        let url = match self.url_in(home, true) {
+            Ok(url) => url,
+            // The default port may belong to another network.
+            Err(error) if has_ledger(&home.data()) || home.settings_file().exists() => {
+                return Err(Report::default()
+                    .and("To use another node, pass its URL with --url")
+                    .failing(error));
             }
-            _ => default.to_owned(),
+            // The folder is missing, or only holds keys or a network file.
+            Err(_) => self.default_url().to_owned(),
         };
         Ok(chosen.get_or_init(|| url).clone())
     }
@@ -125,7 +120,7 @@ impl Port {
         if (must_exist || home.path().exists()) && is_free(&home.vote_lock()) {
             ensure!(home.path().exists(), "no node is running in {folder}, because there is no such folder");
             ensure!(home.keys().exists(), "no node is running in {folder}: it is not a node's folder");
-            bail!("no node is running in {folder}");
+            return Err(Report::of(Outcome::Unreachable).failing(anyhow!("no node is running in {folder}")));
         }
         let process = holder(&home.vote_lock());
         // Empty while the node starts, or if its process cannot be examined.

@@ -2,6 +2,7 @@
 
 pub(super) mod block_0;
 pub(super) mod compose_file;
+pub(super) mod default_key;
 pub(super) mod files;
 pub(super) mod local_node;
 pub(super) mod node_flags;

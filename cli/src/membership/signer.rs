@@ -11,6 +11,7 @@ use txfamilies::topology::{Declaration, Membership};
 
 use super::read_changeable;
 use crate::connection::client::Connection;
+use crate::connection::network_pin::pin_folder;
 use crate::output::printable;
 use crate::writing::commit::{BatchRejected, commit};
 use crate::writing::governance;
@@ -39,6 +40,7 @@ impl<'a> NodeSigner<'a> {
             connection.network_id()? == network_id,
             "{folder} and the node at this URL belong to different networks. Choose another node with --url"
         );
+        pin_folder(home);
         // Read the keys first, then the committee. A rotation renames the key files after the committee changes, so
         // this order ensures that the committee is never older than the key files.
         let keys = VoteKeys::read(home)?;

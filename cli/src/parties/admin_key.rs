@@ -8,6 +8,7 @@ use ledger_types::PrivateKey;
 use ledger_types::signature::Curve;
 
 use crate::connection::client::Connection;
+use crate::connection::signing_network::check_network;
 use crate::local::own_node::{Naming, OwnNode};
 use crate::parties::member_ids::admin_keys;
 use dgt::home::Home;
@@ -47,7 +48,8 @@ impl AdminKey {
         }
     }
 
-    /// Reads the user's private key. Fails unless it signs for one of the `authorized` ids.
+    /// Reads the user's private key. Fails unless it signs for one of the `authorized` ids, and may sign for the node's
+    /// network.
     pub(crate) fn among(&self, node: &Connection, authorized: &[String], action: &str) -> Result<SigningKey> {
         let (path, admin_keys) = (self.path()?, admin_keys(node)?);
         if !path.exists() {
@@ -68,13 +70,15 @@ impl AdminKey {
         }
         let is_authorized =
             |key: &SigningKey| authorized.contains(&admin_keys.id_of(&key.public_key()).to_string());
-        [Some(key), earlier].into_iter().flatten().find(is_authorized).with_context(|| {
+        let key = [Some(key), earlier].into_iter().flatten().find(is_authorized).with_context(|| {
             let path = path.display();
             let authorized = authorized.join(", ");
             let id = admin_keys.id_of(&public);
             let public =
                 if id == public { public.to_string() } else { format!("{public}, which signs as {id},") };
             format!("{path}: the key {public} is not authorized to {action}; authorized keys: {authorized}")
-        })
+        })?;
+        check_network(node, &key.public_key())?;
+        Ok(key)
     }
 }

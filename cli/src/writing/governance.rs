@@ -9,6 +9,7 @@ use txfamilies::{BatchSigner as _, UnsignedTransaction};
 
 use crate::ask::{NoDoubt, doubt, warn};
 use crate::connection::client::Connection;
+use crate::connection::signing_network::check_network;
 use dgt::home::signing_key::SigningKey;
 
 /// How long a transaction is valid. Until then, anybody can post it again if it was rejected.
@@ -25,6 +26,7 @@ pub(crate) fn sign(
     key: &SigningKey,
     transactions: impl IntoIterator<Item = UnsignedTransaction>,
 ) -> Result<proto::Batch> {
+    check_network(connection, &key.public_key())?;
     let network = connection.network_id()?;
     if !connection.protocol()?.has(Rule::NetworkNonces) && was_rolled_back(connection)? {
         warn(

@@ -7,16 +7,20 @@ use clap::Args;
 use dgt_client::{Client, Error};
 use ledger_types::signature::Curve;
 
+use crate::ask::{has_person, tell};
 use crate::connection::client::Connection;
+use crate::connection::signing_network::{check_network, require_pin};
+use crate::local::default_key;
+use crate::outcome::{RefusalCode, refusal};
 use crate::parties::acting::{Signer, library_signer};
-use dgt::home::keys::{KeyFiles, client_folder, generate, read_private};
+use dgt::home::keys::{generate, read_private};
 use dgt::home::signing_key::SigningKey;
 
 #[derive(Debug, Args)]
 pub(crate) struct Signing {
     #[command(flatten)]
     pub(crate) connection: Connection,
-    /// The private key file [default: ~/.dgt/keys/default.priv, created if missing].
+    /// The private key file [default: ~/.dgt/keys/default.priv].
     #[arg(long, value_name = "FILE")]
     pub(crate) key: Option<PathBuf>,
     /// Act for a role of your member, such as treasurer. With an admin key, you can instead name a later admin key of
@@ -34,10 +38,26 @@ impl Signing {
         self.signer_at(&self.connection)
     }
 
-    /// The signer of a command that works under any protocol, because it stops a payment or only simulates. All other
-    /// signers [require the protocol of writes](require_write_protocol).
+    /// The signer of a command that works under any protocol, because it stops a payment. All other signers
+    /// [require the protocol of writes](require_write_protocol).
     pub(crate) fn signer_for_any_protocol(&self) -> Result<Signer> {
+        require_pin(&self.connection.client()?)?;
+        let signer = self.signer_for_simulation()?;
+        check_network(&self.connection, &signer.key.public_key())?;
+        Ok(signer)
+    }
+
+    /// For a command that signs nothing, and so works on any network.
+    pub(crate) fn signer_for_simulation(&self) -> Result<Signer> {
         Signer::new(&self.connection, client_key(self.key.as_deref())?, self.acting.as_deref())
+    }
+
+    /// For a command that only reads or stops something, before it asks for a signer: see [`existing_client_key`].
+    pub(crate) fn require_existing_key(&self) -> Result<()> {
+        if self.key.is_some() || default_key::files().is_ok_and(|files| files.private.exists()) {
+            return Ok(());
+        }
+        existing_client_key(None).map(drop)
     }
 
     /// For a command that needs no member's id.
@@ -65,6 +85,7 @@ impl Signing {
     fn key_for_writes(&self, node: &Connection) -> Result<SigningKey> {
         let key = client_key(self.key.as_deref())?;
         require_write_protocol(node)?;
+        check_network(node, &key.public_key())?;
         Ok(key)
     }
 }
@@ -78,23 +99,42 @@ pub(crate) struct ProtocolTooOld(Error);
 /// The one check of the protocol for writes. [`Signing`] makes it for a client's key. A command that signs with an admin
 /// key calls it itself, unless it votes or removes a user.
 pub(crate) fn require_write_protocol(node: &Connection) -> Result<()> {
+    require_pin(&node.client()?)?;
     node.ask(Client::require_write_protocol).map_err(|error| match error.downcast_ref() {
         Some(&Error::Unsupported { protocol }) => ProtocolTooOld(Error::Unsupported { protocol }).into(),
         _ => error,
     })
 }
 
-/// The key in this file, or else the default one, which is created if it is missing.
+/// The key in this file, or else the default one. If that is missing, a person at a terminal gets a new one.
 pub(crate) fn client_key(path: Option<&Path>) -> Result<SigningKey> {
-    if let Some(path) = path {
-        return read_private(path, Curve::Ed25519);
+    if path.is_some() || !has_person() {
+        return existing_client_key(path);
     }
-    let files = KeyFiles::new(&client_folder()?, "default");
+    let files = default_key::files()?;
     if let Some(key) = files.read(Curve::Ed25519)? {
         return Ok(key);
     }
     let key = generate(Curve::Ed25519)?;
     files.write(&key, false)?;
-    eprintln!("created a new key: {}", files.private.display());
+    tell(format_args!("created a new key: {}", files.private.display()));
     Ok(key)
+}
+
+/// Like [`client_key`], but nobody gets a new key. Its ids would all be unused, whatever the intended key has done.
+pub(crate) fn existing_client_key(path: Option<&Path>) -> Result<SigningKey> {
+    if let Some(path) = path {
+        return read_private(path, Curve::Ed25519);
+    }
+    let problem = match default_key::files() {
+        Ok(files) => match files.read(Curve::Ed25519)? {
+            Some(key) => return Ok(key),
+            None => format!("{} does not exist", files.private.display()),
+        },
+        Err(_) => "this user has no home folder with a default key".to_owned(),
+    };
+    Err(refusal(
+        RefusalCode::Usage,
+        format_args!("{problem}. Pass your key's file with --key, or create a new key with `dgt keygen`"),
+    ))
 }

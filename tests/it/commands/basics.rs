@@ -44,7 +44,7 @@ fn version_and_help_succeed_and_invalid_arguments_give_exit_code_2() {
 
 #[test]
 fn keygen_writes_a_key_pair_and_replaces_it_only_with_force() {
-    let home = Home::new();
+    let home = Home::of_newcomer("node");
     let keys = home.scratch("keys");
     let folder = keys.to_str().unwrap();
     for (kind, curve) in [("ed25519", Curve::Ed25519), ("secp256k1", Curve::Secp256k1)] {
@@ -105,7 +105,7 @@ fn the_first_start_creates_a_node_and_prints_its_folder_and_address() {
     // The commands that the greeting suggests must work exactly as printed.
     let attempts = node.greeting().iter().filter(|line| line.contains(" notes"));
     let printed = Vec::from_iter(attempts.map(|attempt| home.user().ok(attempt)));
-    assert!(printed[1].starts_with("COMMITTED ") && printed[2].contains("hello"), "{printed:?}");
+    assert!(printed[1] == "wrote 1 row to notes\n" && printed[2].contains("hello"), "{printed:?}");
     let network =
         |node: &Node| node.greeting().iter().find(|line| line.trim().starts_with("network")).cloned();
     let first = network(&node);

@@ -2,6 +2,7 @@
 
 use tests::node::Home;
 use tests::testnet::{Testnet, free_ports};
+use tests::user::assert_says;
 
 #[test]
 fn a_folder_names_a_node_as_its_url_does() {
@@ -34,20 +35,23 @@ fn a_folder_names_a_node_as_its_url_does() {
 }
 
 #[test]
-fn where_the_folder_has_the_key_it_does_not_name_the_node() {
+fn where_the_folder_has_the_key_it_names_the_network_but_not_the_node() {
     let [network, other] = [(); 2].map(|()| Testnet::start(1, 1));
     let user = other.user().with("NODE", network.home(0).path());
-    user.ok("dgt proposal create a.b=c --home $NODE --key net/keys/admin.priv");
+    let propose = "dgt proposal create a.b=c --home $NODE --key net/keys/admin.priv";
+    let pinned_by = network.home(0).path().join("etc/network.toml");
+    user.refused(propose, &format!("the pinned id comes from {}", pinned_by.display()));
+    user.ok(&format!("{propose} --network-id {}", other.lineage(0).current()));
     assert_eq!([&network, &other].map(|it| it.client(0).head().height > 0), [false, true]);
 }
 
 #[test]
 fn a_node_that_cannot_be_found_is_reported_before_any_batch() {
     let home = Home::new();
-    let refusal = |arguments: &str, words: &str| {
-        let refusal = home.user().fails(&format!("dgt bgt set alice 7 {arguments}"));
-        assert!(!refusal.contains("posting") && refusal.contains(words), "{arguments}: {refusal}");
+    let fails = |arguments: &str, code: i32, words: &str| {
+        assert_says(&home.user().run(&format!("dgt bgt set alice 7 {arguments}")).failed(code), words);
     };
+    let refusal = |arguments: &str, words: &str| fails(arguments, 1, words);
     // Its flags give the node other addresses than its settings do.
     let node = home.start();
     let closed = format!("127.0.0.1:{}", free_ports(1));
@@ -62,7 +66,7 @@ fn a_node_that_cannot_be_found_is_reported_before_any_batch() {
     for path in ["c1/dgt1", "./nowhere", "/nowhere"] {
         refusal(&format!("--url {path}"), "to name a node's folder, use --home");
     }
-    refusal(&format!("--url {closed}"), "is the node running?");
+    fails(&format!("--url {closed}"), 3, "is the node running?");
     node.stop();
-    refusal("--home c1/dgt1", "no node is running in");
+    fails("--home c1/dgt1", 3, "no node is running in");
 }

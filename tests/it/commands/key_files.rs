@@ -1,4 +1,7 @@
-//! Keys from OpenSSL and `ssh-keygen`, in the command, the node and the Rust library (docs/reference/key-files.md).
+//! Keys from OpenSSL and `ssh-keygen`, in the command, the node and the Rust library (docs/reference/key-files.md), and
+//! the default key.
+
+use std::ffi::OsString;
 
 use data_encoding::{BASE64, HEXLOWER};
 use dgt_client::{parse_key, read_key, read_public_key};
@@ -6,11 +9,11 @@ use ledger_types::PublicKey;
 use tests::load::{fresh, set};
 use tests::membership::ADMIN;
 use tests::money::{Payer, emission};
-use tests::node::Home;
+use tests::node::{Home, Start};
 use tests::page::Page;
 use tests::testnet::Testnet;
 use tests::tools;
-use tests::user::{User, assert_says};
+use tests::user::{User, assert_says, assert_says_all};
 
 /// Writes test keys, each with its public key in `NAME.pub`.
 const MAKE_KEYS: &str = "
@@ -58,6 +61,58 @@ fn copies_of(user: &User, name: &str) -> Vec<String> {
     user.save(&notepad, &text);
     user.save(&powershell, Vec::from_iter(text.encode_utf16().flat_map(u16::to_le_bytes)));
     vec![name.to_owned(), notepad, powershell]
+}
+
+/// The commands that only read or stop something.
+const NEVER_MAKE_A_KEY: [&str; 6] = [
+    "batch key-status k",
+    "dec transfer t",
+    "batch cancel-key k",
+    "dec cancel t",
+    "dec cancel t --withdraw",
+    "dec reject t",
+];
+
+#[test]
+fn a_first_start_makes_the_default_key_and_no_script_does() {
+    let home = Home::of_newcomer("node");
+    let node = home.start();
+    assert_says(&node.greeting().join("\n"), ".dgt/keys/default.priv");
+    node.operator().ok("dgt bgt set a 1; dgt dec emission --name Credit --total 1000; mkdir new");
+
+    let (job, head) = (node.user().with("HOME", home.scratch("new")), node.client().head());
+    let (reads, stops) = NEVER_MAKE_A_KEY.split_at(2);
+    for (commands, code) in [(reads, 1), (stops, 2), (&["bgt set b 1"][..], 2)] {
+        for command in commands {
+            assert_says_all(&job.run(&format!("dgt {command}")).failed(code), &["--key", "dgt keygen"]);
+        }
+    }
+    assert_eq!((job.ok("ls -A new"), node.client().head()), (String::new(), head));
+    job.ok("dgt keygen; dgt bgt set b 1");
+    node.stop();
+
+    // Neither a later start nor a service makes a key, and a home that cannot have one stops no start.
+    home.user().ok("rm -r .dgt; touch file");
+    home.start().stop();
+    for (place, variable) in [("service", "SYSTEMD_EXEC_PID=$$"), ("homeless", "HOME=$PWD/file")] {
+        let wrapper = ["sh", "-c", &format!("export {variable}; exec \"$@\""), "sh"].map(OsString::from);
+        Start::under(&home.beside(place), &wrapper).serve().stop();
+    }
+    assert!(!home.scratch(".dgt").exists());
+}
+
+#[test]
+#[ignore = "needs script"]
+fn a_person_gets_a_default_key_to_write_but_not_to_read_or_stop() {
+    let node = Home::new().start();
+    node.operator().ok("dgt dec emission --name Credit --total 1000; rm -r .dgt");
+    let user = node.user();
+    for command in NEVER_MAKE_A_KEY {
+        assert_says(&user.at_terminal(&format!("dgt {command}"), "y\n").stdout, "dgt keygen");
+        assert!(!user.file(".dgt/keys").exists(), "{command}");
+    }
+    assert_says(&user.at_terminal("dgt bgt set a 1", "").ok(), "created a new key");
+    user.ok("dgt bgt inc a 1");
 }
 
 #[test]

@@ -66,7 +66,7 @@ fn every_command_posts_a_lost_batch_again() {
         let url = forgetful(network.client(0).url());
         user.save(&format!("token{index}"), format!("{url} {token}\n"));
         let line =
-            format!("chmod 600 token{index}; DGT_CREDENTIALS=token{index} {line} --wait 60 --url {url}");
+            format!("unset DGT_HOME; chmod 600 token{index}; DGT_CREDENTIALS=token{index} {line} --wait 60 --url {url}");
         user.command(&line).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap()
     }));
     for command in running {

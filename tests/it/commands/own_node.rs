@@ -105,25 +105,30 @@ fn alone() -> Vec<OsString> {
 
 #[test]
 #[ignore = "needs root and ip"]
-fn the_default_address_is_the_last_resort_and_is_named() {
+fn no_command_goes_to_the_default_address_in_place_of_a_stopped_node() {
     let home = Home::new();
     let first = Start::as_settled(&home, &alone()).serve();
-    let inside = format!("--net=/proc/{}/ns/net", first.pid());
-    let other = home.beside("other");
-    let second = Start::under(&other, &words(&["nsenter", &inside])).serve();
-    let user = home.user().with("DGT_HOME", other.path());
-    let dgt = |line: &str| user.run(&format!("nsenter {inside} dgt {line}"));
+    let inside = words(&["nsenter", &format!("--net=/proc/{}/ns/net", first.pid())]);
+    let other = home.beside("dgt_clust/c1/dgt1");
+    let second = Start::under(&other, &inside).serve();
+    let in_default_folder = home.user().under(inside);
+    let named = in_default_folder.clone().with("DGT_HOME", other.path());
 
-    dgt("log debug").ok();
-    assert_eq!(dgt("log --url 127.0.0.1:8115").ok(), "info\n");
+    named.ok("dgt log debug; dgt bgt set alice 1");
+    assert_eq!(in_default_folder.ok("dgt log; dgt bgt show alice"), "debug\nalice 1\n");
+    assert_eq!(named.ok("dgt log --url 127.0.0.1:8115"), "info\n");
     second.kill();
-    for (line, port) in [("log", 8115), ("status", 8108)] {
-        let ran = dgt(line);
-        assert_says_all(&ran.stderr, &["no node is running in", &format!("goes to http://127.0.0.1:{port}")]);
-        ran.ok();
+    for user in [&named, &in_default_folder] {
+        for command in ["dgt log warn", "dgt status"] {
+            assert_says_all(&user.fails(command), &["no node is running in", "--url"]);
+        }
+        let write = user.run("dgt bgt set bob 1 -F json");
+        assert_says(&write.stdout, "\"unreachable\"");
+        write.failed(3);
     }
-    let asked = user.at_terminal(&format!("nsenter {inside} dgt log warn"), "n\n");
-    assert_says(&asked.stdout, "cancelled");
+    // The default address counts without a node's folder, and if the pinned id shows that the folder is not meant.
+    assert_eq!(in_default_folder.ok("cd c1; dgt log"), "info\n");
+    in_default_folder.ok("dgt bgt set bob 1 --network-id $(dgt genesis id c1/dgt1/etc/network.toml)");
 }
 
 mod long {

@@ -70,7 +70,7 @@ fn plain_http_is_forwarded_and_https_is_tunnelled() {
     let node = Home::new().start();
     let [plain, secure] = [(); 2].map(|()| Proxy::to(&node));
     let variables = [("http_proxy", &*plain.url), ("https_proxy", &*secure.url)];
-    dgt(&node, &variables, "bgt set alice 7 --url http://node.corp.test:8108").ok();
+    dgt(&node, &variables, "bgt set alice 7 --url http://node.corp.test:8108 --home c1/dgt1").ok();
     let heads = plain.take();
     assert!(
         heads.iter().any(|head| head.starts_with("post http://node.corp.test:8108/batches")),
@@ -110,7 +110,7 @@ fn plain_http_takes_a_tunnel_if_only_that_reaches_the_node() {
     ];
     for (at, variables) in cases.iter().enumerate() {
         let variables = Vec::from_iter(variables.iter().map(|(name, value)| (*name, value.as_str())));
-        dgt(&node, &variables, &format!("bgt set w{at} 7 --url http://127.1:1")).ok();
+        dgt(&node, &variables, &format!("bgt set w{at} 7 --url http://127.1:1 --home c1/dgt1")).ok();
         assert_eq!(node.user().ok(&format!("dgt bgt show w{at}")), format!("w{at} 7\n"));
         assert_eq!(posts.swap(0, Ordering::Relaxed), 1, "{variables:?}");
     }

@@ -24,7 +24,7 @@ fn only_202_means_accepted_and_only_reads_follow_a_redirect() {
     let moved =
         serve(move |it| response(&format!("301 Moved Permanently\r\nlocation: {target}{}", it.target())));
     for (url, words) in [(&moved, location.as_str()), (&swallows_posts, "instead of 202")] {
-        node.user().refused(&format!("dgt bgt set alice 1 --wait 0 --url {url}"), words);
+        assert_says(&node.user().run(&format!("dgt bgt set alice 1 --wait 0 --url {url}")).failed(3), words);
     }
     assert_eq!(node.user().ok(&format!("dgt block list --url {moved}")), node.user().ok("dgt block list"));
 }
@@ -42,7 +42,7 @@ fn the_advice_of_an_import_names_the_node_that_still_works() {
     });
     let import =
         format!("dgt container import meters meters.csv --wait 1 --url {failing} --fallback {working}");
-    let error = node.home().user().fails(&import);
+    let error = node.home().user().run(&import).failed(3);
     assert!(error.contains("may still be committed") && error.trim_end().ends_with(&working), "{error}");
 }
 

@@ -1,6 +1,6 @@
 //! Follows the pages in docs/start from top to bottom. `contracts::tutorial` follows first-contract.md.
 
-use tests::node::{Home, folder};
+use tests::node::Home;
 use tests::page::Page;
 use tests::testnet::free_ports;
 use tests::user::User;
@@ -46,7 +46,7 @@ fn a_program_retries_a_payment_within_fourteen_commands() {
 fn a_table_a_payment_and_both_programs_work_in_order() {
     ["python3", "node", "npm"].into_iter().for_each(tools::require);
     // Where `dgt start` puts it.
-    let node = Home::within(&folder(), "dgt_clust/c1/dgt1").start();
+    let node = Home::of_newcomer("dgt_clust/c1/dgt1").start();
     let user = node
         .user()
         .with("PIP_FIND_LINKS", tools::installed("python-client/wheels"))
@@ -95,7 +95,7 @@ fn the_first_network_survives_a_stopped_node_and_votes() {
     // The page's ports may be taken. With --port-base, each of the eight nodes takes three consecutive ones.
     let base = free_ports(24);
     let url = |node: u16| format!("http://127.0.0.1:{}", base + 3 * node + 1);
-    let user = Home::new().user().with("DGT_API_URL", url(0));
+    let user = Home::of_newcomer("unused").user().with("DGT_API_URL", url(0));
     let _stopper = Stopper(&user);
     let transcript = page("first-network")
         .all("console")

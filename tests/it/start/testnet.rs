@@ -90,7 +90,7 @@ fn check_settings(home: &Home, folder: &Path, cluster: u16, node: u16) {
 
 #[test]
 fn create_names_an_invalid_argument_and_writes_nothing() {
-    let home = Home::new();
+    let home = Home::of_newcomer("node");
     for (arguments, words) in [
         ("--clusters 10", "--port-base"),
         ("--nodes 7", "--port-base"),
@@ -184,6 +184,7 @@ fn volumes_are_filled_once_and_an_interrupted_run_continues_with_its_keys() {
     let key = net.join("dgt_clust/c1/dgt2/keys/vote.priv");
     let network = net.join("network.toml");
     let read = |path: &Path| std::fs::read_to_string(path).unwrap();
+    assert!(net.join("dgt_clust/c1/dgt2/.dgt/keys/default.priv").exists(), "`exec` needs a default key");
     let first_key = read(&key);
     let first_network = read(&network);
     assert!(fill().contains("nothing to do"));

@@ -16,6 +16,9 @@ use crate::wait::wait;
 /// By default, the REST interface is so far above a node's port for peers, and the admin port above that.
 pub(super) const PORT_STEP: u16 = 7;
 
+/// With Compose, each shell of the administrator begins with this file.
+pub(super) const PROFILE: &str = ".profile";
+
 /// The administrator's folder has what the manual names, here for alpha:
 ///
 /// | file | content |
@@ -90,6 +93,12 @@ impl Company {
     /// The administrator, whose commands go to this company's node with the teller's token.
     pub fn user(&self) -> &User {
         &self.user
+    }
+
+    /// Pins the id that this network file defines. Only Compose needs that: its nodes are not on loopback, and the
+    /// administrator has no node's folder.
+    pub fn pin_network(&self, file: &str) {
+        self.user.ok(&format!("id=$(dgt genesis id {file}); echo export DGT_NETWORK_ID=$id > {PROFILE}"));
     }
 
     /// The URL of the REST interface. The other companies reach it, too.

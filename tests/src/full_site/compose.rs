@@ -7,7 +7,7 @@ use serde_json::{Map, json};
 use tempfile::TempDir;
 
 use super::agent;
-use super::company::{Company, Machine};
+use super::company::{Company, Machine, PROFILE};
 use crate::binary::Ran;
 use crate::docker::{HOME, Project, Release, USER, compose_program, docker, host_address, image, try_docker};
 use crate::user::User;
@@ -66,12 +66,14 @@ impl Machine for Compose {
     fn equip(&self, user: User) -> User {
         // Docker finds a user's own Compose plugin there.
         let config = std::env::home_dir().unwrap_or_default().join(".docker");
-        user.with("COMPOSE_PROJECT_NAME", self.0.name()).with("DOCKER_CONFIG", config)
+        let profile = user.file(PROFILE);
+        user.with("COMPOSE_PROJECT_NAME", self.0.name()).with("DOCKER_CONFIG", config).with("BASH_ENV", profile)
     }
 
     fn install(&self, company: &Company) {
         let user = company.user();
         let id = NetworkFile::parse(&user.read("network.toml")).expect("the network file").network_id();
+        company.pin_network("network.toml");
         user.ok(&format!(
             "dgt deploy compose {} --network network.toml --network-id {id} --out site
              printf 'DGT_IMAGE=%s\\nDGT_BIND=%s\\n' {} {} >> site/.env

@@ -218,7 +218,11 @@ impl<'a> Attempt<'a> {
         match self.usage_after(failure) {
             Ok(usage) => Err(WriteError::TooLate(usage.results(&self.client()).map_err(unreadable)?.into())),
             Err(WriteError::KeyCancelled) => Ok(Cancellation { is_repeat: true }),
-            Err(failure @ (WriteError::Unsupported { .. } | WriteError::Unknown { .. })) => Err(failure),
+            Err(
+                failure @ (WriteError::Unsupported { .. }
+                | WriteError::NotSent(Error::Unpinned { .. })
+                | WriteError::Unknown { .. }),
+            ) => Err(failure),
             Err(failure) => Err(WriteError::Unknown {
                 reason: format!("the key is not cancelled, so a write may still use it: {failure}"),
                 batch: failure.batch(),
@@ -248,7 +252,7 @@ impl<'a> Attempt<'a> {
 
     /// The request that has used the key. If there is none, this returns the attempt's own failure.
     fn usage_after<E: Display>(&self, failure: WriteError<E>) -> Result<Usage, WriteError<E>> {
-        if matches!(failure, WriteError::Unsupported { .. }) {
+        if matches!(failure, WriteError::Unsupported { .. } | WriteError::NotSent(Error::Unpinned { .. })) {
             return Err(failure);
         }
         match self.record() {

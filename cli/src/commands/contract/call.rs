@@ -79,9 +79,12 @@ impl Call {
     fn simulate(&self, out: &mut dyn Write) -> Result<Report> {
         let payload = self.payload.read()?;
         let contract = contract_named(&self.signing.connection, &self.name)?;
-        let key = self.signing.signer_for_any_protocol()?;
+        let key = self.signing.signer_for_simulation()?;
         let request = SimulationRequest::new(&self.name, self.version(&contract)?, payload, &key.public_key());
-        let simulation = self.prepare(&request, &key)?.simulation;
+        let simulation = self.signing.connection.ask(|node| match key.actor() {
+            Some(actor) => node.simulate_as(actor, &request),
+            None => node.simulate(&request),
+        })?;
         let refusal = simulation.rejection.as_ref().map(|rejection| self.refusal(&contract, &request, rejection));
         let report = Outcome::simulated(simulation).print(out, self.style.format)?;
         match refusal {

@@ -7,7 +7,6 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Result, bail, ensure};
 use clap::{Args, Subcommand};
 use dgt_client::api::BalanceChange;
-use ledger_types::signature::Curve;
 use ledger_types::{PublicKey, Rule};
 use serde::de::DeserializeOwned;
 use serde_json::json;
@@ -25,8 +24,8 @@ use crate::output::{
 use crate::parties::acting::Signer;
 use crate::parties::member_ids::{as_id, as_id_if_known};
 use crate::parties::names;
+use crate::writing::signing::existing_client_key;
 use dgt::clock::utc;
-use dgt::home::keys::{KeyFiles, client_folder, read_private};
 
 /// How many columns name the hold, the invoice and the run. They come last, and CSV has them only on request.
 pub(super) const REFERENCE_COLUMNS: usize = 3;
@@ -135,18 +134,14 @@ impl Whose {
 
     /// `owner` says whose account a key uses.
     fn id_by(&self, owner: fn(&Connection, PublicKey) -> Result<PublicKey>) -> Result<AccountId> {
-        let file = match (&self.account, &self.key) {
-            (Some(name), _) => {
-                let here = Path::new("");
-                return match direct_account(name, here).transpose()?.and_then(|_| direct_key(name, here)) {
-                    Some(key) => Ok(AccountId::of_key(&owner(&self.connection, key)?)),
-                    None => Lookup(&self.connection).account(name),
-                };
-            }
-            (None, Some(file)) => file.clone(),
-            (None, None) => KeyFiles::new(&client_folder()?, "default").private,
-        };
-        let key = read_private(&file, Curve::Ed25519)?;
+        if let Some(name) = &self.account {
+            let here = Path::new("");
+            return match direct_account(name, here).transpose()?.and_then(|_| direct_key(name, here)) {
+                Some(key) => Ok(AccountId::of_key(&owner(&self.connection, key)?)),
+                None => Lookup(&self.connection).account(name),
+            };
+        }
+        let key = existing_client_key(self.key.as_deref())?;
         let seen = match &self.acting {
             Some(role) => Signer::new(&self.connection, key, Some(role))?.seen,
             None => owner(&self.connection, key.public_key())?,

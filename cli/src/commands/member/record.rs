@@ -16,6 +16,7 @@ use txfamilies::member::{self, MemberRecord};
 use crate::ask::{NoDoubt, confirm, tell, warn};
 use crate::connection::client::Connection;
 use crate::connection::pages::{Window, read_values};
+use crate::connection::signing_network::check_network;
 use crate::output::{Cell, Column, List, ListStyle, printable};
 use crate::parties::holders::record_of;
 use crate::parties::member_ids::{admin_keys, id_of};
@@ -60,6 +61,7 @@ impl SetMember {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
         let (node, key) = (&self.connection, read_private(&self.key, ADMIN)?);
         require_write_protocol(node)?;
+        check_network(node, &key.public_key())?;
         let validators = validators(node)?;
         let mut nodes = BTreeSet::new();
         for text in &self.nodes {

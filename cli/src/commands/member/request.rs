@@ -10,6 +10,7 @@ use dgt_client::{Client, EnrolmentRequest};
 use super::admin::label;
 use crate::ask::{NoDoubt, tell, warn};
 use crate::connection::client::Connection;
+use crate::connection::signing_network::check_network;
 use crate::parties::member_ids::admin_keys;
 use crate::parties::names::{self, Names};
 use crate::parties::users;
@@ -22,7 +23,7 @@ pub(crate) struct RequestEnrolment {
     /// Your name on the ledger, such as teller-7. The label is stored permanently, so avoid a person's name.
     #[arg(value_parser = label)]
     label: String,
-    /// Your private key file [default: ~/.dgt/keys/default.priv, created if missing].
+    /// Your private key file [default: ~/.dgt/keys/default.priv].
     #[arg(long, value_name = "FILE")]
     key: Option<PathBuf>,
     #[command(flatten)]
@@ -37,6 +38,7 @@ impl RequestEnrolment {
         let (member, members) = (names::member(node, &self.member)?, users::members(node)?);
         let signer = client_key(self.key.as_deref())?;
         let key = signer.public_key();
+        check_network(node, &key)?;
         let is_admin = members.0.contains(&key) || admin_keys(node)?.has_had_a_replacement(&key);
         ensure!(!is_admin, "this is a member's admin key; a user needs a key of its own");
         let old = users::record(node, &key)?;

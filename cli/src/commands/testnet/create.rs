@@ -13,6 +13,8 @@ use txfamilies::settings::AUTHORIZED_KEYS_MAX;
 use super::keys::{admin_file, is_delegate, make_keys};
 use super::plan::Plan;
 use super::{compose, site, volumes};
+use crate::connection::known_networks::KnownNetworks;
+use crate::local::default_key;
 use crate::membership::quorum::{QuorumChoice, print_advice, tolerance};
 use crate::output::{Cell, Column, Format, List};
 use dgt::home::Home;
@@ -94,12 +96,23 @@ impl Create {
         if self.compose {
             compose::write(&made, &self.name, plan)?;
             place()?;
+            provide_key(out)?;
             return compose::tell(out, &self.out);
         }
         let network = write_network(&made, &self.name, plan)?;
         place()?;
+        let ports: Vec<u16> = plan.validators().map(|validator| plan.ports(validator).api.port()).collect();
+        KnownNetworks::read().note_creation(&target, network.network_id(), &ports);
+        provide_key(out)?;
         tell(out, &self.out, plan, &network)
     }
+}
+
+fn provide_key(out: &mut dyn Write) -> Result<()> {
+    if let Some(file) = default_key::provide() {
+        writeln!(out, "created a new key: {}\n", file.display())?;
+    }
+    Ok(())
 }
 
 /// Writes all files of a network.

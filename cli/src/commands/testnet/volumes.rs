@@ -5,11 +5,13 @@ use std::os::unix::fs::lchown;
 use std::path::Path;
 
 use anyhow::{Context as _, Result};
+use ledger_types::signature::Curve;
 
 use super::keys::make_keys;
 use super::plan::Plan;
 use super::site;
 use dgt::home::Home;
+use dgt::home::keys::KeyFiles;
 use dgt::home::network_file::write_whole;
 
 /// Creates the keys and the network file in the volumes, unless an earlier run has already done so. No settings files
@@ -29,6 +31,8 @@ pub(super) fn fill(out: &mut dyn Write, root: &Path, name: &str, plan: Plan, use
     for validator in plan.validators() {
         let folder = site::node_folder(root, validator);
         write_whole(&Home::new(&folder)?.network_file(), &text)?;
+        // In the node's container, this folder is also the home of the commands that `docker-compose exec` runs.
+        KeyFiles::new(&folder.join(".dgt/keys"), "default").read_or_make(Curve::Ed25519)?;
     }
     give(root, user)?;
     write_whole(&done, &text)?;

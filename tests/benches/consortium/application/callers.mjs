@@ -8,7 +8,7 @@ const ROWS = 4;
 const dgt = await import(process.env.LIBRARY);
 const task = JSON.parse(process.argv[2]);
 const key = await dgt.Key.fromHex(task.secret, task.public);
-const clients = task.urls.map(url => new dgt.Client(url, { gather: !task.simulates }));
+const clients = task.urls.map(url => new dgt.Client(url, { networkId: task.network_id, gather: !task.simulates }));
 /** @type {number[]} */
 const latenciesMs = [];
 let lastArrival = 0;

@@ -18,8 +18,7 @@ ROWS = 4
 
 task = json.loads(sys.argv[1])
 key = dgt.Key(bytes.fromhex(task["secret"]), "ed25519")
-network = dgt.Client(task["urls"]).network_id()
-clients = [dgt.Client(url, network_id=network, gather=not task["simulates"]) for url in task["urls"]]
+clients = [dgt.Client(url, network_id=task["network_id"], gather=not task["simulates"]) for url in task["urls"]]
 latencies_ms: list[float] = []
 lock = threading.Lock()
 draws = random.Random(1)

@@ -159,11 +159,12 @@ impl Application {
         let nodes = network.running().into_iter().take(self.clients.unwrap_or(usize::MAX));
         let urls: Vec<&str> = nodes.map(|node| network.client(node).url()).collect();
         let checkout = self.checkout.as_deref().unwrap_or(workspace::root());
+        let id = network.lineage(0).current();
         match self.library {
-            Library::Rust => Box::new(Threads::with_library(self, &urls, &payer.key)),
+            Library::Rust => Box::new(Threads::with_library(self, &urls, id, &payer.key)),
             Library::Gateway => Box::new(Threads::with_gateway(self, &urls, &network.user())),
-            Library::Python => Box::new(Script::start(script::python(checkout), self, &urls, &payer.key)),
-            Library::Javascript => Box::new(Script::start(script::node(checkout), self, &urls, &payer.key)),
+            Library::Python => Box::new(Script::start(script::python(checkout), self, &urls, id, &payer.key)),
+            Library::Javascript => Box::new(Script::start(script::node(checkout), self, &urls, id, &payer.key)),
         }
     }
 }

@@ -5,7 +5,7 @@ use std::io::{BufRead as _, BufReader, Write as _};
 use std::path::Path;
 use std::process::{Child, ChildStdout, Command, Stdio};
 
-use ledger_types::PrivateKey;
+use ledger_types::{NetworkId, PrivateKey};
 use serde_json::json;
 use tests::{tools, workspace};
 
@@ -33,10 +33,17 @@ pub(super) fn node(checkout: &Path) -> Command {
 }
 
 impl Script {
-    pub(super) fn start(mut command: Command, of: &Application, urls: &[&str], payer: &PrivateKey) -> Self {
+    pub(super) fn start(
+        mut command: Command,
+        of: &Application,
+        urls: &[&str],
+        id: NetworkId,
+        payer: &PrivateKey,
+    ) -> Self {
         let secret: String = payer.secret_bytes().iter().map(|byte| format!("{byte:02x}")).collect();
         let task = json!({
             "urls": urls,
+            "network_id": id.to_string(),
             "callers": of.callers,
             "arrivals": of.arrivals,
             "pause_ms": of.pause_ms,

@@ -7,8 +7,8 @@ use std::time::Instant;
 
 use dgt_client::api::SimulationRequest;
 use dgt_client::{Client, Declare, Signer, Wallet, sign_final};
-use ledger_types::PrivateKey;
 use ledger_types::signature::Curve;
+use ledger_types::{NetworkId, PrivateKey};
 use serde_json::json;
 use tests::gateway::Gateway;
 use tests::load::key;
@@ -47,10 +47,15 @@ struct Caller {
 }
 
 impl Threads {
-    pub(super) fn with_library(application: &Application, urls: &[&str], payer: &PrivateKey) -> Self {
+    pub(super) fn with_library(
+        application: &Application,
+        urls: &[&str],
+        id: NetworkId,
+        payer: &PrivateKey,
+    ) -> Self {
         let (work, simulates) = (application.work, application.options == Options::Defaults);
         let client = |url: &&str| {
-            let builder = Client::builder(url);
+            let builder = Client::builder(url).network_id(id);
             if simulates { builder } else { builder.gathering() }.build().expect("a node's URL")
         };
         let clients: Vec<Client> = urls.iter().map(client).collect();

@@ -29,7 +29,6 @@ fn a_pinned_feed_publishes_nothing_to_a_source_of_another_network() {
     });
     let mut feed =
         feed_command(&site.home, &format!("{fork},{}", site.client.url()), &site.postgres.url(MIRROR));
-    feed.env("DGT_NETWORK_ID", tests::epochs::network_id(&site.client));
     run(feed.args(["--once", "--key", ".dgt/keys/member.priv"])).ok();
     assert_eq!(
         (&*site.sql("SELECT count(height) FROM ledger.outbox"), posts.load(Ordering::Relaxed)),

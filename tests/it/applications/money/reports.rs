@@ -75,7 +75,7 @@ mod long {
         ] {
             assert_eq!(column(&user.json(&format!("dgt dec approvals {who}")), "tid"), tids, "{who}");
         }
-        user.ok("mkdir -p .dgt/keys; cp bank2.priv .dgt/keys/default.priv");
+        user.ok("cp bank2.priv .dgt/keys/default.priv; cp bank2.pub .dgt/keys/default.pub");
         assert_eq!(column(&user.json("dgt dec approvals --mine"), "tid"), ["A"]);
 
         for (command, names) in [

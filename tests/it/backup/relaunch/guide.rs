@@ -12,7 +12,7 @@ fn in_business() -> Consortium {
     let consortium = Consortium::start_with("--closed");
     let Consortium { alpha, beta, gamma, delta } = &consortium;
     alpha.user().save("coin.toml", Page::read("docs/operate/four-companies.md").block("terms"));
-    gamma.user().ok("dgt keygen; dgt member request gamma teller-7 > teller.request");
+    gamma.user().ok("dgt member request gamma teller-7 > teller.request");
     for (partner, command) in [
         (alpha, "dgt dec emission coin.toml"),
         (beta, "dgt dec emission coin.toml"),

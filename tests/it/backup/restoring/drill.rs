@@ -93,7 +93,7 @@ fn is_as_before(site: &FullSite, notice: &str) {
             .for_each(|(_, terms)| drop(holder.user().wait_for("dgt container rows deals --private", terms)));
     }
     site.gamma.stop();
-    assert_says(&site.beta.user().ok(&format!("dgt contract call board '\"{notice}\"'")), "COMMITTED");
+    assert_says(&site.beta.user().ok(&format!("dgt contract call board '\"{notice}\"' --show-batches")), "COMMITTED");
     site.start_all();
     site.wait_same_head();
 }
@@ -129,8 +129,10 @@ fn drill(form: Form, recipes: &Recipes) {
     assert_eq!(digests(alpha), before);
     let roll_back = recipes.roll_back.replace("HEIGHT", &head.block_num.0.to_string());
     run(alpha, &roll_back.replace("BLOCK", &head.id.to_string()));
+    alpha.pin_network("network.toml");
     for company in [beta, gamma, delta] {
         company.user().save("network.toml", alpha.user().read("network.toml"));
+        company.pin_network("network.toml");
         run(company, &recipes.restore);
         run(company, &recipes.trust);
     }

@@ -147,7 +147,6 @@ fn under_protocol_4_commands_read_and_vote_and_the_rest_names_the_vote() {
     let home = Home::new();
     let node = governed_under("4", &home, &[&keygen(&home, "voter", "ed25519")], "1");
     let user = node.user();
-    user.ok("dgt keygen");
     let blocks = user.run("dgt block list");
     assert_eq!((blocks.code, blocks.stderr.as_str()), (Some(0), ""));
     let asks = ["dgt container create t 'id LONG PRIMARY KEY'", "dgt container rows t --fresh"];

@@ -58,7 +58,7 @@ pub(super) struct Options {
     pub(super) days_ahead: u64,
     /// Signs in place of `m0.priv`. Only the libraries use it.
     pub(super) key_service: Option<Arc<KeyService>>,
-    /// The id to which a library is pinned.
+    /// The id to which a library is pinned. The default is the one that the user has pinned.
     pub(super) network_id: Option<String>,
 }
 
@@ -73,6 +73,8 @@ pub(super) type Driver = Box<dyn FnMut(&Value) -> Value + Send>;
 /// It signs with the user's `m0.priv`.
 pub(super) fn start(kind: Kind, user: &User, options: &Options) -> Driver {
     let folder = workspace::root().join("tests/it/clients/guarantees");
+    let options =
+        &Options { network_id: options.network_id.clone().or_else(|| user.pinned_network()), ..options.clone() };
     let Options { urls, token, timeout_ms, connections, days_ahead, key_service, network_id } = options;
     let needs_faketime = *days_ahead > 0 && kind != Kind::Python;
     let mut words =

@@ -3,10 +3,10 @@
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use dgt_client::{Client, Error};
+use dgt_client::{Client, Error, Wallet, WriteError};
 use ledger_types::NetworkId;
 use tests::front::{response, serve};
-use tests::load::{alice, batch};
+use tests::load::{alice, batch, set};
 use tests::node::{Home, Node};
 use tests::user::assert_says;
 use tests::wait::PATIENCE;
@@ -92,4 +92,31 @@ fn the_new_id_after_a_rollback_is_not_adopted() {
     }
     assert_says(&signer.cancel_write("k").unwrap_err().to_string(), "After a rollback");
     assert_eq!((client.network_id().unwrap(), node.client().head().height), (id, kept.height));
+}
+
+#[test]
+fn a_client_reads_beyond_loopback_but_signs_there_only_for_a_pinned_network() {
+    let node = Home::new().start();
+    // This short form of 127.0.0.1 is not recognized as loopback.
+    let (near, far) = (node.client().url(), node.client().url().replace("127.0.0.1", "127.1"));
+    for builder in [Client::builder(&far), Client::builder(near).fallback(&far)] {
+        let client = builder.no_proxy().build().unwrap();
+        let signer = client.signer(&alice()).unwrap();
+        let errors = [
+            signer.sign([set("a", 1)]).err(),
+            client.sign_call(&alice(), "token", "1.0", "{}").err(),
+            client.network_id().err(),
+        ];
+        for error in errors {
+            assert!(matches!(&error, Some(Error::Unpinned { url }) if *url == far), "{error:?}");
+        }
+        assert!(matches!(signer.cancel_write("k"), Err(WriteError::NotSent(Error::Unpinned { .. }))));
+        let wallet = Wallet::new(signer.clone());
+        for error in [wallet.pay(signer.account(), 1.into(), "t").err(), wallet.withdraw("t").err()] {
+            assert_says(&error.unwrap().to_string(), "Builder::network_id");
+        }
+        assert_eq!(client.head().unwrap().block_num.0, 0);
+    }
+    let client = Client::builder(&far).no_proxy().network_id(id_of(&node)).build().unwrap();
+    client.commit(&client.signer(&alice()).unwrap().sign([set("a", 1)]).unwrap(), PATIENCE).unwrap();
 }

@@ -33,6 +33,7 @@ exec env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin HOME=/root DEBIAN_FRONTEND=nonint
   dpkg -L dgt | grep /usr/share/doc/dgt/docs/operate/troubleshooting.md
   zcat /usr/share/man/man1/dgt-start.1.gz | grep -c SYNOPSIS
   runuser -u dgt -- dgt init --home "$node" >/dev/null
+  dgt keygen >/dev/null
   during dgt bgt set alice 100
   # The unit runs a gateway as this user, in this folder.
   unit=/usr/lib/systemd/system/dgt-gateway@.service

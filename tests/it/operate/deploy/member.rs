@@ -32,7 +32,7 @@ fn a_repeated_init_keeps_all_keys() {
 
 #[test]
 fn invalid_names_and_addresses_write_nothing() {
-    let home = Home::new();
+    let home = Home::of_newcomer("node");
     for (arguments, code, words) in [
         ("../alpha --node a1=a.example:1", 2, "lower-case"),
         ("alpha --node A1=a.example:1", 2, "lower-case"),

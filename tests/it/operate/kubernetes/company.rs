@@ -20,12 +20,15 @@ pub(super) struct Company<'a> {
     home: Home,
     /// The first node's REST interface, once it is installed. It stands for `kubectl port-forward`.
     url: Mutex<String>,
+    /// The id that the administrator has pinned.
+    network_id: Mutex<Option<String>>,
 }
 
 impl<'a> Company<'a> {
     pub(super) fn new(cluster: &'a Kubernetes, name: &'static str, nodes: usize) -> Self {
         let nodes = (1..=nodes).map(|number| format!("{}{number}", &name[..1])).collect();
-        let company = Self { name, nodes, cluster, home: Home::new(), url: Mutex::default() };
+        let company =
+            Self { name, nodes, cluster, home: Home::new(), url: Mutex::default(), network_id: Mutex::default() };
         let context = format!(
             "current-context: own\ncontexts: [{{name: own, context: {{cluster: test, user: admin, namespace: {name}}}}}]"
         );
@@ -71,7 +74,17 @@ impl<'a> Company<'a> {
         self.cluster.enter(&mut shell);
         let preamble = r#"export KUBECONFIG="$HOME/kubeconfig:$KUBECONFIG" PATH="${0%/*}:$PATH"; [ ! -d site ] || cd site"#;
         shell.args(["timeout", "300", "sh", "-ec", &format!("{preamble}\n{script}")]).arg(binary::dgt());
+        shell.envs(self.network_id.lock().unwrap().clone().map(|id| ("DGT_NETWORK_ID", id)));
         run(shell.env("DGT_API_URL", self.url()))
+    }
+
+    /// Pins the id that the network has after a rollback.
+    pub(super) fn pin_new_id(&self) {
+        *self.network_id.lock().unwrap() = None;
+        self.wait_ready();
+        self.wait_for("dgt status -F json", "network_id");
+        let id = self.status()["network_id"].as_str().unwrap().to_owned();
+        *self.network_id.lock().unwrap() = Some(id);
     }
 
     /// Repeats a script until it prints `words`, whether or not it succeeds.
@@ -82,8 +95,9 @@ impl<'a> Company<'a> {
         });
     }
 
-    /// Follows the section "With Helm". `network` replaces the page's way to name the network.
+    /// Follows the section "With Helm". `network` replaces the page's way to name the network, and ends with its id.
     pub(super) fn install(&self, network: &str) {
+        *self.network_id.lock().unwrap() = network.rsplit(' ').next().map(str::to_owned);
         let page = pages::companies("helm");
         let (deploy, install) = page.split_once("cd site\n").unwrap();
         self.run(&deploy.replace("--network network.toml --network-id ID", network));

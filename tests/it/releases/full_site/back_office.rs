@@ -66,7 +66,7 @@ impl BackOffice {
             .ok("dgt init --home logins > /dev/null; dgt client add office --role write --home logins");
         let sources = companies.map(Company::url);
         user.ok(&format!(
-            "mkdir .dgt; umask 077; printf '%s {}\\n' {} > .dgt/credentials",
+            "umask 077; printf '%s {}\\n' {} > .dgt/credentials",
             token.trim(),
             sources.join(" ")
         ));

@@ -5,12 +5,15 @@ use std::path::Path;
 
 use anyhow::{Context as _, Result, ensure};
 use clap::Args;
-use ledger_types::Hash;
+use ledger_types::{Hash, NetworkId};
 
 use super::super::site;
 use super::files;
 use super::nodes::{StoppedNode, newest_block};
 use super::shelf::{Manifest, NamedState, Shelf};
+use crate::connection::known_networks::KnownNetworks;
+use crate::connection::network_pin::network_in;
+use crate::local::node_flags::settings_of;
 use crate::output::progress::Progress;
 use dgt::home::unfinished_switch;
 
@@ -44,6 +47,7 @@ impl Restore {
         Progress::during("checking the saved state", || nodes.iter().try_for_each(check))
             .with_context(|| format!("the state {name} is damaged, so nothing was changed"))?;
 
+        let earlier_ids: Vec<_> = nodes.iter().map(|node| network_in(&node.home)).collect();
         nodes.iter().try_for_each(|node| unfinished_switch::begin(&node.home, name))?;
         let replace = |node: &StoppedNode| {
             files::clear(node.home.path())?;
@@ -54,9 +58,22 @@ impl Restore {
         Progress::during("restoring", || nodes.iter().try_for_each(replace))
             .context("the restore did not finish, and no node will start until you repeat it")?;
         nodes.iter().try_for_each(|node| unfinished_switch::finish(&node.home))?;
+        replace_known_networks(&nodes, earlier_ids);
 
         writeln!(out, "restored {name} at height {}", manifest.head.map_or(0, |head| head.height))?;
         Ok(writeln!(out, "Start all nodes: they vote once every one of them is running.")?)
+    }
+}
+
+/// A state from before or after a rollback has another network id.
+fn replace_known_networks(nodes: &[StoppedNode], earlier_ids: Vec<Option<NetworkId>>) {
+    let known = KnownNetworks::read();
+    for (node, earlier) in nodes.iter().zip(earlier_ids) {
+        if let (Some(old), Some(new), Ok(settings)) =
+            (earlier, network_in(&node.home), settings_of(&node.home))
+        {
+            known.replace(old, new, &[settings.api.port()]);
+        }
     }
 }
 

@@ -99,6 +99,7 @@ fn the_timers_backup_restores_the_node_on_a_new_machine_and_replaces_damaged_fil
             doctor::follow(|line| root.ok(line), block("debian-only-node").trim(), &["grown=no", "ran=no"]);
         assert_says(&advised[0], "dgt rollback");
         new.wait_ready();
+        home.forget_networks();
         assert_says(&root.ok(&format!("dgt bgt set {wallet} 1; dgt bgt show alice")), "alice 100");
     };
     root.ok("mount --bind -o ro storage /mnt");

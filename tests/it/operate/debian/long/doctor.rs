@@ -23,6 +23,7 @@ fn following_doctor_brings_back_a_lost_machine_and_a_damaged_ledger() {
     let recover = |wallet: &str| {
         let first = format!("runuser -u dgt -- dgt doctor --home {NODE_HOME}");
         let advised = follow(|line| root.ok(line), &first, &answers).join("\n");
+        home.forget_networks();
         assert_says(&root.ok(&format!("dgt bgt set {wallet} 1; dgt bgt show alice")), "alice 100");
         assert_says_all(&advised, &["backup restore", "dgt rollback", "systemctl enable --now dgt@c1-1"]);
         advised

@@ -32,7 +32,7 @@ fn without_a_quorum_reads_and_backups_work_and_no_pod_restarts() {
     let before = probes(alpha, "successful");
 
     assert_says(&alpha.run("dgt bgt show bob"), "bob 30");
-    assert_says(&alpha.try_on("a1", "dgt bgt inc bob 1 --wait 0").failed(1), "2 of 4 validators");
+    assert_says(&alpha.try_on("a1", "dgt bgt inc bob 1 --wait 0").failed(3), "2 of 4 validators");
     assert_says(&alpha.run(&pages::backup("helm-back-up")), ": created");
     wait("two more liveness probes", || {
         (probes(alpha, "successful") >= before + 2).then_some(()).ok_or_else(String::new)
@@ -80,20 +80,21 @@ fn three_reverted_data_claims_commit_nothing_until_a_rollback() {
     });
     together(three, |company| company.wait_for("dgt healthcheck", "Missing: d1"));
     alpha.wait_for("dgt status", "3 of 4 heard");
-    alpha.try_on("a1", "dgt bgt trans alice bob 69 --wait 5").failed(1);
+    alpha.try_on("a1", "dgt bgt trans alice bob 69 --wait 5").failed(3);
     together(three, |company| {
         company.wait_not_ready();
         assert_eq!(company.status()["head"], old["head"]);
     });
     delta.run("start");
     delta.wait_for("dgt healthcheck", "too many nodes were restored");
-    delta.try_on("d1", "dgt bgt set carol 1 --wait 5").failed(1);
+    delta.try_on("d1", "dgt bgt set carol 1 --wait 5").failed(3);
 
     let text = |field: &str| old[field].as_str().unwrap();
     let [rollback] = pages::jobs("roll-back");
     let rollback = rollback.replace("HEIGHT", text("height")).replace("ID", text("head"));
     network.each(|company| drop(company.run(&format!("stop\n{rollback}"))));
     network.each(|company| drop(company.run("start")));
+    network.each(Company::pin_new_id);
     network.commit_without_last("again");
     delta.wait_for("dgt bgt show bob", "bob 30");
     cluster.stop();

@@ -89,7 +89,7 @@ fn a_job_restores_a_set_of_the_cronjob_and_backs_up_only_a_stopped_node() {
     };
     let advised = doctor::follow(shell, &doctor, &["ran-since-backup=yes"]);
     assert_says(&advised[0], "job rollback,");
-    alpha.wait_ready();
+    alpha.pin_new_id();
     alpha.run("dgt bgt trans alice bob 70");
     assert_says(&alpha.run("dgt bgt show bob"), "bob 100");
     alpha.check_health();

@@ -277,7 +277,7 @@ fn admit_a_fifth_company(site: &FullSite) {
     epsilon.refused(&deploy, "token");
     let token = alpha.user().read("partner.token");
     epsilon.ok(&format!(
-        "mkdir .dgt; echo {} {token} > .dgt/credentials\n{deploy}\n{cd}\n{import}",
+        "echo {} {token} > .dgt/credentials\n{deploy}\n{cd}\n{import}",
         alpha.url()
     ));
     let_reach_alpha(site, &epsilon, "e1");

@@ -84,6 +84,7 @@ fn roll_back(site: &FullSite) {
     }
     for company in site.companies() {
         follow(company, "roll-back", &[("HEIGHT", &height), ("BLOCK", &block)]);
+        company.pin_network("site/network.toml");
     }
     site.companies().into_iter().for_each(takes_part);
     site.alpha.user().fails("dgt bgt show undone");
