@@ -88,8 +88,8 @@ impl User {
     /// Runs a transcript in one shell, and compares the output.
     ///
     /// A command follows `$ `, and continues in lines that begin with four spaces. Each other line must be among those
-    /// that the command prints, in this order, with anything in place of `...`. A command fails if its first begins with
-    /// `error`, or with the `already paid` or `already done` that a retried order prints ahead of its error.
+    /// that the command prints, in this order, with anything in place of `...`. The exit code must be 0, or 1 if the
+    /// first line begins with `error`. A line such as `[exit code 5]` names another code.
     pub fn follow(&self, transcript: &str) -> Vec<Example> {
         let mut examples = Vec::<Example>::new();
         for line in transcript.lines() {
@@ -110,17 +110,20 @@ impl User {
         let mut outputs = output.split(END);
         for Example { command, shown, printed } in &mut examples {
             outputs.next().unwrap().clone_into(printed);
-            let fails =
-                ["error", "already paid at", "already done at"].iter().any(|start| shown.starts_with(start));
-            let code = if fails { "1" } else { "0" };
+            let usual_code = if shown.starts_with("error") { "1" } else { "0" };
+            let code = shown.lines().find_map(exit_code_in).unwrap_or(usual_code);
             assert_eq!(outputs.next(), Some(code), "{command}\n{printed}");
             let mut lines = printed.lines();
-            for shown in shown.lines() {
+            for shown in shown.lines().filter(|line| exit_code_in(line).is_none()) {
                 assert!(lines.any(|line| matches(line, shown)), "{command}: {shown:?} is not in\n{printed}");
             }
         }
         examples
     }
+}
+
+fn exit_code_in(line: &str) -> Option<&str> {
+    line.strip_prefix("[exit code ")?.strip_suffix(']')
 }
 
 fn matches(printed: &str, shown: &str) -> bool {
