@@ -151,8 +151,10 @@ fn retry_advice(invocation: &Invocation, conclusion: &Conclusion<'_>) -> Option<
     if invocation.has_id {
         let state = if conclusion.outcome == Outcome::Unknown {
             "it may have taken effect, or may still do so"
-        } else {
+        } else if conclusion.is_id_unchecked() {
             "dgt has not checked whether an earlier run has taken effect"
+        } else {
+            "it has not taken effect so far"
         };
         return Some(format!("{state}. Run the same command again: with the same id, it takes effect only once"));
     }

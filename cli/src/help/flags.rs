@@ -14,8 +14,8 @@ const HEADINGS: [(&str, &[&str]); 8] = [
         &["start POSITION", "limit ITEMS", "limit BLOCKS", "limit CHANGES", "reverse", "head", "allow-newer"],
     ),
     ("Key and signing", &["key FILE", "as", "valid"]),
-    ("Waiting", &["wait"]),
-    ("Output", &["format"]),
+    ("Waiting", &["wait", "for-approval"]),
+    ("Output", &["format", "show-batches"]),
     (CONNECTION, &["url", "fallback", "network-id", "token-file", "fresh"]),
     ("Node folder", &["home", "config"]),
     (
@@ -37,8 +37,8 @@ const CONNECTION: &str = "Connection and login";
 
 /// Commands, and the flags that they share with other commands but that have no effect there.
 pub(super) const WITHOUT_EFFECT: [(&[&str], &[&str]); 4] = [
-    (&["dec exchange offer"], &["wait", "now"]),
-    (&["dec exchange accept"], &["wait"]),
+    (&["dec exchange offer"], &["wait", "now", "for-approval", "show-batches"]),
+    (&["dec exchange accept"], &["wait", "for-approval", "show-batches"]),
     (&["query reindex"], &["fresh"]),
     (&["completions", "man", "version"], &["strict"]),
 ];

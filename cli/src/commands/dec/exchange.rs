@@ -25,7 +25,7 @@ use super::wallet::{AsOwner, Wallet};
 use crate::connection::client::Connection;
 use crate::families::TypedAmount;
 use crate::outcome::{Outcome, Report};
-use crate::writing::commit::{Sent, commit};
+use crate::writing::commit::{BatchRejected, Sent, commit};
 use crate::writing::signing::Signing;
 use dgt::clock::utc;
 use dgt::text_file::read_text_file;
@@ -150,9 +150,8 @@ fn accept(out: &mut dyn Write, wallet: &Wallet<'_>, file: &Path, deal: &Deal) ->
 
 fn settle(out: &mut dyn Write, wallet: &Wallet<'_>, file: &Path, deal: &Deal) -> Result<Report> {
     let [transfer, payment] = read(file, "accept")?;
-    if is_committed(wallet.node, &payment)? == Some(true) && is_committed(wallet.node, &transfer)? == Some(true) {
-        writeln!(out, "already settled: {}", SignedCommand::of(&payment)?.request().done(None))?;
-        return Ok(Report::of(Outcome::AlreadyDone));
+    if is_settled(wallet.node, &transfer, &payment)? {
+        return already_settled(out, &payment);
     }
     let offer = checked(wallet.node, &transfer)?;
     ensure!(offer.transfer.signer == wallet.key.public_key(), "the offer was signed with another key");
@@ -162,13 +161,29 @@ fn settle(out: &mut dyn Write, wallet: &Wallet<'_>, file: &Path, deal: &Deal) ->
     paid.map_err(|problem| anyhow!("the payment is refused: {problem}"))?;
     let orders = [SignedCommand::of(&transfer)?, SignedCommand::of(&payment)?];
     // Round 0, because a rejection cannot be final for the buyer's payment: this key could put it into a new batch.
-    let batch = wallet.key.round_of(vec![transfer, payment], 0)?;
-    if commit(out, wallet.node.0, &batch, &[], wallet.wait)? == Sent::Committed {
+    let batch = wallet.key.round_of(vec![transfer.clone(), payment.clone()], 0)?;
+    let sent = match commit(out, wallet.node.0, &batch, &[], wallet.wait) {
+        // The batch of an earlier run may have been committed since the check above.
+        Err(error) if error.is::<BatchRejected>() && is_settled(wallet.node, &transfer, &payment)? => {
+            return already_settled(out, &payment);
+        }
+        sent => sent?,
+    };
+    if sent == Sent::Committed {
         for order in orders {
             writeln!(out, "{}", order.request().done(None))?;
         }
     }
     Ok(Report::default())
+}
+
+fn is_settled(node: Lookup<'_>, transfer: &proto::Transaction, payment: &proto::Transaction) -> Result<bool> {
+    Ok(is_committed(node, payment)? == Some(true) && is_committed(node, transfer)? == Some(true))
+}
+
+fn already_settled(out: &mut dyn Write, payment: &proto::Transaction) -> Result<Report> {
+    writeln!(out, "already settled: {}", SignedCommand::of(payment)?.request().done(None))?;
+    Ok(Report::of(Outcome::AlreadyDone))
 }
 
 /// `None` if the node has pruned the blocks that could have the transaction.
