@@ -40,14 +40,15 @@ fn write_all_that_expires(user: &User) {
         dgt container import t rows.csv
         dgt proposal create a.b=c {ADMIN}
         dgt contract deploy idle.wasm --name idle {ADMIN}
-        dgt contract call idle 1
+        dgt contract call idle 1 --no-key
+        dgt contract call idle 1 --idempotency-key call
         for name in bank1 bank2 bank3 admin consortium alice bob; do dgt keygen $name --key-dir .; done
         dgt dec emission coin.toml {ADMIN}
-        for bank in 1 2; do dgt dec payout sale 10 --to alice.pub --tid first --key bank$bank.priv; done
-        dgt dec send bob.pub 1 --key alice.priv
-        dgt dec hold order bob.pub 2 --until 10m --key alice.priv
+        for bank in 1 2; do dgt dec payout sale 10 --to alice.pub --tid first --for-approval --key bank$bank.priv; done
+        dgt dec send bob.pub 1 --tid send --key alice.priv
+        dgt dec hold order bob.pub 2 --until 10m --tid hold --key alice.priv
         dgt dec token define GOLD --key bob.priv
-        dgt dec token mint GOLD 1 --key bob.priv
+        dgt dec token mint GOLD 1 --tid mint --key bob.priv
         dgt dec exchange offer GOLD 1 --to alice.pub --price 3 --key bob.priv > offer
         dgt dec exchange accept offer GOLD 1 --price 3 --key alice.priv > deal
         dgt dec exchange settle deal GOLD 1 --price 3 --key bob.priv"

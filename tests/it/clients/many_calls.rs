@@ -179,7 +179,7 @@ fn payments_remember_the_time_until_one_is_rejected() {
     (0..20).for_each(|id| drop(pay(1, id).unwrap()));
     let reads = count("/dag");
     assert!(reads < 10, "{reads}");
-    wallet.cancel("never").unwrap();
+    wallet.withdraw("never").unwrap();
     assert_eq!(count("/dag"), reads + 1);
     pay(1_000, 20).unwrap_err();
     let reads = count("/dag");

@@ -134,13 +134,13 @@ fn bgt_creates_changes_transfers_and_shows_wallets() {
     let home = Home::new();
     let node = home.start();
     let user = node.user();
-    let committed = user.ok("dgt bgt set alice 100");
-    let id = committed.trim().strip_prefix("COMMITTED ").unwrap();
+    let committed = user.ok("dgt bgt set alice 100 --show-batches");
+    let id = committed.trim().strip_prefix("opened alice with 100\nCOMMITTED ").unwrap();
     assert!(node.client().outcome(id) == tests::client::Outcome::Committed && id.len() == 128, "{committed}");
     user.ok("dgt bgt set bob 5");
     user.ok("dgt bgt inc alice 10");
     user.ok("dgt bgt dec alice 1");
-    user.ok("dgt bgt trans alice bob 9");
+    assert_eq!(user.ok("dgt bgt trans alice bob 9"), "paid 9 from alice to bob\n");
     assert_eq!(user.ok("dgt bgt show alice"), "alice 100\n");
     assert_eq!(user.ok("dgt bgt show bob"), "bob 14\n");
     let list = user.ok("dgt bgt list");
@@ -151,7 +151,7 @@ fn bgt_creates_changes_transfers_and_shows_wallets() {
     assert_eq!(rows, [["alice", "100", &owner], ["bob", "14", &owner]]);
 
     user.refused("dgt bgt set alice 1", "already exists");
-    user.refused("dgt bgt dec alice 101", "INVALID");
+    user.refused("dgt bgt dec alice 101", "error: rejected: ");
     user.refused("dgt bgt trans alice nobody 1", "nobody");
     user.refused("dgt bgt show nobody", "nobody");
     assert_eq!(user.ok("dgt bgt show alice"), "alice 100\n");
@@ -188,20 +188,19 @@ fn mistaken_keys_are_reported() {
         keygen(&home, kind, kind);
     }
     // The URL points to a closed port, so every message comes from the command itself and not from a node.
-    let set =
-        |key: &str| home.dgt(["bgt", "set", "a", "1", "--url", "http://127.0.0.1:1", "--key", key]).failed(1);
-    assert!(set(&path("ed25519.pub")).contains("ed25519.priv"));
+    let set = |key: &str| home.dgt(["bgt", "set", "a", "1", "--url", "http://127.0.0.1:1", "--key", key]);
+    assert!(set(&path("ed25519.pub")).failed(1).contains("ed25519.priv"));
     std::fs::copy(path("ed25519.pub"), path("ed25519.priv")).unwrap();
-    assert!(set(&path("ed25519.priv")).contains("holds the same public key"));
+    assert!(set(&path("ed25519.priv")).failed(1).contains("holds the same public key"));
 
     // Given a Sawtooth private key without its `.pub` file, the command assumes a signature scheme and prints a
     // warning.
     std::fs::copy(path("secp256k1.priv"), path("joe.priv")).unwrap();
-    let message = set(&path("joe.priv"));
+    let message = set(&path("joe.priv")).failed(3);
     let right = line(&keys.join("secp256k1.pub"));
     assert_says_all(&message, &["scheme ed25519", &right, "joe.pub"]);
     std::fs::write(path("joe.pub"), format!("{right}\n")).unwrap();
-    assert!(!set(&path("joe.priv")).contains("scheme"));
+    assert!(!set(&path("joe.priv")).failed(3).contains("scheme"));
 }
 
 #[test]

@@ -54,9 +54,11 @@ fn the_command_fails_if_a_batch_is_rejected_or_refused() {
     save(&node, &[good.clone(), bad.clone()]);
     let ran = user.run("dgt batch submit list --wait 60");
     let lines = format!("COMMITTED {}\nINVALID {}\n", good.header_signature, bad.header_signature);
-    assert_eq!((ran.code, ran.stdout.as_str()), (Some(1), lines.as_str()), "{ran:?}");
-    let reason = "error: INVALID: Verb is \"dec\" but name \"never\" not in state (batch ";
+    assert_eq!((ran.code, ran.stdout.as_str()), (Some(5), lines.as_str()), "{ran:?}");
+    let reason = "error: rejected: Verb is \"dec\" but name \"never\" not in state (batch ";
     assert!(ran.stderr.starts_with(reason) && ran.stderr.contains(&bad.header_signature), "{ran:?}");
+    save(&node, std::slice::from_ref(&bad));
+    user.refused("dgt batch submit list --wait 60", "error: rejected: ");
     let unknown = user.json(&format!("dgt batch status {} --wait 0", "0".repeat(128)));
     assert_eq!(unknown[0]["status"], "UNKNOWN");
 

@@ -67,11 +67,11 @@ fn members_vote_on_a_budget_by_name_and_a_new_name_changes_nothing() {
 
     // The same command with another key is a vote.
     let set = "dgt --strict member budget set --default '10 gb/day'";
-    assert_eq!(user.json(&format!("{set} {AS_ALPHA}"))["outcome"], "awaiting_approval");
+    assert_eq!(user.json(&format!("{set} --for-approval {AS_ALPHA}"))["outcome"], "awaiting_approval");
     assert_says(&user.ok(&format!("{set} {AS_BETA}")), "applied a budget of 10GB/day 1GB for each member");
     assert_eq!(user.json(&format!("{set} {AS_BETA}"))["outcome"], "unchanged");
 
-    let proposed = user.ok(&format!("dgt --strict member budget suspend beta {AS_ALPHA}"));
+    let proposed = user.ok(&format!("dgt --strict member budget suspend beta --for-approval {AS_ALPHA}"));
     user.ok(&format!("dgt member set gamma --no-nodes {AS_BETA}"));
     let words = format!("the suspension of the member {id:.16} (gamma)");
     assert_says(&user.ok("dgt proposal list"), &words);
@@ -81,10 +81,12 @@ fn members_vote_on_a_budget_by_name_and_a_new_name_changes_nothing() {
     assert_says(&user.ok("dgt settings list"), &format!("dgt.budget.{id}: 0 ({words})"));
     assert_eq!(row_of(&user, "dgt member budget", "gamma")["state"], "suspended");
 
-    user.ok(&format!("dgt member budget resume gamma {AS_ALPHA}; dgt member budget resume {id} {AS_BETA}"));
+    user.run(&format!("dgt member budget resume gamma {AS_ALPHA}")).failed(4);
+    user.ok(&format!("dgt member budget resume {id} {AS_BETA}"));
     let resumed = row_of(&user, "dgt member budget", "gamma");
     assert_eq!((&resumed["source"], &resumed["burst"]), (&json!("default"), &json!(1_000_000_000)));
-    user.ok("for key in alpha beta; do dgt member budget remove --default --key keys/$key.priv; done");
+    user.run(&format!("dgt member budget remove --default {AS_ALPHA}")).failed(4);
+    user.ok(&format!("dgt member budget remove --default {AS_BETA}"));
     assert_eq!(row_of(&user, "dgt member budget", "gamma")["budget"], "unlimited");
 }
 
@@ -210,7 +212,8 @@ fn a_suspended_payment_is_refused_and_its_retry_pays_once() {
         ["refused", "beta"],
         "{outcome}"
     );
-    assert_says_all(outcome["message"].as_str().unwrap(), &["nothing is paid so far", "stays valid until"]);
+    assert_eq!(outcome["exit_code"], 3, "{outcome}");
+    assert_says_all(outcome["message"].as_str().unwrap(), &["is suspended", "has not taken effect so far"]);
     user.ok(&format!("dgt member budget resume beta {AS_ALPHA}; {pay}"));
     assert_says(&user.ok("dgt dec balance keys/beta.pub"), "93");
 }

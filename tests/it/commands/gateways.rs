@@ -25,7 +25,7 @@ fn a_file_of_batches_gets_through_a_limit_on_bodies() {
 fn no_write_is_called_failed_on_a_gateways_word() {
     let node = Home::new().start();
     let user = node.user();
-    user.ok("dgt keygen && dgt container create t 'id LONG PRIMARY KEY' && printf 'id\\n2\\n' > rows.csv");
+    user.ok("dgt container create t 'id LONG PRIMARY KEY' && printf 'id\\n2\\n' > rows.csv");
     let gateway = |passes_on: bool| {
         let url = node.client().url().to_owned();
         serve(move |request| match request.posts_batches() {
@@ -39,7 +39,7 @@ fn no_write_is_called_failed_on_a_gateways_word() {
     };
     let (barring, losing) = (gateway(false), gateway(true));
     for command in ["container put t id=1", "container import t rows.csv", "bgt set alice 1"] {
-        let error = user.fails(&format!("dgt {command} --wait 20 --url {barring}"));
+        let error = user.run(&format!("dgt {command} --wait 20 --url {barring}")).failed(3);
         assert_says_all(&error, &["403", "may still be committed"]);
         user.ok(&format!("dgt {command} --wait 20 --url {losing}"));
     }

@@ -34,9 +34,8 @@ fn without_arguments_dgt_shows_first_steps_that_work() {
     let [start, create, put, query] = below(&front, "To begin:")[..] else { panic!("{front}") };
     assert_eq!(start.split('#').next().unwrap().trim(), "dgt start");
     let node = home.start();
-    for write in [create, put] {
-        assert_says(&node.user().ok(write), "COMMITTED");
-    }
+    assert_says(&node.user().ok(create), "created the container");
+    assert_says(&node.user().ok(put), "wrote 1 row");
     assert_says(&node.user().ok(query), "Bolt");
     node.stop();
 }
@@ -74,8 +73,9 @@ fn shared_flags_follow_a_commands_own_under_their_headings() {
     let home = Home::new();
     assert_eq!(
         outline(&home, "dec send"),
-        "Arguments: Options: --by --tid --once --now Key and signing: --key --as --valid Waiting: --wait \
-         Output: --format Connection and login: --url --home --network-id --fresh General: --strict --help Examples:"
+        "Arguments: Options: --without-call --by --tid --once --now Key and signing: --key --as --valid \
+         Waiting: --wait --for-approval Output: --format --show-batches \
+         Connection and login: --url --home --network-id --fresh General: --strict --help Examples:"
     );
     // This command inherits its connection from `dgt block`, and its `--key` is no key file.
     assert_eq!(

@@ -266,7 +266,7 @@ fn standard_files_name_payees_writers_and_users() {
     user.ok(&Page::read("docs/reference/key-files.md").all("sh"));
 
     user.ok(
-        "cp ec.pem.pub payee.pem; dgt dec faucet ssh.pub 9 --key ssh; dgt dec send payee.pem 4 --key ssh",
+        "cp ec.pem.pub payee.pem; dgt dec faucet ssh.pub 9 --key ssh; dgt dec send payee.pem 4 --tid first --key ssh",
     );
     assert_eq!(user.ok("dgt dec balance --key ec.pem; dgt dec balance ssh.pub"), "4\n5\n");
     user.ok("dgt container create t 'k LONG PRIMARY KEY' --writer payee.pem --key ssh");

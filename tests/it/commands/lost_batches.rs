@@ -2,18 +2,17 @@
 
 use std::collections::BTreeSet;
 use std::process::Stdio;
-use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 
 use ledger_types::proto::client::{Batch, BatchList};
 use prost::Message as _;
 use tests::binary::Ran;
-use tests::front::{response, response_with, serve};
+use tests::front::{response, serve};
 use tests::load::{inc, set, signed_by};
 use tests::membership::ADMIN;
 use tests::node::Home;
 use tests::testnet::Testnet;
-use tests::user::{assert_says, assert_says_all};
+use tests::user::{assert_says, assert_says_all, suggested};
 
 fn list(batches: &[Batch]) -> Vec<u8> {
     BatchList { batches: batches.to_vec(), ..BatchList::default() }.encode_to_vec()
@@ -106,24 +105,15 @@ fn only_the_lost_batches_of_a_list_are_posted_again() {
 
 #[test]
 #[ignore = "slow"]
-fn a_repeated_command_posts_the_batch_that_was_lost_while_it_followed_it() {
+fn a_command_whose_batch_stays_lost_is_retried_with_the_nonce_that_it_prints() {
     let node = Home::new().start();
-    let url = node.client().url().to_owned();
+    let (user, url) = (node.user(), node.client().url().to_owned());
     let deaf = serve(move |it| if it.posts_batches() { response("202 Accepted") } else { it.pass_to(&url) });
-    let error = node.user().fails(&format!("dgt bgt set alice 1 --wait 1 --url {deaf}"));
-    assert_says_all(&error, &["is UNKNOWN after", "may still be committed"]);
+    let error = user.run(&format!("dgt bgt set alice 1 --wait 1 --url {deaf}")).failed(3);
+    assert_says_all(&error, &["is not committed yet", "may still be committed"]);
 
-    let (url, questions) = (node.client().url().to_owned(), AtomicUsize::new(0));
-    let losing = serve(move |request| {
-        if request.target().starts_with("/batch_statuses") && questions.fetch_add(1, Ordering::Relaxed) == 0 {
-            let [id]: [String; 1] = serde_json::from_slice(&request.body).unwrap();
-            let pending =
-                serde_json::json!({"data": [{"id": id, "invalid_transactions": [], "status": "PENDING"}]});
-            return response_with("200 OK", pending.to_string());
-        }
-        request.pass_to(&url)
-    });
-    let ran = node.user().run(&format!("dgt bgt set alice 1 --wait 60 --url {losing}"));
-    assert_says_all(&ran.stderr, &["following its batch", "posting batch"]);
-    assert_says(&ran.ok(), "COMMITTED");
+    let nonce = suggested(&error, "to retry safely").rsplit(' ').next().unwrap();
+    let retry = format!("dgt bgt set alice 1 --nonce {nonce}");
+    assert_eq!(user.ok(&retry), "opened alice with 1\n");
+    assert_eq!(user.ok(&retry), "already done: opened alice with 1\n");
 }

@@ -91,11 +91,13 @@ fn enrolments_payments_proposals_and_proofs_work_under_protocol_99() {
             dgt keygen $role --key-dir .; dgt member enrol $role.priv --role $role --key admin.priv
         done
         dgt dec account open --owners 2 member:alpha:maker member:alpha:checker --as treasury --key treasury.priv
-        dgt dec send member:alpha:treasury 30 --key admin.priv");
-    let order = "dgt dec send member:alpha:maker 10 --by member:alpha:treasury --tid T1 --once";
+        dgt dec send member:alpha:treasury 30 --tid funding --key admin.priv");
+    let order = "dgt dec send member:alpha:maker 10 --by member:alpha:treasury --tid T1 --for-approval";
     assert_says(&user.ok(&format!("{order} --as maker --key maker.priv")), "1 of 2 have approved T1");
-    user.ok("dgt dec approve T1 --as checker --key checker.priv
-        dgt dec send member:alpha 3 --as maker --key maker.priv");
+    let transfer = user.json("dgt dec transfer T1 --by member:alpha:treasury");
+    let first = text(&transfer, "/pending/transaction");
+    user.ok(&format!("dgt dec approve T1 --transaction {first} --as checker --key checker.priv"));
+    user.ok("dgt dec send member:alpha 3 --tid T2 --as maker --key maker.priv");
     assert_eq!(user.ok("for role in treasury maker; do dgt dec balance member:alpha:$role; done"), "20\n7\n");
 
     user.save("rows.csv", "id,n\n1,2\n");
@@ -126,7 +128,7 @@ fn an_alias_is_not_paid_in_place_of_a_role_whose_user_cannot_be_decoded() {
     let clerk = user::address(&operator.read("clerk.pub").parse().unwrap());
     let values = BTreeMap::from([(clerk, b"\xffuser".to_vec())]);
     let user = under_protocol_99(&node, move |path, document| replace_values(path, document, &values));
-    assert_says_all(&user.fails("dgt dec send member:alpha:treasury 30 --key admin.priv"), &NEWER);
+    assert_says_all(&user.fails("dgt dec send member:alpha:treasury 30 --tid funding --key admin.priv"), &NEWER);
     assert_eq!(operator.ok(&format!("dgt dec balance {account}")), "100\n");
 }
 
@@ -189,8 +191,8 @@ fn an_order_that_cannot_be_decoded_is_not_approved() {
     node.operator().ok(&format!(
         "for name in joint maker checker; do dgt keygen $name --key-dir .; done
         dgt dec account open --owners 2 maker.pub checker.pub --key joint.priv
-        dgt dec send joint.pub 5 --key admin.priv
-        dgt dec send {account} 5 --by joint.pub --tid T1 --key maker.priv"
+        dgt dec send joint.pub 5 --tid funding --key admin.priv
+        dgt dec send {account} 5 --by joint.pub --tid T1 --for-approval --key maker.priv"
     ));
     let user = under_protocol_99(&node, |path, document| {
         if path.starts_with("/transactions/") {

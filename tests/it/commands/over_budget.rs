@@ -26,12 +26,12 @@ fn one_member() -> (Node, User) {
 }
 
 /// Sends SIGTERM to a command once it waits for a budget, and returns what the command prints afterwards.
-fn interrupted(user: &User, line: &str) -> String {
+fn interrupted(user: &User, line: &str, code: i32) -> String {
     let mut command = user.command(&format!("exec {line}")).stderr(Stdio::piped()).spawn().unwrap();
     let mut lines = BufReader::new(command.stderr.take().unwrap()).lines().map(Result::unwrap);
     assert!(lines.any(|line| line.contains("waiting, because")));
     kill_process(Pid::from_child(&command), Signal::TERM).unwrap();
-    command.wait().unwrap();
+    assert_eq!(command.wait().unwrap().code(), Some(code), "{line}");
     Vec::from_iter(lines).join("\n")
 }
 
@@ -42,18 +42,17 @@ fn a_write_in_debt_fails_at_once_with_a_wait_of_0_and_names_its_outcome_when_int
     user.ok(&format!(
         "dgt keygen payee --key-dir keys; dgt member budget set --default '1kB/day 1B' {AS_BETA}"
     ));
-    let pay = |amount: u8| format!("dgt dec send keys/payee.pub {amount} {AS_BETA}");
+    let pay = |amount: u8| format!("dgt dec send keys/payee.pub {amount} --tid P-{amount} {AS_BETA}");
     user.ok(&format!("{}; dgt bgt set stranger 1", pay(1)));
 
     let put = format!("dgt container put notes id=1 text=one {AS_BETA}");
     user.save("list", proto::BatchList { batches: vec![batch("n")], ..Default::default() }.encode_to_vec());
     for command in [&pay(2), &put, "dgt batch submit list"] {
-        user.refused(&format!("timeout 20 {command} --wait 0"), "over its budget");
+        assert_says(&user.run(&format!("timeout 20 {command} --wait 0")).failed(3), "over its budget");
     }
-    let printed = interrupted(&user, &pay(3));
-    assert_says_all(&printed, &["nothing is paid so far", "stays valid until", "--tid auto-"]);
-    assert_says(&interrupted(&user, "dgt bgt set another 1"), "no effect so far");
-    assert_says(&interrupted(&user, "dgt batch submit list"), "0 of 1 batches were accepted");
+    assert_says_all(&interrupted(&user, &pay(3), 3), &["interrupted", "Run the same command again"]);
+    assert_says(&interrupted(&user, "dgt bgt set another 1", 3), "run the command with --nonce");
+    assert_says(&interrupted(&user, "dgt batch submit list", 3), "0 of 1 batches were accepted");
 
     for name in ["shared", "'(shared)'"] {
         let rows = user.json(&format!("dgt --strict member usage {name}"));
@@ -69,9 +68,10 @@ fn an_import_in_debt_keeps_to_a_given_wait_and_advises_another_run_when_interrup
     user.save("rows.csv", format!("id,text\n{rows}"));
     user.ok(&format!("dgt member budget set beta '1MB/day 100kB' {AS_BETA}"));
     let import = format!("dgt container import notes rows.csv {AS_BETA}");
-    let printed = interrupted(&user, &import);
+    let printed = interrupted(&user, &import, 3);
     assert_says(&printed, "of 500 rows; run the import again to continue");
-    user.refused(&format!("timeout 60 {import} --wait 2"), "run the import again to continue");
+    let error = user.run(&format!("timeout 60 {import} --wait 2")).failed(3);
+    assert_says(&error, "run the import again to continue");
 }
 
 #[test]
@@ -79,13 +79,16 @@ fn a_suspended_member_can_stop_a_hundred_orders_and_still_vote() {
     let (_node, user) = one_member();
     user.ok(&format!(
         "dgt dec emission --name Credit --total 100 --yes {AS_BETA}
+         dgt keygen payee --key-dir keys
          dgt member budget suspend beta --force {AS_BETA}"
     ));
     let as_payer = format!("--by keys/beta.pub {AS_BETA} --wait 10");
     // The word in the id does not make a payment a stop.
-    user.refused(&format!("dgt dec send member:beta 1 --tid cancel {as_payer}"), "suspended");
-    user.ok(&format!("dgt dec cancel a {as_payer}; dgt dec reject $(seq 60) {as_payer}"));
-    user.refused(&format!("dgt dec reject $(seq 101 160) --by keys/beta.pub {AS_BETA} --wait 0"), "beta");
+    let payment = user.run(&format!("dgt dec send keys/payee.pub 1 --tid cancel {as_payer}"));
+    assert_says(&payment.failed(3), "suspended");
+    user.ok(&format!("dgt dec cancel a --withdraw {as_payer}; dgt dec reject $(seq 60) {as_payer}"));
+    let too_many = user.run(&format!("dgt dec reject $(seq 101 160) --by keys/beta.pub {AS_BETA} --wait 0"));
+    assert_says(&too_many.failed(3), "beta");
     user.ok(&format!("dgt dec reject $(seq 201 239) {as_payer}"));
     user.ok(&format!("dgt member budget resume beta {AS_BETA} --wait 10"));
 }

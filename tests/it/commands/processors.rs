@@ -83,9 +83,11 @@ fn the_same_command_of_a_second_member_accepts_the_open_proposal() {
     let home = Home::new();
     let keys = ["a", "b"].map(|name| keygen(&home, name, "secp256k1"));
     let node = governed_under("3", &home, &[&keys[0], &keys[1]], "2");
-    for (member, said) in [("a", "proposed "), ("a", "this key has already accepted "), ("b", "applied ")] {
+    for (member, code, said) in
+        [("a", 4, "proposed "), ("a", 4, "this key has already accepted "), ("b", 0, "applied ")]
+    {
         let words = format!("enable jar --versions 1 --writes a4d219 --key {}", key_file(&home, member));
-        let printed = node.user().ok(&format!("dgt processor {words}"));
-        assert!(printed.starts_with(said), "{printed}");
+        let ran = node.user().run(&format!("dgt processor {words}"));
+        assert!(ran.code == Some(code) && ran.stdout.starts_with(said), "{ran:?}");
     }
 }

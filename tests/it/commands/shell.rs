@@ -99,7 +99,7 @@ fn a_wrong_url_is_not_reported_as_a_missing_wallet() {
 fn a_refused_write_is_reported_with_its_reason() {
     let mut network = Testnet::create(1, 4);
     network.start_node(0);
-    let refusal = network.user().fails("dgt bgt set alice 1");
+    let refusal = network.user().run("dgt bgt set alice 1 --wait 1").failed(3);
     let reason = network.client(0).try_get("/readyz").unwrap().json();
     let reason = reason["error"]["message"].as_str().unwrap().strip_prefix("The node is not ready: ");
     assert!(refusal.ends_with(&format!("error: {}\n", reason.unwrap())), "{refusal}: {reason:?}");

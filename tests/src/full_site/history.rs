@@ -97,7 +97,7 @@ fn deploy_board(site: &FullSite) {
         assert!(ran.code == Some(0) || awaits_votes, "{ran:?}");
         site.wait_same_head();
     }
-    site.alpha.user().ok(&format!("dgt contract call board '{NOTICE}'"));
+    site.alpha.user().ok(&format!("dgt contract call board '{NOTICE}' --idempotency-key first-notice"));
 }
 
 fn make_bases(site: &FullSite) {

@@ -46,13 +46,13 @@ fn fill_state(network: &Testnet) -> AccountId {
         dgt keygen joint --key-dir .
         dgt dec send bob.pub 3 --tid bob-1042 --once {ADMIN}
         dgt dec token define GOLD {ADMIN}
-        dgt dec token mint GOLD 1 --to {account} {ADMIN}
+        dgt dec token mint GOLD 1 --to {account} --tid gold {ADMIN}
         dgt dec exchange offer GOLD 1 --to bob.pub --price 1 {ADMIN} > offer
         dgt dec exchange accept offer GOLD 1 --price 1 --key bob.priv > accepted
         dgt dec exchange settle accepted GOLD 1 --price 1 {ADMIN}
         dgt dec account open --owners 2 bob.pub {account} --key joint.priv
-        dgt dec send joint.pub 1 {ADMIN}
-        dgt dec send {account} 1 --by joint.pub --tid half --key bob.priv"
+        dgt dec send joint.pub 1 --tid joint {ADMIN}
+        dgt dec send {account} 1 --by joint.pub --tid half --for-approval --key bob.priv"
     ));
     account
 }
@@ -281,8 +281,10 @@ impl Pruned<'_> {
     /// The records of transfer ids stand in for their blocks.
     fn check_payments(&self, account: AccountId) {
         assert_says(&self.user.ok("dgt dec approvals"), &format!("pay 1 to {account}"));
-        self.user.ok(&format!("dgt dec approve half {ADMIN}"));
-        self.user.refused(&format!("dgt dec send bob.pub 3 --tid bob-1042 --once {ADMIN}"), "already paid");
+        let half = self.user.json("dgt dec transfer half --by joint.pub");
+        let first = half["pending"]["transaction"].as_str().unwrap();
+        self.user.ok(&format!("dgt dec approve half --transaction {first} {ADMIN}"));
+        assert_says(&self.user.ok(&format!("dgt dec send bob.pub 3 --tid bob-1042 {ADMIN}")), "already paid");
         self.user.ok(&format!("dgt dec transfer bob-1042 --proof {ADMIN} > paid.json"));
         let network = tests::epochs::network_id(self.client);
         let claim =

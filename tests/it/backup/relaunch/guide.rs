@@ -17,10 +17,10 @@ fn in_business() -> Consortium {
         (alpha, "dgt dec emission coin.toml"),
         (beta, "dgt dec emission coin.toml"),
         (gamma, "dgt dec emission coin.toml"),
-        (alpha, "dgt dec payout sale 100 --to member:alpha"),
-        (alpha, "dgt dec payout sale 40 --to member:gamma"),
+        (alpha, "dgt dec payout sale 100 --to member:alpha --tid alpha"),
+        (alpha, "dgt dec payout sale 40 --to member:gamma --tid gamma"),
         (gamma, "dgt member enrol teller.request --role teller"),
-        (alpha, "dgt dec payout sale 5 --to member:gamma:teller"),
+        (alpha, "dgt dec payout sale 5 --to member:gamma:teller --tid teller"),
         (delta, "dgt container create orders 'id LONG PRIMARY KEY'"),
         (
             delta,
@@ -92,10 +92,10 @@ fn two_companies_continue_by_the_guide() {
     }
 
     // The two pay and govern. What gamma owns is untouched, but gamma may no longer write.
-    alpha.as_admin("dgt dec send member:beta 30");
+    alpha.as_admin("dgt dec send member:beta 30 --tid rent");
     beta.user().wait_for("dgt dec balance member:beta", "30");
     assert_says(&alpha.user().ok("dgt dec balance gamma/admin.pub"), "40");
-    alpha.user().fails("dgt dec send member:beta 1 --key gamma/admin.priv");
+    alpha.user().fails("dgt dec send member:beta 1 --tid late --key gamma/admin.priv");
     assert_eq!(alpha.user().json("dgt proposal list"), serde_json::json!([]));
     let setting = "dgt proposal create sawtooth.publisher.max_batches_per_block=9";
     alpha.as_admin(setting);
@@ -135,7 +135,7 @@ mod long {
         agree(alpha, beta, &format!("dgt proposal create sawtooth.settings.vote.authorized_keys={keys}"));
         let printed = alpha.user().ok("dgt member replace-key trustee.priv --lost gamma");
         agree(alpha, beta, suggested(&printed, "dgt proposal create"));
-        alpha.user().ok("dgt dec send member:beta 40 --key trustee.priv");
+        alpha.user().ok("dgt dec send member:beta 40 --tid estate --key trustee.priv");
         assert_says(&alpha.user().ok("dgt dec balance member:beta"), "40");
     }
 }

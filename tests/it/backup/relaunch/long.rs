@@ -28,7 +28,7 @@ fn pruned_and_installed_nodes_are_relaunched_and_keep_their_private_values() {
     }
     site.beta.wait_ready();
     site.delta.wait_ready();
-    site.delta.user().ok("dgt contract call board '\"relaunched\"'");
+    site.delta.user().ok("dgt contract call board '\"relaunched\"' --no-key");
     for (_, terms) in DEALS {
         site.beta.user().wait_for("dgt container rows deals --private", terms);
     }

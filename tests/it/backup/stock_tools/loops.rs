@@ -31,7 +31,7 @@ fn every_node_of_the_full_site_comes_back_from_its_dumps() {
         user.ok("dgt next-start --trust-vote-store");
     }
     site.start_all();
-    site.delta.user().ok("dgt contract call board '\"back\"'");
+    site.delta.user().ok("dgt contract call board '\"back\"' --no-key");
     for (_, terms) in DEALS {
         site.beta.user().wait_for("dgt container rows deals --private", terms);
     }

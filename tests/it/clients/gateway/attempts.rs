@@ -171,25 +171,24 @@ fn an_approval_after_the_maker_has_withdrawn_enters_no_order() {
     let checker = bank.gateway_at(&tap.url, &format!("--key bob.priv --account {joint} --order send"));
     let maker = |command: &str| bank.user.ok(&format!("dgt dec {command} --by {joint} --key alice.priv"));
     let enter = |id: &str| {
-        maker(&format!("send carol.pub 1 --tid {id} --once"));
+        maker(&format!("send carol.pub 1 --tid {id} --for-approval"));
         approval_of(&bank.pending(&joint)[0])
     };
 
     // The maker withdraws after the gateway has checked that the order is pending.
     let request = put_meanwhile(&checker.app(), "/orders?id=racing", &enter("racing"));
     tap.await_post();
-    maker("cancel racing");
+    maker("cancel racing --withdraw");
     tap.set(Fate::Passed);
     expect(request.join().unwrap().unwrap(), "409 refused not_pending");
     assert!(bank.pending(&joint).is_empty());
 
-    for (withdraw, code) in [("cancel", "not_pending"), ("reject", "transfer_id_cancelled")] {
-        let approval = enter(withdraw);
-        maker(&format!("{withdraw} {withdraw}"));
-        expect(
-            checker.app().put(&format!("/orders?id={withdraw}"), &approval),
-            &format!("409 refused {code}"),
-        );
+    for (id, stop, code) in
+        [("withdrawn", "cancel --withdraw", "not_pending"), ("rejected", "reject", "transfer_id_cancelled")]
+    {
+        let approval = enter(id);
+        maker(&format!("{stop} {id}"));
+        expect(checker.app().put(&format!("/orders?id={id}"), &approval), &format!("409 refused {code}"));
         assert!(bank.pending(&joint).is_empty());
     }
     assert_eq!(bank.balance(&joint), "100");
@@ -201,10 +200,10 @@ fn an_earlier_approval_does_not_enter_a_withdrawn_order_anew() {
     let joint = bank.open_joint("joint", 3, "alice.pub bob.pub carol.pub");
     let tap = Tap::new(bank.url(), Fate::Stalled);
     let checker = bank.gateway_at(&tap.url, &format!("--key bob.priv --account {joint} --order send"));
-    bank.user.ok(&format!("dgt dec send carol.pub 1 --tid a --once --by {joint} --key alice.priv"));
+    bank.user.ok(&format!("dgt dec send carol.pub 1 --tid a --for-approval --by {joint} --key alice.priv"));
     let request = put_meanwhile(&checker.app(), "/orders?id=a", &approval_of(&bank.pending(&joint)[0]));
     tap.await_post();
-    bank.user.ok(&format!("dgt dec cancel a --by {joint} --key alice.priv"));
+    bank.user.ok(&format!("dgt dec cancel a --withdraw --by {joint} --key alice.priv"));
     tap.set(Fate::Passed);
     expect(request.join().unwrap().unwrap(), "409 refused not_pending");
     assert!(bank.pending(&joint).is_empty());

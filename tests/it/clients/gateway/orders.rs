@@ -111,8 +111,8 @@ fn i3_no_field_of_an_order_is_ignored_and_i4_a_payee_is_an_account() {
     let joint = bank.open_joint("joint", 2, "alice.pub bob.pub");
     let carol = bank.account("carol");
     bank.user.ok(&format!(
-        "dgt dec send carol.pub 1 --by {joint} --tid small --key alice.priv
-        dgt dec send carol.pub 90 --by {joint} --tid large --key alice.priv"
+        "dgt dec send carol.pub 1 --by {joint} --tid small --for-approval --key alice.priv
+        dgt dec send carol.pub 90 --by {joint} --tid large --for-approval --key alice.priv"
     ));
     let listed = |id: &str| bank.pending(&joint).into_iter().find(|item| item["id"] == id).unwrap();
     let (small, large) = (listed("small"), listed("large"));
@@ -200,7 +200,7 @@ fn an_order_that_fails_or_is_rejected_has_the_status_of_what_happened() {
 
     // One checker cannot stop an order of an account that needs 2 of 3 owners.
     let board = bank.open_joint("board", 2, "alice.pub bob.pub carol.pub");
-    bank.user.ok(&format!("dgt dec send alice.pub 1 --by {board} --tid c --once --key alice.priv"));
+    bank.user.ok(&format!("dgt dec send alice.pub 1 --by {board} --tid c --for-approval --key alice.priv"));
     let member = bank.gateway(&format!("--key carol.priv --account {board} --order send"));
     expect(member.app().delete("/orders?id=c"), "202 awaiting_approval");
 }
@@ -238,7 +238,7 @@ fn the_id_of_a_split_run_stands_for_all_parts_and_only_a_right_to_runs_can_stop_
     let (joint, carol) = (bank.open_joint("joint", 2, "alice.pub bob.pub"), bank.account("carol"));
     let lines = String::from_iter((1..=501).map(|line| format!("{carol},0.01,line-{line}\n")));
     bank.user.save("run.csv", format!("to,amount,id\n{lines}"));
-    bank.user.ok(&format!("dgt dec run run.csv --tid pay --by {joint} --key alice.priv"));
+    bank.user.ok(&format!("dgt dec run run.csv --tid pay --for-approval --by {joint} --key alice.priv"));
     let flags = |right: &str| format!("--key bob.priv --account {joint} --order {right}");
     let gateway = bank.gateway(&flags("run"));
     let (checker, sender) = (gateway.app(), gateway.add("sender", &flags("send")));
@@ -269,7 +269,7 @@ fn i4_no_node_chooses_the_network_or_the_lines_of_a_run() {
 
     for id in ["paid", "stopped"] {
         bank.user.save("run.csv", format!("to,amount,id\n{carol},1,{id}-1\n{carol},2,{id}-2\n"));
-        bank.user.ok(&format!("dgt dec run run.csv --tid {id} --by {joint} --key alice.priv"));
+        bank.user.ok(&format!("dgt dec run run.csv --tid {id} --for-approval --by {joint} --key alice.priv"));
     }
     let listed = bank.pending(&joint).into_iter().find(|item| item["id"] == "paid").unwrap();
     let (approval, flags) = (approval_of(&listed), format!("--key bob.priv --account {joint} --order run"));

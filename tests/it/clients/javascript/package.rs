@@ -113,10 +113,10 @@ fn prepare(network: &mut Testnet, user: &User, origin: &str) -> Value {
         dgt dec emission coin.toml --key net/keys/admin.priv
         dgt dec account open --owners 2 alice.pub partner.pub --key shared.priv
         dgt dec account open --owners 2 alice.pub partner.pub shared.pub --key trio.priv
-        dgt dec payout minting 100000000000 --to alice.pub --key alice.priv
-        dgt dec payout minting 100 --to shared.pub --key alice.priv
-        dgt dec payout minting 100 --to trio.pub --key alice.priv
-        dgt dec payout minting 100 --to net/keys/admin.pub --key alice.priv
+        dgt dec payout minting 100000000000 --to alice.pub --tid funding-alice --key alice.priv
+        dgt dec payout minting 100 --to shared.pub --tid funding-shared --key alice.priv
+        dgt dec payout minting 100 --to trio.pub --tid funding-trio --key alice.priv
+        dgt dec payout minting 100 --to net/keys/admin.pub --tid funding-admin --key alice.priv
         dgt member enrol officer.priv leaver.priv --role treasurer --key net/keys/admin.priv
         dgt member remove leaver --key net/keys/admin.priv
         dgt member request alpha leaver --key leaver.priv >request

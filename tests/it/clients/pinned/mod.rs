@@ -30,7 +30,7 @@ fn network_and_fork() -> (Home, Node, Node) {
     let home = Home::new();
     let node = home.start();
     node.operator().ok(
-        "dgt dec emission --name Credit --total 1000; dgt keygen payer --key-dir .; dgt dec send payer.pub 9",
+        "dgt dec emission --name Credit --total 1000; dgt keygen payer --key-dir .; dgt dec send payer.pub 9 --tid funding",
     );
     let head = node.client().head();
     node.stop();
@@ -89,8 +89,8 @@ mod long {
             partner.as_admin("dgt dec emission coin.toml");
         }
         consortium.wait_same_head();
-        alpha.as_admin("dgt dec payout sale 100 --to member:alpha");
-        alpha.as_admin("dgt keygen payer --key-dir .; dgt dec send payer.pub 9");
+        alpha.as_admin("dgt dec payout sale 100 --to member:alpha --tid funding");
+        alpha.as_admin("dgt keygen payer --key-dir .; dgt dec send payer.pub 9 --tid funding");
         let agreed = consortium.wait_same_head();
         consortium.alpha.stop();
         consortium.alpha.relaunch_from(&agreed, "--validators a1 --members alpha --threshold 1");

@@ -19,7 +19,7 @@ use txfamilies::dec::TransferStatus;
 use txfamilies::{settings, user};
 
 #[test]
-fn an_old_protocol_allows_only_votes_cancels_removals_and_signed_batches() {
+fn an_old_protocol_allows_only_votes_withdrawals_removals_and_signed_batches() {
     let mut network = Testnet::create(1, 1);
     begin_with(&network_file(network.home(0)), 5);
     network.start_all();
@@ -50,7 +50,7 @@ fn an_old_protocol_allows_only_votes_cancels_removals_and_signed_batches() {
     }
     assert_eq!(network.client(0).head().height, height);
 
-    assert_eq!(wallet.cancel("other").unwrap().status(), TransferStatus::Cancelled);
+    assert_eq!(wallet.withdraw("other").unwrap().status(), TransferStatus::Cancelled);
     client.commit(&sign_final(&alice(), [set("a", 1)]).unwrap(), PATIENCE).unwrap();
     let removal = user::Payload { key: admin.key.public_key(), sequence: 2, verb: user::Verb::Remove };
     signer.sign([removal.transaction()]).unwrap();

@@ -106,7 +106,7 @@ fn named_after(began: Instant, pause: Duration, is_named: impl Fn() -> bool) -> 
 
 fn assert_beta_pays_and_votes(companies: &Companies) {
     let user = companies.beta.user();
-    user.ok("dgt dec send member:gamma 7 --key beta/admin.priv");
+    user.ok("dgt dec send member:gamma 7 --tid invoice --key beta/admin.priv");
     assert_says(&user.ok("dgt dec balance member:gamma"), "7");
     let proposal = "dgt member budget set delta 20GB/day --key";
     for name in ["alpha", "gamma"] {
@@ -123,7 +123,7 @@ pub(super) fn run(load: Load, duration: Duration, has_prometheus: bool) -> Figur
     user.ok(
         "dgt keygen teller --key-dir .
          dgt member enrol teller.priv --key alpha/admin.priv
-         for payee in teller.pub member:beta; do dgt dec payout sale 1000 --to $payee --key alpha/admin.priv; done",
+         for payee in teller.pub member:beta; do dgt dec payout sale 1000 --to $payee --tid $payee --key alpha/admin.priv; done",
     );
     let job = Job::prepare(companies, load);
     let prometheus = has_prometheus.then(|| Prometheus::watching(node));

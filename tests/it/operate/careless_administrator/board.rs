@@ -19,7 +19,7 @@ impl Fleet {
         let payload = |height: u64| format!("\"after-{height}\"");
         let height = self.witness.height();
         let printed =
-            self.machines[&number].asker().ok(&format!("dgt contract call board '{}'", payload(height)));
+            self.machines[&number].asker().ok(&format!("dgt contract call board '{}' --no-key", payload(height)));
         if let Some(last) = self.calls.last() {
             assert_says(&printed, &payload(*last));
         }

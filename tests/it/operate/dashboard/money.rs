@@ -37,9 +37,9 @@ mod long {
             "payout sale 123456789.000000001 --to alice.pub --tid P1 --key bank.priv",
             "alias bob@example.org bob.pub --listed --key bank.priv",
             "send bob.pub 100.25 --tid rent-may --key alice.priv",
-            "hold order-17 bob.pub 40 --until 14d --arbiter bank.pub --key alice.priv",
+            "hold order-17 bob.pub 40 --until 14d --arbiter bank.pub --tid H1 --key alice.priv",
             "token define GOLD --decimals 3 --cap 1000 --key bank.priv",
-            "token mint GOLD 2.5 --to alice.pub --key bank.priv",
+            "token mint GOLD 2.5 --to alice.pub --tid M1 --key bank.priv",
         ] {
             node.operator().ok(&format!("dgt dec {command}"));
         }

@@ -13,7 +13,6 @@ use ledger_types::{Address, PublicKey, contract};
 use prost::Message as _;
 use tests::front::{response, serve};
 use tests::load::fresh;
-use tests::membership::ADMIN;
 use tests::money::{Payer, emission, payout};
 use tests::node::Home;
 use tests::notes::{NOTES, deploy, module, note};
@@ -142,22 +141,17 @@ const FATES: [FirstBatch; 3] = [FirstBatch::Early, FirstBatch::Overtaking, First
 #[ignore = "needs SoftHSM"]
 fn retried_payments_are_made_once() {
     let shop = Shop::open();
-    shop.user.ok(&format!("dgt proposal create dgt.dec.faucet=100 {ADMIN}"));
-    // After an overtaken retry, the same command would still count as a retry.
-    for (fate, amount) in FATES.into_iter().zip(1..) {
-        shop.interrupt_and_retry(&format!("dgt dec send bob.pub {amount}"), fate);
+    for fate in FATES {
         shop.interrupt_and_retry(&format!("dgt dec send bob.pub 10 --tid {fate:?}"), fate);
-        // The faucet takes no transfer id, so only the transaction's id protects its retry.
-        shop.interrupt_and_retry("dgt dec faucet bob.pub 100", fate);
     }
-    assert_eq!([shop.balance("till"), shop.balance("bob")], ["64", "336"]);
+    assert_eq!([shop.balance("till"), shop.balance("bob")], ["70", "30"]);
 
     shop.user.ok("dgt dec token define GOLD --decimals 0 --key till.priv
-        dgt dec token mint GOLD 5 --to till.pub --key till.priv
+        dgt dec token mint GOLD 5 --to till.pub --tid gold --key till.priv
         dgt dec exchange offer GOLD 1 --to bob.pub --price 3 --key till.priv > offer.txt
         dgt dec exchange accept offer.txt GOLD 1 --price 3 --key bob.priv > accepted.txt");
     shop.interrupt_and_retry("dgt dec exchange settle accepted.txt GOLD 1 --price 3", FirstBatch::Overtaking);
-    assert_eq!([shop.balance("till"), shop.balance("bob")], ["67", "333"]);
+    assert_eq!([shop.balance("till"), shop.balance("bob")], ["73", "27"]);
 }
 
 #[test]
@@ -193,36 +187,30 @@ mod long {
 
     #[test]
     #[ignore = "needs SoftHSM"]
-    fn a_retry_that_cannot_sign_never_passes_for_the_outcome_of_the_first_run() {
+    fn retries_that_cannot_sign_are_refused_and_the_write_takes_effect_once() {
         let shop = Shop::open();
         let ((append, address), countdown) = (shop.appending_call(), shop.flaky_key());
-        shop.user.ok(&format!("dgt proposal create dgt.dec.faucet=100 {ADMIN}"));
-        let payments =
-            ["dgt dec send bob.pub 1", "dgt dec send bob.pub 10 --tid R-1", "dgt dec faucet bob.pub 100"];
-        for command in payments.into_iter().chain([append]) {
+        let call = format!("{append} --idempotency-key R-1");
+        for command in ["dgt dec send bob.pub 10 --tid R-1", call.as_str()] {
             let (url, kept) = shop.withholding();
             let withheld = format!("{command} --key flaky.priv --wait 1 --url {url}");
-            shop.user.refused(&withheld, "may still be");
+            assert_says(&shop.user.run(&withheld).failed(3), "may have taken effect");
             // Each signature fails once, until a run gets all that it needs.
             for failing in 1.. {
                 countdown.store(failing, Ordering::SeqCst);
-                let error = shop.user.fails(&withheld);
+                let ran = shop.user.run(&withheld);
                 if countdown.swap(0, Ordering::SeqCst) > 0 {
-                    assert!(failing > 2, "{command}: {error}");
+                    assert!(failing > 2 && ran.code == Some(3), "{command}: {ran:?}");
                     break;
                 }
+                let error = ran.failed(1);
                 assert_says(&error, "has refused to sign");
-                let is_warned =
-                    ["may have taken effect", "may still be made"].iter().any(|words| error.contains(words));
-                assert!(
-                    is_warned && !error.contains("nothing was paid"),
-                    "{command}, signature {failing}: {error}"
-                );
+                assert!(!error.contains("nothing was paid"), "{command}, signature {failing}: {error}");
             }
             shop.user.ok(&format!("{command} --key flaky.priv"));
             kept.try_iter().for_each(|batch| drop(shop.network.client(0).decide(&batch)));
         }
-        assert_eq!([shop.balance("till"), shop.balance("bob")], ["89", "111"]);
+        assert_eq!([shop.balance("till"), shop.balance("bob")], ["90", "10"]);
         assert_eq!(shop.network.client(0).value(address).unwrap(), "1.0");
     }
 
@@ -232,7 +220,7 @@ mod long {
         let shop = Shop::open();
         let (append, address) = shop.appending_call();
         for fate in FATES {
-            shop.interrupt_and_retry(append, fate);
+            shop.interrupt_and_retry(&format!("{append} --idempotency-key {fate:?}"), fate);
         }
         assert_eq!(shop.network.client(0).value(address).unwrap(), "1.0".repeat(3));
     }

@@ -77,7 +77,7 @@ fn endow(site: &FullSite) {
     }
     for command in [
         "dgt dec payout sale 100 --to id.pub --tid first",
-        "dgt contract call board '\"of-alpha\"'",
+        "dgt contract call board '\"of-alpha\"' --no-key",
         "dgt member request alpha teller-7 > request; dgt member enrol request --role teller",
         "dgt proposal create colour=red",
     ] {
@@ -90,10 +90,11 @@ fn endow(site: &FullSite) {
 
 /// At this company's node, each command fails with alpha's `old` key, and works with its `new` one.
 fn owns_everything(at: &Company, old: &str, new: &str) {
+    let payment = format!("dgt dec send consortium.pub 1 --tid {old}-{new}-{}", at.name());
     for (command, words) in [
-        ("dgt dec send consortium.pub 1", "paid 1 "),
+        (payment.as_str(), "paid 1 "),
         ("dgt container put own id=1", "wrote 1 row to own"),
-        ("dgt contract call board '\"of-alpha\"'", "of-alpha"),
+        ("dgt contract call board '\"of-alpha\"' --no-key", "of-alpha"),
         (&format!("dgt member change teller-7 --role teller,{old}-{new}-{}", at.name()), "teller-7"),
         ("dgt proposal create size=1", "1 of 3"),
     ] {

@@ -88,7 +88,7 @@ fn debt_at(node: &Client) -> i64 {
 fn a_member_over_budget_gets_429_at_every_node_but_still_pays_and_votes() {
     let (network, user) = closed(4);
     issue_coin(&user);
-    user.ok("dgt dec payout sale 100 --to beta/admin.pub --key gamma/admin.priv");
+    user.ok("dgt dec payout sale 100 --to beta/admin.pub --tid funding --key gamma/admin.priv");
     user.ok(&format!("dgt keygen job --key-dir . && dgt member enrol job.priv {BETA}"));
     set(&network, &user, &setting_of(&user, "beta"), SMALL);
     let (job, beta) = (key_of(&user, "job"), user.read("beta/admin.pub").trim().to_owned());
@@ -119,7 +119,7 @@ fn a_member_over_budget_gets_429_at_every_node_but_still_pays_and_votes() {
     );
     assert!(metric("level_bytes") < 0.0);
 
-    user.ok(&format!("dgt dec send alpha/admin.pub 1 {BETA}"));
+    user.ok(&format!("dgt dec send alpha/admin.pub 1 --tid invoice {BETA}"));
     user.ok(&format!("dgt proposal create app.flag=1 {BETA}"));
     user.ok(&format!("dgt member remove job.pub {BETA}"));
     network.commit(3, &heavy(&key_of(&user, "alpha/admin"), "c"));
@@ -189,6 +189,7 @@ fn a_suspended_members_private_values_are_not_stored() {
     };
     user.ok(&format!("dgt container put deals id=1 note=before-the-vote {BETA}"));
     set(&network, &user, &setting_of(&user, "beta"), "0");
-    user.refused(&format!("dgt container put deals id=2 note=after-the-vote {BETA}"), "beta is suspended");
+    let refused = user.run(&format!("dgt container put deals id=2 note=after-the-vote {BETA}"));
+    assert_says(&refused.failed(3), "beta is suspended");
     assert_eq!((is_stored("before-the-vote"), is_stored("after-the-vote")), (true, false));
 }

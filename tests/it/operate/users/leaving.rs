@@ -46,8 +46,8 @@ mod long {
             "dgt member set beta --node c1-2 {BETA}
          dgt member request alpha ann | dgt member enrol - --role treasurer {ALPHA}
          dgt keygen bob --key-dir .; dgt member enrol bob.priv --role treasurer {BETA}
-         dgt dec payout sale 40 --to member:alpha --key gamma/admin.priv
-         dgt dec payout sale 250000 --to member:alpha:treasurer --key gamma/admin.priv
+         dgt dec payout sale 40 --to member:alpha --tid member --key gamma/admin.priv
+         dgt dec payout sale 250000 --to member:alpha:treasurer --tid role --key gamma/admin.priv
          dgt container create payments {DEALS} --insert-only --holder alpha --holder beta --as treasurer
          dgt container create deals {DEALS} --holder beta {ALPHA}
          dgt container put deals id=D-1 price=950 --copies 2 {ALPHA}"
@@ -76,7 +76,7 @@ mod long {
         beta.ok(&format!(
             "dgt container put deals id=D-2 price=7 {BETA}; dgt container delete deals D-1 --force {BETA}
          dgt container put payments id=P-1 price=3 --copies 1 --as treasurer --key bob.priv
-         dgt dec send member:beta 250000 --as treasurer --key bob.priv"
+         dgt dec send member:beta 250000 --tid estate --as treasurer --key bob.priv"
         ));
         assert_eq!(beta.ok("dgt container export deals --private"), "id,price\nD-2,7\n");
         assert_eq!(beta.ok("dgt dec balance member:beta"), "250040\n");
@@ -89,7 +89,7 @@ mod long {
         issue_coin(&user);
         user.ok(&format!(
             "dgt member request alpha ann | dgt member enrol - --role treasurer {ALPHA}
-         dgt dec payout sale 9 --to member:alpha:treasurer --key gamma/admin.priv
+         dgt dec payout sale 9 --to member:alpha:treasurer --tid role --key gamma/admin.priv
          dgt proposal create sawtooth.identity.allowed_keys=$(cat beta/admin.pub) {ALPHA}"
         ));
         accept(&user, "allowed_keys");
@@ -98,7 +98,7 @@ mod long {
         ));
         assert_says_all(&warned, &["member:alpha:treasurer still has 9 coins", "runbook.md#leaving"]);
         accept(&user, "authorized_keys");
-        let pay = format!("dgt dec send member:beta 9 --as treasurer {ALPHA}");
+        let pay = format!("dgt dec send member:beta 9 --tid estate --as treasurer {ALPHA}");
         user.refused(&pay, "is not permitted");
         user.ok(&format!(
             "dgt identity policy create members 'PERMIT_KEY member:*' \"PERMIT_KEY $(cat alpha/admin.pub)\" {BETA}; {pay}"

@@ -20,8 +20,8 @@ fn a_removal_names_what_the_key_still_has() {
     enrol(&user, "ann bob joint idle");
     issue_coin(&user);
     user.ok(&format!(
-        "dgt dec payout sale 250007 --to ann.pub --key gamma/admin.priv
-         dgt dec hold credit-1 bob.pub 250000 --until 1h --key ann.priv
+        "dgt dec payout sale 250007 --to ann.pub --tid funding --key gamma/admin.priv
+         dgt dec hold credit-1 bob.pub 250000 --until 1h --tid credit --key ann.priv
          dgt dec account open --owners 1 ann.pub bob.pub --key joint.priv
          dgt container create own 'k LONG PRIMARY KEY' --key ann.priv
          dgt container create other 'k LONG PRIMARY KEY' --writer alpha/ann {ALPHA}"

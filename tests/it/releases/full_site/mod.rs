@@ -50,8 +50,8 @@ signers = { needed = 1, members = ["id.pub"] }
                     let round = self.rounds.load(Ordering::SeqCst);
                     company.user().ok(&format!(
                         "dgt container put tills id={round}
-                         dgt contract call board '\"{round}\"'
-                         dgt dec send consortium.pub 1
+                         dgt contract call board '\"{round}\"' --idempotency-key round-{round}
+                         dgt dec send consortium.pub 1 --tid round-{round}
                          dgt container put deals id=R-{round} terms=of-round-{round} --copies 2 --wait 120"
                     ));
                     self.rounds.fetch_add(1, Ordering::SeqCst);
@@ -132,7 +132,7 @@ signers = { needed = 1, members = ["id.pub"] }
         }
 
         teller.fails("dgt dec send ann.pub 7 --tid mistake");
-        teller.refused("dgt dec send ann.pub 7 --tid wage-1", "already paid");
+        assert_says(&teller.ok("dgt dec send ann.pub 7 --tid wage-1"), "already paid");
         assert_eq!(teller.ok("dgt dec balance ann.pub; dgt dec balance bob.pub"), "7\n11\n");
     }
 

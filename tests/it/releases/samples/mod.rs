@@ -62,7 +62,7 @@ fn a_folder_of_format_6_is_read_in_full_and_extended() {
 #[test]
 fn a_plain_folder_is_read_in_full_and_extended() {
     read_and_extend_folder(3.., "plain", |_, node| {
-        node.user().ok(&format!("dgt contract call diary --binary expected/call.cbor {ALICE}"));
+        node.user().ok(&format!("dgt contract call diary --binary expected/call.cbor --no-key {ALICE}"));
         assert_eq!(node.user().ok("dgt container export entries"), "entry\nfirst\nlater\n");
     });
 }
@@ -191,7 +191,7 @@ fn released_users_and_tables_are_extended() {
         let user = node.user();
         user.ok("dgt container put tills id=2 --key test-keys/clerk.priv");
         user.refused("dgt container put tills id=3 --key test-keys/former.priv", "is not a writer");
-        user.ok(&format!("dgt contract call shop --binary expected/table.bin {ALICE}"));
+        user.ok(&format!("dgt contract call shop --binary expected/table.bin --no-key {ALICE}"));
         assert_eq!(user.ok("dgt query -F csv 'SELECT k FROM shelf ORDER BY k'"), "k\n1\n2\n");
     });
 }
@@ -217,12 +217,12 @@ fn released_transfer_records_and_holdings_still_count() {
     read_and_extend_folder(6.., "plain", |sample, node| {
         let user = node.user();
         let pay = |options: &str| format!("dgt dec send test-keys/bob.pub {options} {ALICE}");
-        user.refused(&pay("3 --tid invoice"), "already paid at");
+        assert_says(&user.ok(&pay("3 --tid invoice")), "already paid at");
         // The week for which this id was used is over, but its record remains.
-        user.refused(&pay("100.25 --tid rent --once"), "already paid at");
+        assert_says(&user.run(&pay("100.25 --tid rent")).failed(5), "its 7 days are over");
         user.ok(&pay("1 --tid void"));
 
-        user.ok(&format!("dgt dec token transfer BOND 5 --to test-keys/bob.pub {ALICE}"));
+        user.ok(&format!("dgt dec token transfer BOND 5 --to test-keys/bob.pub --tid five-bonds {ALICE}"));
         let changes = user.ok("dgt dec history test-keys/alice.pub --token BOND -F csv | cut -d, -f2,3");
         assert_eq!(changes, "CHANGE,BALANCE\n-5,55\n-40,60\n100,100\n");
         assert_eq!(user.json("dgt dec transfer open --by test-keys/alice.pub")["status"], "expired");

@@ -20,7 +20,7 @@ fn a_sample_on_protocol_4_refuses_a_payment_until_it_has_voted_for_5_6_and_7() {
         for next in 5..=7 {
             let head = node.client().head();
             let step = format!("dgt proposal create dgt.protocol={next}");
-            assert_says_all(&user.fails(&payment), &["Upgrade all nodes", &step]);
+            assert_says_all(&user.run(&payment).failed(3), &["Upgrade all nodes", &step]);
             assert_eq!(node.client().head(), head);
             vote_for(&node, next);
         }
@@ -71,7 +71,7 @@ fn assert_retries_change_nothing(node: &Node) {
     }
     // A seal does not say what the id has paid.
     let sealed = outcome_of(&format!("dec send test-keys/bob.pub 1 --tid sealed {ALICE}"));
-    assert_eq!(sealed, ["unknown", "transfer_id_used"]);
+    assert_eq!(sealed, ["unknown", "sealed"]);
     assert_eq!(user.ok(books), before);
 }
 
@@ -87,10 +87,8 @@ fn released_keys_runs_rejections_and_seals_still_count() {
 fn released_budgets_and_usage_still_count() {
     read_and_extend_folder(7.., "holder", |sample, node| {
         let user = node.user();
-        user.refused(
-            "dgt container create late 'id LONG PRIMARY KEY' --key test-keys/gamma.priv",
-            "suspended",
-        );
+        let late = user.run("dgt container create late 'id LONG PRIMARY KEY' --key test-keys/gamma.priv");
+        assert_says(&late.failed(3), "suspended");
         assert_says_all(&user.ok("dgt member budget -F csv"), &["10GB/day 1GB,default", "1GB/day 100MB,own"]);
         // The last column says whether the month has ended.
         let sums = |report: &str| -> Vec<String> {

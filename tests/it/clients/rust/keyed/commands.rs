@@ -42,8 +42,9 @@ fn a_retried_call_prints_the_first_output_and_posts_nothing() {
         assert_eq!((&retry["batch_id"], &retry["status"]), (&first["batch_id"], &json!("COMMITTED")));
     }
     let ran = shop.user.run(&format!("dgt {} --key ann.priv", call("read", "b")));
-    assert_eq!(ran.stdout, format!("COMMITTED {}\noutput    1.0\n", first["batch_id"].as_str().unwrap()));
-    assert_says(&ran.stderr, "already done under the idempotency key b");
+    let time = shop.expect(&call("read", "b"), "0 already_done")["executed"].take();
+    let line = format!("already done at {}, under the idempotency key b", time.as_str().unwrap());
+    assert_eq!(ran.ok(), format!("{line}\noutput    1.0\n"));
     assert_eq!(
         shop.expect(&call("count", "b"), "1 refused key_used")["transaction_id"],
         first["transaction_id"]
@@ -67,8 +68,8 @@ fn a_paid_call_with_a_key_pays_once_and_needs_no_home_folder() {
     shop.expect(&format!("{call} 10 --hold h"), "0 committed");
     shop.expect(&format!("{call} 10 --hold h"), "0 already_done");
     shop.expect(&format!("{call} 11 --hold h"), "1 refused key_used");
-    let owners = shop.expect(&format!("{call} 10 --by ann.pub --tid t"), "1 refused invalid");
-    assert_says(owners["message"].as_str().unwrap(), "--tid with --once");
+    let owners = shop.expect(&format!("{call} 10 --by ann.pub --tid t"), "2 refused usage");
+    assert_says(owners["message"].as_str().unwrap(), "the transfer id already makes the call safe");
     assert_eq!((shop.counted(), &*shop.balance("ann")), (1, "90"));
 }
 
@@ -82,8 +83,8 @@ fn a_retried_put_or_delete_leaves_later_changes_alone() {
         ("put orders id=1 item=tea --if-absent --idempotency-key a", "0 already_done"),
         ("put orders id=1 item=tea --if-absent --idempotency-key b", "1 rejected conflict"),
         ("put orders id=1 item=milk --idempotency-key a", "1 refused key_used"),
-        ("put orders id=1 --strict --idempotency-key b", "1 refused strict"),
-        ("put orders id=1 --merge --idempotency-key b", "1 refused invalid"),
+        ("put orders id=1 --idempotency-key b", "2 refused usage"),
+        ("put orders id=1 --merge --idempotency-key b", "2 refused usage"),
         ("put readings at=now --idempotency-key b", "1 refused invalid"),
         ("delete orders 1 --idempotency-key b", "0 committed"),
         ("delete orders 1 --idempotency-key b", "0 already_done"),
@@ -91,14 +92,13 @@ fn a_retried_put_or_delete_leaves_later_changes_alone() {
         ("put orders id=1 item=coffee", "0 committed"),
         ("delete orders 1 --idempotency-key b", "0 already_done"),
         ("put orders item=tea id=1 --idempotency-key a", "0 already_done"),
-        ("put orders id=2 item=salt --wait 0 --idempotency-key c", "0 pending"),
         ("put deals id=1 item=tea terms=net --idempotency-key d", "0 committed"),
         ("put deals id=1 item=tea terms=net --copies 1 --idempotency-key d", "0 already_done"),
         ("put deals id=1 item=tea terms=gross --idempotency-key d", "1 refused key_used"),
         ("delete deals 1 --strict --idempotency-key e", "1 refused strict"),
         ("delete deals 1 --force --idempotency-key e", "0 committed"),
         ("delete deals 1 --strict --idempotency-key e", "0 already_done"),
-        ("put deals id=1 item=tea terms=net --idempotency-key d", "1 refused not_comparable"),
+        ("put deals id=1 item=tea terms=net --idempotency-key d", "5 refused not_comparable"),
         ("put deals id=2 item=tea --idempotency-key f", "0 committed"),
         ("put sealed id=1 terms=net", "0 committed"),
         ("put sealed id=1 terms=net --idempotency-key g", "1 refused invalid"),
@@ -107,6 +107,17 @@ fn a_retried_put_or_delete_leaves_later_changes_alone() {
     }
     assert_writes(&shop.ann, "a", [order(1, "tea").into()], "already_done");
     assert_eq!(shop.item("orders", 1).as_deref(), Some("coffee"));
+}
+
+#[test]
+fn a_write_that_is_not_awaited_is_pending() {
+    let shop = Shop::open();
+    // A node may commit the batch before the command has read the key.
+    let node = shop.url();
+    let idle =
+        serve(move |request| if request.posts_batches() { response("202 Accepted") } else { request.pass_to(&node) });
+    let put = format!("dgt container put orders id=1 --wait 0 --idempotency-key k --key ann.priv --url {idle}");
+    assert_eq!(shop.network.user().json(&put)["outcome"], "pending");
 }
 
 #[test]
@@ -119,14 +130,14 @@ fn an_unknown_outcome_is_settled_by_a_retry_or_a_cancellation() {
         shop.network.client(0).outcome(outcome["batch_id"].as_str().unwrap());
     };
 
-    let unknown = shop.expect(&format!("{} --url {proxy} --wait 1", put("late")), "1 unknown");
-    assert_says(unknown["message"].as_str().unwrap(), "it is safe to run the same command again");
+    let unknown = shop.expect(&format!("{} --url {proxy} --wait 1", put("late")), "3 unknown");
+    assert_says(unknown["message"].as_str().unwrap(), "Run the same command again");
     deliver(&unknown);
     assert_eq!(shop.expect(&put("late"), "0 already_done")["batch_id"], unknown["batch_id"]);
     shop.expect("batch cancel-key late", "1 refused too_late");
 
-    shop.expect(&format!("batch cancel-key void --url {proxy} --wait 1"), "1 unknown");
-    let unknown = shop.expect(&format!("{} --url {proxy} --wait 1", put("void")), "1 unknown");
+    shop.expect(&format!("batch cancel-key void --url {proxy} --wait 1"), "3 unknown");
+    let unknown = shop.expect(&format!("{} --url {proxy} --wait 1", put("void")), "3 unknown");
     shop.expect("batch cancel-key void", "0 committed");
     deliver(&unknown);
     shop.expect("batch cancel-key void", "0 already_done");
@@ -140,7 +151,7 @@ fn the_signer_is_read_fresh_or_the_outcome_is_unknown() {
     let shop = Shop::open();
     let (down, node) = (serve(|_| response("503 Busy")), shop.url());
     for command in ["container put orders id=1 --idempotency-key k", "batch cancel-key k"] {
-        shop.expect(&format!("{command} --url {down} --wait 1"), "1 unknown");
+        shop.expect(&format!("{command} --url {down} --wait 1"), "3 unknown");
     }
     let only_fresh = serve(move |request| {
         let may_be_stale = request.target().starts_with("/state") && !request.target().contains("fresh");
@@ -158,7 +169,7 @@ fn a_retry_without_its_role_is_neither_executed_nor_reported_as_unused() {
     let call = "contract call notes --binary count --idempotency-key";
     shop.user.ok("dgt member enrol ann.priv --role clerk --key net/keys/admin.priv");
     shop.expect(&format!("{call} k --as clerk"), "0 committed");
-    let retry = shop.expect(&format!("{call} k"), "1 refused invalid");
+    let retry = shop.expect(&format!("{call} k"), "5 refused not_comparable");
     assert_says(retry["message"].as_str().unwrap(), "--as clerk may be missing");
     let status = shop.user.run("dgt batch key-status k --key ann.priv --strict").failed(1);
     assert_says(&status, "--as clerk may be missing");
@@ -166,7 +177,7 @@ fn a_retry_without_its_role_is_neither_executed_nor_reported_as_unused() {
     assert_eq!(shop.counted(), 1);
 
     shop.expect(&format!("{call} own"), "0 committed");
-    let retry = shop.expect(&format!("{call} own --as clerk"), "1 refused invalid");
+    let retry = shop.expect(&format!("{call} own --as clerk"), "5 refused not_comparable");
     assert_says(retry["message"].as_str().unwrap(), "--as may be a mistake");
     shop.expect("batch cancel-key own --as clerk", "1 refused too_late");
     assert_eq!(shop.counted(), 2);
@@ -189,7 +200,7 @@ fn a_json_payload_is_the_same_request_in_any_order() {
     let shop = Shop::open();
     notes::deploy(&shop.network, "board", &notes::module(r#"(module (memory 1) (func (export "apply")))"#));
     let call = |json: &str| format!("contract call board '{json}' --idempotency-key k");
-    shop.expect(&call(r#"{"a": 1, "a": 2}"#), "1 refused invalid");
+    shop.expect(&call(r#"{"a": 1, "a": 2}"#), "3 refused invalid");
     shop.expect(&call(r#"{"b": 1.50, "a": "\u00e9"}"#), "0 committed");
     assert_writes(&shop.ann, "k", [Call::new("board", r#"{"a":"é","b":1.50}"#).into()], "already_done");
     let nested = |depth: usize| canonical_json(&("[".repeat(depth) + &"]".repeat(depth)));
@@ -205,9 +216,12 @@ fn an_unread_receipt_does_not_pass_for_a_call_without_output() {
         true => response("403 Forbidden"),
         false => request.pass_to(&node),
     });
-    let call = "contract call notes --binary read --idempotency-key a";
-    let first = shop.expect(&format!("{call} --url {without_receipts}"), "0 committed");
-    assert_eq!((&first["output"], &first["output_unknown"]), (&json!([]), &json!(true)));
-    let retry = shop.expect(call, "0 already_done");
-    assert_eq!((retry["output"].as_array().unwrap().len(), retry.get("output_unknown")), (1, None));
+    let call = format!("contract call notes --binary read --url {without_receipts}");
+    let unread = shop.expect(&format!("{call} --no-key"), "0 committed");
+    assert_eq!((&unread["output"], &unread["output_unknown"]), (&json!([]), &json!(true)));
+    // With a key, the receipt comes with the response to the post, or with the key's record.
+    for expected in ["0 committed", "0 already_done"] {
+        let keyed = shop.expect(&format!("{call} --idempotency-key a"), expected);
+        assert_eq!((keyed["output"].as_array().unwrap().len(), keyed.get("output_unknown")), (1, None));
+    }
 }

@@ -185,7 +185,7 @@ fn paid_calls_pay_once_and_do_not_block_each_other() {
 
     shop.user.ok("for name in bob joint; do dgt keygen $name --key-dir .; done
          dgt dec account open --owners 2 ann.pub bob.pub --key joint.priv
-         dgt dec send joint.pub 30 --key ann.priv");
+         dgt dec send joint.pub 30 --tid joint --key ann.priv");
     let joint = Coins::new(5.into()).from_account(AccountId::of_text(&shop.user.read("joint.pub")));
     assert_writes(&shop.ann, "d", [count().paying(joint).into()], "rejected");
     assert_eq!((shop.counted(), &*shop.balance("joint")), (2, "30"));
@@ -220,8 +220,8 @@ fn protocol_6_refuses_keys_and_names_the_vote() {
     let refusals = [
         signer.write("k", vec![order(1, "tea").into()]).unwrap_err().to_string(),
         signer.cancel_write("k").unwrap_err().to_string(),
-        user.fails(put),
-        user.fails("dgt batch cancel-key k"),
+        user.run(put).failed(3),
+        user.run("dgt batch cancel-key k").failed(3),
     ];
     refusals.iter().for_each(|refusal| assert_says(refusal, "`dgt proposal create dgt.protocol=7`"));
     assert_eq!(node.client().head().height, height);
