@@ -54,7 +54,7 @@ impl Wallet<'_> {
             error @ PaymentError::HeldWithoutCall { .. } => Report::of(Outcome::Incomplete)
                 .id_checked()
                 .with("transfer_status", "done")
-                .and("Make the same call without --pay, or refund the hold once it has ended")
+                .and("Make the same call with --no-key and without --pay, or refund the hold once it has ended")
                 .failing(error.into()),
             error => self.undecided(error),
         }

@@ -99,7 +99,7 @@ impl Payment {
         }
         let advice = format!(
             "this account has other owners, who must approve the call too. To collect their approvals, \
-             run the command again with `--by {account} --tid ID` in place of --hold"
+             run the command again with `--by {account} --tid ID` in place of --hold and any --idempotency-key"
         );
         Report::default().and(advice).failing(error)
     }

@@ -55,7 +55,7 @@ impl<'a> Review<'a> {
                 "the run {id} pays nobody, because other orders have already paid every line. If these are new \
                  payments, give them new transfer ids, for example with --id-prefix"
             ))
-            .map_err(|error| review.report().failing(error))?;
+            .map_err(|error| review.report().id_checked().failing(error))?;
         }
         Ok(review)
     }
