@@ -154,22 +154,25 @@ fn histories_and_the_wallet_follow_a_contracts_payments() {
 
     // The contract is one of two owners, and begins a payment. Only the record of its id shows it.
     dec("account open --owners 2 alice.pub contract:relay --key joint.priv").ok();
-    dec("send joint.pub 10 --key alice.priv").ok();
+    dec("send joint.pub 10 --tid opening --key alice.priv").ok();
     let approval = |tid: &str| {
         let payload = dec::Payload::new(pay(alice, 300), now_ms());
         let payload = dec::Payload { by: Some(joint), tid: tid.parse().ok(), ..payload };
         network.commit(0, &batch([relayed([payload.transaction(own)])]));
     };
-    let same = |tid| dec(&format!("send alice.pub 3 --by joint.pub --tid {tid} --key alice.priv"));
+    // The contract's order has no `once`.
+    let same =
+        |tid| dec(&format!("send alice.pub 3 --by joint.pub --tid {tid} --once=false --key alice.priv"));
     approval("T1");
     assert_says(&dec("approvals").ok(), &format!("pay 3 to {alice}"));
-    dec("approve T1 --key alice.priv").ok();
-    same("T2").ok();
+    let first = user.json("dgt dec transfer T1 --by joint.pub")["pending"]["transaction"].take();
+    dec(&format!("approve T1 --transaction {first} --key alice.priv")).ok();
+    assert_eq!(same("T2").code, Some(4));
     approval("T2");
-    assert_says(&same("T2").failed(1), "already paid");
+    assert_says(&same("T2").ok(), "already paid");
     assert_eq!(dec("balance joint.pub").ok(), "4\n");
 
-    let hold = "hold H joint.pub 1 --until 5m --key alice.priv --arbiter";
+    let hold = "hold H joint.pub 1 --until 5m --tid H --key alice.priv --arbiter";
     assert_says(
         &dec(&format!("{hold} {own} --call '{{}}'")).failed(1),
         "--call needs --arbiter contract:NAME",
@@ -179,6 +182,7 @@ fn histories_and_the_wallet_follow_a_contracts_payments() {
         &dec(&format!("{hold} contract:relay --call '{{}}' 2>&1")).ok(),
         "the coins stay in the hold",
     );
-    let paid = user.ok("dgt contract call relay '{}' --pay 1 --hold G --key alice.priv 2>&1");
+    let paid =
+        user.ok("dgt contract call relay '{}' --pay 1 --hold G --idempotency-key G --key alice.priv 2>&1");
     assert_says(&paid, "the contract has not taken the hold G");
 }

@@ -1,6 +1,7 @@
 //! `dgt contract`, and what the other commands say about contracts.
 
 use std::fs;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use dgt::home::keys::read_private;
 use ledger_types::contract::{self, default_prefix};
@@ -66,10 +67,14 @@ fn assert_shows(text: &str, words: &[&str]) {
     assert!(!text.contains('\u{1b}'), "{text}");
 }
 
-/// Relays requests to a node, but breaks each one that asks for the status of a batch.
-fn losing_statuses(node: &Node) -> String {
-    let url = node.client().url().to_owned();
-    serve(move |it| if it.target().starts_with("/batch_statuses") { Vec::new() } else { it.pass_to(&url) })
+/// Relays requests to a node, but loses the response to the first batch, and all later ones.
+fn losing_responses(node: &Node) -> String {
+    let (url, has_posted) = (node.client().url().to_owned(), AtomicBool::new(false));
+    serve(move |request| {
+        has_posted.fetch_or(request.posts_batches(), Ordering::SeqCst);
+        let response = request.pass_to(&url);
+        if has_posted.load(Ordering::SeqCst) { Vec::new() } else { response }
+    })
 }
 
 #[test]
@@ -123,10 +128,10 @@ fn a_module_is_deployed_and_called_and_slips_change_nothing() {
         &["output    {\"add\":1}\n", "fuel  "],
     );
     for (line, cause) in [
-        ("contract call tally '{add:1}'", "double quotes"),
-        ("contract call tally tally.wasm", "--file"),
-        ("contract call Taly 1", "did you mean \"tally\"?"),
-        ("contract call tally 1 --family-version 2", "serves only"),
+        ("contract call tally '{add:1}' --no-key", "double quotes"),
+        ("contract call tally tally.wasm --no-key", "--file"),
+        ("contract call Taly 1 --no-key", "did you mean \"tally\"?"),
+        ("contract call tally 1 --family-version 2 --no-key", "serves only"),
         ("contract pause jar", "dgt processor"),
         ("contract deploy tally.wasm --name other --writes PREFIX", "the contract \"tally\" writes under"),
         ("processor enable pot --versions 1 --writes PREFIX", "the contract \"tally\" writes under"),
@@ -137,35 +142,35 @@ fn a_module_is_deployed_and_called_and_slips_change_nothing() {
     }
     assert_eq!(node.client().head().height, before);
 
-    let called = user.ok(r#"dgt contract call tally '{"add":1}'"#);
+    let called = user.ok(r#"dgt contract call tally '{"add":1}' --no-key"#);
     assert_shows(
         &called,
-        &["COMMITTED ", "output    {\"add\":1}\n", "event     contract/tally/seen by=\"a b\"\n"],
+        &["called tally\n", "output    {\"add\":1}\n", "event     contract/tally/seen by=\"a b\"\n"],
     );
     assert_shows(
-        &user.fails(r#"dgt contract call tally '{"add":1}'"#),
+        &user.fails(r#"dgt contract call tally '{"add":1}' --no-key"#),
         &["was not sent: tally: seen\\u{1b}"],
     );
     assert_eq!(node.client().head().height, before + 1);
 
     user.save("saved.json", "\u{feff}{\r\n  \"add\": 18446744073709551616\r\n}\r\n");
-    let receipt = user.json("dgt contract call tally --file saved.json");
+    let receipt = user.json("dgt contract call tally --file saved.json --no-key");
     assert_eq!(
         (&receipt["status"], &receipt["output"]),
         (&json!("COMMITTED"), &json!([r#"{"add":18446744073709551616}"#]))
     );
     user.save("bytes", b"\xff\0 \n");
-    assert_shows(&user.ok("dgt contract call tally --binary - < bytes"), &[r"b'\xff\x00 \n'"]);
+    assert_shows(&user.ok("dgt contract call tally --binary - --no-key < bytes"), &[r"b'\xff\x00 \n'"]);
 
     // The second run must find the first one's batch: a new simulation would fail.
-    let lost = user.fails(&format!("dgt contract call tally 7 --wait 1 --url {}", losing_statuses(&node)));
-    assert_shows(&lost, &["may still be committed", "dgt batch status", "it may take effect twice"]);
-    let again = user.run("dgt contract call tally 7");
-    assert_shows(&again.stderr, &["does not call twice"]);
-    assert_shows(&again.ok(), &["COMMITTED ", "output    7\n"]);
+    let call = "dgt contract call tally 7 --idempotency-key seven";
+    let lost = user.run(&format!("{call} --wait 1 --url {}", losing_responses(&node))).failed(3);
+    assert_shows(&lost, &["it may have taken effect", "Run the same command again"]);
+    user.wait_for("dgt contract call tally 7 --dry-run 2>&1 || true", "tally: seen");
+    assert_shows(&user.ok(call), &["already done at ", "output    7\n"]);
 
     user.ok("dgt contract deploy tally.wasm --name tally --fuel 1000");
-    assert_shows(&user.fails("dgt contract call tally 8"), &["ran out of fuel", "--fuel"]);
+    assert_shows(&user.fails("dgt contract call tally 8 --no-key"), &["ran out of fuel", "--fuel"]);
     let shared = user.run(&format!("dgt contract deploy tally.wasm --name other --writes {prefix} --share"));
     assert_shows(&shared.stderr, &["other could therefore change that contract's data"]);
     assert!(!shared.stderr.contains("storing") && shared.ok().contains("applied "));
@@ -199,15 +204,15 @@ fn two_members_review_an_upgrade_and_vote_with_the_same_commands() {
         &once("tally", r#"(import "dgt1" "call" (func (param i32 i32 i32 i32) (result i32)))"#),
     );
 
-    let deploy = "contract deploy 1.wasm --name tally --versions 1,2 --fuel 900000 --sabre";
+    let deploy = "contract deploy 1.wasm --name tally --versions 1,2 --fuel 900000 --sabre --for-approval";
     assert_shows(&by("a", deploy).ok(), &["proposed ", "1 of 2"]);
     assert_shows(&by("a", deploy).ok(), &["already accepted"]);
-    assert_shows(&user.fails("dgt contract call tally 1"), &["wait for votes"]);
+    assert_shows(&user.fails("dgt contract call tally 1 --no-key"), &["wait for votes"]);
     let seconded = by("b", deploy);
     assert_eq!(seconded.stderr, "");
     assert_shows(&seconded.ok(), &["applied "]);
 
-    let upgrade = by("a", "contract deploy 2.wasm --name tally");
+    let upgrade = by("a", "contract deploy 2.wasm --name tally --for-approval");
     assert_shows(&upgrade.stderr, &["imports `call`"]);
     let id = user.json("dgt proposal list")[0]["proposal_id"].as_str().unwrap().to_owned();
     let review = [
@@ -230,7 +235,10 @@ fn two_members_review_an_upgrade_and_vote_with_the_same_commands() {
         &by("a", "contract pause tally").ok(),
         &["applied ", &format!("closed the outdated proposal {id}")],
     );
-    assert_shows(&user.fails("dgt contract call tally 1"), &["is paused", "dgt contract resume tally"]);
+    assert_shows(
+        &user.fails("dgt contract call tally 1 --no-key"),
+        &["is paused", "dgt contract resume tally"],
+    );
 
     assert_shows(
         &by("a", "contract deploy 2.wasm --name tally --calls dec,container").stderr,
@@ -247,9 +255,9 @@ fn two_members_review_an_upgrade_and_vote_with_the_same_commands() {
     });
     assert_eq!(user.json("dgt contract show tally")["definition"], expected);
     for member in ["a", "b"] {
-        by(member, "contract resume tally").ok();
+        by(member, "contract resume tally --for-approval").ok();
     }
-    assert_shows(&user.ok("dgt contract call tally 1"), &["COMMITTED "]);
+    assert_shows(&user.ok("dgt contract call tally 1 --no-key"), &["called tally\n"]);
 
     // The node drops an unknown field, and then shows what does not hash to the id, as a lying node would.
     let mut removal = settings::propose(&contract::key("tally"), "", "");
@@ -261,11 +269,11 @@ fn two_members_review_an_upgrade_and_vote_with_the_same_commands() {
     let id = sha256(&[&payload.data]);
     assert_shows(&user.run("dgt proposal list").stderr, &["is not the hash"]);
     assert_shows(&by("b", &format!("proposal vote {id} accept")).failed(1), &["is not the hash"]);
-    assert_shows(&by("b", "contract remove tally").ok(), &["proposed ", "1 of 2"]);
+    assert_shows(&by("b", "contract remove tally --for-approval").ok(), &["proposed ", "1 of 2"]);
     assert_shows(&by("b", &format!("proposal vote {id} accept --force")).ok(), &["applied "]);
-    by("a", "contract deploy 1.wasm --name later").ok();
+    by("a", "contract deploy 1.wasm --name later --for-approval").ok();
     assert_shows(
-        &user.run("dgt dec send contract:later 1").stderr,
+        &user.run("dgt dec send contract:later 1 --tid gift").stderr,
         &["cannot use coins or tokens that it receives"],
     );
 }
@@ -290,7 +298,7 @@ fn a_contract_of_the_network_file_runs_once_its_module_is_stored() {
     assert_shows(&doctor(&node), &["the contract tally has no valid code", "is not stored"]);
     save(&user, "tally.wasm", &tally);
     assert_shows(&user.ok("dgt contract deploy tally.wasm --name tally"), &["unchanged "]);
-    assert_shows(&user.ok("dgt contract call tally 1"), &["COMMITTED "]);
+    assert_shows(&user.ok("dgt contract call tally 1 --no-key"), &["called tally\n"]);
     assert_shows(&doctor(&node), &["ok       contract 1 defined"]);
 }
 
@@ -344,13 +352,16 @@ mod long {
         let deployed = by_admin(&format!("{deploy} --code-key keys/clerk.priv"));
         assert_shows(&deployed.stderr, &["storing part 3 of 3", "does not permit tally 1.0"]);
         assert_shows(&doctor(&node), &["calls of the contract tally are rejected"]);
-        assert_shows(&user.fails("dgt contract call tally 1"), &["does not permit tally 1.0"]);
+        assert_shows(&user.fails("dgt contract call tally 1 --no-key"), &["does not permit tally 1.0"]);
         follow(&deployed.stderr);
         assert_shows(&user.ok("dgt contract show tally"), &[&hash]);
 
         assert_eq!(by_admin("identity role create transactor.transaction_signer.tally clerks").stderr, "");
-        assert_shows(&user.fails("dgt contract call tally 1"), &["policy \"clerks\""]);
-        assert_shows(&user.ok("dgt contract call tally 1 --key keys/clerk.priv"), &["COMMITTED "]);
+        assert_shows(&user.fails("dgt contract call tally 1 --no-key"), &["policy \"clerks\""]);
+        assert_shows(
+            &user.ok("dgt contract call tally 1 --no-key --key keys/clerk.priv"),
+            &["called tally\n"],
+        );
         by_admin("proposal create dgt.consensus.block_max_bytes=8000000").ok();
         assert_shows(&by_admin(deploy).ok(), &["unchanged "]);
     }

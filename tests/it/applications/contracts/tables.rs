@@ -68,7 +68,7 @@ mod long {
         user.ok(&format!("dgt contract deploy assets --fuel 100000000 {ADMIN}"));
         let ids = ["asset-000001", "asset-000002", "asset-000003"];
         for id in ids {
-            user.ok(&format!(r#"dgt contract call assets '{{"create": {{"id": "{id}"}}}}'"#));
+            user.ok(&format!(r#"dgt contract call assets '{{"create": {{"id": "{id}"}}}}' --no-key"#));
         }
         let [one, three] = [&ids[..1], &ids].map(|ids| {
             let call = format!(
@@ -122,7 +122,7 @@ mod long {
         let id = network.lineage(0).current();
         let call_old = |action: &str| {
             user.ok(&format!(
-                r#"dgt contract call spare-parts '{{"network":"{id}","until":9999999999,"action":{action}}}'"#
+                r#"dgt contract call spare-parts '{{"network":"{id}","until":9999999999,"action":{action}}}' --no-key"#
             ))
         };
         call_old(r#"{"register":{"part":"P-1","name":"Pump"}}"#);
@@ -136,11 +136,11 @@ mod long {
             "parts, adopted with its rows",
         );
         assert_says(&user.ok("dgt container show parts"), "spare-parts");
-        user.ok(r#"dgt contract call spare-parts '{"offer":{"part":"P-1","price":"40"}}'"#);
+        user.ok(r#"dgt contract call spare-parts '{"offer":{"part":"P-1","price":"40"}}' --no-key"#);
         user.ok(&deploy_old);
         call_old(r#"{"offer":{"part":"P-1","price":"41"}}"#);
         user.ok(&deploy);
-        user.ok(r#"dgt contract call spare-parts '{"offer":{"part":"P-1","price":"42"}}'"#);
+        user.ok(r#"dgt contract call spare-parts '{"offer":{"part":"P-1","price":"42"}}' --no-key"#);
         let history = user.ok("dgt query -F csv 'SELECT action, price FROM part_history ORDER BY step'");
         assert_eq!(history, "action,price\nregister,\noffer,40.00\noffer,41.00\noffer,42.00\n");
     }
@@ -158,14 +158,14 @@ mod long {
             "dgt proposal create {voters} {ADMIN}; dgt proposal create {APPROVAL_THRESHOLD}=2 {ADMIN}"
         ));
         let deploy = |module: &str| {
-            user.ok(&format!("dgt contract deploy {module} --name token {ADMIN}"));
+            user.ok(&format!("dgt contract deploy {module} --name token --for-approval {ADMIN}"));
             let review = user.ok("dgt proposal show $(dgt proposal list -F csv | tail -1 | cut -d, -f1)");
             review + &user.ok(&format!("dgt contract deploy {module} --name token --key second.priv"))
         };
         let pay = |digit: &str, amount: u32| {
             let to = digit.repeat(64);
             user.ok(&format!(
-                r#"dgt contract call token '{{"transfer": {{"to": "{to}", "amount": {amount}}}}}'"#
+                r#"dgt contract call token '{{"transfer": {{"to": "{to}", "amount": {amount}}}}}' --no-key"#
             ));
         };
         let words = [

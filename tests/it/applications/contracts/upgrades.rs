@@ -40,7 +40,7 @@ fn save_module(user: &User, file: &str, tables: &[impl AsRef<str>]) {
 /// Both members vote for a deployment. Asserts that each is first warned with these words, and can decline.
 #[track_caller]
 fn deploy_despite(user: &User, arguments: &str, warnings: &[&str]) {
-    let deploy = format!("dgt contract deploy {arguments} {FIRST}");
+    let deploy = format!("dgt contract deploy {arguments} --for-approval {FIRST}");
     let vote =
         format!("dgt proposal vote $(dgt proposal list -F csv | tail -1 | cut -d, -f1) accept {SECOND}");
     for command in [deploy, vote] {
@@ -54,8 +54,8 @@ fn deploy_despite(user: &User, arguments: &str, warnings: &[&str]) {
 /// Both members vote for a deployment, and neither is warned.
 #[track_caller]
 fn deploy(user: &User, arguments: &str) {
-    let said = user
-        .ok(&format!("for key in '{FIRST}' '{SECOND}'; do dgt contract deploy {arguments} $key 2>&1; done"));
+    let deploy = format!("dgt contract deploy {arguments}");
+    let said = user.ok(&format!("{deploy} --for-approval {FIRST} 2>&1; {deploy} {SECOND} 2>&1"));
     assert!(!said.contains("warning") && said.contains("applied"), "{said}");
 }
 
@@ -98,7 +98,7 @@ fn a_table_that_is_no_longer_listed_is_told_and_can_be_adopted() {
 fn a_contract_whose_table_a_stranger_has_taken_is_not_called_healthy() {
     let (node, user) = network("2");
     save_module(&user, "c.wasm", &["t"]);
-    user.ok(&format!("dgt contract deploy c.wasm --name c {FIRST}"));
+    user.ok(&format!("dgt contract deploy c.wasm --name c --for-approval {FIRST}"));
     node.client().commit(&tests::tables::batch(&[create("t", "k LONG")]));
     user.ok(&format!(
         "dgt proposal vote $(dgt proposal list -F csv | tail -1 | cut -d, -f1) accept {SECOND}"
@@ -108,7 +108,7 @@ fn a_contract_whose_table_a_stranger_has_taken_is_not_called_healthy() {
     let doctor = user.run(&format!("dgt doctor --home $DGT_HOME --api {api} --admin 127.0.0.1:0")).stdout;
     assert_says_all(&doctor, &["calls of the contract c are rejected", "somebody else has created"]);
     user.ok(&format!(
-        "for key in '{FIRST}' '{SECOND}'; do dgt contract deploy c.wasm --name c --adopt t $key; done"
+        "for key in '{FIRST}' '{SECOND}'; do dgt contract deploy c.wasm --name c --adopt t --for-approval $key; done"
     ));
     assert_eq!(user.json("dgt contract list")[0]["state"], "running");
 }
@@ -154,7 +154,8 @@ mod long {
             user.save("vault/src/lib.rs", source);
             user.ok("dgt contract build vault -o vault.wasm");
         };
-        let (module, add) = ("vault.wasm --name vault", format!("dgt contract call vault 500 {FIRST}"));
+        let (module, add) =
+            ("vault.wasm --name vault", format!("dgt contract call vault 500 --no-key {FIRST}"));
         build(VAULT);
         deploy(&user, module);
         user.ok(&format!("{add}; cp vault.wasm first.wasm"));
@@ -169,7 +170,9 @@ mod long {
         ];
         // A pause hides nothing.
         let switch = |verb: &str| {
-            user.ok(&format!("dgt contract {verb} vault {FIRST}; dgt contract {verb} vault {SECOND}"))
+            user.ok(&format!(
+                "dgt contract {verb} vault --for-approval {FIRST}; dgt contract {verb} vault {SECOND}"
+            ))
         };
         switch("pause");
         deploy_despite(&user, module, &warnings);

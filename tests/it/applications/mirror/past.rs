@@ -20,7 +20,7 @@ const HISTORY: [(&str, &str); 7] = [
         "2025-10-20T09:00:00Z",
         "for name in member bank1 bank2 bank3 admin consortium alice bob; do dgt keygen $name --key-dir .; done
          dgt dec emission coin.toml --key $DGT_HOME/keys/admin.priv
-         for bank in 1 2; do dgt dec payout sale 1000 --to alice.pub --tid first --key bank$bank.priv; done
+         for bank in 1 2; do dgt dec payout sale 1000 --to alice.pub --tid first --for-approval --key bank$bank.priv; done
          dgt container create loans 'id LONG PRIMARY KEY, amount DECIMAL(12,2)'
          dgt container create rates 'ts TIMESTAMP PRIMARY KEY, rate LONG' --keep 30d
          for id in 1 2 3; do dgt container put loans id=$id amount=$id.50; done

@@ -61,7 +61,7 @@ fn an_owner_sees_the_call_and_the_last_approval_makes_it() {
     bank.begin_hold(("joint", "R"), &rejected, &rejected);
     let escaped = format!("r{}\\u{{1b}}[2K\\nthe end", "x".repeat(20_000));
     assert_eq!(bank.0.user().json("dgt dec approvals R")[0]["call"]["text"], escaped);
-    let failed = bank.fails("dgt dec approve R --key bank2.priv");
+    let failed = bank.fails(&format!("{} --key bank2.priv", bank.approval("R --by joint.pub")));
     assert_says_all(&failed, &["the contract notes, version 1.0", &escaped, "R is still pending, 1 of 2"]);
     assert!(!failed.contains('\u{1b}'));
 
@@ -81,59 +81,57 @@ fn an_owner_sees_the_call_and_the_last_approval_makes_it() {
         let payload = theft.transaction(bank.account("bank2")).payload.to_vec();
         let disguised = ContractCall { contract: family.into(), ..call(payload) };
         bank.begin_hold(("joint", family), &disguised, &disguised);
-        assert_says(&bank.refuses(&format!("dgt dec approve {family} --key bank2.priv")), refusal);
+        let approval = bank.approval(&format!("{family} --by joint.pub"));
+        assert_says(&bank.refuses(&format!("{approval} --key bank2.priv")), refusal);
     }
     assert_eq!(bank.balance("joint"), "100");
 
     bank.begin_hold(("joint", "S"), &storing("one"), &storing("one"));
-    assert_says_all(
-        &bank.says("dgt dec approve S --key bank2.priv"),
-        &["for the bicycle'", "; call notes\n"],
-    );
+    assert_says_all(&bank.approve("S --by joint.pub", "bank2"), &["for the bicycle'", "held 5 from <joint>"]);
     assert!(bank.has_note("one") && bank.balance("joint") == "95");
 
     // Bank 3 approves while bank 2 reads the call, so bank 2 gives the last approval without knowing it.
     bank.says(
         "dgt keygen all --key-dir .; dgt dec account open --owners 3 bank1.pub bank2.pub bank3.pub --key all.priv
-        dgt dec send all.pub 5 --key alice.priv",
+        dgt dec send all.pub 5 --tid opening-all --key alice.priv",
     );
     bank.begin_hold(("all", "A"), &storing("two"), &storing("two"));
-    let meanwhile =
-        format!("dgt dec approve A --key bank3.priv; ! dgt state show {}", address("notes", "two"));
+    let approval = bank.approval("A --by all.pub");
+    let meanwhile = format!("{approval} --key bank3.priv; ! dgt state show {}", address("notes", "two"));
     assert_says(&bank.asked("dgt dec approve A --key bank2.priv", &meanwhile, "y").ok(), "held 5 from <all>");
     assert!(bank.has_note("two"));
 }
 
 #[test]
 #[ignore = "needs script"]
-fn a_hold_or_release_that_leaves_the_call_open_warns() {
+fn a_hold_that_leaves_the_call_open_warns_and_a_release_without_a_call_is_refused() {
     let bank = Bank::new().with_notes();
     let warning = ["could then call the contract and choose the terms", "--pay AMOUNT --by <joint> --tid ID"];
     let hold = |name: &str, parties: &str| {
-        format!("dgt dec hold {name} {parties} --until 1d --by joint.pub --tid {name} --key bank1.priv")
+        format!(
+            "dgt dec hold {name} {parties} --until 1d --by joint.pub --tid {name} --for-approval --key bank1.priv"
+        )
     };
     assert_says_all(&bank.asked(&hold("H", "contract:notes 5"), "true", "n").stdout, &warning);
     assert_says_all(&bank.says(&hold("H", "contract:notes 5")), &warning);
-    assert_says_all(&bank.says("dgt dec approve H --key bank2.priv"), &warning);
+    assert_says_all(&bank.approve("H --by joint.pub", "bank2"), &warning);
     assert_says_all(&bank.says(&hold("I", "bob.pub 5 --arbiter contract:notes")), &warning);
-    for command in ["release H --by joint.pub --tid H2 --key bank1.priv", "approve H2 --key bank2.priv"] {
-        assert_says(
-            &bank.says(&format!("dgt dec {command}")),
-            "releasing it pays the contract without a call",
-        );
+    let release = "dgt dec release H --by joint.pub --tid H2 --key bank1.priv";
+    for gift in [release, "dgt dec send contract:notes 1 --tid gift --key alice.priv"] {
+        assert_says_all(&bank.exits(2, gift), &["pays the contract notes without a call", "--without-call"]);
     }
-    assert_says(
-        &bank.says("dgt dec send contract:notes 1 --key alice.priv"),
-        "pays the contract notes without a call",
-    );
+    bank.exits(4, &format!("{release} --without-call"));
+    assert_says(&bank.approve("H2 --by joint.pub", "bank2"), "paid 5 of the hold H from <joint>");
     let typo = bank.says("dgt dec cancel i --by joint.pub --key bank1.priv");
     assert_says(
         &typo,
-        "no pending order and no open offer under i, so this cancellation stops no order or offer. These transfer ids are pending or open: I",
+        "no pending order and no open offer under i, so this rejection stops no order or offer. These transfer ids are pending or open: I",
     );
     assert!(!bank.says("dgt dec cancel I --by joint.pub --key bank1.priv").contains("warning"));
-    let harmless =
-        [hold("J", "bob.pub 5"), "dgt dec hold K contract:notes 5 --until 1d --key alice.priv".to_owned()];
+    let harmless = [
+        hold("J", "bob.pub 5"),
+        "dgt dec hold K contract:notes 5 --until 1d --tid K --key alice.priv".to_owned(),
+    ];
     let said = bank.says(&harmless.join("\n"));
     assert!(!said.contains("warning"), "{said}");
 }

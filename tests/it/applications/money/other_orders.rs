@@ -7,13 +7,14 @@ use ledger_types::contract::{self, Callee, Contract};
 use tests::front::{response, serve};
 use tests::notes;
 use tests::user::assert_says;
-use tests::wait::now_ms;
+use tests::wait::{now_ms, wait};
 use txfamilies::dec::{AccountId, ContractCall, Order, Payload, Settlement};
 
 use crate::applications::money::bank::Bank;
 
 const HOUR: Duration = Duration::from_secs(3_600);
-const DONE: &str = "1 already_done";
+const WEEK: Duration = Duration::from_hours(7 * 24);
+const DONE: &str = "0 already_done";
 const ID_USED: &str = "1 rejected transfer_id_used";
 
 impl Bank {
@@ -58,12 +59,26 @@ fn shop_call(payload: &str) -> ContractCall {
     ContractCall { contract: "shop".into(), version: "1.0".into(), payload: payload.into() }
 }
 
-/// Alice holds 5 coins for a call, without making it.
-fn hold_without(call: &ContractCall, tid: &str, until: &str) -> String {
-    let name = call.hold_name();
-    format!(
-        "dgt dec hold {name} contract:shop 5 --arbiter contract:shop --until {until} --tid {tid} --key alice.priv"
-    )
+fn alices_wallet(bank: &Bank) -> Wallet {
+    let client = dgt_client::Client::new(bank.0.client(0).url()).unwrap();
+    Wallet::new(client.signer(&bank.private_key("alice")).unwrap())
+}
+
+/// Alice holds 5 coins for a call, without making it. The commands refuse that.
+fn hold_without(bank: &Bank, call: &ContractCall, tid: &str, lasts: Duration) {
+    let (wallet, lasts_ms) = (alices_wallet(bank), u64::try_from(lasts.as_millis()).unwrap());
+    // On a busy machine, the end of a short hold may come before its block.
+    wait("the hold is made", || {
+        wallet
+            .execute(call.hold(5.into(), now_ms() + lasts_ms), tid)
+            .map(drop)
+            .map_err(|error| error.to_string())
+    });
+}
+
+/// Alice releases the hold of a call, without making the call.
+fn release_without(bank: &Bank, call: &ContractCall) {
+    bank.says(&format!("dgt dec release {} --without-call --tid R --key alice.priv", call.hold_name()));
 }
 
 #[test]
@@ -82,12 +97,9 @@ fn a_command_is_not_done_if_its_id_has_another_end_or_another_payers_hold() {
     let shared = |until: &str| {
         format!("dgt dec hold J bob.pub 4 --until {until} --by joint.pub --tid J --key bank1.priv")
     };
-    let release =
-        |payer: &str| format!("dgt dec release H --payer {payer}.pub --tid R --once --key bank3.priv");
-    bank.says(
-        &["dgt dec token define BOND --key alice.priv".into(), hold("1d"), offer(&late), shared(&late)]
-            .join("\n"),
-    );
+    let release = |payer: &str| format!("dgt dec release H --payer {payer}.pub --tid R --key bank3.priv");
+    bank.says(&["dgt dec token define BOND --key alice.priv".into(), hold("1d"), offer(&late)].join("\n"));
+    bank.exits(4, &shared(&late));
     bank.expect_outcomes(&[
         (&hold("1d"), DONE),
         (&hold("2d"), ID_USED),
@@ -96,11 +108,11 @@ fn a_command_is_not_done_if_its_id_has_another_end_or_another_payers_hold() {
         (&hold(&soon), ID_USED),
         (&offer(&late), DONE),
         (&offer(&soon), ID_USED),
-        (&shared(&late), "1 awaiting_approval"),
+        (&shared(&late), "4 awaiting_approval"),
         (&shared(&soon), "1 rejected transfer_id_pending"),
         (&release("alice"), "0 committed"),
         (&release("alice"), DONE),
-        (&release("bob"), "1 refused invalid"),
+        (&release("bob"), ID_USED),
     ]);
     assert_says(&bank.refuses(&release("bob")), "this command was NOT executed");
 }
@@ -119,12 +131,10 @@ fn a_hold_that_its_call_has_taken_later_is_done() {
     }));
     let approved =
         |tid: &str| format!("dgt contract call shop 7 --pay 5 --by alice.pub --tid {tid} --key alice.priv");
-    bank.says(&format!(
-        "{}; dgt contract call shop 7 --key bob.priv\n{}; dgt dec release {} --key alice.priv",
-        hold_without(&call, "taken", "7d"),
-        hold_without(&call, "released", "7d"),
-        call.hold_name()
-    ));
+    hold_without(&bank, &call, "taken", WEEK);
+    bank.says("dgt contract call shop 7 --no-key --key bob.priv");
+    hold_without(&bank, &call, "released", WEEK);
+    release_without(&bank, &call);
     bank.expect_outcomes(&[(&approved("taken"), DONE), (&approved("released"), ID_USED)]);
 }
 
@@ -133,17 +143,13 @@ fn a_hold_that_its_call_has_taken_later_is_done() {
 fn the_rust_wallet_returns_no_payment_for_another_end_or_call() {
     let bank = Bank::new();
     bank.deploy_shop(None);
-    let client = dgt_client::Client::new(bank.0.client(0).url()).unwrap();
-    let wallet = Wallet::new(client.signer(&bank.private_key("alice")).unwrap());
+    let wallet = alices_wallet(&bank);
     let hold = |lasts, payload: &str| wallet.hold(5.into(), "T", lasts, ("shop", "1.0", payload));
     assert!(!hold(HOUR, "1").unwrap().is_repeat);
     assert!(hold(HOUR, "1").unwrap().is_repeat);
     let call = shop_call("7");
-    bank.says(&format!(
-        "{}; dgt dec release {} --key alice.priv",
-        hold_without(&call, "A", "1h"),
-        call.hold_name()
-    ));
+    hold_without(&bank, &call, "A", HOUR);
+    release_without(&bank, &call);
     for other in [
         hold(HOUR, "2").map(Approval::Paid),
         hold(2 * HOUR, "1").map(Approval::Paid),
@@ -155,14 +161,12 @@ fn the_rust_wallet_returns_no_payment_for_another_end_or_call() {
 }
 
 #[test]
-fn a_strict_retry_of_a_purchase_is_already_done() {
+fn a_retry_of_a_purchase_is_already_done() {
     let bank = Bank::new();
     let user = bank.0.user();
     user.ok("dgt dec sell bicycle 12.5 --key bob.priv | tail -1 > target");
     let buy = |tid: &str| {
-        let ran = user.run(&format!(
-            "dgt dec buy $(cat target) 12.5 --tid {tid} --once --strict --key alice.priv -F json"
-        ));
+        let ran = user.run(&format!("dgt dec buy $(cat target) 12.5 --tid {tid} --key alice.priv -F json"));
         serde_json::from_str::<serde_json::Value>(&ran.stdout).unwrap()["outcome"].clone()
     };
     assert_eq!([buy("a"), buy("a"), buy("b")], ["committed", "already_done", "refused"]);
@@ -184,29 +188,31 @@ mod long {
         };
         let approved = "dgt contract call shop 7 --pay 5 --by alice.pub --tid A --until 2s --key alice.priv";
         let node = bank.0.client(0).url().to_owned();
-        let without_blocks = serve(move |request| {
-            if request.target().starts_with("/blocks/") {
+        let without_verdicts = serve(move |request| {
+            if request.target().contains("/verdict") {
                 response("400 Bad Request")
             } else {
                 request.pass_to(&node)
             }
         });
-        // On a busy machine, the hold's end may come before its block.
-        bank.0.user().wait_for(&hold_without(&shop_call("7"), "A", "2s"), "COMMITTED");
+        hold_without(&bank, &shop_call("7"), "A", Duration::from_secs(2));
         bank.expect_outcomes(&[
             (&typed("1"), "0 committed"),
             (&typed("1"), DONE),
             (&typed("2"), ID_USED),
-            (&format!("{} --url {without_blocks}", typed("1")), "1 unknown transfer_id_used"),
-            (approved, "1 incomplete transfer_id_used"),
-            ("dgt dec approve A --key alice.priv", "1 incomplete"),
-            ("dgt dec cancel A --key alice.priv", "1 incomplete transfer_id_used"),
+            (&format!("{} --url {without_verdicts}", typed("1")), "3 unknown transfer_id_used"),
+            (approved, "5 incomplete transfer_id_used"),
+            ("dgt dec approve A --by alice.pub --key alice.priv", "5 incomplete"),
+            ("dgt dec cancel A --withdraw --key alice.priv", "5 incomplete transfer_id_used"),
         ]);
         bank.0.user().wait_for(
-            &format!("dgt dec refund {} --key alice.priv", shop_call("7").hold_name()),
-            "COMMITTED",
+            &format!("dgt dec refund {} --tid R --key alice.priv", shop_call("7").hold_name()),
+            "refunded",
         );
         bank.expect_outcomes(&[(approved, ID_USED)]);
-        assert_says(&bank.fails(approved), "to create the same hold, but without this contract call");
+        assert_says(
+            &bank.fails(approved),
+            "to create the same hold, but with another end or without this contract call",
+        );
     }
 }

@@ -1,6 +1,7 @@
 //! `dgt dec approve` for a run.
 
 use dgt_client::{Client, Wallet};
+use tests::front::serve;
 use tests::node::Home;
 use tests::pruning::{end_epoch, installed};
 use tests::user::{assert_says, assert_says_all};
@@ -14,17 +15,17 @@ fn a_checker_approves_only_the_payments_of_its_own_file() {
     let bank = firm(100);
     let user = bank.0.user();
     user.save("maker.csv", payroll(0..4));
-    let single = format!("{} 1 --tid L-0 --once --by firm.pub", employee(0));
+    let single = format!("{} 1 --tid L-0 --by firm.pub --for-approval", employee(0));
     bank.says(&format!("for bank in 1 2; do dgt dec send {single} --key bank$bank.priv; done"));
-    bank.says(&format!("dgt dec run maker.csv --tid may {MAKER}"));
+    bank.says(&format!("dgt dec run maker.csv --tid may --for-approval {MAKER}"));
 
     user.save("other.csv", payroll([0, 1, 2, 7]).replace(",1.02,", ",1.2,"));
     let refusal = bank.refuses(&format!("dgt dec approve may --file other.csv {CHECKER}"));
     assert_says_all(&refusal, &["line 4: L-2 is 1.2 to", "but 1.02 to", "line 5: L-7", "the run pays L-3"]);
-    let approve = format!("approve may {CHECKER} --strict");
-    assert_eq!(outcome(&bank, &approve).0, "1 refused strict");
+    let approve = format!("approve may {CHECKER}");
+    assert_eq!(outcome(&bank, &approve).0, "2 refused usage");
     assert_eq!(outcome(&bank, &format!("{approve} --digest 00")).0, "1 refused invalid");
-    assert_eq!(outcome(&bank, "approve may --key bank1.priv").0, "1 awaiting_approval");
+    assert_eq!(outcome(&bank, "approve may --key bank1.priv").0, "0 awaiting_approval");
     assert_eq!(outcome(&bank, "approve may --by firm.pub --key bob.priv").0, "1 refused invalid");
     assert_paid_once(&bank, 1);
 
@@ -40,7 +41,7 @@ fn exported_lines_are_no_formulas_and_the_flags_of_runs_approve_no_other_order()
     let bank = firm(100);
     bank.0.user().save("list.csv", payroll(0..2).replace("L-1", "=1+1"));
     bank.says(&format!(
-        "dgt dec run list.csv --tid may {MAKER}; dgt dec send bob.pub 1 --tid single {MAKER}"
+        "dgt dec run list.csv --tid may --for-approval {MAKER}; dgt dec send bob.pub 1 --tid single --for-approval {MAKER}"
     ));
     for name in ["lines.csv", "lines.xlsx"] {
         assert_eq!(outcome(&bank, &format!("approve may --export {name} {CHECKER}")).0, "0 unchanged");
@@ -70,8 +71,8 @@ fn exported_lines_are_no_formulas_and_the_flags_of_runs_approve_no_other_order()
 fn a_checker_sees_a_rejection_and_a_rejected_run_is_entered_again_under_a_new_id() {
     let bank = firm(100);
     bank.0.user().save("list.csv", payroll(0..2));
-    bank.says(&format!("dgt dec run list.csv --tid may {MAKER}"));
-    bank.fails("dgt dec reject may --reason 'wrong month' --by firm.pub --key bank3.priv");
+    bank.says(&format!("dgt dec run list.csv --tid may --for-approval {MAKER}"));
+    bank.exits(5, "dgt dec reject may --reason 'wrong month' --by firm.pub --key bank3.priv");
     assert_says(
         &bank.says(&format!("dgt dec approve may --dry-run {CHECKER}")),
         "rejected by <bank3>: \"wrong month\"",
@@ -79,8 +80,13 @@ fn a_checker_sees_a_rejection_and_a_rejected_run_is_entered_again_under_a_new_id
     assert_eq!(outcome(&bank, "approve may --key bank3.priv").0, "1 refused invalid");
     bank.says(&format!("dgt dec reject may --by firm.pub {CHECKER}"));
     assert_says(&bank.refuses(&format!("dgt dec approve may {CHECKER}")), "rejected");
-    assert_eq!(outcome(&bank, &format!("run list.csv --tid may {MAKER}")).1["problems"][0]["kind"], "void");
-    bank.says(&format!("dgt dec run list.csv --tid may-2 {MAKER}; dgt dec approve may-2 {CHECKER}"));
+    assert_eq!(
+        outcome(&bank, &format!("run list.csv --tid may --for-approval {MAKER}")).1["problems"][0]["kind"],
+        "void"
+    );
+    bank.says(&format!(
+        "dgt dec run list.csv --tid may-2 --for-approval {MAKER}; dgt dec approve may-2 --file list.csv {CHECKER}"
+    ));
     assert_paid_once(&bank, 2);
 }
 
@@ -90,7 +96,7 @@ fn a_run_whose_block_the_node_lacks_is_approved_from_the_checkers_own_file() {
     let bank = firm(100);
     bank.0.user().save("list.csv", payroll(0..3));
     bank.0.user().save("other.csv", payroll(1..4));
-    bank.says(&format!("dgt dec run list.csv --tid may {MAKER}"));
+    bank.says(&format!("dgt dec run list.csv --tid may --for-approval {MAKER}"));
     end_epoch(&bank.0);
     let home = Home::new();
     let pruned = installed(&home, &bank.0);
@@ -108,7 +114,7 @@ fn a_strangers_paid_run_with_the_same_id_does_not_pass_for_the_checkers() {
     bank.says(
         "dgt keygen decoy --key-dir .
         dgt dec account open --owners 1 bob.pub bank2.pub --key decoy.priv
-        dgt dec send decoy.pub 5 --key alice.priv
+        dgt dec send decoy.pub 5 --tid opening --key alice.priv
         dgt dec run list.csv --tid may --by decoy.pub --key bob.priv",
     );
     assert_says(
@@ -138,11 +144,32 @@ fn a_run_with_one_id_in_two_parts_does_not_agree_with_the_file() {
 }
 
 #[test]
+fn a_checker_does_not_enter_a_run_again_that_is_withdrawn_before_the_plan() {
+    let bank = firm(100);
+    bank.0.user().save("list.csv", payroll(0..2));
+    bank.says(&format!("dgt dec run list.csv --tid may --for-approval {MAKER}"));
+    let node = bank.0.client(0).url().to_owned();
+    let client = Client::builder(&node).no_proxy().build().unwrap();
+    let maker =
+        Wallet::new(client.signer(&bank.private_key("bank1")).unwrap()).of_account(bank.account("firm"));
+    let withdrawing = maker.clone();
+    let url = serve(move |request| {
+        if request.target().contains("/run-plan") {
+            withdrawing.withdraw("may").unwrap();
+        }
+        request.pass_to(&node)
+    });
+    let refusal = bank.refuses(&format!("dgt dec approve may --file list.csv {CHECKER} --url {url}"));
+    assert_says(&refusal, "has just lapsed or been withdrawn");
+    assert_eq!(maker.pending().count(), 0);
+}
+
+#[test]
 fn the_proof_of_a_rejection_shows_its_reason_and_is_no_proof_of_a_payment() {
     let bank = firm(100);
     bank.0.user().save("may.csv", payroll(0..2));
     bank.says(&format!(
-        "dgt dec run may.csv --tid may {MAKER}
+        "dgt dec run may.csv --tid may --for-approval {MAKER}
         dgt dec reject may --reason 'wrong month' {MAKER}"
     ));
     let refusal = bank.run("dgt dec transfer may --by firm.pub --proof").failed(1);

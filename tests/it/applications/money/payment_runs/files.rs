@@ -9,7 +9,7 @@ use crate::applications::money::bank::Bank;
 #[test]
 fn the_faults_of_the_file_and_of_the_ledger_are_reported_together_with_or_without_strict() {
     let bank = Bank::new();
-    bank.says("dgt dec send bob.pub 5 --tid old --once --key alice.priv; dgt keygen carol --key-dir .");
+    bank.says("dgt dec send bob.pub 5 --tid old --key alice.priv; dgt keygen carol --key-dir .");
     let mistyped = employee(0).to_string().replace("0x", "0x0");
     let lines = [
         "Oktober;;",
@@ -47,7 +47,7 @@ fn the_faults_of_the_file_and_of_the_ledger_are_reported_together_with_or_withou
 #[test]
 fn payees_are_written_as_for_send_and_a_dry_run_signs_nothing() {
     let bank = Bank::new();
-    bank.says("dgt dec alias 'Bob Meier' bob.pub --key admin.priv; dgt dec send bob.pub 1 --key alice.priv");
+    bank.says("dgt dec alias 'Bob Meier' bob.pub --key admin.priv; dgt dec send bob.pub 1 --tid opening --key alice.priv");
     let payees = ["Bob Meier", "bob.pub", &bank.key("bob"), &bank.account("bob").to_string().to_uppercase()];
     let lines =
         String::from_iter((1..).zip(payees).map(|(number, payee)| format!("{number},{payee},{number}\n")));
@@ -70,7 +70,7 @@ fn overlapping_files_pay_each_invoice_once() {
     for (name, employees) in [("first", 0..5), ("second", 3..9), ("both", 0..9)] {
         bank.0.user().save(name, payroll(employees));
     }
-    bank.says(&format!("dgt dec send {} 1.01 --tid L-1 --once --key alice.priv", employee(1)));
+    bank.says(&format!("dgt dec send {} 1.01 --tid L-1 --key alice.priv", employee(1)));
     for (name, expected, count, left_out) in [
         ("first", "0 committed", 4, &[3][..]),
         ("second", "0 committed", 4, &[2, 3]),
@@ -93,7 +93,7 @@ fn overlapping_files_pay_each_invoice_once() {
     assert_says(&shown, "warning: the run both pays nobody");
     // The run's id is bound to its lines.
     let (words, object) = outcome(&bank, "run both --tid first --key alice.priv --id-prefix new/");
-    assert_eq!(words, "1 refused invalid");
+    assert_eq!(words, "5 refused not_comparable");
     let advice = ["The run first is already paid, with other lines", "check that --id-prefix is the same"];
     assert_says_all(object["message"].as_str().unwrap(), &advice);
     assert_paid_once(&bank, 9);
@@ -103,18 +103,16 @@ fn overlapping_files_pay_each_invoice_once() {
 fn a_maker_is_stopped_from_paying_out_of_the_wrong_account_or_without_a_checker() {
     let bank = firm(100);
     bank.0.user().save("list.csv", payroll(0..3));
-    bank.says("dgt dec send bank2.pub 50 --key alice.priv");
+    bank.says("dgt dec send bank1.pub 50 --tid own --key alice.priv");
     assert_eq!(
         outcome(&bank, &format!("run list.csv --tid may {MAKER} --now")).0,
         "1 rejected approvals_missing"
     );
     let run = format!("run list.csv --tid may {MAKER}");
-    assert_eq!(
-        [outcome(&bank, &run).0, outcome(&bank, &run).0],
-        ["0 awaiting_approval", "1 awaiting_approval"]
-    );
-    assert_eq!(outcome(&bank, &format!("{run} --now")).0, "1 awaiting_approval");
-    assert_says(&bank.refuses("dgt dec run list.csv --tid may --key bank2.priv"), "--by <firm> is missing");
+    assert_eq!([outcome(&bank, &run).0, outcome(&bank, &run).0], ["4 awaiting_approval"; 2]);
+    assert_eq!(outcome(&bank, &format!("{run} --now")).0, "4 awaiting_approval");
+    let slip = bank.exits(2, "dgt dec run list.csv --tid may --key bank1.priv");
+    assert_says_all(&slip, &["--by may be missing", "--by <firm>"]);
     let mistyped = format!("dgt dec run list.csv --tid june --by {} --key bank1.priv", employee(9));
     assert_says(&bank.refuses(&mistyped), "which does not exist; check the spelling");
     assert_paid_once(&bank, 0);

@@ -15,7 +15,7 @@ use super::{CHECKER, MAKER, assert_paid_once, employee, firm, outcome, payroll};
 fn an_approval_that_a_rejection_overtakes_reports_the_paid_and_the_void_parts() {
     let bank = firm(10_000);
     bank.0.user().save("list.csv", payroll(0..501));
-    bank.says(&format!("dgt dec run list.csv --tid may {MAKER}"));
+    bank.says(&format!("dgt dec run list.csv --tid may --for-approval {MAKER}"));
     let (node, posts, (stall, stalled)) = (bank.0.client(0).url().to_owned(), AtomicUsize::new(0), channel());
     let url = serve_at("127.0.0.1:0", move |request, mut client| {
         if request.posts_batches() && posts.fetch_add(1, Ordering::Relaxed) == 1 {
@@ -25,7 +25,8 @@ fn an_approval_that_a_rejection_overtakes_reports_the_paid_and_the_void_parts() 
         }
         client.write_all(&request.pass_to(&node))
     });
-    let mut approve = bank.0.user().command(&format!("dgt dec approve may {CHECKER} --url {url}"));
+    let mut approve =
+        bank.0.user().command(&format!("dgt dec approve may --file list.csv {CHECKER} --url {url}"));
     let approval = thread::spawn(move || approve.output().unwrap());
     let resume = stalled.recv_timeout(4 * PATIENCE).unwrap();
     for owner in ["bank3", "bank1"] {
@@ -33,8 +34,12 @@ fn an_approval_that_a_rejection_overtakes_reports_the_paid_and_the_void_parts() 
     }
     drop(resume);
     let overtaken = bank.named(&String::from_utf8(approval.join().unwrap().stderr).unwrap());
-    let later = [format!("approve may --file list.csv {CHECKER}"), format!("run list.csv --tid may {MAKER}")];
-    for text in later.map(|command| bank.fails(&format!("dgt dec {command}"))).into_iter().chain([overtaken])
+    let later = [
+        format!("approve may --file list.csv {CHECKER}"),
+        format!("run list.csv --tid may --for-approval {MAKER}"),
+    ];
+    for text in
+        later.map(|command| bank.exits(5, &format!("dgt dec {command}"))).into_iter().chain([overtaken])
     {
         assert_says_all(
             &text,
@@ -43,7 +48,7 @@ fn an_approval_that_a_rejection_overtakes_reports_the_paid_and_the_void_parts() 
         assert!(!text.contains("pending") && !text.contains("same command"), "{text}");
     }
 
-    let again = bank.says(&format!("dgt dec run list.csv --tid rest {MAKER} --strict"));
+    let again = bank.says(&format!("dgt dec run list.csv --tid rest --for-approval {MAKER}"));
     assert_says_all(&again, &["line 2 (L-0) and 499 later lines, paid at 20", "by part 1 of the run may"]);
     assert!(again.lines().count() < 15, "{again}");
     assert_paid_once(&bank, 500);
@@ -58,8 +63,10 @@ fn a_maker_who_is_stopped_halfway_learns_that_parts_are_missing() {
         let is_refused = request.posts_batches() && posts.fetch_add(1, Ordering::Relaxed) > 0;
         if is_refused { response("403 Forbidden") } else { request.pass_to(&node) }
     });
-    for command in [format!("run list.csv --tid may {MAKER} --url {url}"), format!("approve may {CHECKER}")] {
-        let text = bank.fails(&format!("dgt dec {command}"));
+    // The proxy's refusal does not show that the node lacks the batch, so the maker's outcome is unknown.
+    let run = format!("run list.csv --tid may --for-approval {MAKER} --url {url}");
+    for (code, command) in [(3, run), (1, format!("approve may --file list.csv {CHECKER}"))] {
+        let text = bank.exits(code, &format!("dgt dec {command}"));
         assert_says_all(&text, &["1 pending (1), 1 missing (2)", "only 1 of 2 parts are entered"]);
         assert!(!text.contains("further approvals"), "{text}");
     }
@@ -69,9 +76,9 @@ fn a_maker_who_is_stopped_halfway_learns_that_parts_are_missing() {
 fn a_line_that_stops_a_pending_run_is_named_by_its_row_and_id() {
     let bank = firm(100);
     bank.0.user().save("list.csv", payroll(0..3));
-    let single = format!("{} 1.01 --tid L-1 --once --by firm.pub", employee(1));
+    let single = format!("{} 1.01 --tid L-1 --by firm.pub --for-approval", employee(1));
     bank.says(&format!(
-        "dgt dec run list.csv --tid may {MAKER}; for bank in 1 2; do dgt dec send {single} --key bank$bank.priv; done"
+        "dgt dec run list.csv --tid may --for-approval {MAKER}; for bank in 1 2; do dgt dec send {single} --key bank$bank.priv; done"
     ));
     let approve = format!("approve may {CHECKER}");
     assert_says(&bank.refuses(&format!("dgt dec {approve}")), "line 3 (L-1), paid at 20");

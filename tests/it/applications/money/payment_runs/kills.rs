@@ -81,7 +81,8 @@ impl<'a> Killer<'a> {
 fn d8_killed_between_its_parts_a_run_pays_everybody_once() {
     let bank = firm(10_000);
     bank.0.user().save("list.csv", payroll(0..1_001));
-    let (run, approve) = (format!("run list.csv --tid may {MAKER}"), format!("approve may {CHECKER}"));
+    let run = format!("run list.csv --tid may --for-approval {MAKER}");
+    let approve = format!("approve may --file list.csv {CHECKER}");
     let mut killer = Killer::new(&bank, Request::posts_batches);
     // The second process finds its first part rejected, because the first process's batch has overtaken it.
     assert!(killer.kills(&run, 0, Moment::Before) && killer.kills(&run, 1, Moment::After));
@@ -95,10 +96,10 @@ fn d8_killed_between_its_parts_a_run_pays_everybody_once() {
 
     assert!(killer.kills(&approve, 0, Moment::Before) && killer.kills(&approve, 1, Moment::After));
     // The rest no longer fits, and that must not read as if nothing was paid.
-    let drain = "dgt dec send alice.pub 4000 --tid drain --by firm.pub";
+    let drain = "dgt dec send alice.pub 4000 --tid drain --by firm.pub --for-approval";
     bank.says(&format!("{drain} --key bank1.priv; {drain} --key bank2.priv"));
-    assert_eq!(outcome(&bank, &approve).0, "1 incomplete");
-    bank.says("dgt dec send firm.pub 4000 --key alice.priv");
+    assert_eq!(outcome(&bank, &approve).0, "5 incomplete");
+    bank.says("dgt dec send firm.pub 4000 --tid refill --key alice.priv");
     assert_eq!([outcome(&bank, &approve).0, outcome(&bank, &run).0], ["0 committed", "0 already_done"]);
     assert_eq!(bank.balance("firm"), "3994");
     assert_paid_once(&bank, 1_001);
@@ -114,8 +115,9 @@ mod long {
         let bank = firm(30_000);
         bank.0.user().save("list.xlsx", german_workbook(2_000));
         let mut killer = Killer::new(&bank, |_| true);
-        let (run, approve) = (format!("run list.xlsx --tid may {MAKER}"), format!("approve may {CHECKER}"));
-        for (command, repeated) in [(&run, "1 awaiting_approval"), (&approve, "0 already_done")] {
+        let run = format!("run list.xlsx --tid may --for-approval {MAKER}");
+        let approve = format!("approve may --file list.xlsx {CHECKER}");
+        for (command, repeated) in [(&run, "0 awaiting_approval"), (&approve, "0 already_done")] {
             let points = (0..).flat_map(|nth| [(nth, Moment::Before), (nth, Moment::After)]);
             let kills = points.take_while(|(nth, moment)| killer.kills(command, *nth, *moment)).count();
             assert!(kills > 20, "{command} was killed only {kills} times");

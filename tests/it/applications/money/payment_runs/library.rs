@@ -60,7 +60,7 @@ fn a_failure_after_the_first_part_is_incomplete_and_a_retry_pays_the_rest() {
         matches!(error, PaymentError::RunRefused(_)) && error.to_string().contains("paid earlier"),
         "{error}"
     );
-    bank.says("dgt dec send alice.pub 300 --key bob.priv");
+    bank.says("dgt dec send alice.pub 300 --tid back --key bob.priv");
     assert!(!wallet.pay_run("may", &lines).unwrap().is_repeat);
     assert!(wallet.pay_run("may", &lines).unwrap().is_repeat);
     let balance = |name| bank.balance(name).parse::<u64>().unwrap();
@@ -94,7 +94,7 @@ fn a_rejected_part_is_not_final_while_another_part_is_pending() {
     bank.says(
         "dgt keygen team --key-dir .; dgt dec account open --owners 2 alice.pub bob.pub --key team.priv",
     );
-    bank.says("dgt dec send team.pub 600 --key alice.priv");
+    bank.says("dgt dec send team.pub 600 --tid opening --key alice.priv");
     let (team, bob) = (bank.account("team"), bank.private_key("bob"));
     let client = Client::builder(bank.0.client(0).url()).no_proxy().build().unwrap();
     let other = Wallet::new(client.signer(&bob).unwrap());
@@ -110,24 +110,21 @@ fn a_rejected_part_is_not_final_while_another_part_is_pending() {
 }
 
 #[test]
-fn a_checker_does_not_enter_a_run_again_that_is_withdrawn_before_the_plan() {
+fn a_checker_approves_a_run_only_with_its_lines() {
     let bank = Bank::new();
     bank.says(
         "dgt keygen team --key-dir .; dgt dec account open --owners 2 alice.pub bob.pub --key team.priv
-         dgt dec send team.pub 600 --key alice.priv",
+         dgt dec send team.pub 600 --tid opening --key alice.priv",
     );
     let (team, node) = (bank.account("team"), bank.0.client(0).url().to_owned());
     let client = Client::builder(&node).no_proxy().build().unwrap();
     let maker = Wallet::new(client.signer(&bank.private_key("bob")).unwrap()).of_account(team);
     assert!(!maker.approve_run("may", Some(&salaries(2))).unwrap().is_paid);
-    let url = serve(move |request| {
-        if request.target().contains("/run-plan") {
-            maker.cancel("may").unwrap();
-        }
-        request.pass_to(&node)
-    });
-    let checker = wallet_at(&bank, &url).of_account(team);
+    let checker = wallet_at(&bank, &node).of_account(team);
     let error = checker.approve_run("may", None).unwrap_err();
-    assert!(error.to_string().contains("no longer pending"), "{error}");
-    assert_eq!(checker.pending().count(), 0);
+    assert!(error.to_string().contains("must name the run's lines"), "{error}");
+    assert_paid_once(&bank, 0);
+    let lines = checker.run_lines(&checker.run("may").unwrap()).unwrap().unwrap();
+    assert!(checker.approve_run("may", Some(&lines)).unwrap().is_paid);
+    assert_paid_once(&bank, 2);
 }

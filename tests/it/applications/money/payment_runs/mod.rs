@@ -25,7 +25,7 @@ fn firm(coins: u64) -> Bank {
     bank.says(&format!(
         "dgt keygen firm --key-dir .
         dgt dec account open --owners 2 bank1.pub bank2.pub bank3.pub --key firm.priv
-        for bank in 1 2; do dgt dec payout sale {coins} --to firm.pub --tid firm --key bank$bank.priv; done"
+        for bank in 1 2; do dgt dec payout sale {coins} --to firm.pub --tid firm --for-approval --key bank$bank.priv; done"
     ));
     bank
 }
@@ -126,10 +126,10 @@ mod long {
         let bank = firm(30_000);
         bank.0.user().save("Löhne.xlsx", german_workbook(2_000));
         let figures = "run januar from <firm>: 2000 payments, sum 21990\n";
-        let entered = bank.says(&format!("dgt dec run Löhne.xlsx --tid januar {MAKER} --strict"));
+        let entered = bank.says(&format!("dgt dec run Löhne.xlsx --tid januar --for-approval {MAKER}"));
         assert_says_all(&entered, &[figures, "part 4 of 4", "line 2005 is a total, and agrees"]);
         assert_eq!(bank.balance("firm"), "30000");
-        assert_says(&bank.says(&format!("dgt dec approve januar {CHECKER}")), figures);
+        assert_says(&bank.says(&format!("dgt dec approve januar --file Löhne.xlsx {CHECKER}")), figures);
         assert_eq!(bank.balance("firm"), "8010");
         assert_paid_once(&bank, 2_000);
     }
