@@ -71,6 +71,11 @@ impl Claim {
             true => ClaimVerb::Withdraw,
             false => {
                 let owners = node.signers(&self.owners)?;
+                let wanted = owners.clone().unwrap_or_else(|| Signers::only(claimable.account()));
+                if before.claim.is_none() && are_same(&wanted, &typed(&before.owners)?) {
+                    writeln!(out, "the account {} already has these owners", claimable.account())?;
+                    return Ok(Report::default());
+                }
                 ClaimVerb::Claim(claimable.review(node, &before, owners, is_claimant)?)
             }
         };

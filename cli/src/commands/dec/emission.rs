@@ -8,7 +8,7 @@ use clap::{Args, value_parser};
 use ledger_types::TransactionId;
 use ledger_types::proto::client as proto;
 use txfamilies::BatchSigner as _;
-use txfamilies::dec::{Charter, Coin, CoinPool, CoinVotes, Command, Decimal, Label, RecordName};
+use txfamilies::dec::{Charter, Coin, CoinPool, CoinVotes, Command, Decimal, Label, RecordName, Ticket};
 
 use super::charter;
 use super::lookup::Lookup;
@@ -98,14 +98,14 @@ impl Emission {
 
         // Sign only now, because a person may have taken longer than a signed command is valid.
         let vote = voter.ticket(Command::Emission(Box::new(charter.clone())))?;
-        let mut transactions = vec![voter.sign(&vote, dgt_client::new_nonce()?)?];
-        // In one batch, no interruption can leave the coin issued but not paid out. Among several members the coins stay
-        // in the pool, where a vote can still give them other issuers.
-        if is_alone {
-            transactions.push(payout_of_total(&caller, &voter, &charter)?);
-        }
-        let sent = match voter.commit(out, transactions, &[]) {
-            Ok(sent) => sent,
+        // Among several members the coins stay in the pool, where a vote can still give them other issuers.
+        let result = if is_alone {
+            issue_and_pay_out(out, &caller, &voter, &vote, &charter)
+        } else {
+            voter.vote(out, &vote)
+        };
+        let report = match result {
+            Ok(report) => report,
             Err(error) if error.is::<BatchRejected>() => {
                 // The batch of an interrupted run may have been committed since the check above.
                 return match caller.node.record::<Coin>(&RecordName::Coin) {
@@ -115,18 +115,10 @@ impl Emission {
             }
             Err(error) => return Err(error),
         };
-        if sent == Sent::Committed {
-            let (what, account) = (format!("{} {}", charter.total, charter.name), caller.account());
-            if is_alone {
-                writeln!(out, "issued {what}, and paid all of it to {account}")?;
-            } else {
-                writeln!(out, "voted to issue {what}")?;
-            }
-        }
         if is_alone {
-            return Ok(Report::default());
+            return Ok(report);
         }
-        Ok(self.with_next_steps(with_state_of_vote(Report::default(), caller.node, &charter), &charter, &voters))
+        Ok(self.with_next_steps(with_state_of_vote(report, caller.node, &charter), &charter, &voters))
     }
 
     /// The caller's wallet if its key may vote, and otherwise a wallet with the admin key of the node's folder.
@@ -212,6 +204,23 @@ impl Emission {
             key.unwrap_or_default()
         )
     }
+}
+
+/// Both share a batch, so that no interruption can leave the coin issued but not paid out.
+fn issue_and_pay_out(
+    out: &mut dyn Write,
+    issuer: &Wallet<'_>,
+    voter: &Wallet<'_>,
+    vote: &Ticket,
+    charter: &Charter,
+) -> Result<Report> {
+    let transactions =
+        vec![voter.sign(vote, dgt_client::new_nonce()?)?, payout_of_total(issuer, voter, charter)?];
+    if voter.commit(out, transactions, &[])? == Sent::Committed {
+        let Charter { total, name, .. } = charter;
+        writeln!(out, "issued {total} {name}, and paid all of it to {}", issuer.account())?;
+    }
+    Ok(Report::default())
 }
 
 /// The issuer's transaction that pays the whole minting pool to its own account, for a batch that `voter` signs.

@@ -7,7 +7,7 @@ use dgt_client::{Approval, Intent, Payment, PaymentError};
 use ledger_types::proto::client as proto;
 use txfamilies::BatchSigner as _;
 use txfamilies::dec::{
-    Account, BalanceChange, Instruction, Payer, RecordName, Tally, Ticket, Trade, TransferStatus,
+    Account, BalanceChange, Command, Instruction, Payer, RecordName, Tally, Ticket, Trade, TransferStatus,
 };
 
 use super::cautions;
@@ -82,11 +82,36 @@ impl Wallet<'_> {
     fn give_without_id(&self, out: &mut dyn Write, command: Instruction) -> Result<Given> {
         self.check(&command)?;
         let ticket = self.ticket(command)?;
+        if matches!(ticket.instruction.command(), Some(Command::Emission(_) | Command::Appoint(_))) {
+            return Ok(Given { report: self.vote(out, &ticket)?, approval: None });
+        }
         let transaction = self.sign(&ticket, dgt_client::new_nonce()?)?;
         if self.commit(out, vec![transaction], &[&ticket])? == Sent::Pending {
             return Ok(pending());
         }
         Ok(Given { report: Report::default(), approval: None })
+    }
+
+    /// Commits a member's vote. Only its receipt shows whether the command is executed, or needs more votes.
+    pub(super) fn vote(&self, out: &mut dyn Write, ticket: &Ticket) -> Result<Report> {
+        let batch = self.key.round_of(vec![self.sign(ticket, dgt_client::new_nonce()?)?], 1)?;
+        let sent = commit(out, self.node.0, &batch, &[], self.wait).map_err(super::failure::with_advice)?;
+        if sent == Sent::Pending {
+            return Ok(pending().report);
+        }
+        let events = self.node.events(&batch.transactions[0].header_signature, &batch.header_signature);
+        let events = events.map_err(|error| {
+            let problem = "the vote is committed, but dgt cannot tell whether more votes are needed";
+            Report::of(Outcome::Unknown).failing(error.context(problem))
+        })?;
+        let request = self.request(ticket);
+        let Some(tally) = events.iter().find_map(Tally::of_event) else {
+            writeln!(out, "{}", request.done(None))?;
+            return Ok(Report::default());
+        };
+        let Tally { approvals, needed } = tally;
+        writeln!(out, "{approvals} of {needed} have voted, nothing changed yet: {}", request.asks(None))?;
+        Ok(standing::awaiting(tally).step_only())
     }
 
     /// Commits signed commands in one batch, and prints what their `tickets` have done.
