@@ -31,7 +31,7 @@ impl Request {
     }
 
     pub fn posts_batches(&self) -> bool {
-        self.head.starts_with("POST /batches ") || self.head.starts_with("POST /batches?seen=")
+        self.head.starts_with("POST /batches ") || self.head.starts_with("POST /batches?")
     }
 
     pub fn header(&self, name: &str) -> Option<&str> {

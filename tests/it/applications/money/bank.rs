@@ -6,6 +6,7 @@ use tests::binary::Ran;
 use tests::load::fresh;
 use tests::money::{Payer, emission, payout};
 use tests::testnet::Testnet;
+use tests::user::User;
 use tests::wait::now_ms;
 use txfamilies::dec::{AccountId, Instruction, Ticket};
 
@@ -19,20 +20,25 @@ pub(super) fn ticket(tid: &str, instruction: impl Into<Instruction>) -> Ticket {
     Ticket { tid: Some(tid.parse().unwrap()), ..Ticket::new(instruction, now_ms()) }
 }
 
+/// Makes the keys and the coin of [`Bank::new`].
+pub(super) fn issue_coin(user: &User) {
+    user.save("coin.toml", COIN);
+    user.ok(&format!(
+        "{KEYGEN}
+        dgt dec emission coin.toml --key net/keys/admin.priv
+        for bank in 1 2; do
+            dgt dec payout sale 1000 --to alice.pub --tid first --for-approval --key bank$bank.priv
+        done"
+    ));
+}
+
 pub(super) struct Bank(pub(super) Testnet);
 
 impl Bank {
     /// Issues the coin of docs/build/coin.md, and gives alice 1,000.
     pub(super) fn new() -> Self {
         let bank = Self(Testnet::start(1, 1));
-        bank.0.user().save("coin.toml", COIN);
-        bank.says(&format!(
-            "{KEYGEN}
-            dgt dec emission coin.toml --key net/keys/admin.priv
-            for bank in 1 2; do
-                dgt dec payout sale 1000 --to alice.pub --tid first --for-approval --key bank$bank.priv
-            done"
-        ));
+        issue_coin(&bank.0.user());
         bank
     }
 

@@ -24,7 +24,9 @@ fn company() -> (Testnet, User) {
         dgt proposal create sawtooth.settings.vote.authorized_keys=$(cat net/keys/admin.pub beta.pub gamma.pub | paste -sd,) {ALPHA}
         dgt member enrol first.priv second.priv --role treasurer {ALPHA}
         for it in maker checker; do dgt member enrol $it.priv --role $it {ALPHA}; done
-        for it in bank1 bank2; do dgt dec payout sale 250 --to member:alpha:treasurer --tid P --key $it.priv; done"
+        for it in bank1 bank2; do
+            dgt dec payout sale 250 --to member:alpha:treasurer --tid P --for-approval --key $it.priv
+        done"
     ));
     (network, user)
 }
@@ -48,14 +50,14 @@ fn a_company_regains_the_account_that_left_with_an_employee() {
     user.refused(&format!("{CLAIM} {owners} --key second.priv"), "only a member's admin key");
     user.refused(&format!("{CLAIM} {owners} --key beta.priv"), "only the account's own member can make one");
     user.refused(&format!("dgt dec account claim bank1.pub {ALPHA}"), "only such accounts can be claimed");
-    let claimed = said(&user, &format!("dgt dec account claim {account} {owners} {ALPHA}"));
+    let claimed = said(&user, &format!("dgt dec account claim {account} {owners} --for-approval {ALPHA}"));
     assert_says_all(&claimed, &["1 of 2 have voted", "belongs to can complete the claim alone"]);
     assert!(!claimed.contains("warning"), "{claimed}");
     for command in [
         "account show member:alpha:treasurer",
         "approvals",
         "approvals --key second.priv",
-        "send second.pub 1 --by member:alpha:treasurer --tid S --key second.priv",
+        "send second.pub 1 --by member:alpha:treasurer --tid S --for-approval --key second.priv",
     ] {
         let warned = said(&user, &format!("dgt dec {command}"));
         assert_says_all(
@@ -81,11 +83,13 @@ fn a_company_regains_the_account_that_left_with_an_employee() {
     user.refused(&vote, "no claim to this account is pending");
 
     // The voter may name the owners in another order.
-    user.ok(&format!("{CLAIM} --owners 2 member:alpha:checker member:alpha:maker {ALPHA}"));
+    user.run(&format!("{CLAIM} --owners 2 member:alpha:checker member:alpha:maker {ALPHA}")).failed(4);
     assert_says(&said(&user, &vote), "the claim has taken effect");
-    user.refused(&vote, "already has these owners");
-    user.ok("dgt dec send member:alpha 250 --by member:alpha:treasurer --tid out --as maker --key maker.priv
-        dgt dec approve out --as checker --key checker.priv");
+    assert_says(&user.ok(&vote), "already has these owners");
+    let order = "dgt dec send member:alpha 250 --by member:alpha:treasurer --tid out";
+    user.ok(&format!("{order} --for-approval --as maker --key maker.priv"));
+    let transaction = user.json("dgt dec approvals out")[0]["transaction"].take();
+    user.ok(&format!("dgt dec approve out --transaction {transaction} --as checker --key checker.priv"));
     assert_eq!(user.ok("dgt dec balance member:alpha"), "250\n");
 }
 
@@ -161,7 +165,7 @@ mod long {
         user.ok("dgt dec token define BOND --key bank1.priv
         dgt dec trade offer BOND 9 --price 1 --to first.pub --until 300d --tid gift --as treasurer --key first.priv");
         let claim = format!("{CLAIM} --owners 2 member:alpha:maker member:alpha:checker");
-        let done = said(&user, &format!("{claim} {ALPHA}; {claim} --key beta.priv"));
+        let done = said(&user, &format!("{claim} --for-approval {ALPHA}; {claim} --key beta.priv"));
         assert_says_all(
             &done,
             &["the claim has taken effect", "still offers 9 of BOND", "under the id gift"],

@@ -44,9 +44,9 @@ fn the_default_key_can_spend_the_total_at_once_and_holds_every_office() {
     let user = node.user();
     user.ok(&format!("{ISSUE} --strict; dgt keygen bob --key-dir ."));
     // The consortium's account would refuse both the amount and a second payment within a second.
-    user.ok("dgt dec send bob.pub 200000.25; dgt dec send bob.pub 0.01");
+    user.ok("dgt dec send bob.pub 200000.25 --tid A; dgt dec send bob.pub 0.01 --tid B");
     assert_eq!([balance(&user, "bob"), balance(&user, ".dgt/keys/default")], ["200000.26", "799999.74"]);
-    user.refused("dgt dec send bob.pub 0.001", "decimal");
+    user.refused("dgt dec send bob.pub 0.001 --tid C", "decimal");
     user.ok("dgt dec govern bob.pub --freeze");
 
     assert_eq!(user.json(ISSUE)["outcome"], "already_done");
@@ -106,11 +106,9 @@ fn a_retry_that_the_first_batch_overtakes_reports_the_coin_as_issued() {
         request.pass_to(&url)
     });
     let user = node.user().with("DGT_API_URL", relay);
-    let advice = user.fails(&format!("{ISSUE} --wait 1"));
+    assert_says(&user.run(&format!("{ISSUE} --wait 1")).failed(3), "may still be committed");
     assert_no_coin(&user);
-    let retry = user.run(&suggested(&advice, "dgt dec emission").replace("--wait 1", ""));
-    assert_eq!(retry.code, Some(0), "{retry:?}");
-    assert_says(&retry.stderr, "already issued: 1000000 Credit");
+    assert_says(&user.ok(ISSUE), "already issued: 1000000 Credit");
     assert_eq!(balance(&user, ".dgt/keys/default"), "1000000");
 }
 
@@ -130,9 +128,9 @@ fn several_members_vote_for_the_printed_terms_after_a_warning() {
     let node = node_of_three_members();
     let user = node.user();
     let issue = format!(r#"dgt dec emission --name "Bob's \"Gold\" \\ €" --total 500 {ADMIN}"#);
-    for strict in ["", "--strict"] {
+    for (strict, code) in [("", 2), ("--strict", 1)] {
         assert_says_all(
-            &user.fails(&format!("{issue} {strict}")),
+            &user.run(&format!("{issue} {strict}")).failed(code),
             &["3 members", "can never be changed", "add --yes"],
         );
     }
@@ -142,19 +140,24 @@ fn several_members_vote_for_the_printed_terms_after_a_warning() {
     assert_eq!(vote["outcome"], "awaiting_approval");
     let terms = vote["terms"].as_str().unwrap();
     // A retry is the same member's vote again.
-    let advice = user.run(&format!("{issue} --yes")).stderr;
-    assert_says_all(&advice, &["approval 1 of 2", terms]);
+    let advice = user.ok(&format!("{issue} --yes 2>&1"));
+    assert_says_all(&advice, &["1 of 2 have voted, nothing changed yet", terms]);
     assert_no_coin(&user);
 
     user.save("coin.toml", terms);
-    let split = user.run(&format!("{} --yes", issue.replace("admin.priv", "admin2.priv"))).stderr;
-    assert_says_all(&split, &["approval 1 of 2", "has voted for other terms", "agree on one terms file"]);
-    assert_says(&user.run("dgt dec emission coin.toml --key net/keys/admin2.priv").stderr, "issued: 500");
+    let split = user.ok(&format!("{} --yes 2>&1", issue.replace("admin.priv", "admin2.priv")));
+    assert_says_all(&split, &["1 of 2 have voted", "has voted for other terms", "agree on one terms file"]);
+    assert_says(&user.ok("dgt dec emission coin.toml --key net/keys/admin2.priv 2>&1"), "issued: 500");
     let payout = suggested(&advice, "dgt dec payout");
-    assert_says_all(&user.run(&issue).stderr, &["already issued", payout]);
+    assert_says_all(&user.ok(&format!("{issue} 2>&1")), &["already issued", payout]);
     user.refused(&payout.replace(ADMIN, ""), "pass an issuer's key");
     user.ok(payout);
     assert_eq!(balance(&user, "net/keys/admin"), "500");
+
+    for (voter, outcome) in [("admin", "awaiting_approval"), ("admin2", "committed")] {
+        let vote = format!("dgt dec appoint --admin net/keys/admin2.pub --key net/keys/{voter}.priv");
+        assert_eq!(user.json(&vote)["outcome"], outcome);
+    }
 }
 
 #[test]

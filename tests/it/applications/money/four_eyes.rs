@@ -11,7 +11,7 @@ const TREASURY: &str = "--by member:alpha:treasury";
 const FUNDS: &str = r#"$ for name in alice spare; do dgt keygen $name --key-dir .; done
 $ dgt member enrol alice.priv --key net/keys/admin.priv
 $ dgt dec emission --name Coin --total 1000 --key net/keys/admin.priv
-$ dgt dec send alice.pub 100 --key net/keys/admin.priv
+$ dgt dec send alice.pub 100 --tid funds --key net/keys/admin.priv
 "#;
 
 /// The manual's treasury, which a maker and a checker own.
@@ -67,7 +67,9 @@ fn o4_a_key_that_is_maker_and_checker_is_doubted_listed_and_named() {
     }
 
     for role in ["maker", "checker"] {
-        user.ok(&format!("dgt dec send alice.pub 1 --tid T1 --once {TREASURY} --as {role} --key spare.priv"));
+        user.ok(&format!(
+            "dgt dec send alice.pub 1 --tid T1 --for-approval {TREASURY} --as {role} --key spare.priv"
+        ));
     }
     assert_eq!(signers(&transfer(&network, &user, "member:alpha:treasury", "T1")), ["alpha/spare"; 2]);
     assert_says(&user.ok(&format!("dgt dec transfer T1 {TREASURY}")), "alpha/spare");
@@ -129,22 +131,24 @@ mod long {
             "dgt member enrol spare.priv --role maker {ADMIN} && dgt keygen fund --key-dir . && \
          dgt member enrol fund.priv {ADMIN} && \
          dgt dec account open --owners 3 member:alpha:maker member:alpha:checker member:alpha --key fund.priv && \
-         dgt dec send fund.pub 5 --key alice.priv"
+         dgt dec send fund.pub 5 --tid fund --key alice.priv"
         ));
-        let send =
-            |signer: &str| user.ok(&format!("dgt dec send alice.pub 1 --tid T2 --by fund.pub {signer}"));
+        let send = |signer: &str| {
+            user.ok(&format!("dgt dec send alice.pub 1 --tid T2 --by fund.pub --for-approval {signer}"))
+        };
         let status = || transfer(&network, &user, "fund.pub", "T2");
         send("--as maker --key maker-1.priv");
         assert_eq!(signers(&status()["pending"]), ["alpha/maker-1"]);
         send("--as checker --key checker-1.priv");
-        user.ok("dgt dec cancel T2 --by fund.pub --as maker --key maker-1.priv");
+        user.ok("dgt dec cancel T2 --withdraw --by fund.pub --as maker --key maker-1.priv");
         assert_eq!(signers(&status()), ["alpha/checker-1"]);
         send("--as maker --key spare.priv");
         assert_eq!(signers(&status()), ["alpha/checker-1", "alpha/spare"]);
         send(ADMIN);
 
         // Later writes to the id's record and a removal do not change who signed.
-        user.refused("dgt dec reject T2 --by fund.pub --as maker --key maker-1.priv", "too late");
+        let late = user.run("dgt dec reject T2 --by fund.pub --as maker --key maker-1.priv");
+        assert_says(&late.failed(5), "too late");
         user.ok(&format!("dgt member remove spare {ADMIN}"));
         assert_eq!(status()["status"], "done");
         assert_eq!(signers(&status()), ["alpha", "alpha/checker-1", "alpha/spare"]);

@@ -17,13 +17,14 @@ fn the_repeat_of_a_pending_payment_says_that_it_is_pending() {
     let bank = Bank::new();
     bank.open_joint("joint");
     let send = "dgt dec send bob.pub 40 --by joint.pub --tid R-7 --key bank1.priv";
-    bank.says(send);
-    let frozen = format!("dgt dec govern joint.pub --freeze --key admin.priv; {send}");
-    for repeat in [send, &send.replace(" 40 ", " 41 "), &frozen] {
-        let error = bank.fails(repeat);
-        assert!(!error.contains("nothing was paid"), "{error}");
-        assert_says(&error, "R-7 is still pending, 1 of 2: pay 40 from <joint> to <bob>");
-    }
+    let first = bank.exits(4, send);
+    assert_says(&first, "1 of 2 have approved R-7, nothing paid yet: pay 40 from <joint> to <bob>");
+    assert_eq!(bank.exits(4, send), first);
+    let error = bank.refuses(&send.replace(" 40 ", " 41 "));
+    assert!(!error.contains("nothing was paid"), "{error}");
+    assert_says(&error, "R-7 is still pending, 1 of 2: pay 40 from <joint> to <bob>");
+    bank.says("dgt dec govern joint.pub --freeze --key admin.priv");
+    assert_eq!(bank.exits(4, send), first);
     let shown = bank.0.user().json("dgt dec transfer R-7 --by joint.pub --fresh");
     assert_eq!([&shown["status"], &shown["pending"]["needed"]], [&json!("pending"), &json!(2)]);
     assert_says(&bank.refuses("dgt dec transfer R-7 --by joint.pub --proof"), "is pending");
@@ -34,8 +35,8 @@ fn the_repeat_of_a_pending_payment_says_that_it_is_pending() {
         .user()
         .save("record.json", bank.0.client(0).get(&format!("/state/{address}?proof=true")).to_string());
     let checked = bank.run("dgt verify-proof record.json --network net/network.toml");
-    assert_says(&checked.stderr, "this proves no payment");
-    assert_says(&checked.ok(), "executed: false");
+    assert_says(&checked.stdout, "executed: false");
+    assert_says(&checked.failed(4), "this proves no payment");
 }
 
 #[test]
@@ -54,7 +55,7 @@ fn the_history_has_the_transfer_ids_and_its_csv_keeps_its_columns() {
 
 #[test]
 #[ignore = "slow"]
-fn a_payment_that_a_policy_refuses_is_finished_and_its_id_is_still_looked_up() {
+fn a_payment_that_a_policy_refuses_fails_only_if_its_id_has_not_paid() {
     let bank = Bank::new();
     let (send, admin) = ("dgt dec send bob.pub 1 --key alice.priv", "--key net/keys/admin.priv");
     bank.says(&format!(
@@ -63,9 +64,11 @@ fn a_payment_that_a_policy_refuses_is_finished_and_its_id_is_still_looked_up() {
         dgt identity policy create denied \"DENY_KEY $(cat alice.pub)\" 'PERMIT_KEY *' {admin}
         dgt identity role create transactor denied {admin}"
     ));
-    assert_says(&bank.refuses(send), "nothing is paid so far");
-    assert_eq!(bank.run("ls .dgt/unfinished").ok(), "");
-    assert_says(&bank.refuses(&format!("{send} --tid R-1")), "already paid");
+    bank.expect_outcomes(&[
+        (&format!("{send} --tid R-2"), "1 refused node"),
+        (&format!("{send} --tid R-1"), "0 already_done"),
+    ]);
+    assert_eq!(bank.balance("bob"), "1");
 }
 
 #[test]
@@ -83,14 +86,14 @@ fn a_rejection_is_explained_by_the_node_or_not_at_all() {
                 }
             })
         };
-    let send = "dgt dec send bob.pub 1 --by alice.pub --tid R-1 --once --key alice.priv";
+    let send = "dgt dec send bob.pub 1 --by alice.pub --tid R-1 --key alice.priv";
     bank.says(send);
-    assert_says(&bank.fails(send), "already paid");
+    assert_says(&bank.prints(send), "already paid");
     for status in ["404 Not Found", "400 Bad Request"] {
-        let error = bank.fails(&format!("{send} --url {}", failing(status)));
+        let error = bank.exits(3, &format!("{send} --url {}", failing(status)));
         assert!(error.contains("the outcome is unknown") && !error.contains("nothing was paid"), "{error}");
     }
-    assert_says(&bank.refuses(&send.replace("R-1", "\u{feff}R-1")), "must be printable");
+    assert_says(&bank.exits(2, &send.replace("R-1", "\u{feff}R-1")), "must be printable");
 }
 
 #[test]
@@ -103,8 +106,8 @@ fn a_node_that_can_neither_write_nor_confirm_its_head_calls_no_id_unpaid() {
             true => response("503 Service Unavailable"),
             false => request.pass_to(&node),
         });
-    let send = format!("dgt dec send bob.pub 1 --tid R-1 --key alice.priv --url {cut_off}");
-    assert_says(&bank.fails(&send), "the outcome is unknown");
+    let send = format!("dgt dec send bob.pub 1 --tid R-1 --key alice.priv --wait 1 --url {cut_off}");
+    assert_says(&bank.exits(3, &send), "the outcome is unknown");
 }
 
 #[test]
@@ -126,7 +129,7 @@ mod long {
     use super::*;
 
     #[test]
-    #[ignore = "slow"]
+    #[ignore = "needs jq"]
     fn the_pages_on_money_and_tokens_work() {
         let network = Testnet::start(1, 1);
         let user = network.user();

@@ -7,6 +7,7 @@ use tests::money::{Payer, batches, commit_everywhere, pay};
 use tests::page::Page;
 use tests::random::Random;
 use tests::testnet::Testnet;
+use tests::tools;
 use txfamilies::dec::{AccountId, Decimal};
 
 use crate::applications::money::rest::check_schemas;
@@ -18,6 +19,7 @@ const FAR: usize = 6;
 
 /// The transcripts of the pages on money and on tokens from top to bottom, then the reference's, which continues them.
 pub(super) fn examples() -> String {
+    tools::require("jq");
     let [money, tokens, trades] = ["build/money.md", "build/tokens.md", "reference/trades.md"]
         .map(|page| Page::read(format!("docs/{page}")));
     // The harness starts this network itself, so that it uses free ports and is stopped if a test fails.
@@ -31,12 +33,13 @@ pub(super) fn examples() -> String {
 
 /// An extra transcript that covers the commands for which the pages have no example.
 pub(super) const OTHER_COMMANDS: &str = "\
-$ dgt dec hold second alice.pub 1 --until 1d --key bob.priv && dgt dec refund second --payer bob.pub --key alice.priv
-$ dgt dec hold third alice.pub 1 --until 1d --key bob.priv && dgt dec account show bob.pub
+$ dgt dec hold second alice.pub 1 --until 1d --tid second --key bob.priv
+$ dgt dec refund second --payer bob.pub --tid second-back --key alice.priv
+$ dgt dec hold third alice.pub 1 --until 1d --tid third --key bob.priv && dgt dec account show bob.pub
 ...name: third...
 ...token: GOLD...
 $ dgt dec sell $(cat bicycle.id) 1 --key bob.priv && dgt dec sell $(cat bicycle.id) --withdraw --key bob.priv
-$ dgt dec buy $(cat bicycle.id) 1 --key alice.priv
+$ dgt dec buy $(cat bicycle.id) 1 --tid withdrawn --key alice.priv
 error: ...The target is not for sale...
 $ dgt dec exchange accept offer.txt GOLD 2.5 --price 20 --key bob.priv
 error: ...already been transferred...
@@ -53,11 +56,11 @@ $ dgt dec exchange settle paid.txt GOLD 1 --price 9 --key alice.priv
 error: ...the offer's price is 2, not 9...
 $ dgt dec exchange settle paid.txt IRON 1 --price 2 --key alice.priv
 error: ...the offer is for 1 of GOLD, but this command expects 1 of IRON...
-$ dgt dec send $(cat bicycle.id) 1 --key alice.priv
+$ dgt dec send $(cat bicycle.id) 1 --tid target --key alice.priv
 error: ...is a target (an item for sale), not an account...
-$ dgt dec token burn GOLD 1 --key bob.priv && dgt dec token show GOLD -F json && dgt dec token list -F csv
+$ dgt dec token burn GOLD 1 --tid worn --key bob.priv && dgt dec token show GOLD -F json && dgt dec token list -F csv
 GOLD,fungible,99,...
-$ dgt dec token transfer DEED --item plot-7 --to alice.pub --key bob.priv && dgt dec token list DEED
+$ dgt dec token transfer DEED --item plot-7 --to alice.pub --tid plot-back --key bob.priv && dgt dec token list DEED
 plot-7...0x...
 $ dgt dec alias b@example.org bob.pub --key net/keys/admin.priv && dgt dec govern b@example.org --freeze --key net/keys/admin.priv
 $ dgt dec account set --status off --key alice.priv && dgt dec account list
@@ -67,7 +70,7 @@ $ dgt dec account list
 $ dgt dec alias b@example.org --disable --key net/keys/admin.priv && dgt dec balance b@example.org
 error: ...is disabled...
 $ dgt dec cancel void --key alice.priv && dgt dec send bob.pub 1 --tid void --key alice.priv
-error: ...has already been used...
+error: nothing was paid: the transfer id void was rejected for ever ...
 $ dgt dec faucet bob.pub 1 --key bob.priv
 error: ...has no faucet...
 $ dgt keygen bank3 --key-dir .
@@ -75,28 +78,30 @@ $ dgt dec account open --owners 2 alice.pub bob.pub --key bank3.priv && dgt dec 
 ...needed: 2...
 ";
 
-/// Two mistakes, made while the consortium's payment S1 is pending.
+/// A repeat and a mistake, made while the consortium's payment S1 is pending.
 const MISTAKES: &str = "\
 $ dgt dec emission coin.toml --key net/keys/admin.priv
-error: INVALID: The emission has already been made ...
+already issued: 10000000 DEC. Nothing was changed
 $ dgt dec send alice.pub 300 --tid S1 --key bank3.priv
-error: nothing was sent: this key is a signer of a pending command with this transfer id: ...
---by 0x... is missing, so this command would use the key's own account...
+error: nothing was sent: --by may be missing. The transfer id S1 is pending for 0x...
+[exit code 2]
 ";
 
 /// The commands of a consortium's offices for which the page on its coin has no example.
 const OFFICES: &str = "\
-$ dgt dec burn 5 --tid B --key bank1.priv && dgt dec burn 5 --tid B --key bank3.priv && dgt dec supply -F json
+$ dgt dec burn 5 --tid B --for-approval --key bank1.priv
+$ dgt dec burn 5 --tid B --key bank3.priv && dgt dec supply -F json
 ...burnt...5...
 $ dgt dec alias a@example.org alice.pub --key admin.priv && dgt dec govern a@example.org --freeze --key admin.priv
 $ dgt dec appoint --issuers 1 net/keys/admin.pub --key net/keys/admin.priv
-$ dgt dec payout sale 1 --to bank1.pub --key net/keys/admin.priv && dgt dec supply --check
+$ dgt dec payout sale 1 --to bank1.pub --tid sale-1 --key net/keys/admin.priv && dgt dec supply --check
 total 10000000 = accounts 5001 + holds 0 + pools 9994994 + burnt 5
 ";
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "needs jq"]
 fn the_page_on_a_consortiums_coin_works() {
+    tools::require("jq");
     let network = Testnet::start(1, 1);
     let (user, page) = (network.user(), Page::read("docs/build/coin.md"));
     assert_eq!(page.block("terms"), COIN);
@@ -129,7 +134,8 @@ mod long {
         let mut net = Testnet::start(2, 4);
         let (user, far) = (net.user(), net.user_of(FAR));
         user.follow(&(examples() + OTHER_COMMANDS));
-        let to_alias = format!("dgt dec send {} 1 --key alice.priv", AccountId::of_text("b@example.org"));
+        let to_alias =
+            format!("dgt dec send {} 1 --tid alias --key alice.priv", AccountId::of_text("b@example.org"));
         user.refused(&to_alias, "is the id of an alias");
         check_schemas(net.client(0), user.ok("dgt dec account id bob.pub").trim());
 

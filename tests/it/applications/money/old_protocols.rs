@@ -10,10 +10,10 @@ use txfamilies::dec::{AccountOptions, Command, Signers, Ticket};
 use crate::applications::money::bank::{Bank, ticket};
 
 const VOTER: &str = "--key net/keys/admin.priv";
-const SEND: &str = "dgt dec send bob.pub 10 --key alice.priv";
+const SEND: &str = "dgt dec send bob.pub 10 --tid S --key alice.priv";
 
 #[test]
-fn writes_wait_for_the_vote_but_reads_and_cancellations_do_not() {
+fn writes_wait_for_the_vote_but_reads_and_withdrawals_do_not() {
     let bank = Bank::under_protocol(6);
     let user = bank.0.user();
     bank.says("dgt keygen joint --key-dir .");
@@ -29,31 +29,33 @@ fn writes_wait_for_the_vote_but_reads_and_cancellations_do_not() {
     user.save("list.csv", "id,to,amount\nL-1,bob.pub,1\n");
     let head = bank.0.client(0).head();
 
-    for line in [
-        SEND,
-        "dgt dec approve T --key bank2.priv",
-        "dgt dec run list.csv --tid may --key alice.priv",
-        "dgt container put notes id=1 --key alice.priv",
-        "dgt container put notes id=1 --idempotency-key K --key alice.priv",
-        "dgt contract call notes 1 --key alice.priv",
-        "dgt contract call notes 1 --idempotency-key K --key alice.priv",
-        "dgt bgt set anna 1 --key alice.priv",
+    // A command with an id has not read what its earlier runs have done.
+    for (line, code) in [
+        (SEND, 3),
+        ("dgt dec approve T --key bank2.priv", 3),
+        ("dgt dec run list.csv --tid may --key alice.priv", 3),
+        ("dgt container put notes id=1 --key alice.priv", 1),
+        ("dgt container put notes id=1 --idempotency-key K --key alice.priv", 3),
+        ("dgt contract call notes 1 --no-key --key alice.priv", 1),
+        ("dgt contract call notes 1 --idempotency-key K --key alice.priv", 3),
+        ("dgt bgt set anna 1 --key alice.priv", 1),
     ] {
         let advice = ["nothing was sent: writes need dgt.protocol 7", "`dgt proposal create dgt.protocol=7`"];
-        assert_says_all(&bank.refuses(line), &advice);
-        bank.expect_outcomes(&[(line, "1 refused invalid")]);
+        assert_says_all(&bank.exits(code, line), &advice);
+        bank.expect_outcomes(&[(line, &format!("{code} refused invalid"))]);
     }
     let deploy = format!("dgt contract deploy notes.wasm --name notes {VOTER}");
     assert_says(&bank.refuses(&deploy), "nothing was sent: writes need dgt.protocol 7");
-    let refusal = bank.refuses("dgt dec reject T --by joint.pub --key bank2.priv");
-    assert_says_all(&refusal, &["the order can still pay", "`dgt dec cancel`"]);
+    for verb in ["reject", "cancel"] {
+        let refusal = bank.exits(2, &format!("dgt dec {verb} T --by joint.pub --key bank2.priv"));
+        assert_says_all(&refusal, &["the order can still pay", "`dgt dec cancel --withdraw`"]);
+    }
     assert_eq!(bank.0.client(0).head(), head);
-    assert!(!user.file(".dgt/unfinished").exists());
 
     assert_eq!(user.json("dgt dec transfer T --by joint.pub")["status"], "pending");
     assert_eq!(user.json("dgt dec approvals --mine --key bank2.priv")[0]["tid"], "T");
     assert_eq!(user.json("dgt dec statement alice.pub")["closing_balance"], "900");
-    bank.says("dgt dec cancel T --by joint.pub --key bank1.priv");
+    bank.says("dgt dec cancel T --withdraw --by joint.pub --key bank1.priv");
     assert_eq!(user.json("dgt dec approvals"), json!([]));
 
     bank.says(&format!("dgt proposal create dgt.protocol=7 {VOTER}"));
@@ -65,12 +67,12 @@ fn writes_wait_for_the_vote_but_reads_and_cancellations_do_not() {
 fn a_refusal_names_each_missing_vote_and_a_read_names_only_its_own() {
     let bank = Bank::under_protocol(4);
     let steps = ["runs 4", "dgt.protocol=5", "dgt.protocol=6", "dgt.protocol=7", "seal them after the vote"];
-    assert_says_all(&bank.refuses(SEND), &steps);
+    assert_says_all(&bank.exits(3, SEND), &steps);
     for command in ["trade list", "history bob.pub --token BOND"] {
         assert_says(&bank.refuses(&format!("dgt dec {command}")), "needs dgt.protocol 6");
     }
     bank.commit("alice", &ticket("paid", pay(bank.account("bob"), 100)));
-    bank.says("dgt dec cancel unpaid --key alice.priv");
+    bank.says("dgt dec cancel unpaid --withdraw --key alice.priv");
     let status =
         |tid: &str| bank.0.user().json(&format!("dgt dec transfer {tid} --key alice.priv"))["status"].take();
     assert_eq!([status("paid"), status("unpaid")], ["done", "cancelled"]);

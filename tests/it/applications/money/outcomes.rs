@@ -45,10 +45,12 @@ impl Approved {
         user.run(&format!("dgt verify-proof proof.json -F json --network-id {network}"))
     }
 
-    /// What `dgt verify-proof` prints, and its warnings.
-    fn verify(&self, proof: &Value) -> (Value, String) {
+    /// What `dgt verify-proof` prints, and its warnings. It must end with this exit code.
+    #[track_caller]
+    fn verify(&self, proof: &Value, code: i32) -> (Value, String) {
         let ran = self.try_verify(proof);
-        (serde_json::from_str(&ran.clone().ok()).unwrap(), ran.stderr)
+        assert_eq!(ran.code, Some(code), "{ran:?}");
+        (serde_json::from_str(&ran.stdout).unwrap(), ran.stderr)
     }
 }
 
@@ -59,12 +61,12 @@ fn a_proof_says_whether_anybody_was_paid() {
     assert!(first.stderr.contains(NOTHING_PAID) && last.stderr.is_empty(), "{first:?} {last:?}");
     let [mut first, last] = [first, last].map(|ran| serde_json::from_str::<Value>(&ran.ok()).unwrap());
 
-    let (claim, warning) = approved.verify(&first);
+    let (claim, warning) = approved.verify(&first, 4);
     assert_eq!((&claim["outcome"], &claim["executed"]), (&json!(NOTHING_PAID), &json!(false)));
     assert!(claim["summary"].as_str().unwrap().starts_with(&format!("dec: {NOTHING_PAID}: pay 300 ")));
     assert_says(&warning, NOTHING_PAID);
 
-    let (claim, warning) = approved.verify(&last);
+    let (claim, warning) = approved.verify(&last, 0);
     assert_eq!((&claim["outcome"], &claim["executed"], &*warning), (&json!("paid"), &json!(true), ""));
     assert!(claim["summary"].as_str().unwrap().starts_with("dec: pay 300 "), "{claim}");
 
@@ -73,7 +75,7 @@ fn a_proof_says_whether_anybody_was_paid() {
     assert!(approved.try_verify(&swapped).failed(1).contains("must contain the proof of a transaction"));
 
     first.as_object_mut().unwrap().remove("receipt").unwrap();
-    let (claim, warning) = approved.verify(&first);
+    let (claim, warning) = approved.verify(&first, 0);
     assert_eq!((&claim["outcome"], &claim["executed"]), (&json!("outcome not proven"), &Value::Null));
     assert!(claim["summary"].as_str().unwrap().starts_with("dec: outcome not proven: "), "{claim}");
     assert_says(&warning, "only an approval");

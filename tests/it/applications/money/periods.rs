@@ -10,7 +10,8 @@ use crate::applications::money::bank::{Bank, ticket};
 
 /// Pays 1 to bob, and returns the time of the payment's block.
 fn pay(bank: &Bank) -> i64 {
-    bank.says("dgt dec send bob.pub 1 --key alice.priv");
+    let height = bank.0.client(0).head().height;
+    bank.says(&format!("dgt dec send bob.pub 1 --tid after-{height} --key alice.priv"));
     time_of(&bank.0.client(0).get("/dag?limit=1")["data"][0])
 }
 
@@ -118,7 +119,7 @@ fn a_hold_ends_at_a_day_or_an_instant_as_a_read_does() {
     ];
     for (number, (given, _)) in forms.iter().enumerate() {
         bank.says(&format!(
-            "dgt dec hold h{number} bob.pub 1 --until '{year}-01-02{given}' --key alice.priv"
+            "dgt dec hold h{number} bob.pub 1 --until '{year}-01-02{given}' --tid h{number} --key alice.priv"
         ));
     }
     let account = bank.0.client(0).get(&format!("/dec/accounts/{}", bank.account("alice")));
@@ -131,7 +132,7 @@ fn a_hold_ends_at_a_day_or_an_instant_as_a_read_does() {
         );
     }
     for (given, cause) in [("2099-01-02[Asia/Tokio]", "unknown time zone"), ("17", "expected a time")] {
-        let ran = bank.run(&format!("dgt dec hold h bob.pub 1 --until '{given}' --key alice.priv"));
+        let ran = bank.run(&format!("dgt dec hold h bob.pub 1 --until '{given}' --tid h --key alice.priv"));
         assert_says(&ran.failed(2), cause);
     }
 }
@@ -149,7 +150,7 @@ fn with_older_holders() -> Bank {
     bank.says(
         "set -e
         for number in 6 7; do dgt proposal create dgt.protocol=$number --key net/keys/admin.priv; done
-        dgt dec token transfer BOND 40 --to bank2.pub --key alice.priv",
+        dgt dec token transfer BOND 40 --to bank2.pub --tid bonds --key alice.priv",
     );
     bank
 }
@@ -175,7 +176,9 @@ mod long {
     #[ignore = "slow"]
     fn a_statement_of_many_pages_needs_no_temporary_file() {
         let mut bank = Bank::new();
-        bank.says("for amount in $(seq 24); do dgt dec send bob.pub $amount --key alice.priv; done");
+        bank.says(
+            "for amount in $(seq 24); do dgt dec send bob.pub $amount --tid $amount --key alice.priv; done",
+        );
         let whole = bank.0.user().ok("dgt dec statement bob.pub -F csv");
         assert_eq!(whole.lines().count(), 27);
         bank.0.stop(0);

@@ -21,10 +21,11 @@ mod long {
         let bank = Bank::new();
         let user = bank.0.user();
         bank.says(
-            "dgt dec token define BOND27 --decimals 1 --key bank1.priv; dgt dec token mint BOND27 100 --key bank1.priv
+            "dgt dec token define BOND27 --decimals 1 --key bank1.priv
+        dgt dec token mint BOND27 100 --tid issue --key bank1.priv
         dgt dec token transfer BOND27 40.5 --to alice.pub --tid '=1+1' --key bank1.priv
         dgt dec token define DEED --unique --key bank2.priv
-        dgt dec token mint DEED --item @plot --to alice.pub --key bank2.priv",
+        dgt dec token mint DEED --item @plot --to alice.pub --tid plot --key bank2.priv",
         );
         for command in ["holders", "list"] {
             let holders = user.json(&format!("dgt dec token {command} BOND27"));
@@ -53,9 +54,9 @@ mod long {
         bank.says(
             "dgt member set alpha --no-nodes --key net/keys/admin.priv
         dgt member enrol bank1.priv --role maker --key net/keys/admin.priv
-        dgt dec send member:alpha:maker 7.5 --by joint.pub --tid A --once --key bank1.priv
-        dgt dec payout sale 9 --to bob.pub --tid B --key bank2.priv
-        dgt dec send member:alpha:maker 1 --key alice.priv",
+        dgt dec send member:alpha:maker 7.5 --by joint.pub --tid A --for-approval --key bank1.priv
+        dgt dec payout sale 9 --to bob.pub --tid B --once=false --for-approval --key bank2.priv
+        dgt dec send member:alpha:maker 1 --tid C --key alice.priv",
         );
         let (listed, maker) =
             (user.json("dgt dec approvals"), user.ok("dgt dec account id member:alpha:maker"));

@@ -4,7 +4,7 @@ use dgt_client::api::RejectionCode;
 use serde_json::{Value, json};
 use tests::page::Page;
 use tests::testnet::free_ports;
-use tests::{front, tools};
+use tests::tools;
 use txfamilies::dec::{AccountId, Decimal, Label, Violation};
 
 use crate::applications::money::bank::Bank;
@@ -28,11 +28,12 @@ fn a_nightly_job_tells_paid_from_paid_before_rejected_and_unreachable() {
 
     let nowhere = format!("--url http://127.0.0.1:{}", free_ports(1));
     for (command, expected) in [
-        (rent.to_owned(), "1 already_done"),
+        (rent.to_owned(), "0 already_done"),
         (rent.replace("10", "11"), "1 rejected transfer_id_used"),
         ("send bob.pub 5000 --tid much --key alice.priv".to_owned(), "1 rejected insufficient_funds"),
-        (format!("{rent} {nowhere}"), "1 unreachable"),
-        (rent.replace("bob.pub", "nobody.pub"), "1 refused invalid"),
+        (format!("{rent} {nowhere}"), "3 unreachable"),
+        (rent.replace("bob.pub", "nobody.pub"), "5 refused not_comparable"),
+        ("send nobody.pub 10 --tid other --key alice.priv".to_owned(), "1 refused invalid"),
         (rent.replace("--tid", "--tdi"), "2 refused usage"),
         ("send bob.pub 1 --tid quick --key alice.priv --wait 0".to_owned(), "0 pending"),
     ] {
@@ -43,54 +44,50 @@ fn a_nightly_job_tells_paid_from_paid_before_rejected_and_unreachable() {
 }
 
 #[test]
-fn an_approval_is_no_payment_and_a_strict_checker_names_what_it_has_checked() {
+fn an_approval_is_no_payment_and_a_checker_names_what_it_has_checked() {
     let bank = Bank::new();
     bank.open_joint("firm");
     let order = "send bob.pub 10 --by firm.pub --tid order-1 --key bank1.priv";
     let (words, begun) = outcome(&bank, order);
     assert_eq!(
         (&*words, &begun["approvals"], &begun["approvals_needed"]),
-        ("0 awaiting_approval", &json!(1), &json!(2))
+        ("4 awaiting_approval", &json!(1), &json!(2))
     );
-    assert_eq!(outcome(&bank, order).0, "1 awaiting_approval");
+    assert_eq!(outcome(&bank, order).0, "4 awaiting_approval");
 
-    let approve = "approve order-1 --by firm.pub --key bank2.priv --strict";
-    assert_eq!(outcome(&bank, approve).0, "1 refused strict");
+    let approve = "approve order-1 --by firm.pub --key bank2.priv";
+    assert_eq!(outcome(&bank, approve).0, "2 refused usage");
     let batch = bank.0.client(0).get(&format!("/batches/{}", begun["batch_id"].as_str().unwrap()));
     let approve = format!("{approve} --transaction {}", batch["data"]["header"]["transaction_ids"][0]);
     assert_eq!(outcome(&bank, &approve).0, "0 committed");
-    assert_eq!(outcome(&bank, &approve).0, "1 already_done");
+    assert_eq!(outcome(&bank, &approve).0, "0 already_done");
     assert_eq!(bank.balance("bob"), "10");
 
     // The maker replaces the order that was checked, and another owner approves that one.
     let (_, checked) = outcome(&bank, &order.replace("order-1", "order-2"));
     let batch = bank.0.client(0).get(&format!("/batches/{}", checked["batch_id"].as_str().unwrap()));
     bank.says(
-        "dgt dec cancel order-2 --by firm.pub --key bank1.priv
-         for bank in 1 3; do dgt dec send alice.pub 70 --by firm.pub --tid order-2 --key bank$bank.priv; done",
+        "dgt dec cancel order-2 --withdraw --by firm.pub --key bank1.priv
+         for bank in 1 3; do
+             dgt dec send alice.pub 70 --by firm.pub --tid order-2 --for-approval --key bank$bank.priv
+         done",
     );
     let late = format!(
         "approve order-2 --by firm.pub --key bank2.priv --transaction {}",
         batch["data"]["header"]["transaction_ids"][0]
     );
-    assert_eq!(outcome(&bank, &late).0, "1 refused invalid");
+    assert_eq!(outcome(&bank, &late).0, "1 rejected transfer_id_used");
 }
 
 #[test]
 fn a_payment_whose_answer_is_lost_is_unknown_and_names_its_batch() {
     let bank = Bank::new();
-    let node = bank.0.client(0).url().to_owned();
-    let has_posted = std::sync::atomic::AtomicBool::new(false);
-    let url = front::serve(move |request| {
-        let is_cut_off = has_posted.fetch_or(request.posts_batches(), std::sync::atomic::Ordering::SeqCst);
-        let answer = request.pass_to(&node);
-        if is_cut_off || request.posts_batches() { Vec::new() } else { answer }
-    });
+    let url = bank.relay_that_loses_responses();
     let rent = "send bob.pub 10 --tid rent --key alice.priv";
     let (words, lost) = outcome(&bank, &format!("{rent} --wait 2 --url {url}"));
-    assert_eq!(words, "1 unknown", "{lost}");
+    assert_eq!(words, "3 unknown", "{lost}");
     bank.0.wait_committed(&[lost["batch_id"].as_str().unwrap().to_owned()]);
-    assert!(outcome(&bank, rent).0.ends_with(" already_done"));
+    assert_eq!(outcome(&bank, rent).0, "0 already_done");
     assert_eq!(bank.balance("bob"), "10");
 }
 
@@ -137,31 +134,32 @@ fn the_page_on_scripts_runs_as_shown() {
         assert_eq!(bank.run(&page.block("nightly")).ok(), "paid\n");
     }
     let too_much = bank.run(&page.block("nightly").replace(" 20 --tid bob-2001", " 2000 --tid other"));
-    assert_eq!((too_much.code, &*too_much.stdout), (Some(1), "not paid: insufficient_funds\n"));
+    assert_eq!((too_much.code, &*too_much.stdout), (Some(1), "not paid\n"));
     let without_key = bank.run(&page.block("nightly").replace("alice.priv", "missing.priv"));
-    assert_eq!((without_key.code, &*without_key.stdout), (Some(1), "try again later\n"));
+    assert_eq!((without_key.code, &*without_key.stdout), (Some(3), "try again later\n"));
     assert_eq!(bank.balance("bob"), "20");
 }
 
 #[test]
-fn a_repeat_is_no_failure_and_a_strict_script_can_say_what_it_expects() {
+fn a_repeat_is_no_failure_and_a_buyer_names_the_issuer() {
     let bank = Bank::new();
     bank.open_joint("firm");
     bank.says(
-        "dgt dec token define GOLD --key bob.priv && dgt dec token mint GOLD 5 --to bob.pub --key bob.priv
+        "dgt dec token define GOLD --key bob.priv && dgt dec token mint GOLD 5 --tid M1 --key bob.priv
          dgt dec trade offer GOLD 4 --to alice.pub --price 40 --until 1d --tid O1 --key bob.priv",
     );
     let hold = "hold h1 bob.pub 40 --until 14d --tid H1 --by firm.pub --key bank1.priv";
-    let accept = "trade accept bob.pub O1 GOLD 4 --price 40 --key alice.priv --strict";
+    let accept = "trade accept bob.pub O1 GOLD 4 --price 40 --key alice.priv";
     for (command, expected) in [
-        (hold, "0 awaiting_approval"),
-        (hold, "1 awaiting_approval"),
+        (hold, "4 awaiting_approval"),
+        (hold, "4 awaiting_approval"),
         ("cancel void --key alice.priv", "0 committed"),
-        ("cancel void --key alice.priv", "1 already_done"),
-        ("send alice.pub 1 --key alice.priv --strict", "1 refused strict"),
-        (accept, "1 refused strict"),
+        ("cancel void --key alice.priv", "0 committed"),
+        ("send alice.pub 1 --tid own --key alice.priv", "1 refused invalid"),
+        (accept, "2 refused usage"),
         (&format!("{accept} --issuer alice.pub"), "1 refused invalid"),
         (&format!("{accept} --issuer bob.pub"), "0 committed"),
+        (&format!("{accept} --issuer bob.pub"), "0 already_done"),
     ] {
         let (words, object) = outcome(&bank, command);
         assert_eq!(words, expected, "{command}: {object}");

@@ -52,10 +52,12 @@ fn a_statement_has_its_balances_and_its_lines_with_transfer_ids_and_names() {
 fn o6_a_payee_s_statement_names_holds_and_invoices_and_csv_keeps_its_columns() {
     let bank = Bank::new();
     let user = bank.0.user();
-    user.ok("for name in order-17 order-18 =19; do dgt dec hold $name bob.pub 40 --until 14d --key alice.priv; done
-        for name in order-18 =19; do dgt dec release $name --key alice.priv; done
+    user.ok("for name in order-17 order-18 =19; do
+            dgt dec hold $name bob.pub 40 --until 14d --tid hold-$name --key alice.priv
+        done
+        for name in order-18 =19; do dgt dec release $name --tid release-$name --key alice.priv; done
         target=$(dgt dec sell bicycle 12.5 --invoice INV-4711 --key bob.priv | tail -1)
-        dgt dec buy $target 12.5 --invoice INV-4711 --key alice.priv");
+        dgt dec buy $target 12.5 --invoice INV-4711 --tid bicycle --key alice.priv");
 
     let references = |lines: &Value| {
         let of_line = |line: &Value| json!([line["hold"], line["invoice"], line["run"]]);
