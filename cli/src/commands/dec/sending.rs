@@ -244,6 +244,12 @@ fn print_offer(&self, out: &mut dyn Write, request: &Request) -> Result<Report> 
     /// The error of a command that could not build its order, and so cannot compare it with an earlier use of its id.
     pub(super) fn before_order(&self, error: Error) -> Error {
         let Some(tid) = &self.tid else { return error };
+        // After a failed request, a retry can still build the order and compare it.
+        if let Some(cause) = Report::client_error(&error)
+            && (cause.is_temporary() || cause.may_have_arrived())
+        {
+            return error;
+        }
         let Ok(transfer) = self.node.0.ask(|node| node.transfer(self.payer(), tid)) else { return error };
         let is_unused = matches!(transfer.status(), TransferStatus::Free | TransferStatus::Cancelled);
         if is_unused && transfer.execution.is_none() {
