@@ -3,7 +3,8 @@
 //! belongs here.
 //!
 //! - Every test: [`user`] types commands, [`client`] calls the REST interface, [`load`] signs batches, [`wait`] waits for
-//!   a state, [`page`] runs the manual's commands, and [`front`] is a mock HTTP server.
+//!   a state, [`page`] runs the manual's commands, and [`front`] is a mock HTTP server. [`homes`] gives a command a new or
+//!   read-only home folder.
 //! - Running nodes: [`binary`] finds `dgt`, [`node`] runs it in its own folder, [`stopped`] provides a stopped node
 //!   with data, [`aged`] the ledger of many years, [`testnet`] runs a plain network and [`full_site`] one with every
 //!   feature. [`docker`] runs a network in Docker,
@@ -44,6 +45,7 @@ pub mod full_site;
 pub mod fuzz_bodies;
 pub mod gateway;
 pub mod governance;
+pub mod homes;
 pub mod key_service;
 pub mod kubernetes;
 pub mod lab;

@@ -6,6 +6,7 @@ use ledger_types::contract::{Callee, Contract};
 use serde_json::{Value, json};
 use tests::client::Client;
 use tests::epochs::network_file;
+use tests::load::{set, signed_by};
 use tests::membership::ADMIN;
 use tests::money::{Payer, batches, commit_everywhere, emission, payout};
 use tests::network_file::begin_with;
@@ -15,6 +16,7 @@ use tests::pairs::close_at_every_mib;
 use tests::pruning::{KEPT_BLOCKS, PRUNE_ALL, add_blocks, base_of, close_pair};
 use tests::released::PREVIOUS;
 use tests::testnet::Testnet;
+use tests::tools::at_another_time;
 use tests::wait::now_ms;
 use txfamilies::dec::{AccountId, Command, Order, Payload};
 
@@ -28,6 +30,7 @@ pub(super) struct Bank {
     network: Testnet,
     /// A replica that was cut off before any account had coins.
     stale: Node,
+    is_released: bool,
     /// It has paid 10 with the id `old rent` under protocol 5, and 10 with `rent` after the votes.
     pub(super) shop: Customer,
 }
@@ -43,7 +46,7 @@ impl Bank {
 
     /// Its nodes run the previous release, under protocol 7.
     pub(super) fn released() -> Self {
-        Self::after_votes_for(&[6, 7], &PREVIOUS.instead())
+        Self { is_released: true, ..Self::after_votes_for(&[6, 7], &PREVIOUS.instead()) }
     }
 
     fn after_votes_for(protocols: &[u64], wrapper: &[OsString]) -> Self {
@@ -63,7 +66,7 @@ impl Bank {
         commit_everywhere(&network, &batches([admin.gives(emission(admin.account))]));
         let (home, client) = (network.home(0), network.client(0));
         let stale = stale_replica(Start::under(&home.beside("stale"), wrapper), home, client);
-        let bank = Self { shop: Customer::at(client), stale, network };
+        let bank = Self { shop: Customer::at(client), stale, is_released: false, network };
         bank.as_admin([payout(bank.shop.payer.account, COINS)]);
         bank.pay_for_shop("old rent");
         bank
@@ -112,6 +115,15 @@ impl Bank {
         assert_eq!(base_of(self.client()), Some(base));
     }
 
+    /// Restarts the node with a clock that is 8 days ahead, and adds a block of that time.
+    pub(super) fn jump_8_days(&mut self) {
+        self.network.stop(0);
+        self.network.run_under(0, at_another_time("+8d"));
+        self.network.start_node(0);
+        self.network.wait_ready();
+        self.network.commit(0, &signed_by("clock", &[set("day", 8)]));
+    }
+
     /// Their shells have the variables `PAYEE` and `ADMIN_KEY`.
     pub(super) fn new_customers(&self, count: usize) -> Vec<Customer> {
         let admin_key = self.network.path().join("keys/admin.priv");
@@ -130,7 +142,12 @@ impl Bank {
 
     /// The URLs of the nodes, and the account that all pay.
     pub(super) fn names(&self) -> Value {
-        json!({"current": self.client().url(), "stale": self.stale.client().url(), "payee": payee().to_string()})
+        json!({
+            "current": self.client().url(),
+            "stale": self.stale.client().url(),
+            "is_released": self.is_released,
+            "payee": payee().to_string(),
+        })
     }
 }
 

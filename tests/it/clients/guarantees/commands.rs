@@ -16,7 +16,7 @@ use tests::user::{assert_says, assert_says_all};
 use super::stage::Stage;
 
 const CLERKS: usize = 8;
-const CREATE: &str = "dgt keygen && dgt container create t 'id LONG PRIMARY KEY, a LONG, b LONG'";
+const CREATE: &str = "dgt container create t 'id LONG PRIMARY KEY, a LONG, b LONG'";
 
 /// `DGT_MERGES` is how often each changes its column.
 #[test]
@@ -25,7 +25,7 @@ fn clerks_who_change_their_own_columns_of_one_row_lose_nothing() {
     let merges: u64 = number_from_env("DGT_MERGES", 4);
     let network = Testnet::start(1, 4);
     let columns = String::from_iter((0..CLERKS).map(|clerk| format!(", c{clerk} LONG")));
-    network.user().ok(&format!("dgt keygen && dgt container create t 'id LONG PRIMARY KEY{columns}'"));
+    network.user().ok(&format!("dgt container create t 'id LONG PRIMARY KEY{columns}'"));
     std::thread::scope(|scope| {
         for (clerk, user) in (0..CLERKS).map(|clerk| (clerk, network.user_of(clerk % 4))) {
             scope.spawn(move || {
@@ -97,8 +97,11 @@ fn no_command_believes_a_node_that_is_cut_off() {
         for command in ["import plain rows.csv", "put plain id=1 --merge", "delete plain 1"] {
             let command = format!("dgt container {command} --key m0.priv --wait 1");
             let user = &user;
-            scope
-                .spawn(move || assert_says_all(&user.fails(&command), &["nothing was written", unconfirmed]));
+            scope.spawn(move || {
+                let ran = user.run(&command);
+                assert_eq!(ran.code, Some(3), "{ran:?}");
+                assert_says_all(&ran.stderr, &["nothing was written", unconfirmed]);
+            });
         }
     });
     user.ok("dgt container import plain rows.csv --dry-run --key m0.priv --wait 1");

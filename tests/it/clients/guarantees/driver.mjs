@@ -27,6 +27,8 @@ const options = { timeoutMs: timeout_ms ?? undefined, ...(connections && { conne
 const pin = network_id == null ? {} : { networkId: network_id };
 const connect = (gather = false) => new dgt.Client(nodes, { ...options, ...pin, gather });
 const client = connect();
+/** The pending orders that were checked, by their transfer ids. */
+const checked = new Map();
 const key = key_service
   ? new dgt.ExternalKey(Buffer.from(key_service.public_key, 'hex'), signAtService)
   : await dgt.Key.fromHex(...[key_file, key_file.replace(/priv$/, 'pub')].map(it => readFileSync(it, 'utf8')));
@@ -136,9 +138,17 @@ async function useWallet({ op, id, account, to, amount, once, reason, lines }) {
   if (op.endsWith('run')) return useRun(wallet, op, id, lines?.map(line => ({ ...line, amount: `${line.amount}` })));
   if (op === 'cancel') return wallet.cancel(id).then(() => ({ ok: 'cancelled' }));
   if (op === 'withdraw') return wallet.withdraw(id).then(() => ({ ok: 'withdrawn' }));
-  const outcome = await wallet[op]({ to, amount: `${amount}`, transferId: id, ...(once != null && { once }) });
+  if (op === 'check') {
+    checked.set(id, (await wallet.transfer(id)).pending);
+    return { ok: 'checked' };
+  }
+  const outcome =
+    op === 'approve_checked'
+      ? await wallet.approvePending(checked.get(id))
+      : await wallet[op]({ to, amount: `${amount}`, transferId: id, ...(once != null && { once }) });
   if (outcome.status === 'pending') return { ok: 'pending', tally: `${outcome.approvals} of ${outcome.needed}` };
-  return { ok: 'paid', is_repeat: outcome.isRepeat, transaction: outcome.transactionId };
+  const { isRepeat, firstTimeMs, transactionId } = outcome;
+  return { ok: 'paid', is_repeat: isRepeat, first_time_ms: firstTimeMs, transaction: transactionId };
 }
 
 async function useRun(wallet, op, id, lines) {
@@ -150,8 +160,7 @@ async function useRun(wallet, op, id, lines) {
     const plan = await wallet.planRun(id, lines);
     return { ok: 'planned', list: findings(plan, plan.notes), parts: plan.parts.length };
   }
-  // A checker without a list of its own reads the pending one.
-  lines ??= await wallet.runLines(id);
+  if (op === 'approve_listed_run') lines = await wallet.runLines(id);
   const { isPaid, parts } = await (op === 'pay_run' ? wallet.payRun(id, lines) : wallet.approveRun(id, lines));
   if (isPaid) return { ok: 'paid' };
   const { approvals, needed } = parts.find(part => !part.isPaid);
@@ -173,6 +182,7 @@ function failureOfWallet(error) {
     const faults = error.plan.notes.filter(note => note.effect === 'fault');
     return { error: 'refused', list: findings(error.plan, faults), text };
   }
+  if (error instanceof TypeError && text.includes('runLines')) return { error: 'invalid', text };
   if (error instanceof dgt.WouldBeRejected) return { error: 'invalid', text };
   if (error instanceof dgt.AlreadyPaid) return { error: 'too late', text };
   if (error instanceof dgt.TransferIdUsed) return { error: 'id used', text };

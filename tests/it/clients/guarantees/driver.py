@@ -60,6 +60,8 @@ def connect(gather: bool = False) -> dgt.Client:
 
 
 client = connect()
+# The pending orders that were checked, by their transfer ids.
+checked: dict[str, dgt.PendingOrder] = {}
 
 
 def new_batch() -> dgt.Batch:
@@ -191,14 +193,21 @@ def use_wallet(order):
     if order["op"] == "withdraw":
         wallet.withdraw(order["id"])
         return {"ok": "withdrawn"}
-    send = wallet.pay if order["op"] == "pay" else wallet.approve
-    once = {"once": order["once"]} if "once" in order else {}
-    outcome = send(order["to"], order["amount"], transfer_id=order["id"], **once)
+    if order["op"] == "check":
+        checked[order["id"]] = wallet.transfer(order["id"]).pending
+        return {"ok": "checked"}
+    if order["op"] == "approve_checked":
+        outcome = wallet.approve_pending(checked[order["id"]])
+    else:
+        send = wallet.pay if order["op"] == "pay" else wallet.approve
+        once = {"once": order["once"]} if "once" in order else {}
+        outcome = send(order["to"], order["amount"], transfer_id=order["id"], **once)
     if isinstance(outcome, dgt.PendingApproval):
         return {"ok": "pending", "tally": f"{outcome.approvals} of {outcome.needed}"}
     return {
         "ok": "paid",
         "is_repeat": outcome.is_repeat,
+        "first_time_ms": outcome.first_time_ms,
         "transaction": outcome.transaction_id,
     }
 
@@ -215,10 +224,10 @@ def use_run(wallet: dgt.Wallet, order: dict) -> dict:
             "list": findings(plan, plan.notes),
             "parts": len(plan.parts),
         }
-    if lines is None:
-        # A checker without a list of its own reads the pending one.
+    if order["op"] == "approve_listed_run":
         lines = wallet.run_lines(order["id"])
-    outcome = getattr(wallet, order["op"])(order["id"], lines)
+    give = wallet.pay_run if order["op"] == "pay_run" else wallet.approve_run
+    outcome = give(order["id"], lines)
     if outcome.is_paid:
         return {"ok": "paid"}
     part = next(part for part in outcome.parts if not part.is_paid)

@@ -30,6 +30,7 @@ use std::time::Duration;
 
 use data_encoding::HEXLOWER;
 use serde_json::{Value, json};
+use tests::homes::ChangingHomes;
 use tests::key_service::KeyService;
 use tests::user::User;
 use tests::{tools, workspace};
@@ -54,7 +55,7 @@ pub(super) struct Options {
     pub(super) token: Option<String>,
     pub(super) timeout_ms: Option<u64>,
     pub(super) connections: Option<u64>,
-    /// Shifts the client's clock. The Rust library runs in the test's process, so its clock cannot be shifted.
+    /// Shifts the client's clock. The Rust library runs in the test's process, so there only the wallet's time is shifted.
     pub(super) days_ahead: u64,
     /// Signs in place of `m0.priv`. Only the libraries use it.
     pub(super) key_service: Option<Arc<KeyService>>,
@@ -73,8 +74,10 @@ pub(super) type Driver = Box<dyn FnMut(&Value) -> Value + Send>;
 /// It signs with the user's `m0.priv`.
 pub(super) fn start(kind: Kind, user: &User, options: &Options) -> Driver {
     let folder = workspace::root().join("tests/it/clients/guarantees");
-    let options =
-        &Options { network_id: options.network_id.clone().or_else(|| user.pinned_network()), ..options.clone() };
+    let options = &Options {
+        network_id: options.network_id.clone().or_else(|| user.pinned_network()),
+        ..options.clone()
+    };
     let Options { urls, token, timeout_ms, connections, days_ahead, key_service, network_id } = options;
     let needs_faketime = *days_ahead > 0 && kind != Kind::Python;
     let mut words =
@@ -126,22 +129,30 @@ impl Drop for Process {
 
 /// They ask only the first node. For rows, they do what the judge needs: reads that are fresh, and conditional puts.
 fn commands(user: &User, options: &Options) -> Driver {
-    let (user, patience) = (user.clone().with("DGT_API_URL", &options.urls[0]), options.patience());
+    let user = user.clone().with("DGT_API_URL", &options.urls[0]);
+    let mut script = wallets::Script::new(user.clone(), options.patience());
+    let mut homes = ChangingHomes::default();
     Box::new(move |order| {
         if wallets::is_about_money(order) {
-            return wallets::by_command(&user, patience, order);
+            return script.perform(order);
         }
         let (key, v) = (&order["key"], &order["v"]);
         let condition =
             order["version"].as_str().map_or("--if-absent".to_owned(), |it| format!("--if-version {it}"));
-        let ran = user.run(&match order["op"] == "put" {
-            true => format!("dgt container put plain id={key} v={v} {condition} --key m0.priv --wait 5"),
-            false => format!("dgt container rows plain --from {key} --to {key} --versions --fresh -F json"),
-        });
-        if ran.code != Some(0) {
-            return json!({"error": if ran.stderr.contains("conflict: ") { "conflict" } else { "undecided" }, "text": ran.stderr});
-        }
-        let row = &serde_json::from_str::<Value>(&ran.stdout).unwrap_or_default()[0];
-        json!({"ok": [row["v"].as_u64().unwrap_or(0), row["_version"]]})
+        let command = if order["op"] == "put" {
+            format!("dgt container put plain id={key} v={v} {condition} --key m0.priv --wait 5")
+        } else {
+            format!("dgt container rows plain --from {key} --to {key} --versions --fresh")
+        };
+        let ran = homes.run(&user, &format!("{command} -F json"));
+        let printed: Value = serde_json::from_str(&ran.stdout).unwrap_or_default();
+        let error = match ran.code {
+            Some(0) => return json!({"ok": [printed[0]["v"].as_u64().unwrap_or(0), printed[0]["_version"]]}),
+            Some(1) if printed["code"] == "conflict" => "conflict",
+            Some(1) => "failed",
+            Some(3) => "undecided",
+            _ => panic!("{command} should not end like this: {ran:?}"),
+        };
+        json!({"error": error, "text": ran.stderr})
     })
 }

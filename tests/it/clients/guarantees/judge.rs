@@ -20,11 +20,13 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
+use tests::load::{set, signed_by};
 use tests::measure::number_from_env;
 use tests::namespaces::{End, Firewall, Namespaces};
 use tests::random::Random;
 use tests::replicas::follow;
 use tests::testnet::Testnet;
+use tests::tools::at_another_time;
 use tests::wait::PATIENCE;
 
 use self::audit::Told;
@@ -32,7 +34,7 @@ use self::bursts::Bursts;
 use self::payers::{CERTAIN, Payers};
 use self::rows::{History, over_rest, verdict};
 use self::surroundings::{Entrance, Party, Surroundings};
-use self::unsure::{StrictScripts, set_clock_ahead};
+use self::unsure::{Scripts, set_clock_ahead};
 use super::customer::Customer;
 use super::drivers::{self, CLIENTS, Kind, LIBRARIES, Options};
 
@@ -47,6 +49,16 @@ enum Clocks {
     Right,
     /// The scripts of [`unsure`] then run, too.
     OneIsAhead,
+}
+
+/// Restarts the nodes with clocks that are 8 days ahead, and adds a block of that time.
+fn jump_8_days(network: &mut Testnet) {
+    network.stop_all();
+    (0..NODES).for_each(|node| network.run_under(node, at_another_time("+8d")));
+    network.start_all();
+    network.wait_linked();
+    network.commit(0, &signed_by("clock", &[set("day", 8)]));
+    network.wait_same_head();
 }
 
 fn cut_off(namespaces: &Namespaces, nodes: &[usize]) {
@@ -176,7 +188,7 @@ fn judge(clocks: Clocks) {
     clients.push((Party::Rest, rest, Some(entrance)));
 
     let payers = &Payers::new(&network, &Vec::from_iter(paying.iter().map(|(_, signer, ..)| *signer)));
-    let scripts = (clocks == Clocks::OneIsAhead).then(|| StrictScripts::new(&network, &urls, &mut random));
+    let scripts = (clocks == Clocks::OneIsAhead).then(|| Scripts::new(&network, &urls, &mut random));
     let (history, bursts, is_over) = (&History::new(), &Bursts::default(), &AtomicBool::new(false));
     let (faults, written) = std::thread::scope(|scope| {
         let clients = Vec::from_iter(clients.into_iter().map(|(party, driver, entrance)| {
@@ -197,7 +209,7 @@ fn judge(clocks: Clocks) {
         let faults = scope
             .spawn(|| {
                 let faults = cause_faults(&mut network, &namespaces, surroundings, payers, &mut random, span);
-                scripts.iter().for_each(StrictScripts::await_progress);
+                scripts.iter().for_each(Scripts::await_progress);
                 faults
             })
             .join();

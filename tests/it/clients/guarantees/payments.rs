@@ -1,7 +1,8 @@
 //! The libraries and the commands play the [scenarios](super::suite) in the folder `payments`, at several kinds of node.
 //!
 //! A scenario has a new customer with 100 coins, whose account must have `paid` so many coins at the end. With `is_shop`, it is played
-//! by the [shop](Bank::shop), which is frozen.
+//! by the [shop](Bank::shop), which is frozen. A scenario in `day-8.json` goes on with the scenario `later`, once
+//! the node's clock has jumped.
 
 use parking_lot::Mutex;
 use serde_json::Value;
@@ -9,7 +10,7 @@ use tests::client::Client;
 
 use super::bank::Bank;
 use super::customer::Customer;
-use super::drivers::CLIENTS;
+use super::drivers::{CLIENTS, Kind};
 use super::office;
 use super::suite::{run, scenarios_in};
 
@@ -21,6 +22,8 @@ const GATEWAYS: &str = "payments/gateways.json";
 const BUSY: &str = "payments/busy.json";
 const PRUNED: &str = "payments/pruned.json";
 const ONCE: &str = "payments/once.json";
+const CHECKERS: &str = "payments/checkers.json";
+const DAY_8: &str = "payments/day-8.json";
 const BEFORE_PROTOCOL_7: &str = "payments/before-protocol-7.json";
 const REJECTIONS: &str = "payments/rejections.json";
 const RUNS: &str = "payments/runs.json";
@@ -73,9 +76,18 @@ fn check_history(
         return Err(format!("the account should have paid {}: {history}", scenario["paid"]));
     }
     for (order, answer) in answers.iter().filter(|(_, answer)| answer.get("transaction").is_some()) {
-        if !changes.iter().any(|it| it["tid"] == order["id"] && it["transaction_id"] == answer["transaction"])
-        {
+        let is_its_change = |change: &&Value| {
+            change["tid"] == order["id"] && change["transaction_id"] == answer["transaction"]
+        };
+        let Some(change) = changes.iter().find(is_its_change) else {
             return Err(format!("{order} gave {answer}, which the history lacks: {history}"));
+        };
+        // A command prints whole seconds.
+        let told_second = answer["first_time_ms"].as_u64().map(|time_ms| time_ms / 1_000);
+        let paid_second = change["time_ms"].as_str().unwrap().parse::<u64>().unwrap() / 1_000;
+        let first_second = if answer["is_repeat"] == true { Some(paid_second) } else { None };
+        if told_second != first_second {
+            return Err(format!("{order} gave {answer}, but its first time should be {first_second:?}"));
         }
     }
     Ok(())
@@ -86,12 +98,34 @@ fn check_history(
 fn all_clients_report_the_payments_outcome() {
     let bank = Bank::under_protocol_7();
     bank.freeze_shop_after(SOME_PAYMENTS);
-    all_play(&bank, &[LOOKUPS, ATTEMPTS, OUTCOMES, STATES, BUSY, ONCE]);
+    all_play(&bank, &[LOOKUPS, ATTEMPTS, OUTCOMES, STATES, BUSY, ONCE, CHECKERS]);
+}
+
+#[test]
+#[ignore = "needs the libraries' tools and faketime"]
+fn no_client_pays_again_on_day_8_unless_it_asks_for_that() {
+    let mut bank = Bank::under_protocol_7();
+    let scenarios = scenarios_in(DAY_8);
+    assert!(!scenarios.is_empty(), "DGT_SCENARIO selects nothing in {DAY_8}");
+    let customers = bank.new_customers(scenarios.len() * CLIENTS.len());
+    let turns = scenarios.iter().flat_map(|scenario| CLIENTS.map(|kind| (scenario, kind))).zip(&customers);
+    let play = |bank: &Bank, kind: Kind, customer: &Customer, scenario: &Value| {
+        let played = run(kind, &customer.user, &bank.names(), scenario)
+            .and_then(|answers| check_history(bank.client(), customer, scenario, &answers));
+        played.unwrap_or_else(|failure| panic!("{kind:?}: {failure}"));
+    };
+    for ((scenario, kind), customer) in turns.clone() {
+        play(&bank, kind, customer, scenario);
+    }
+    bank.jump_8_days();
+    for ((scenario, kind), customer) in turns {
+        play(&bank, kind, customer, &scenario["later"]);
+    }
 }
 
 #[test]
 #[ignore = "needs the libraries' tools"]
-fn under_protocol_6_all_clients_refuse_writes_but_cancel_and_read() {
+fn under_protocol_6_all_clients_refuse_writes_but_withdraw_and_read() {
     let bank = Bank::under_protocol_6();
     all_play(&bank, &[BEFORE_PROTOCOL_7]);
     office::all_play_after(&bank, "office/before-protocol-7.json", |_| ());

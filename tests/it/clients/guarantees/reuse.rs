@@ -5,7 +5,7 @@
 //! that must be `id used`, and at last the unchanged order must be `repeated`. A change to null removes the argument.
 //!
 //! A step or a change may be for `only` the `libraries` or the `commands`. `HOLD_OF_N` is the name of the hold for the
-//! call with the payload N.
+//! call with the payload N. The commands refuse to make such a hold without its call, so that step is `by_library`.
 
 mod commands;
 mod coverage;
@@ -126,10 +126,11 @@ fn outcome_of(answer: &Value) -> &str {
 /// Returns the orders that had another outcome than they should.
 fn play(kind: Kind, customer: &Customer, node: &str, keys: &Path) -> Vec<String> {
     let user = customer.user.clone().with("KEYS", keys);
+    let options = Options { urls: vec![node.to_owned()], ..Options::default() };
     let mut driver: Driver = if kind == Kind::Commands {
         commands::start(user.clone().with("DGT_API_URL", node))
     } else {
-        drivers::start(kind, &user, &Options { urls: vec![node.to_owned()], ..Options::default() })
+        drivers::start(kind, &user, &options)
     };
     let mut failures = Vec::new();
     let mut expect = |order: &Value, outcome: &str| {
@@ -144,6 +145,10 @@ fn play(kind: Kind, customer: &Customer, node: &str, keys: &Path) -> Vec<String>
             continue;
         }
         let order = with_values(&step["order"], &user);
+        if kind == Kind::Commands && step["by_library"] == true {
+            assert_eq!(outcome_of(&drivers::start(Kind::Rust, &user, &options)(&order)), "done");
+            continue;
+        }
         expect(&order, step["is"].as_str().unwrap_or("done"));
         let Some(changes) = step["changes"].as_array() else { continue };
         for change in changes.iter().filter(|change| is_for(kind, change)) {

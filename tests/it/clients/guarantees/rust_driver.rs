@@ -8,7 +8,7 @@ use dgt_client::api::{EventSelector, SimulationRequest};
 use dgt_client::families::container::{Condition, Payload, Value as Cell, Verb};
 use dgt_client::families::{UnsignedTransaction, intkey};
 use dgt_client::{
-    Builder, Client, Declare, Error, ExternalKey, SealedPut, Signer, Stopper, new_nonce, sign_final,
+    Builder, Client, Declare, Error, ExternalKey, SealedPut, Signer, Stopper, Wallet, new_nonce, sign_final,
 };
 use ledger_types::PrivateKey;
 use ledger_types::proto::client::Batch;
@@ -17,6 +17,8 @@ use parking_lot::Mutex;
 use serde_json::{Value, json};
 use tests::load;
 use tests::user::User;
+use tests::wait::now_ms;
+use txfamilies::dec;
 
 use super::drivers::{Driver, Options};
 use super::{keyed, office, wallets};
@@ -38,7 +40,7 @@ pub(super) fn start(user: &User, options: &Options) -> Driver {
     });
     let performer = Performer { options: options.clone(), key, external, warnings: Mutex::new(warnings) };
     let client = performer.client(|builder| builder.on_retry(move |error| _ = warn.send(error.to_string())));
-    let user = user.clone();
+    let (user, mut checked) = (user.clone(), None);
     Box::new(move |order| {
         if keyed::has_key(order) {
             let signer = performer.signer(&client);
@@ -51,7 +53,7 @@ pub(super) fn start(user: &User, options: &Options) -> Driver {
             return office::by_rust(&client, &user, performer.external.as_ref(), order);
         }
         if wallets::is_about_money(order) {
-            return wallets::by_rust(performer.signer(&client), performer.options.patience(), order);
+            return wallets::by_rust(performer.wallet(&client), order, &mut checked);
         }
         if let Some(position) = order["position"].as_str() {
             let seen = position.parse().map(|position| client.see(position));
@@ -63,8 +65,7 @@ pub(super) fn start(user: &User, options: &Options) -> Driver {
 
 impl Performer {
     fn client(&self, finish: impl FnOnce(Builder) -> Builder) -> Client {
-        let Options { urls, token, timeout_ms, connections, days_ahead, network_id, .. } = &self.options;
-        assert_eq!(*days_ahead, 0, "the test's own clock cannot be shifted");
+        let Options { urls, token, timeout_ms, connections, network_id, .. } = &self.options;
         let builder = urls[1..].iter().fold(Client::builder(&urls[0]).no_proxy(), |it, url| it.fallback(url));
         let builder = token.iter().fold(builder, |it, token| it.token_for(&urls[0], token));
         let builder = timeout_ms.iter().fold(builder, |it, limit| it.timeout(Duration::from_millis(*limit)));
@@ -75,6 +76,15 @@ impl Performer {
 
     fn signer(&self, client: &Client) -> Result<Signer, Error> {
         self.external.clone().map_or_else(|| client.signer(&self.key), |key| client.signer_with(key))
+    }
+
+    /// Each order gets a new wallet, as in many programs.
+    fn wallet(&self, client: &Client) -> Result<Wallet, Error> {
+        let wallet = Wallet::new(self.signer(client)?).waiting_for(self.options.patience());
+        if self.options.days_ahead == 0 {
+            return Ok(wallet);
+        }
+        Ok(wallet.signing_at(now_ms() + self.options.days_ahead * 86_400_000, dec::Payload::DEFAULT_VALID))
     }
 
     /// A key file needs no `Signer`, and so no request.

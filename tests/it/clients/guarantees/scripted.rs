@@ -86,6 +86,9 @@ pub(super) fn play(
         "lacks the route for transfers" if request.target().contains("/transfer?") => {
             return client.write_all(&response("404 Not Found"));
         }
+        "lacks the route for verdicts" if request.target().contains("/verdict") => {
+            return client.write_all(&response("404 Not Found"));
+        }
         role => role,
     };
     if let Some(status) = role.strip_prefix("dies after a post with ").filter(|_| is_batch) {

@@ -5,14 +5,15 @@
 //! an `order`. The answer must have the fields in `answer`, and come within `most_ms` but not before `least_ms`. At the
 //! end, the node N must have received the texts in `gets[N]`, and none of those in `never_gets[N]`. No node
 //! may have had more than `most_posts` posts of batches, `most_probes` requests for `/healthz`, or `most_connections`
-//! at once. `timeout_ms` and `connections` are options of the client. One that keeps the cores busy runs
+//! at once. `timeout_ms`, `connections` and `days_ahead` are options of the client. One that keeps the cores busy runs
 //! `alone`. With `key_service`, the driver signs through a [key service](super::key_service). A `pinned` client has
 //! the id of the current node's network.
 //!
 //! A step may allow a second answer with `or`, and expect another one of the `commands`. Instead of an order, it may run
 //! a script in the user's `shell`, `deliver` the batches that nodes have held back, or make firewalls `forget` their
 //! connections. After `count_anew`, the limits ignore what the nodes received before. The `lines` of a payment run may be
-//! a number, which stands for so many payments of 1. With `by` 1 or 2, another library performs the step's order.
+//! a number, which stands for so many payments of 1. With `by` 1 or 2, another library performs the step's order. A step
+//! that `needs_verdict` is undecided at a node of 0.6.0, which cannot say what a rejected retry means.
 
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -69,7 +70,7 @@ pub(super) fn run(
         token,
         timeout_ms: scenario["timeout_ms"].as_u64(),
         connections: scenario["connections"].as_u64(),
-        days_ahead: 0,
+        days_ahead: scenario["days_ahead"].as_u64().unwrap_or(0),
         key_service: (scenario["key_service"] == true).then(|| KeyService::new(user)),
         network_id: (scenario["pinned"] == true).then(|| network_id(&text(&stage["current"]))),
     };
@@ -128,9 +129,9 @@ pub(super) fn run(
             (found, _) => found == Some(value),
         };
         let times = step["least_ms"].as_u64().unwrap_or(0)..step["most_ms"].as_u64().unwrap_or(u64::MAX);
-        let expected = step.get("commands").filter(|_| kind == Kind::Commands).unwrap_or(&step["answer"]);
+        let expected = expected_answer(kind, stage, &step);
         let is_like = |fields: &Value| fields.as_object().unwrap().iter().all(has);
-        let is_expected = is_like(expected) || step.get("or").is_some_and(is_like);
+        let is_expected = is_like(&expected) || step.get("or").is_some_and(is_like);
         if !is_expected || !times.contains(&took_ms) {
             return Err(format!("{step} gave {answer} after {took_ms} ms"));
         }
@@ -159,6 +160,18 @@ pub(super) fn run(
         }
     }
     Ok(answers)
+}
+
+fn expected_answer(kind: Kind, stage: &Value, step: &Value) -> Value {
+    if kind == Kind::Commands
+        && let Some(answer) = step.get("commands")
+    {
+        return answer.clone();
+    }
+    if step["needs_verdict"] == true && stage["is_released"] == true {
+        return json!({"error": "undecided", "text": "upgrade that node to 0.7.0"});
+    }
+    step["answer"].clone()
 }
 
 fn library_after(kind: Kind, places: usize) -> Kind {

@@ -1,54 +1,67 @@
-//! The drivers' orders about money, and how the Rust library and the commands perform them.
+//! The drivers' orders about money, and how the Rust library performs them. [`commands`] has the same for a script.
 //!
-//! Each has a transfer `id`, and may name an `account`. A payment also has `to`, an `amount`, and perhaps `once`.
+//! Each has a transfer `id`, and may name an `account`. A payment also has `to`, an `amount`, and perhaps `once: false`.
 //!
 //! | `op` | `ok` of the answer |
 //! |---|---|
-//! | `pay` | `paid`, with `is_repeat` and the `transaction`. A command names its `batch` instead, and for a repeat nothing |
+//! | `pay` | `paid`, with `is_repeat`, the `transaction`, and a repeat's `first_time_ms` |
 //! | `approve` | The same, or `pending` with a `tally` such as `1 of 2` |
+//! | `check` | `checked`. The driver reads the pending order, and remembers it |
+//! | `approve_checked` | As for `approve`, of the order that was last checked |
 //! | `cancel` | `cancelled` |
+//! | `withdraw` | `withdrawn` |
 //! | `transfer` | The id's status, with `once`, and a `list` of the reasons of its rejections |
 //!
 //! | `error` | meaning |
 //! |---|---|
-//! | `not paid` | That is certain for all calls of this client |
+//! | `not paid` | That is certain for all calls of this process. Each command is a process of its own |
 //! | `id used` | The id was cancelled, or has paid another order |
+//! | `id lapsed` | The id has paid this order without `once`, over 7 days ago |
 //! | `still pending` | The id awaits approval, and has this `tally` |
 //! | `too late` | The id has paid, and cannot be cancelled |
 //! | `invalid` | The client refuses the arguments |
-//! | `rejected`, `undecided`, `failed` | Nothing about the id is certain. The commands have only `undecided` |
+//! | `rejected`, `undecided`, `failed` | Nothing about the id is certain |
 //!
 //! [`protocol_7`] has the orders about rejections and payment runs.
 
+mod commands;
 mod protocol_7;
 
-use std::time::Duration;
-
 use dgt_client::api::LineEffect;
-use dgt_client::{Approval, Error, Payment, PaymentError, Signer, Wallet};
-use ledger_types::BatchId;
+use dgt_client::{Approval, Error, Payment, PaymentError, Wallet};
 use serde_json::{Value, json};
-use tests::binary::Ran;
-use tests::user::User;
-use txfamilies::dec::Tally;
+use txfamilies::dec::{PendingTransfer, Tally};
+
+pub(super) use self::commands::Script;
+
+fn text(value: &Value) -> &str {
+    value.as_str().unwrap()
+}
 
 pub(super) fn is_about_money(order: &Value) -> bool {
     order.get("id").is_some()
 }
 
-/// Makes a new wallet for each order, as many programs do.
-pub(super) fn by_rust(signer: Result<Signer, Error>, patience: Duration, order: &Value) -> Value {
-    let wallet = signer.map(|signer| Wallet::new(signer).waiting_for(patience));
-    let answer = wallet.map_err(PaymentError::NotSent).and_then(|wallet| perform(wallet, order));
+/// `checked` is the order that was last checked.
+pub(super) fn by_rust(
+    wallet: Result<Wallet, Error>,
+    order: &Value,
+    checked: &mut Option<PendingTransfer>,
+) -> Value {
+    let answer = wallet.map_err(PaymentError::NotSent).and_then(|wallet| perform(wallet, order, checked));
     answer.unwrap_or_else(|error| failure(&error))
 }
 
-fn perform(mut wallet: Wallet, order: &Value) -> Result<Value, PaymentError> {
+fn perform(
+    mut wallet: Wallet,
+    order: &Value,
+    checked: &mut Option<PendingTransfer>,
+) -> Result<Value, PaymentError> {
     if let Some(account) = order["account"].as_str() {
         wallet = wallet.of_account(account.parse().unwrap());
     }
-    if order["once"] == true {
-        wallet = wallet.once();
+    if order["once"] == false {
+        wallet = wallet.reusing_ids();
     }
     if protocol_7::is_covered(order) {
         return protocol_7::by_rust(&wallet, order);
@@ -59,7 +72,13 @@ fn perform(mut wallet: Wallet, order: &Value) -> Result<Value, PaymentError> {
     let approval = match order["op"].as_str().unwrap() {
         "pay" => Approval::Paid(wallet.pay(to(), amount(), id)?),
         "approve" => wallet.approve(to(), amount(), id)?,
+        "check" => {
+            *checked = wallet.transfer(id)?.pending;
+            return Ok(json!({"ok": "checked"}));
+        }
+        "approve_checked" => wallet.approve_pending(checked.as_ref().unwrap())?,
         "cancel" => return wallet.cancel(id).map(|_| json!({"ok": "cancelled"})),
+        "withdraw" => return wallet.withdraw(id).map(|_| json!({"ok": "withdrawn"})),
         "transfer" => {
             let transfer = wallet.transfer(id)?;
             let reasons =
@@ -76,9 +95,13 @@ fn perform(mut wallet: Wallet, order: &Value) -> Result<Value, PaymentError> {
 
 pub(super) fn answer_of(approval: Approval) -> Value {
     match approval {
-        Approval::Paid(Payment { is_repeat, transaction, receipt, .. }) => {
-            json!({"ok": "paid", "is_repeat": is_repeat, "transaction": transaction, "has_receipt": receipt.is_some()})
-        }
+        Approval::Paid(Payment { is_repeat, first_time_ms, transaction, receipt, .. }) => json!({
+            "ok": "paid",
+            "is_repeat": is_repeat,
+            "first_time_ms": first_time_ms,
+            "transaction": transaction,
+            "has_receipt": receipt.is_some(),
+        }),
         Approval::Offered(it) => json!({"ok": "offered", "is_repeat": it.is_repeat}),
         Approval::Pending(tally) => json!({"ok": "pending", "tally": in_words(tally)}),
     }
@@ -90,6 +113,7 @@ pub(super) fn failure(error: &PaymentError) -> Value {
         PaymentError::Rejected { is_final: true, .. } => "not paid",
         PaymentError::Rejected { .. } => "rejected",
         PaymentError::TransferIdUsed(_) => "id used",
+        PaymentError::TransferIdLapsed(_) => "id lapsed",
         PaymentError::StillPending { transfer, .. } => {
             answer["tally"] = json!(in_words(transfer.pending.as_ref().unwrap().tally()));
             "still pending"
@@ -109,60 +133,4 @@ pub(super) fn failure(error: &PaymentError) -> Value {
 
 fn in_words(Tally { approvals, needed }: Tally) -> String {
     format!("{approvals} of {needed}")
-}
-
-pub(super) fn by_command(user: &User, patience: Duration, order: &Value) -> Value {
-    let op = order["op"].as_str().unwrap();
-    let wait = format!("--wait {}", patience.as_secs());
-    let flags = format!("--by {} --key m0.priv", order["account"].as_str().unwrap_or("m0.pub"));
-    let user = user.clone().with("ID", order["id"].as_str().unwrap());
-    if protocol_7::is_covered(order) {
-        return protocol_7::by_command(&user, &flags, &wait, order);
-    }
-    let once = if order["once"] == true { "--once" } else { "" };
-    let send = format!("send {} {} --tid \"$ID\" {once} {wait}", order["to"], order["amount"]);
-    let words = match op {
-        "pay" => format!("{send} --now"),
-        "approve" => send,
-        "cancel" => format!("cancel \"$ID\" {wait}"),
-        "transfer" => "transfer \"$ID\" -F json".to_owned(),
-        _ => panic!("unknown order {order}"),
-    };
-    let ran = user.run(&format!("dgt dec {words} {flags}"));
-    let mut answer = meaning_of(op, &ran);
-    answer["text"] = json!(ran.stderr);
-    answer
-}
-
-/// Reads a command's words as a script would.
-fn meaning_of(op: &str, ran: &Ran) -> Value {
-    let says = |words: &str| ran.stderr.contains(words);
-    let line_with = |words: &str| ran.stderr.lines().find(|line| line.contains(words));
-    let is_unpaid = ran.stderr.lines().any(|line| line.starts_with("nothing was paid"));
-    let is_void =
-        says("is void for") || is_unpaid && (says("was cancelled") || says("was rejected for ever"));
-    match (op, ran.code) {
-        (_, Some(2)) => json!({"error": "invalid"}),
-        ("transfer", Some(0)) => {
-            let transfer: Value = serde_json::from_str(&ran.stdout).unwrap();
-            let rejections = transfer["rejections"].as_array().into_iter().flatten();
-            let reasons = rejections.map(|rejection| rejection["reason"].as_str().unwrap_or_default());
-            json!({"ok": transfer["status"], "once": transfer["once"], "list": Vec::from_iter(reasons)})
-        }
-        ("cancel", _) if is_void || says("is not pending for") => json!({"ok": "cancelled"}),
-        (_, Some(1)) if is_void || says("was NOT executed") => json!({"error": "id used"}),
-        (_, Some(1)) if is_unpaid => json!({"error": "not paid"}),
-        _ if says("too late to cancel") => json!({"error": "too late"}),
-        _ if says("still pending") => json!({"error": "still pending", "tally": line_with("still pending")}),
-        (_, Some(1)) if says("already paid at") => json!({"ok": "paid", "is_repeat": true}),
-        ("approve", Some(0)) if says("nothing paid yet") => {
-            json!({"ok": "pending", "tally": line_with("nothing paid yet")})
-        }
-        ("pay" | "approve", Some(0)) => {
-            let batch = ran.stdout.split_whitespace().find(|word| word.parse::<BatchId>().is_ok());
-            json!({"ok": "paid", "is_repeat": false, "batch": batch.expect("the command should name its batch")})
-        }
-        (_, Some(0 | 1)) => json!({"error": "undecided"}),
-        _ => panic!("the command has crashed: {ran:?}"),
-    }
 }

@@ -59,7 +59,7 @@ fn other(player: &mut Player, company: Company) -> Company {
     player.pick(&Vec::from_iter(COMPANIES.into_iter().filter(|other| *other != company)))
 }
 
-/// A new payment with `once` to another company's treasury.
+/// A new payment to another company's treasury.
 pub(super) fn new_payment(player: &mut Player, by: Person) -> Request {
     let order =
         Order::Send { to: Account::Treasury(other(player, by.company)), cents: cents(player), once: true };
@@ -168,11 +168,18 @@ fn trade(player: &mut Player, buyer: Company) {
     with_four_eyes(player, "acceptance", &acceptance);
 }
 
-/// Its id is free again after 7 days.
+/// Its id is free again after 7 days. A second such payment is retried with the default settings.
 fn payment_without_once(player: &mut Player, company: Company) {
-    let order = Order::Send { to: Account::Employee(0), cents: cents(player), once: false };
-    let request = new(player, clerk(company), Action::Give(order));
-    player.ask_and_keep("payment without once", &request);
+    let mut send = |to| {
+        let cents = cents(player);
+        let [first, retry] = [false, true].map(|once| Action::Give(Order::Send { to, cents, once }));
+        (new(player, clerk(company), first), retry)
+    };
+    let (recurring, _) = send(Account::Employee(0));
+    let (lapsing, retry) = send(Account::Employee(1));
+    player.ask_and_keep("payment without once", &recurring);
+    player.ask(&lapsing);
+    player.keep("lapsing payment", &Request { action: retry, ..lapsing });
 }
 
 fn overdraft(player: &mut Player, company: Company) {
@@ -181,9 +188,13 @@ fn overdraft(player: &mut Player, company: Company) {
     player.ask_and_keep("overdraft", &request);
 }
 
-/// A cancellation closes the id for 7 days, and a rejection for ever.
+/// A withdrawal closes the id for 7 days, and a cancellation or a rejection for ever.
 fn cancelled_payment(player: &mut Player, company: Company) {
-    for (topic, action) in [("cancelled payment", Action::Cancel), ("rejected payment", Action::Reject)] {
+    for (topic, action) in [
+        ("withdrawn payment", Action::Withdraw),
+        ("cancelled payment", Action::Cancel),
+        ("rejected payment", Action::Reject),
+    ] {
         let request = new_payment(player, clerk(company));
         player.ask(&Request { action, ..request.clone() });
         player.ask_and_keep(topic, &request);

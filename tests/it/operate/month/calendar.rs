@@ -136,7 +136,7 @@ fn with_outage(player: &mut Player, plan: &Plan, day: i64, meanwhile: impl FnOnc
 /// The job stops neither the others' business nor its own member's payments. A row of that member has to wait.
 fn with_runaway_job(player: &mut Player, meanwhile: impl FnOnce(&mut Player)) {
     let job = Job {
-        key_file: player.site.unpinned_user().file("meter.priv"),
+        key_file: player.site.user(Company::Alpha).file("meter.priv"),
         nodes: player.site.running().into_iter().map(|company| player.site.client(company).clone()).collect(),
         random: player.random.fork(),
         first_id: player.model.runaway_rows.values().sum(),

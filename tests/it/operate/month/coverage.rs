@@ -22,6 +22,7 @@ const OUTCOMES: [(&str, &[&str]); 4] = [
         &[
             "payment is Done",
             "payment is NoFunds",
+            "payment is Lapsed",
             "invoice is Pending",
             "invoice is Used",
             "invoice is Denied",
@@ -47,6 +48,7 @@ const OUTCOMES: [(&str, &[&str]); 4] = [
             "purchase is Done",
             "purchase is Used",
             "cancellation is Closed",
+            "withdrawal is Closed",
         ],
     ),
     ("Command Gateway", &["paid call is Done", "hold until a time is Done"]),
@@ -54,7 +56,7 @@ const OUTCOMES: [(&str, &[&str]); 4] = [
 ];
 
 /// The outcomes of retries within a week, after a week, and after the relaunch.
-const LASTING: [&str; 19] = [
+const LASTING: [&str; 20] = [
     "payment is Repeat",
     "invoice is Repeat",
     "payroll is Repeat",
@@ -71,17 +73,20 @@ const LASTING: [&str; 19] = [
     "paid call is Repeat",
     "rejected invoice is Used",
     "rejected payment is Used",
+    "cancelled payment is Used",
     "rejected payroll is Used",
     "rejected payout is Used",
     "cancelled key is Used",
 ];
 
-const OTHER_RETRIES: [&str; 16] = [
+const OTHER_RETRIES: [&str; 18] = [
     "offer is Repeat after a week",
     "payment without once is Repeat within a week",
     "payment without once is Done after a week",
-    "cancelled payment is Used within a week",
-    "cancelled payment is Done after a week",
+    "lapsing payment is Repeat within a week",
+    "lapsing payment is Lapsed after a week",
+    "withdrawn payment is Used within a week",
+    "withdrawn payment is Done after a week",
     "forgotten invoice is Pending after a week",
     "row over budget is Done within a week",
     "payment with another amount is Used",

@@ -33,7 +33,9 @@ pub(super) type Names = BTreeMap<Account, String>;
 pub(super) fn found(site: &Site, model: &mut Model) -> Names {
     let user = site.user(Company::Alpha);
     let agree = |command: &str| {
-        user.ok(&format!("for name in alpha gamma delta; do {command} --key $name/admin.priv; done"));
+        user.ok(&format!(
+            "for name in alpha gamma delta; do {command} --key $name/admin.priv --for-approval; done"
+        ));
     };
     user.save("coin.toml", COIN);
     user.ok("dgt keygen consortium --key-dir .");

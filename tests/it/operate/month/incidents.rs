@@ -66,7 +66,7 @@ pub(super) fn suspend(player: &mut Player) {
     let approval = Request { by: player.checker(WILD), ..invoice };
     player.ask_via(Via::Command, &approval);
     player.ask(&Request { action: Action::Reject, ..approval.clone() });
-    player.ask(&Request { action: Action::Cancel, ..payment.clone() });
+    player.ask(&Request { action: Action::Withdraw, ..payment.clone() });
     vote_for_budget(player, &runaway::budget());
     player.model.suspended.remove(&WILD);
     player.ask(&approval);
@@ -76,8 +76,11 @@ pub(super) fn suspend(player: &mut Player) {
 
 fn vote_for_budget(player: &mut Player, budget: &str) {
     for voter in COMPANIES.into_iter().filter(|company| *company != WILD) {
-        let vote =
-            format!("dgt member budget set {} '{budget}' --key {}/admin.priv", WILD.name(), voter.name());
+        let vote = format!(
+            "dgt member budget set {} '{budget}' --key {}/admin.priv --for-approval",
+            WILD.name(),
+            voter.name()
+        );
         player.site.user(voter).ok(&vote);
         player.model.count_batch(voter, 1);
         player.site.wait_level();

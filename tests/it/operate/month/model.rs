@@ -10,7 +10,7 @@ use jiff::{SignedDuration, Timestamp};
 
 use super::request::{Account, Action, Company, Line, Order, Outcome, Person, Request, Write};
 
-/// How long approvals, cancellations and ids without `once` last.
+/// How long approvals, withdrawals and ids without `once` last.
 pub(super) const WEEK: SignedDuration = SignedDuration::from_hours(7 * 24);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -58,7 +58,7 @@ impl Traffic {
 enum Transfer {
     Pending { order: Order, role: &'static str },
     Executed { order: Order, is_for_ever: bool },
-    Cancelled,
+    Withdrawn,
     Void,
 }
 
@@ -112,9 +112,8 @@ impl Model {
         if self.leavers.contains(by) || self.departed.contains(&by.company) {
             return Outcome::Denied;
         }
-        let is_stop = matches!(action, Action::Reject | Action::Cancel);
         if (self.exhausted.contains(&by.company) && !request.is_payment())
-            || (self.suspended.contains(&by.company) && !is_stop)
+            || (self.suspended.contains(&by.company) && !request.is_stop())
         {
             return Outcome::OverBudget;
         }
@@ -124,10 +123,10 @@ impl Model {
                 Some(Transfer::Pending { order, .. }) => self.give(*by, id, &order),
                 other => panic!("the scenario approves only pending orders, but {id} is {other:?}"),
             },
-            Action::Reject => self.reject(*by, id),
-            Action::Cancel => {
-                assert!(self.transfer(by.account(), id).is_none(), "the scenario cancels only free ids");
-                self.set(by.account(), id, Transfer::Cancelled);
+            Action::Reject | Action::Cancel => self.reject(*by, id),
+            Action::Withdraw => {
+                assert!(self.transfer(by.account(), id).is_none(), "the scenario withdraws only free ids");
+                self.set(by.account(), id, Transfer::Withdrawn);
                 self.count_batch(by.company, 1);
                 Outcome::Closed
             }
@@ -183,7 +182,7 @@ impl Model {
         traffic.transactions += transactions;
     }
 
-    /// Counts a transaction that only checks the version of a row.
+    /// Counts a transaction that only checks a container's definition, or the version of a row.
     pub(super) fn count_condition(&mut self, company: Company) {
         self.traffic_of(company).transactions += 1;
     }
@@ -193,7 +192,7 @@ impl Model {
         let traffic = self.traffic_of(request.by.company);
         traffic.attempts += 1;
         // A repeated rejection commits, too.
-        traffic.idle += u64::from(is_extra && matches!(request.action, Action::Reject | Action::Cancel));
+        traffic.idle += u64::from(is_extra && request.is_stop());
     }
 
     fn traffic_of(&mut self, company: Company) -> &mut Traffic {
@@ -207,6 +206,16 @@ impl Model {
         (is_for_ever || self.now.duration_since(*since) < WEEK).then(|| transfer.clone())
     }
 
+    /// Whether a free id has paid this order before, which an order with `once` must not take for a new payment.
+    fn has_lapsed(&self, account: Account, id: &str, order: &Order) -> bool {
+        let Some((Transfer::Executed { order: first, .. }, _)) =
+            self.transfers.get(&(account, id.to_owned()))
+        else {
+            return false;
+        };
+        is_same(first, order) && !matches!(order, Order::Send { once: false, .. })
+    }
+
     fn set(&mut self, account: Account, id: &str, transfer: Transfer) {
         self.transfers.insert((account, id.to_owned()), (transfer, self.now));
     }
@@ -214,14 +223,17 @@ impl Model {
     fn give(&mut self, by: Person, id: &str, order: &Order) -> Outcome {
         let account = by.account();
         match self.transfer(account, id) {
-            Some(Transfer::Executed { order: first, .. }) if first == *order => return Outcome::Repeat,
-            Some(Transfer::Executed { .. } | Transfer::Cancelled | Transfer::Void) => return Outcome::Used,
+            Some(Transfer::Executed { order: first, .. }) if is_same(&first, order) => {
+                return Outcome::Repeat;
+            }
+            Some(Transfer::Executed { .. } | Transfer::Withdrawn | Transfer::Void) => return Outcome::Used,
             Some(Transfer::Pending { order: first, role }) => {
                 assert_eq!(first, *order, "the scenario alters no pending order");
                 if role == by.role() {
                     return Outcome::Pending;
                 }
             }
+            None if self.has_lapsed(account, id, order) => return Outcome::Lapsed,
             None if matches!(account, Account::Treasury(_)) => {
                 self.set(account, id, Transfer::Pending { order: order.clone(), role: by.role() });
                 self.count_batch(by.company, 1);
@@ -347,6 +359,16 @@ impl Model {
     ) {
         let (id, reference) = (id.to_owned(), reference.to_owned());
         self.movements.push(Movement { at: self.now, asset, payer, payee, hundredths, verb, id, reference });
+    }
+}
+
+/// A repeat need not have the same `once`.
+fn is_same(first: &Order, second: &Order) -> bool {
+    match (first, second) {
+        (Order::Send { to, cents, .. }, Order::Send { to: other_to, cents: other_cents, .. }) => {
+            (to, cents) == (other_to, other_cents)
+        }
+        _ => first == second,
     }
 }
 

@@ -56,7 +56,7 @@ impl Player {
         let mut site = Site::start(now);
         let mut model = Model::default();
         model.begin_day(now);
-        let key_service = KeyService::new(&site.unpinned_user());
+        let key_service = KeyService::new(&site.user(Company::Alpha));
         let names = founding::found(&site, &mut model);
         Self {
             clients: Clients::start(&mut site, names, key_service),
@@ -150,8 +150,9 @@ impl Player {
         // A client that fails over after a kill may find its own first attempt.
         let mut may_be_repeat = first.is_some();
         let expected = self.model.apply(request);
-        // The command makes sure that a new row erases no private values of which it has not warned.
-        if (via, expected) == (Via::Command, Outcome::Done) && request.is_private() {
+        // The Rust client makes sure that a row erases nothing that it has not seen.
+        let is_row = matches!(request.action, Action::Write(Write::Price { .. } | Write::Deal { .. }));
+        if is_row && expected == Outcome::Done && matches!(via, Via::Command | Via::Gateway) {
             self.model.count_condition(request.by.company);
         }
         let timeout = if expected == Outcome::OverBudget { SHORT_TIMEOUT_SECONDS } else { TIMEOUT_SECONDS };
@@ -214,7 +215,6 @@ impl Player {
             request,
             user: self.site.user(*running),
             urls: nodes.iter().map(|company| self.site.client(*company).url().to_owned()).collect(),
-            network_id: self.site.network_id.clone(),
             timeout_seconds,
         }
     }

@@ -166,7 +166,10 @@ pub(super) enum Action {
     /// Approves the order that the ledger lists as pending.
     Approve,
     Reject,
+    /// Has the effect of a rejection.
     Cancel,
+    /// Takes back the person's own approval.
+    Withdraw,
     Write(Write),
     CancelKey,
 }
@@ -198,6 +201,7 @@ impl Request {
             Action::Approve => "approval",
             Action::Reject => "rejection",
             Action::Cancel => "cancellation",
+            Action::Withdraw => "withdrawal",
             Action::Write(Write::Price { .. }) => "public row",
             Action::Write(Write::Deal { .. }) => "private row",
             Action::Write(Write::Call { cents: None, .. }) => "call",
@@ -208,6 +212,11 @@ impl Request {
 
     pub(super) fn is_private(&self) -> bool {
         matches!(self.action, Action::Write(Write::Deal { .. }))
+    }
+
+    /// Whether it stops an order.
+    pub(super) fn is_stop(&self) -> bool {
+        matches!(self.action, Action::Reject | Action::Cancel | Action::Withdraw)
     }
 
     /// Whether a budget counts it as a payment.
@@ -229,6 +238,8 @@ pub(super) enum Outcome {
     TooLate,
     /// The id or key is closed, or was used for something else.
     Used,
+    /// The id has paid the same order without `once`, over a week ago.
+    Lapsed,
     NoFunds,
     /// The signer is no user of a member.
     Denied,

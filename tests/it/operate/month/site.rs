@@ -1,6 +1,7 @@
 //! The consortium's processes: four nodes with a login, two gateways, and a feed with its PostgreSQL.
 //!
-//! All share the working directory of [`Consortium`]. `~/.dgt/credentials` has a token for every node.
+//! All share the working directory of [`Consortium`]. `staff.credentials` has a token for every node. The nodes are on
+//! loopback, so no client pins the network's id.
 
 use std::collections::BTreeMap;
 
@@ -32,7 +33,7 @@ pub(super) struct Site {
     user: User,
     homes: [Home; 4],
     clients: [Client; 4],
-    pub(super) network_id: String,
+    network_id: String,
     /// Whether the members have relaunched the network.
     pub(super) is_relaunched: bool,
 }
@@ -49,17 +50,17 @@ impl Site {
         let clock = Clock::start(homes[0].scratch("clock"), now);
         let user = clock.equip(homes[0].user());
         user.ok(&format!(
-            "umask 077; mkdir -p .dgt
+            "umask 077
              dgt client add staff --role write --private --home a1 > staff.token
              dgt client add auditor --role read --private --container deals --expires {END_OF_AUDIT} --home a1 > auditor.token
              dgt client add viewer --role read --container prices --home a1 > viewer.token
              for node in b1 g1 d1; do cp a1/etc/clients.toml $node/etc/; done
              for name in staff auditor viewer; do
                for url in {}; do echo $url $(cat $name.token); done > $name.credentials
-             done
-             cp staff.credentials .dgt/credentials",
+             done",
             urls.join(" ")
         ));
+        let user = user.with("DGT_CREDENTIALS", homes[0].scratch("staff.credentials"));
         for (company, home) in COMPANIES.into_iter().zip(&homes) {
             home.configure("api.login", true);
             if HOLDERS.contains(&company) {
@@ -86,15 +87,10 @@ impl Site {
         site
     }
 
-    /// A user whose commands go to a company's node, and are pinned to the network.
+    /// A user whose commands go to a company's node.
     pub(super) fn user(&self, company: Company) -> User {
-        let user = self.user.clone().asking(self.client(company)).with("DGT_NETWORK_ID", &self.network_id);
+        let user = self.user.clone().asking(self.client(company));
         if self.is_relaunched { user.with("DGT_ACCEPT_UNVOTED", &self.network_id) } else { user }
-    }
-
-    /// A user whose commands go to alpha's node, whatever its network.
-    pub(super) fn unpinned_user(&self) -> User {
-        self.user.clone().asking(self.client(Company::Alpha))
     }
 
     pub(super) fn client(&self, company: Company) -> &Client {
@@ -172,6 +168,8 @@ impl Site {
         assert_eq!(ids[0], ids[1]);
         let old_id = std::mem::replace(&mut self.network_id, ids[0].clone());
         self.is_relaunched = true;
+        // The staff accept the new id, as if with `--network-id`.
+        self.homes[0].forget_networks();
         self.start_nodes(&SURVIVORS);
         self.user.ok("cp a1/etc/network.toml network.toml");
         for gateway in &mut self.gateways {

@@ -1,19 +1,20 @@
 //! Compares what payers were told with the chain's own history.
 //!
 //! Each client has its own key, and all have the clock of the nodes. So a payment's signer and timestamp show which call
-//! has made it. No run lasts for the 7 days after which an id is free again.
+//! has made it.
 
 use std::collections::BTreeMap;
 
 use txfamilies::dec::AccountId;
 
 use super::surroundings::Party;
+use crate::clients::guarantees::drivers::Kind;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Told {
     Paid,
     PaidBefore,
-    /// No call that this client has made so far pays.
+    /// No call that this process has made so far pays. Each command is a process of its own.
     NotPaid,
     /// Nobody's call pays this amount with this id.
     IdUsed,
@@ -116,13 +117,15 @@ fn is_true(call: &Call, payment: Option<&Payment>) -> bool {
     let is_as_told =
         is_same_order && call.answer.get("transaction").is_none_or(|it| *it == payment.transaction);
     let is_own = payment.signer == call.signer;
+    let is_by_this_call = is_own && call.begun_ms < payment.signed_ms && payment.signed_ms < call.ended_ms;
+    let knows_earlier_calls = call.party != Party::Client(Kind::Commands);
     match call.told {
         Told::Paid => is_as_told && is_own && call.begun_ms <= payment.signed_ms,
         Told::PaidBefore => is_as_told,
-        Told::NotPaid if is_own => call.ended_ms <= payment.signed_ms,
-        // Another client's attempt may have been on its way, but not on the chain (D2).
-        Told::NotPaid => call.begun_ms <= payment.block_ms,
-        Told::NotSent => !(is_own && call.begun_ms < payment.signed_ms && payment.signed_ms < call.ended_ms),
+        Told::NotPaid if is_own && knows_earlier_calls => call.ended_ms <= payment.signed_ms,
+        // Another process's attempt may have been on its way, but not on the chain (D2).
+        Told::NotPaid => !is_by_this_call && call.begun_ms <= payment.block_ms,
+        Told::NotSent => !is_by_this_call,
         Told::IdUsed => !is_same_order,
         Told::Cancelled => false,
         Told::TooLate | Told::Unknown => true,

@@ -54,8 +54,7 @@ impl Bursts {
             let batches = Vec::from_iter((0..BATCHES).map(|_| load::batch(&format!("{:x}", random.draw()))));
             let refused_before = entrance.gateway.too_large();
             let told = commit_together(kind, user, &entrance.url, &batches);
-            // The command's list is the user's own, so it may fail as a whole.
-            let has_coped = kind == Kind::Commands || told.iter().all(|it| *it == Told::Committed);
+            let has_coped = told.iter().all(|it| *it == Told::Committed);
             if has_coped && entrance.gateway.too_large() > refused_before {
                 entrance.note(Trouble::TooLarge);
             }
@@ -121,13 +120,14 @@ fn by_rust(url: &str, batches: &[Batch]) -> Vec<Told> {
 fn by_command(user: &User, url: &str, batches: &[Batch]) -> Vec<Told> {
     user.save("burst", list_of(batches));
     let ran = user.run(&format!("dgt batch submit burst --url {url} --wait {}", PATIENCE.as_secs()));
-    assert!(matches!(ran.code, Some(0 | 1)), "{ran:?}");
-    let is_refused = ran.stderr.contains(&format!(" 0 of {BATCHES} batches were accepted"))
-        && !ran.stderr.contains("may still be committed");
-    let told = |batch: &Batch| match ran.stdout.contains(&format!("COMMITTED {}", batch.header_signature)) {
-        true => Told::Committed,
-        false if is_refused => Told::Failed,
-        false => Told::Undecided,
+    let told = |batch: &Batch| match ran.code {
+        Some(0) => Told::Committed,
+        Some(1) => Told::Failed,
+        Some(3 | 5) if ran.stdout.contains(&format!("COMMITTED {}", batch.header_signature)) => {
+            Told::Committed
+        }
+        Some(3 | 5) => Told::Undecided,
+        _ => panic!("{ran:?}"),
     };
     batches.iter().map(told).collect()
 }

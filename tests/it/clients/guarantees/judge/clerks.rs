@@ -1,5 +1,5 @@
-//! Scripts that pay invoices with `dgt dec send --strict`, and retry each one until it is paid. The response to
-//! the first post of every invoice is lost.
+//! Scripts that pay invoices with `dgt dec send`, and decide by the exit code alone: after 3 they retry, and with 0 the
+//! invoice is paid. The response to the first post of every invoice is lost.
 //!
 //! Each clerk has its own account, and an invoice's amount is its number. So the chain shows how often an invoice was
 //! paid, also without a transfer id.
@@ -10,12 +10,13 @@ use std::time::Duration;
 
 use dgt_client::Client;
 use parking_lot::Mutex;
-use serde_json::Value;
+use tests::binary::Ran;
 use tests::front;
+use tests::homes::HomeFolder;
 use tests::money::{Payer, batches, commit_everywhere, payout};
 use tests::random::Random;
 use tests::testnet::Testnet;
-use tests::tools;
+use tests::tools::at_another_time;
 use tests::user::User;
 use tests::wait::until;
 use txfamilies::dec::AccountId;
@@ -28,14 +29,9 @@ const COINS: u64 = 10_000_000;
 const FIRST_WAIT: u64 = 2;
 const LATER_WAIT: u64 = 10;
 
-#[derive(Clone, Copy, Debug, PartialEq)]
-enum HomeFolder {
-    Kept,
-    /// A read-only mount, because permissions do not stop root.
-    ReadOnly,
-    /// As in a container that is replaced for each retry.
-    NewAtEachRun,
-}
+const PAID: Option<i32> = Some(0);
+const WRONG_COMMAND_LINE: Option<i32> = Some(2);
+const RETRY: Option<i32> = Some(3);
 
 #[derive(Clone, Copy, Debug)]
 struct Setup {
@@ -43,12 +39,12 @@ struct Setup {
     has_tid: bool,
 }
 
-/// A new folder without `--tid` is missing: nothing can tell that retry from a second payment.
+/// The clerk without `--tid` must be refused: nothing could tell its retry from a second payment.
 const SETUPS: [Setup; 4] = [
-    Setup { home: HomeFolder::Kept, has_tid: false },
-    Setup { home: HomeFolder::ReadOnly, has_tid: false },
+    Setup { home: HomeFolder::Kept, has_tid: true },
     Setup { home: HomeFolder::ReadOnly, has_tid: true },
-    Setup { home: HomeFolder::NewAtEachRun, has_tid: true },
+    Setup { home: HomeFolder::New, has_tid: true },
+    Setup { home: HomeFolder::Kept, has_tid: false },
 ];
 
 #[derive(Debug)]
@@ -56,17 +52,13 @@ struct Invoice {
     amount: u64,
     /// Whether a node accepted the batch whose response was lost.
     has_lost_response: bool,
-    /// What each run has printed.
-    runs: Vec<Value>,
+    /// Never empty.
+    runs: Vec<Ran>,
 }
 
 impl Invoice {
-    fn is_called_paid(&self) -> bool {
-        self.runs.iter().any(|run| run["outcome"] == "committed" || run["outcome"] == "already_done")
-    }
-
-    fn is_refused_by_strict(&self) -> bool {
-        !self.runs.is_empty() && self.runs.iter().all(|run| run["code"] == "strict")
+    fn last_code(&self) -> Option<i32> {
+        self.runs.last().unwrap().code
     }
 }
 
@@ -87,8 +79,6 @@ impl Clerk {
         payee: AccountId,
         random: &mut Random,
     ) -> Vec<Self> {
-        tools::require_root();
-        tools::require("unshare");
         let (nodes, turn) = (nodes.to_vec(), AtomicUsize::new(0));
         let balancer = front::serve(move |request| {
             request.pass_to(&nodes[turn.fetch_add(1, Ordering::Relaxed) % nodes.len()])
@@ -97,7 +87,6 @@ impl Clerk {
             let Customer { user, payer } = Customer::at(network.client(0));
             let listener = TcpListener::bind("127.0.0.1:0").unwrap();
             let user = user.with("DGT_API_URL", format!("http://{}", listener.local_addr().unwrap()));
-            let user = user.under(vec!["unshare".into(), "--mount".into()]);
             let gateway = Gateway::serve(listener, &balancer, random.fork());
             Self { setup, user, account: payer.account, payee, gateway, invoices: Mutex::default() }
         });
@@ -111,11 +100,11 @@ impl Clerk {
         let is_working = || !is_over.load(Ordering::Relaxed);
         for amount in (1..).take_while(|_| is_working()) {
             let mishap = Mishap { passed: Passed::BeforeReply, ..Mishap::draw(&mut random) };
-            let (first, struck) = self.gateway.during(mishap, || self.run(amount, FIRST_WAIT));
+            let (first, struck) = self.gateway.during(mishap, || self.run(&self.user, amount, FIRST_WAIT));
             let has_lost_response = struck.is_some_and(|post| post.accepted.is_some());
             let mut invoice = Invoice { amount, has_lost_response, runs: vec![first] };
-            while is_working() && !self.is_settled(&invoice) {
-                invoice.runs.push(self.run(amount, LATER_WAIT));
+            while is_working() && invoice.last_code() == RETRY {
+                invoice.runs.push(self.run(&self.user, amount, LATER_WAIT));
             }
             self.invoices.lock().push(invoice);
             // That leaves the cores to the nodes.
@@ -123,37 +112,26 @@ impl Clerk {
         }
     }
 
-    fn run(&self, amount: u64, wait: u64) -> Value {
-        let home = match self.setup.home {
-            HomeFolder::Kept => "",
-            HomeFolder::ReadOnly => {
-                "mkdir -p ro; mount -t tmpfs -o ro none ro; test ! -w ro; export HOME=$PWD/ro"
-            }
-            HomeFolder::NewAtEachRun => "export HOME=$(mktemp -d -p \"$PWD\")",
-        };
+    /// Runs the script for each invoice again, with a clock that is 8 days ahead.
+    pub(super) fn retry_all_on_day_8(&self) {
+        let user = self.user.clone().under(at_another_time("+8d"));
+        for invoice in self.invoices.lock().iter_mut() {
+            let run = || self.run(&user, invoice.amount, LATER_WAIT);
+            let ran = until("the retry on day 8 has an outcome", run, |ran| ran.code != RETRY);
+            invoice.runs.push(ran);
+        }
+    }
+
+    fn run(&self, user: &User, amount: u64, wait: u64) -> Ran {
         let tid = if self.setup.has_tid { format!("--tid invoice-{amount}") } else { String::new() };
-        // With `--by` and without, the command protects a retry in different ways.
-        let by = if amount.is_multiple_of(2) { "--by m0.pub" } else { "" };
-        let send = format!("dgt dec send {} {amount} {tid} {by} --key m0.priv", self.payee);
-        let ran = self.user.run(&format!("{home}\n{send} --strict --wait {wait} -F json"));
-        serde_json::from_str(&ran.stdout)
-            .unwrap_or_else(|_| panic!("{:?} has no outcome: {ran:?}", self.setup))
-    }
-
-    /// Whether `dgt` can neither store nor be told what makes a retry safe.
-    fn is_unprotected(&self) -> bool {
-        self.setup.home == HomeFolder::ReadOnly && !self.setup.has_tid
-    }
-
-    fn is_settled(&self, invoice: &Invoice) -> bool {
-        let is_refused = invoice.runs.last().is_some_and(|run| run["code"] == "strict");
-        invoice.is_called_paid() || (self.is_unprotected() && is_refused)
+        let send = format!("dgt dec send {} {amount} {tid} --key m0.priv --wait {wait}", self.payee);
+        self.setup.home.run(user, &send)
     }
 
     /// Waits until one more invoice has been retried after a lost response, or was refused because that is unsafe.
     pub(super) fn await_retry(&self, since: usize) {
         let is_tested = |invoice: &Invoice| {
-            self.is_settled(invoice) && (invoice.has_lost_response || invoice.is_refused_by_strict())
+            invoice.last_code() != RETRY && (invoice.has_lost_response || !self.setup.has_tid)
         };
         let look = || {
             let invoices = self.invoices.lock();
@@ -172,11 +150,11 @@ impl Clerk {
         let fault_in = |invoice: &Invoice| {
             let debit = format!("-{}", invoice.amount);
             let times = changes.iter().filter(|change| **change == debit).count();
-            let is_right = match times {
-                0 => !invoice.is_called_paid(),
-                1 => !invoice.is_refused_by_strict(),
-                _ => false,
-            };
+            let (final_code, most_times) =
+                if self.setup.has_tid { (PAID, 1) } else { (WRONG_COMMAND_LINE, 0) };
+            let fewest_times = usize::from(invoice.runs.iter().any(|ran| ran.code == PAID));
+            let has_right_codes = invoice.runs.iter().all(|ran| [RETRY, final_code].contains(&ran.code));
+            let is_right = has_right_codes && (fewest_times..=most_times).contains(&times);
             (!is_right).then(|| format!("{:?} has paid {times} times: {invoice:?}", self.setup))
         };
         self.invoices.lock().iter().filter_map(fault_in).collect()

@@ -11,24 +11,22 @@ use std::net::TcpListener;
 
 use dgt_client::Client;
 use serde_json::{Value, json};
-use tests::load::{set, signed_by};
 use tests::money::{Payer, batches, commit_everywhere, emission, payout};
 use tests::random::Random;
 use tests::testnet::Testnet;
-use tests::tools::at_another_time;
 use tests::user::assert_says;
 use tests::wait::{PATIENCE, now_ms};
 use txfamilies::dec::{AccountId, AccountOptions, Command, Signers};
 
 use self::audit::{Books, Call, Payment, Report};
-use super::NODES;
 use super::gateway::Gateway;
+use super::{NODES, jump_8_days};
 use crate::clients::guarantees::customer::Customer;
 use crate::clients::guarantees::drivers::{self, CLIENTS, Driver, Kind, Options};
 
 const COINS: u64 = 1_000_000;
 const ORDERS_PER_ROUND: usize = 3;
-/// The commands give up at any error of the gateway, which spoils about half of their calls.
+/// The commands give up if the gateway fails one of their reads, which spoils many of their calls.
 const TRIES: usize = 40;
 
 /// Three invoices of one account, and two runs that share the middle invoice.
@@ -49,9 +47,8 @@ impl Bundle {
 
     fn invoice(&self, number: u64) -> Value {
         let Value::Object(mut order) = self.line(number) else { unreachable!() };
-        let fields =
-            [("op", json!("approve")), ("account", json!(self.account.to_string())), ("once", json!(true))];
-        order.extend(fields.map(|(name, value)| (name.to_owned(), value)));
+        order.insert("op".to_owned(), json!("approve"));
+        order.insert("account".to_owned(), json!(self.account.to_string()));
         order.into()
     }
 
@@ -218,22 +215,15 @@ impl Firm {
         }
     }
 
-    /// The Rust library shares the test's clock, so its key continues with the commands.
     fn jump_8_days(&mut self) {
-        self.network.stop_all();
-        (0..NODES).for_each(|node| self.network.run_under(node, at_another_time("+8d")));
-        self.network.start_all();
-        self.network.wait_linked();
-        self.network.commit(0, &signed_by("clock", &[set("day", 8)]));
-        self.network.wait_same_head();
+        jump_8_days(&mut self.network);
         for owner in &mut self.owners {
-            let kind = if owner.kind == Kind::Rust { Kind::Commands } else { owner.kind };
             let options = Options { days_ahead: 8, ..owner.options.clone() };
-            owner.driver = drivers::start(kind, &owner.customer.user, &options);
+            owner.driver = drivers::start(owner.kind, &owner.customer.user, &options);
         }
     }
 
-    /// Enough owners approve each id that was reported closed or paid, now without `once`.
+    /// Enough owners approve each id that was reported closed or paid. In every other bundle, they turn `once` off.
     fn repeat_settled_orders(&mut self) {
         let calls = Vec::from_iter(self.owners.iter().flat_map(|owner| &owner.calls));
         let is_settled = |order: &Value| {
@@ -243,8 +233,11 @@ impl Firm {
         };
         let mut shares = BTreeMap::<usize, Vec<Value>>::new();
         let mut turns = (0..CLIENTS.len()).cycle();
-        for bundle in &self.bundles {
-            let invoices = (0..Bundle::INVOICES).map(|number| without_once(&bundle.invoice(number)));
+        for (place, bundle) in self.bundles.iter().enumerate() {
+            let invoices = (0..Bundle::INVOICES).map(|number| {
+                let invoice = bundle.invoice(number);
+                if place.is_multiple_of(2) { invoice } else { without_once(&invoice) }
+            });
             for order in invoices.chain((0..Bundle::RUNS).map(|number| bundle.run(number))).filter(is_settled)
             {
                 for owner in turns.by_ref().take(if bundle.account == self.sole { 1 } else { 2 }) {
@@ -274,7 +267,7 @@ impl Firm {
     }
 }
 
-/// Two faults on the real chain, which show only on the eighth day: a client that cancels where it should reject, and a
+/// Two faults on the real chain, which show only on the eighth day: a client that withdraws where it should reject, and a
 /// payment that has lost its `once`. The audit must find both.
 struct PlantedFaults {
     /// Each has the words with which the audit must refuse it.
@@ -287,13 +280,13 @@ impl PlantedFaults {
     fn plant(firm: &mut Firm) -> Self {
         let (bundle, owner) =
             (Bundle { account: firm.sole, name: Self::NAME.to_owned() }, &mut firm.owners[0]);
-        let [cancelled, paid] = [0, 1].map(|number| without_once(&bundle.invoice(number)));
-        let mut answers = (0..TRIES).map(|_| (owner.driver)(&about("cancel", &cancelled)));
-        let answer = answers.find(|answer| answer["ok"] == "cancelled").unwrap();
+        let [withdrawn, paid] = [0, 1].map(|number| without_once(&bundle.invoice(number)));
+        let mut answers = (0..TRIES).map(|_| (owner.driver)(&about("withdraw", &withdrawn)));
+        let answer = answers.find(|answer| answer["ok"] == "withdrawn").unwrap();
         let payment = owner.insist(&paid);
         let lie =
-            Call { order: about("reject", &cancelled), answer, report: Report::Void, ..payment.clone() };
-        Self { faults: [(cancelled, lie, "Void is false"), (paid, payment, "paid twice")] }
+            Call { order: about("reject", &withdrawn), answer, report: Report::Void, ..payment.clone() };
+        Self { faults: [(withdrawn, lie, "Void is false"), (paid, payment, "paid twice")] }
     }
 
     fn assert_found_on_day_8(self, firm: &mut Firm) {

@@ -134,8 +134,7 @@ impl Payers {
             return json!({"op": "cancel", "account": account, "id": id});
         }
         let amount = price + u64::from(random.once_in(10));
-        let once = random.once_in(2);
-        json!({"op": "pay", "account": account, "id": id, "to": to.to_string(), "amount": amount, "once": once})
+        json!({"op": "pay", "account": account, "id": id, "to": to.to_string(), "amount": amount})
     }
 
     /// Faster clients take nearly every shared invoice before a slow one has paid it.
@@ -186,15 +185,7 @@ impl Payers {
         client.confirm().unwrap();
         let changes = [self.rich, self.poor].into_iter().flat_map(|account| client.balance_changes(&account));
         let payments = changes.filter_map(|change| payment_of(&client, change.unwrap())).collect();
-        let mut calls = self.calls.lock().clone();
-        for Call { answer, .. } in &mut calls {
-            if let Some(batch) = answer["batch"].as_str() {
-                let batch =
-                    client.batch(&batch.parse().unwrap()).expect("the chain should have a batch that paid");
-                answer["transaction"] = json!(batch.transactions[0].header_signature);
-            }
-        }
-        Books { calls, payments }
+        Books { calls: self.calls.lock().clone(), payments }
     }
 }
 
@@ -223,9 +214,6 @@ fn told_by(answer: &Value) -> Told {
         "cancelled" => Told::Cancelled,
         "too late" => Told::TooLate,
         "failed" => Told::NotSent,
-        "undecided" if answer["text"].as_str().is_some_and(|it| it.contains("nothing is paid so far")) => {
-            Told::NotSent
-        }
         "rejected" | "undecided" => Told::Unknown,
         _ => panic!("no payment of a sole signer should give {answer}"),
     }

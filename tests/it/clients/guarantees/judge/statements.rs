@@ -1,4 +1,4 @@
-//! An accountant who asks for statements with `--strict`, for periods that have just ended or will end soon. A statement
+//! An accountant who asks for statements for periods that have just ended or will end soon. A statement
 //! that a node has given must be the same at the end of the run.
 
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -52,7 +52,7 @@ impl Statements {
     fn ask(&self, node: &str, end: u64) -> Ran {
         // With its milliseconds, not even a day's last second is a doubt.
         let to = format!("$(date -u -d @{end} +%FT%T.999Z)");
-        self.user.run(&format!("dgt dec statement {} --to {to} --url {node} --strict -F json", self.account))
+        self.user.run(&format!("dgt dec statement {} --to {to} --url {node} -F json", self.account))
     }
 
     /// Waits until a node has given a statement that ends after this time.

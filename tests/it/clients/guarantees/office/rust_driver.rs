@@ -49,6 +49,7 @@ impl Office<'_> {
                 json!({"ok": format!("{:?}", wallet.transfer(self.text("id"))?.status()).to_lowercase()})
             }
             "cancel" => wallet.cancel(self.text("id")).map(|_| json!({"ok": "cancelled"}))?,
+            "withdraw" => wallet.withdraw(self.text("id")).map(|_| json!({"ok": "withdrawn"}))?,
             "balance" => json!({"list": [wallet.balance()?.to_string()]}),
             "pending" => list(wallet.pending(), id_of)?,
             "inbox" => list(wallet.inbox(), id_of)?,

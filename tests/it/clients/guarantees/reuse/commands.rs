@@ -2,6 +2,7 @@
 
 use serde_json::{Value, json};
 use tests::user::User;
+use txfamilies::dec::is_hold_name;
 
 use crate::clients::guarantees::drivers::Driver;
 
@@ -11,14 +12,11 @@ pub(super) fn start(user: User) -> Driver {
         let ran =
             user.run(&format!("dgt {} --tid {} --key {key}.priv -F json", words_of(order), order["id"]));
         let printed: Value = serde_json::from_str(&ran.stdout).unwrap_or_else(|_| panic!("{order}: {ran:?}"));
-        match printed["outcome"].as_str().unwrap() {
-            "committed" => json!({"ok": "paid", "is_repeat": false}),
-            "already_done" => json!({"ok": "paid", "is_repeat": true}),
-            "rejected" if ran.code == Some(1) => json!({"error": "id used", "text": ran.stderr}),
-            // The command has seen the other order before it has posted anything.
-            "refused" if ran.stderr.contains("was NOT executed") => json!({"error": "id used"}),
-            "incomplete" => json!({"error": "held", "text": ran.stderr}),
-            outcome => json!({"error": outcome, "text": ran.stderr}),
+        match (ran.code, printed["outcome"].as_str().unwrap()) {
+            (Some(0), outcome) => json!({"ok": "paid", "is_repeat": outcome != "committed"}),
+            (Some(1), "rejected") => json!({"error": "id used", "text": ran.stderr}),
+            (Some(5), "incomplete") => json!({"error": "held", "text": ran.stderr}),
+            (code, outcome) => json!({"error": outcome, "exit_code": code, "text": ran.stderr}),
         }
     })
 }
@@ -43,10 +41,13 @@ fn words_of(order: &Value) -> String {
         "transfer_token" => format!("dec token transfer {tokens} --to {to}"),
         "burn_token" => format!("dec token burn {tokens}"),
         "offer" => format!("dec trade offer {tokens} --to {to}{until}"),
-        "accept" => format!("dec trade accept {to} {} {tokens}", word("offer")),
+        "accept" => format!("dec trade accept {to} {} {tokens} --issuer m0.pub", word("offer")),
         "hold_for" => {
             let name = order.get("name").unwrap_or(&order["id"]);
             format!("dec hold {name} {to} {amount}{until}{}", flags(&["arbiter"]))
+        }
+        "release" if is_hold_name(&order["name"].as_str().unwrap().parse().unwrap()) => {
+            format!("dec release {}{} --without-call", word("name"), flags(&["payer"]))
         }
         verb @ ("release" | "refund") => format!("dec {verb} {}{}", word("name"), flags(&["payer"])),
         "hold" => format!(

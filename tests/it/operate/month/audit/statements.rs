@@ -26,7 +26,7 @@ pub(super) fn check(player: &mut Player, period: &Period) {
         let token = if asset == Asset::Bonds { "--token BOND" } else { "" };
         let id = &player.clients.names[&account];
         let command =
-            format!("dgt dec statement {id} {token} --from '{first}[{zone}]' --to '{last}[{zone}]' --strict");
+            format!("dgt dec statement {id} {token} --from '{first}[{zone}]' --to '{last}[{zone}]'");
         let reported = reported(&player.site.user(node).json(&command));
         let what = format!("the statement of {asset:?} of {account:?} ({command})");
         assert_same_lines(&what, &reported, &booked(player, period, asset, account));

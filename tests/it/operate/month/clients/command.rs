@@ -1,25 +1,38 @@
-//! Requests as commands with `-F json`.
+//! Requests as the commands of a script, which sets no option for safety, and whose home folder changes with each command.
+//! The exit code decides, and the object of `-F json` only says why.
 
 use serde_json::Value;
+use tests::homes::ChangingHomes;
 
 use super::{Attempt, OFFER_DAYS, Reply, call_of, outcome_of};
 use crate::operate::month::founding::Names;
 use crate::operate::month::request::{Action, End, Job, Order, Outcome, Request, Write, decimal};
 
-pub(super) fn send(names: &Names, attempt: &Attempt<'_>) -> Reply {
+pub(super) fn send(homes: &mut ChangingHomes, names: &Names, attempt: &Attempt<'_>) -> Reply {
     let by = attempt.request.by;
     let key = match by.job {
         Job::Issuer => format!("--key {}/admin.priv", by.company.name()),
         _ => format!("--key {}.priv --as {}", by.name(), by.role()),
     };
     let command = format!("dgt {} {key} --wait {} -F json", words(names, attempt), attempt.timeout_seconds);
-    let ran = attempt.user.run(&command);
+    let ran = homes.run(&attempt.user, &command);
     let report: Value = serde_json::from_str(&ran.stdout).unwrap_or_else(|_| panic!("{command}: {ran:?}"));
     let text = format!("{command}: {report} {}", ran.stderr);
     let output = report["output"][0].as_str().map(|text| text.parse().unwrap());
-    // A script that needs the output repeats the call with its key.
-    let is_unknown = report["output_unknown"] == true;
-    let outcome = if is_unknown { Outcome::Unknown } else { outcome_of(attempt.request, &report) };
+    let outcome = match (ran.code, outcome_of(attempt.request, &report)) {
+        // A script that needs the output repeats the call with its key.
+        (Some(0), _) if report["output_unknown"] == true => Outcome::Unknown,
+        (Some(0), Some(outcome @ (Outcome::Done | Outcome::Repeat | Outcome::Closed)))
+        | (Some(1), Some(outcome @ (Outcome::Used | Outcome::NoFunds)))
+        // These have the code 3 if they pass, or come before the id's status is read.
+        | (Some(1 | 3), Some(outcome @ (Outcome::Denied | Outcome::OverBudget)))
+        | (Some(4), Some(outcome @ Outcome::Pending))
+        | (Some(5), Some(outcome @ Outcome::Lapsed)) => outcome,
+        (Some(1), Some(Outcome::TooLate)) if attempt.request.action == Action::CancelKey => Outcome::TooLate,
+        (Some(5), Some(Outcome::TooLate)) if attempt.request.is_stop() => Outcome::TooLate,
+        (Some(3), None | Some(Outcome::Unknown)) => Outcome::Unknown,
+        (code, outcome) => panic!("the model never predicts {outcome:?} with the exit code {code:?}: {text}"),
+    };
     Reply { outcome, output, text }
 }
 
@@ -27,16 +40,21 @@ fn words(names: &Names, attempt: &Attempt<'_>) -> String {
     let request @ Request { by, id, action } = attempt.request;
     let account = match by.job {
         Job::Issuer => "--payout".to_owned(),
+        Job::Clerk => String::new(),
         _ => format!("--by {}", names[&by.account()]),
     };
     match action {
         Action::Give(Order::Send { to, cents, .. }) if by.job == Job::Issuer => {
-            format!("dec payout minting {} --to {} --tid {id} --once", decimal(*cents), names[to])
+            format!("dec payout minting {} --to {} --tid {id}", decimal(*cents), names[to])
         }
         Action::Give(order) => format!("dec {} --tid {id} {account}", order_words(names, attempt, order)),
-        Action::Approve => format!("dec approve {id} {account}"),
+        Action::Approve => {
+            let checked = attempt.user.json(&format!("dgt dec transfer {id} {account}"));
+            format!("dec approve {id} {account} --transaction {}", checked["pending"]["transaction"])
+        }
         Action::Reject => format!("dec reject {id} {account} --reason disputed"),
         Action::Cancel => format!("dec cancel {id} {account}"),
+        Action::Withdraw => format!("dec cancel {id} {account} --withdraw"),
         Action::CancelKey => format!("batch cancel-key {id}"),
         Action::Write(write) => {
             let words = match *write {
@@ -57,7 +75,7 @@ fn order_words(names: &Names, attempt: &Attempt<'_>, order: &Order) -> String {
     let id = &attempt.request.id;
     match order {
         Order::Send { to, cents, once } => {
-            format!("send {} {} {}", names[to], decimal(*cents), if *once { "--once" } else { "" })
+            format!("send {} {} {}", names[to], decimal(*cents), if *once { "" } else { "--once=false" })
         }
         Order::Run(lines) => {
             let lines =
@@ -73,18 +91,19 @@ fn order_words(names: &Names, attempt: &Attempt<'_>, order: &Order) -> String {
             )
         }
         Order::Accept { seller, offer, bonds, cents } => {
-            format!("trade accept {} {offer} BOND {bonds} --price {}", names[seller], decimal(*cents))
+            let (seller, price) = (&names[seller], decimal(*cents));
+            format!("trade accept {seller} {offer} BOND {bonds} --price {price} --issuer alpha/admin.pub")
         }
         Order::Hold { to, cents, end } => {
             let until = match end {
                 End::AfterDays(days) => format!("{days}d"),
                 End::At(time) => time.to_string(),
             };
-            format!("hold {id} {} {} --until {until} --once", names[to], decimal(*cents))
+            format!("hold {id} {} {} --until {until}", names[to], decimal(*cents))
         }
-        Order::Release { hold, .. } => format!("release {hold} --once"),
+        Order::Release { hold, .. } => format!("release {hold}"),
         Order::Purchase { item, cents, days } => format!(
-            "hold {id} contract:shop {} --until {days}d --arbiter contract:shop --call '{}' --once",
+            "hold {id} contract:shop {} --until {days}d --arbiter contract:shop --call '{}'",
             decimal(*cents),
             call_of(names, attempt.request, *item, true)
         ),

@@ -33,7 +33,7 @@ function connect(settings) {
   const name = JSON.stringify(settings);
   if (!clients.has(name)) {
     const nodes = settings.urls.map(url => ({ url, token: options.token }));
-    clients.set(name, new dgt.Client(nodes, { networkId: settings.network_id, timeoutMs: 1000 * settings.timeout }));
+    clients.set(name, new dgt.Client(nodes, { timeoutMs: 1000 * settings.timeout }));
   }
   return clients.get(name);
 }
@@ -75,7 +75,7 @@ async function perform(request) {
   const { do: verb, id, signer } = request;
   const client = connect(request.client);
   const key = await dgt.actAs(client, await keyOf(signer.key), signer.member, signer.role);
-  const wallet = new dgt.Wallet(client, key, { account: signer.account });
+  const wallet = new dgt.Wallet(client, key, signer.is_own_account ? {} : { account: signer.account });
   const close = {
     reject: () => wallet.reject(id, 'disputed'),
     cancel: () => wallet.cancel(id),

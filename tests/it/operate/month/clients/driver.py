@@ -37,9 +37,9 @@ def sign_at_service(_: bytes, digest: bytes) -> bytes:
 
 
 @functools.cache
-def connect(urls: tuple[str, ...], network_id: str, timeout: int) -> dgt.Client:
+def connect(urls: tuple[str, ...], timeout: int) -> dgt.Client:
     """A client lasts for the whole month, as in a server."""
-    return dgt.Client(urls, token=options["token"], network_id=network_id, timeout=timeout)
+    return dgt.Client(urls, token=options["token"], timeout=timeout)
 
 
 def give(wallet: dgt.Wallet, request: Request) -> Any:
@@ -68,13 +68,13 @@ def give(wallet: dgt.Wallet, request: Request) -> Any:
 
 def perform(request: Request) -> Request:
     verb, tid, signer, settings = request["do"], request["id"], request["signer"], request["client"]
-    client = connect(tuple(settings["urls"]), settings["network_id"], settings["timeout"])
+    client = connect(tuple(settings["urls"]), settings["timeout"])
     if signer["key"]:
         own = dgt.Key.load(f"{signer['key']}.priv")
     else:
         own = dgt.ExternalKey(bytes.fromhex(options["service_key"]), sign_at_service)
     key = dgt.act_as(client, own, signer["member"], signer["role"])
-    wallet = dgt.Wallet(client, key, account=signer["account"])
+    wallet = dgt.Wallet(client, key, account=None if signer["is_own_account"] else signer["account"])
     closings = {
         "reject": lambda: wallet.reject(tid, "disputed"),
         "cancel": lambda: wallet.cancel(tid),

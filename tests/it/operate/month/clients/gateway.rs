@@ -9,14 +9,13 @@ use tests::wait::until;
 use super::{Reply, call_of, outcome_of};
 use crate::operate::month::founding::Names;
 use crate::operate::month::request::{
-    Action, COMPANIES, End, Job, Order, Outcome, Person, Request, Write, decimal,
+    Action, COMPANIES, Company, End, Job, Order, Outcome, Person, Request, Write, decimal,
 };
 use crate::operate::month::site::Site;
 
 pub(super) fn start(site: &mut Site, names: &Names) -> BTreeMap<Person, Caller> {
     let urls = COMPANIES.map(|company| site.client(company).url());
-    // The gateways outlast the network's id, so their user is not pinned.
-    let user = site.unpinned_user();
+    let user = site.user(Company::Alpha);
     site.gateways =
         Vec::from([(); 2].map(|()| Gateway::init(&user, &urls, "--credentials staff.credentials")));
     let staff =
@@ -58,7 +57,7 @@ pub(super) fn send(caller: &Caller, names: &Names, request: &Request) -> Reply {
             ("PUT", format!("/writes?key={id}"), json!({"steps": [step(names, request, write)]}))
         }
         Action::CancelKey => ("DELETE", format!("/writes?key={id}"), Value::Null),
-        Action::Cancel => panic!("a gateway cannot cancel for 7 days"),
+        Action::Cancel | Action::Withdraw => panic!("a gateway can only reject an order"),
     };
     let body = if body.is_null() { String::new() } else { body.to_string() };
     match caller.try_send(method, &path, &body) {
@@ -66,7 +65,10 @@ pub(super) fn send(caller: &Caller, names: &Names, request: &Request) -> Reply {
         Ok(response) => {
             let report = response.json();
             let output = report["results"][0]["output"].as_u64();
-            Reply { outcome: outcome_of(request, &report), output, text: format!("{body}: {response:?}") }
+            let Some(outcome) = outcome_of(request, &report) else {
+                panic!("{request:?} has an outcome that the model never predicts: {report}");
+            };
+            Reply { outcome, output, text: format!("{body}: {response:?}") }
         }
     }
 }

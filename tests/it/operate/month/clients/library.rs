@@ -24,7 +24,7 @@ pub(super) struct Library {
 /// Starts the drivers for Python and JavaScript.
 pub(super) fn start(site: &Site, key_service: &Arc<KeyService>) -> [Library; 2] {
     tools::require("node");
-    let user = site.unpinned_user();
+    let user = site.user(Company::Alpha);
     let options = json!({
         "token": user.read("staff.token"),
         "service_key": HEXLOWER.encode(key_service.public_key()),
@@ -54,12 +54,13 @@ impl Library {
         let is_at_service = by.company == Company::Alpha && matches!(by.job, Job::Maker | Job::Clerk);
         let mut call = arguments(names, request);
         call["id"] = json!(id);
-        call["client"] = json!({"urls": attempt.urls, "network_id": attempt.network_id, "timeout": attempt.timeout_seconds});
+        call["client"] = json!({"urls": attempt.urls, "timeout": attempt.timeout_seconds});
         call["signer"] = json!({
             "key": (!is_at_service).then(|| by.name()),
             "member": attempt.user.read(&format!("{}/admin.pub", by.company.name())),
             "role": by.role(),
             "account": names[&by.account()],
+            "is_own_account": by.job == Job::Clerk,
         });
         let reply = self.ask(&call);
         let outcome = match reply["outcome"].as_str().unwrap_or_default() {
@@ -69,6 +70,7 @@ impl Library {
             "Closed" => Outcome::Closed,
             "TooLate" => Outcome::TooLate,
             "Used" => Outcome::Used,
+            "Lapsed" => Outcome::Lapsed,
             "NoFunds" => Outcome::NoFunds,
             "Denied" => Outcome::Denied,
             "OverBudget" => Outcome::OverBudget,
@@ -95,8 +97,11 @@ impl Drop for Library {
 
 fn arguments(names: &Names, request: &Request) -> Value {
     match &request.action {
-        Action::Give(Order::Send { to, cents, once }) => {
-            json!({"do": "send", "to": names[to], "amount": decimal(*cents), "once": once})
+        Action::Give(Order::Send { to, cents, once: true }) => {
+            json!({"do": "send", "to": names[to], "amount": decimal(*cents)})
+        }
+        Action::Give(Order::Send { to, cents, once: false }) => {
+            json!({"do": "send", "to": names[to], "amount": decimal(*cents), "once": false})
         }
         Action::Give(Order::Run(lines)) => {
             let lines = lines
@@ -121,6 +126,7 @@ fn arguments(names: &Names, request: &Request) -> Value {
         Action::Approve => json!({"do": "approve"}),
         Action::Reject => json!({"do": "reject"}),
         Action::Cancel => json!({"do": "cancel"}),
+        Action::Withdraw => json!({"do": "withdraw"}),
         Action::CancelKey => json!({"do": "cancel_key"}),
         Action::Write(Write::Price { item, cents }) => {
             json!({"do": "put", "container": "prices", "row": {"item": item, "cents": cents}})

@@ -10,6 +10,7 @@ use std::sync::Arc;
 use jiff::Timestamp;
 use serde_json::Value;
 use tests::gateway::Caller;
+use tests::homes::ChangingHomes;
 use tests::key_service::KeyService;
 use tests::user::User;
 
@@ -44,7 +45,8 @@ impl Via {
                 | Order::Hold { .. }
                 | Order::Purchase { .. },
             )
-            | Action::Cancel => &[Self::Command, Self::Python, Self::JavaScript],
+            | Action::Cancel
+            | Action::Withdraw => &[Self::Command, Self::Python, Self::JavaScript],
             _ => &[Self::Command, Self::Gateway, Self::Python, Self::JavaScript],
         }
     }
@@ -66,7 +68,6 @@ pub(super) struct Attempt<'a> {
     pub(super) user: User,
     /// For the libraries, in the order of failover.
     pub(super) urls: Vec<String>,
-    pub(super) network_id: String,
     pub(super) timeout_seconds: u64,
 }
 
@@ -75,6 +76,7 @@ pub(super) struct Clients {
     /// Signs what alpha's maker and clerk send through a library.
     pub(super) key_service: Arc<KeyService>,
     callers: BTreeMap<Person, Caller>,
+    homes: ChangingHomes,
     python: Library,
     javascript: Library,
 }
@@ -84,7 +86,7 @@ impl Clients {
     pub(super) fn start(site: &mut Site, names: Names, key_service: Arc<KeyService>) -> Self {
         let callers = gateway::start(site, &names);
         let [python, javascript] = library::start(site, &key_service);
-        Self { names, key_service, callers, python, javascript }
+        Self { names, key_service, callers, homes: ChangingHomes::default(), python, javascript }
     }
 
     /// Gives a new checker a token of the checkers' gateway.
@@ -100,7 +102,7 @@ impl Clients {
 
     pub(super) fn send(&mut self, via: Via, attempt: &Attempt<'_>) -> Reply {
         match via {
-            Via::Command => command::send(&self.names, attempt),
+            Via::Command => command::send(&mut self.homes, &self.names, attempt),
             Via::Gateway => gateway::send(&self.callers[&attempt.request.by], &self.names, attempt.request),
             Via::Python => self.python.send(&self.names, attempt),
             Via::JavaScript => self.javascript.send(&self.names, attempt),
@@ -113,14 +115,16 @@ fn call_of(names: &Names, request: &Request, item: u64, is_paid: bool) -> Value 
     shop::payload(item, is_paid.then(|| (request.id.as_str(), names[&request.by.account()].as_str())))
 }
 
-/// The meaning of the words in docs/reference/outcomes.md, which the command and the gateway share.
-fn outcome_of(request: &Request, report: &Value) -> Outcome {
-    let is_closing = matches!(request.action, Action::Reject | Action::Cancel | Action::CancelKey);
+/// The meaning of the words in docs/reference/outcomes.md, which the command and the gateway share. `None` if the model
+/// never predicts it.
+fn outcome_of(request: &Request, report: &Value) -> Option<Outcome> {
+    let is_closing = request.is_stop() || request.action == Action::CancelKey;
     let word = |field: &str| report[field].as_str().unwrap_or_default();
-    match (word("outcome"), word("code")) {
-        ("committed" | "already_done" | "cancelled", _) if is_closing => Outcome::Closed,
+    Some(match (word("outcome"), word("code")) {
+        ("committed" | "already_done" | "unchanged" | "cancelled", _) if is_closing => Outcome::Closed,
         ("incomplete", _) if is_closing && word("transfer_status") == "done" => Outcome::TooLate,
         ("refused", "too_late") => Outcome::TooLate,
+        ("refused", "not_comparable") if report["transfer_status"] == "free" => Outcome::Lapsed,
         ("committed", _) => Outcome::Done,
         ("already_done", _) => Outcome::Repeat,
         ("awaiting_approval", _) => Outcome::Pending,
@@ -138,6 +142,6 @@ fn outcome_of(request: &Request, report: &Value) -> Outcome {
         ("refused", "invalid") if word("message").contains("is no user of") => Outcome::Denied,
         ("refused", _) if report["error"]["cause"] == "over_budget" => Outcome::OverBudget,
         ("unknown" | "unreachable" | "pending", _) | ("refused", "node_busy") => Outcome::Unknown,
-        _ => panic!("{request:?} has an outcome that the model never predicts: {report}"),
-    }
+        _ => return None,
+    })
 }

@@ -7,6 +7,7 @@ use std::time::Duration;
 use data_encoding::{BASE64, HEXLOWER};
 use serde_json::{Value, json};
 use tests::gateway::Caller;
+use tests::homes::ChangingHomes;
 use tests::user::User;
 use txfamilies::dec::AccountId;
 
@@ -92,8 +93,13 @@ pub(super) fn writer(kind: Kind, user: &User, options: &Options) -> Writer {
     })
 }
 
-/// The command for a row or a call, without its key.
+/// The command for a row or a call that a retry would execute again.
 pub(super) fn command_without_key(order: Order) -> String {
+    let flag = if matches!(order.content(), Content::Payload(_)) { "--no-key" } else { "" };
+    format!("{} {flag}", command_for(order))
+}
+
+fn command_for(order: Order) -> String {
     match order.content() {
         Content::Row(row) => {
             let condition = if order.is_conditional() { "--if-absent" } else { "" };
@@ -105,15 +111,23 @@ pub(super) fn command_without_key(order: Order) -> String {
 }
 
 fn commands(user: User, patience: Duration) -> Writer {
+    let mut homes = ChangingHomes::default();
     Box::new(move |order| {
         let command = match order.request {
-            Some(_) => format!("{} --idempotency-key {}", command_without_key(order), order.key()),
+            Some(_) => format!("{} --idempotency-key {}", command_for(order), order.key()),
             None => format!("dgt batch cancel-key {} --key m0.priv", order.key()),
         };
-        let ran = user.run(&format!("{command} --wait {} -F json", patience.as_secs()));
-        assert!(matches!(ran.code, Some(0 | 1)), "{command}: {ran:?}");
+        let ran = homes.run(&user, &format!("{command} --wait {} -F json", patience.as_secs()));
         let outcome: Value = serde_json::from_str(&ran.stdout).unwrap();
         let mut response = response_of(&outcome);
+        // A script looks only at the exit code.
+        let codes: &[i32] = match response["error"].as_str() {
+            None => &[0],
+            Some("undecided") => &[3],
+            Some("failed") => &[1, 3],
+            Some(_) => &[1],
+        };
+        assert!(codes.contains(&ran.code.unwrap()), "{command}: {ran:?}");
         if order.request.is_none() && response.get("ok").is_some() {
             response["ok"] = "cancelled".into();
         }
