@@ -1,4 +1,5 @@
-//! The commands of the previous release's manual do today what they did then.
+//! The commands of the previous release's manual do today what they did then, or print a message that the changelog
+//! lists.
 
 mod script;
 
@@ -16,8 +17,16 @@ fn stored() -> PathBuf {
     workspace::root().join(format!("tests/vectors/manual-{}", PREVIOUS.version()))
 }
 
-/// Runs the steps in one shell, with the programs and libraries of a release, or else with today's.
-fn run(steps: &[Step], release: Option<Released>) -> Vec<Ran> {
+fn path_of(name: &str) -> PathBuf {
+    stored().join(format!("{name}.txt"))
+}
+
+fn steps_in(path: &Path) -> Vec<Step> {
+    script::parse(&std::fs::read_to_string(path).unwrap())
+}
+
+/// Runs the commands in one shell, with the programs and libraries of a release, or else with today's.
+fn run(commands: &[&str], release: Option<Released>) -> Vec<Ran> {
     tools::require_root();
     ["ip", "curl", "jq", "node", "mdb_dump"].into_iter().for_each(tools::require);
     let home = Home::new();
@@ -29,7 +38,7 @@ fn run(steps: &[Step], release: Option<Released>) -> Vec<Ran> {
         user = user.using(&release.dgt());
     }
     let mut shell = format!("set +eu; mkdir .steps; . '{}'\n", stored().join("prelude.sh").display());
-    for (n, Step { command, .. }) in steps.iter().enumerate() {
+    for (n, command) in commands.iter().enumerate() {
         shell +=
             &format!("{{ {command}\n}} >~/.steps/{n}.out 2>~/.steps/{n}.err; echo $? >~/.steps/{n}.code\n");
     }
@@ -45,20 +54,22 @@ fn run(steps: &[Step], release: Option<Released>) -> Vec<Ran> {
         let [code, stdout, stderr] = ["code", "out", "err"].map(|it| user.read(&format!(".steps/{n}.{it}")));
         Ran { code: code.parse().ok(), stdout, stderr }
     };
-    (0..steps.len()).map(ran).collect()
+    (0..commands.len()).map(ran).collect()
 }
 
-fn outcome(ran: &Ran) -> Outcome {
-    Outcome::new(ran.code.unwrap().try_into().unwrap(), &ran.stdout)
+/// The release runs no upgraded command.
+fn run_with_release(steps: &[Step]) -> Vec<Ran> {
+    let commands: Vec<&str> = steps.iter().map(|step| step.command.as_str()).collect();
+    run(&commands, Some(PREVIOUS))
 }
 
 /// Only the release is ever recorded, so this cannot hide a break. Existing records stay, since words may have been
 /// removed from them.
 fn record(path: &Path, steps: &mut [Step]) {
-    let [first, second] = [(); 2].map(|()| run(steps, Some(PREVIOUS)));
+    let [first, second] = [(); 2].map(|()| run_with_release(steps));
     for (step, (first, second)) in steps.iter_mut().zip(first.iter().zip(&second)) {
         let failure = format!("{}:\n{step}{first:?}\n{second:?}", path.display());
-        let (first, second) = (outcome(first), outcome(second));
+        let (first, second) = (Outcome::of(first), Outcome::of(second));
         match step.expected {
             Expected::Success => assert!(first.is_success() && second.is_success(), "{failure}"),
             Expected::Unrecorded => step.expected = Expected::Record(first.common(&second).expect(&failure)),
@@ -69,17 +80,20 @@ fn record(path: &Path, steps: &mut [Step]) {
 }
 
 fn assert_kept(name: &str) {
-    let path = stored().join(format!("{name}.txt"));
-    let mut steps = script::parse(&std::fs::read_to_string(&path).unwrap());
+    let path = path_of(name);
+    let mut steps = steps_in(&path);
     let is_unrecorded = |step: &Step| step.expected == Expected::Unrecorded;
     if std::env::var_os("DGT_BLESS").is_some() && steps.iter().any(is_unrecorded) {
         record(&path, &mut steps);
     }
     assert!(!steps.is_empty() && !steps.iter().any(is_unrecorded), "{} lacks records", path.display());
+    let commands: Vec<&str> = steps.iter().flat_map(Step::commands).collect();
+    let mut results = run(&commands, None).into_iter();
     let mut broken = String::new();
-    for (step, ran) in steps.iter().zip(run(&steps, None)) {
-        if !step.is_kept(&outcome(&ran)) {
-            broken += &format!("\n{step}today: {ran:?}\n");
+    for step in &steps {
+        let runs: Vec<Ran> = results.by_ref().take(step.commands().len()).collect();
+        if !step.is_kept(&runs) {
+            broken += &format!("\n{step}today: {runs:?}\n");
         }
     }
     assert!(broken.is_empty(), "{} breaks {}:\n{broken}", binary::dgt().display(), path.display());
@@ -104,6 +118,25 @@ fn the_script_start_is_kept() {
 }
 
 #[test]
+#[ignore = "needs root"]
+fn a_script_that_follows_the_five_rules_runs_unchanged() {
+    assert!(steps_in(&path_of("five-rules")).iter().all(|step| step.listed_break.is_none()));
+    assert_kept("five-rules");
+}
+
+#[test]
+fn the_changelog_has_the_message_of_each_listed_break() {
+    let changelog = std::fs::read_to_string(workspace::root().join("CHANGELOG.md")).unwrap();
+    let (unreleased, _) = changelog.split_once(&format!("\n## {} ", PREVIOUS.version())).unwrap();
+    for file in names(&stored()) {
+        let Some(name) = file.strip_suffix(".txt") else { continue };
+        for listed in steps_in(&path_of(name)).into_iter().filter_map(|step| step.listed_break) {
+            assert!(unreleased.contains(&listed.message), "{file}: CHANGELOG.md lacks {:?}", listed.message);
+        }
+    }
+}
+
+#[test]
 fn each_stored_script_has_a_test() {
     let tests = include_str!("mod.rs");
     for file in names(&stored()) {
@@ -115,6 +148,15 @@ fn each_stored_script_has_a_test() {
 
 mod long {
     use super::*;
+
+    #[test]
+    #[ignore = "needs root and the previous release"]
+    fn the_release_runs_the_script_that_follows_the_five_rules() {
+        let steps = steps_in(&path_of("five-rules"));
+        for (step, ran) in steps.iter().zip(run_with_release(&steps)) {
+            assert!(Outcome::of(&ran).is_success(), "{step}{ran:?}");
+        }
+    }
 
     #[test]
     #[ignore = "needs root"]

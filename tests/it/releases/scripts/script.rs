@@ -2,6 +2,11 @@
 
 use std::fmt;
 
+use tests::binary::Ran;
+
+/// The release printed these before the id of each batch. The exit code says the same.
+const BATCH_STATUSES: [&str; 2] = ["COMMITTED", "INVALID"];
+
 /// What a command did.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Outcome {
@@ -11,9 +16,13 @@ pub(super) struct Outcome {
 }
 
 impl Outcome {
-    pub(super) fn new(code: u8, printed: &str) -> Self {
+    fn new(code: u8, printed: &str) -> Self {
         let words = printed.split(|c: char| c.is_whitespace() || ",\"{}[]".contains(c));
         Self { code, words: words.filter(|word| !word.is_empty()).map(From::from).collect() }
+    }
+
+    pub(super) fn of(ran: &Ran) -> Self {
+        Self::new(ran.code.unwrap().try_into().unwrap(), &ran.stdout)
     }
 
     pub(super) fn is_success(&self) -> bool {
@@ -28,9 +37,14 @@ impl Outcome {
     }
 
     /// Output may grow.
-    fn keeps(&self, promised: &Self) -> bool {
+    fn has_words_of(&self, promised: &Self) -> bool {
         let mut words = self.words.iter();
-        self.code == promised.code && promised.words.iter().all(|word| words.any(|it| it == word))
+        let mut wanted = promised.words.iter().filter(|word| !BATCH_STATUSES.contains(&word.as_str()));
+        wanted.all(|word| words.any(|printed| printed == word))
+    }
+
+    fn keeps(&self, promised: &Self) -> bool {
+        self.code == promised.code && self.has_words_of(promised)
     }
 }
 
@@ -44,20 +58,54 @@ pub(super) enum Expected {
     Record(Outcome),
 }
 
+/// How a command differs from the release on purpose.
+#[derive(Debug)]
+pub(super) struct ListedBreak {
+    code: u8,
+    /// The command prints this, and the changelog has it.
+    pub(super) message: String,
+    /// Runs next, and does what the original did in the release.
+    upgraded: Option<String>,
+}
+
 #[derive(Debug)]
 pub(super) struct Step {
     comments: String,
     pub(super) command: String,
     pub(super) expected: Expected,
+    pub(super) listed_break: Option<ListedBreak>,
 }
 
 impl Step {
-    pub(super) fn is_kept(&self, outcome: &Outcome) -> bool {
-        match &self.expected {
-            Expected::Success => outcome.is_success(),
-            Expected::Unrecorded => false,
-            Expected::Record(promised) => outcome.keeps(promised),
+    /// What today's code runs: the original command, and the upgraded one if there is one.
+    pub(super) fn commands(&self) -> Vec<&str> {
+        let mut commands = vec![self.command.as_str()];
+        if let Some(listed) = &self.listed_break {
+            commands.extend(listed.upgraded.as_deref());
         }
+        commands
+    }
+
+    /// `runs` has the result of each of the step's [commands](Self::commands).
+    pub(super) fn is_kept(&self, runs: &[Ran]) -> bool {
+        let success = Outcome::new(0, "");
+        let promised = match &self.expected {
+            Expected::Success => &success,
+            Expected::Unrecorded => return false,
+            Expected::Record(promised) => promised,
+        };
+        let (original, outcome) = (&runs[0], Outcome::of(&runs[0]));
+        let Some(ListedBreak { code, message, upgraded }) = &self.listed_break else {
+            return outcome.keeps(promised);
+        };
+        let has_message = original.stdout.contains(message) || original.stderr.contains(message);
+        if outcome.code != *code || !has_message {
+            return false;
+        }
+        if upgraded.is_some() {
+            return Outcome::of(&runs[1]).keeps(promised);
+        }
+        outcome.has_words_of(promised)
     }
 }
 
@@ -67,6 +115,12 @@ impl fmt::Display for Step {
         writeln!(out, "{}{mark} {}", self.comments, self.command.replace('\n', "\n> "))?;
         if let Expected::Record(Outcome { code, words }) = &self.expected {
             writeln!(out, "{}", format!("= {code} {}", words.join(" ")).trim_end())?;
+        }
+        if let Some(ListedBreak { code, message, upgraded }) = &self.listed_break {
+            writeln!(out, "! {code} {message}")?;
+            if let Some(upgraded) = upgraded {
+                writeln!(out, "~ {upgraded}")?;
+            }
         }
         Ok(())
     }
@@ -81,11 +135,20 @@ pub(super) fn parse(text: &str) -> Vec<Step> {
                 comments: std::mem::take(&mut comments),
                 command: command.into(),
                 expected: if mark == "$" { Expected::Unrecorded } else { Expected::Success },
+                listed_break: None,
             }),
-            ((">", more), Some(step)) => step.command.extend(["\n", more]),
+            ((">", more), Some(step)) if step.listed_break.is_none() => step.command.extend(["\n", more]),
             (("=", record), Some(step)) if step.expected == Expected::Unrecorded => {
                 let (code, words) = record.split_once(' ').unwrap_or((record, ""));
                 step.expected = Expected::Record(Outcome::new(code.parse().unwrap(), words));
+            }
+            (("!", listed), Some(step)) if step.listed_break.is_none() => {
+                let (code, message) = listed.split_once(' ').expect("a break should have a message");
+                let code = code.parse().unwrap();
+                step.listed_break = Some(ListedBreak { code, message: message.into(), upgraded: None });
+            }
+            (("~", command), Some(Step { listed_break: Some(listed), .. })) if listed.upgraded.is_none() => {
+                listed.upgraded = Some(command.into());
             }
             _ => unreachable!("a script cannot have the line {line:?}"),
         }
@@ -93,9 +156,13 @@ pub(super) fn parse(text: &str) -> Vec<Step> {
     steps
 }
 
+fn ran(code: i32, stdout: &str, stderr: &str) -> Ran {
+    Ran { code: Some(code), stdout: stdout.into(), stderr: stderr.into() }
+}
+
 #[test]
 fn a_run_has_the_exit_code_and_the_words_of_the_release() {
-    let is_kept = |script, code, printed| parse(script)[0].is_kept(&Outcome::new(code, printed));
+    let is_kept = |script, code, printed| parse(script)[0].is_kept(&[ran(code, printed, "")]);
     assert!(is_kept("$ dgt\n= 0 id 7", 0, r#"{"id", 7, "new"}"#));
     assert!(!is_kept("$ dgt\n= 0 id 7", 0, "id 8"));
     assert!(!is_kept("$ dgt\n= 0 1 2", 0, "2 1"));
@@ -104,4 +171,28 @@ fn a_run_has_the_exit_code_and_the_words_of_the_release() {
     assert!(!is_kept("$ dgt", 0, ""), "it was never recorded");
     assert!(is_kept("+ dgt", 0, "anything"));
     assert!(!is_kept("+ dgt", 1, ""));
+    assert!(is_kept("$ dgt\n= 0 COMMITTED id 7", 0, "id 7"));
+    assert!(!is_kept("$ dgt\n= 1 INVALID", 0, ""));
+}
+
+#[test]
+fn a_listed_break_has_its_exit_code_its_message_and_the_recorded_words() {
+    let step = parse("$ dgt\n= 0 id 7\n! 4 not yet").remove(0);
+    assert!(step.is_kept(&[ran(4, "id 7", "note: not yet")]));
+    assert!(!step.is_kept(&[ran(0, "id 7", "note: not yet")]));
+    assert!(!step.is_kept(&[ran(4, "id 7", "")]), "the break is silent");
+    assert!(!step.is_kept(&[ran(4, "id 8", "note: not yet")]));
+}
+
+#[test]
+fn an_upgraded_command_does_what_the_release_did() {
+    let text = "$ dgt\n= 0 id 7\n! 2 add --tid\n~ dgt --tid 7\n";
+    let step = parse(text).remove(0);
+    assert_eq!(step.to_string(), text);
+    assert_eq!(step.commands(), ["dgt", "dgt --tid 7"]);
+    let refused = || ran(2, "", "error: add --tid");
+    assert!(step.is_kept(&[refused(), ran(0, "id 7", "")]));
+    assert!(!step.is_kept(&[refused(), ran(0, "id 8", "")]));
+    assert!(!step.is_kept(&[refused(), ran(4, "id 7", "")]));
+    assert!(!step.is_kept(&[ran(0, "id 7", ""), ran(0, "id 7", "")]), "the original has run too");
 }
