@@ -21,9 +21,10 @@ use crate::stopper::Stopper;
 /// All but the characters that RFC 3986 calls unreserved.
 const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
 /// The routes that take a POST and may get it twice: they only read, or take batches, each of which commits only once.
-const IDEMPOTENT_POSTS: [&str; 8] = [
+const IDEMPOTENT_POSTS: [&str; 9] = [
     "/batches",
     "/batch_statuses",
+    "/dec/payers",
     "/private/batches",
     "/private/bodies",
     "/private/reports",
@@ -155,7 +156,9 @@ impl Request {
 
     /// Whether a node may get it twice.
     pub(crate) fn is_idempotent(&self) -> bool {
-        let is_safe_post = IDEMPOTENT_POSTS.contains(&self.route()) || self.route().ends_with("/run-plan");
+        let route = self.route();
+        let is_safe_post =
+            IDEMPOTENT_POSTS.contains(&route) || route.ends_with("/run-plan") || route.ends_with("/verdict");
         self.method == Method::GET || self.method == Method::POST && is_safe_post
     }
 

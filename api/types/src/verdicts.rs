@@ -79,7 +79,7 @@ words! {
         StillOffered = "still_offered",
         /// The id executed the same order without `once`, and its 7 days were over when this order was signed.
         Lapsed = "lapsed",
-        /// The id has made this very hold, but the call that it is named after has not taken the coins.
+        /// The id has made this very hold, but the call that it is named after was not made.
         HeldWithoutCall = "held_without_call",
         /// The id has made this very hold, but the call that it was asked with was never made for it.
         NotCalled = "not_called",

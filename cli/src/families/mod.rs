@@ -10,7 +10,6 @@ mod permitted;
 mod review;
 mod rust_types;
 mod tables;
-mod unsimulated;
 
 pub(super) use amounts::TypedAmount;
 pub(super) use code::Code;
@@ -19,4 +18,3 @@ pub(super) use needs::Needs;
 pub(super) use permitted::unpermitted;
 pub(super) use review::{Review, fields, print_facts};
 pub(super) use tables::{blocked, slot_of};
-pub(super) use unsimulated::unsimulated_call;

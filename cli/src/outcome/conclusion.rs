@@ -59,10 +59,11 @@ impl<'a> Conclusion<'a> {
             (Outcome::AwaitingApproval, _) if report.is_step_only || invocation.is_for_approval => 0,
             (Outcome::Pending, _) if !invocation.waits => 0,
             (Outcome::AwaitingApproval | Outcome::Pending, _) => 4,
+            (_, Some(RefusalCode::Interrupted)) => 3,
             (Outcome::Incomplete, _) | (_, Some(RefusalCode::NotComparable | RefusalCode::Sealed)) => 5,
             (Outcome::Refused, Some(RefusalCode::Usage)) => 2,
             (Outcome::Unknown | Outcome::Unreachable, _)
-            | (_, Some(RefusalCode::NodeBusy | RefusalCode::Interrupted)) => 3,
+            | (_, Some(RefusalCode::NodeBusy)) => 3,
             (Outcome::Rejected | Outcome::Refused, _) if self.is_id_unchecked() => 3,
             (Outcome::Rejected | Outcome::Refused, _) => 1,
         }

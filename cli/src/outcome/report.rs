@@ -115,10 +115,6 @@ impl Report {
         self.outcome
     }
 
-    pub(crate) fn refusal(&self) -> Option<RefusalCode> {
-        self.refusal
-    }
-
     pub(crate) fn rejection(&self) -> Option<RejectionCode> {
         self.rejection
     }

@@ -158,15 +158,8 @@ impl Wallet {
             return Ok(self.compare_digests(&order.instruction, standing, transfer));
         }
         let (verdict, transfer) = self.ask_verdict(&transfer, intent, None, order.hold_amount)?;
-        let call = verdict.call_transaction_id;
-        let standing = match self.standing_in(&verdict, &transfer)? {
-            // A contract may succeed and still leave the coins in the hold. Its call must not be made again.
-            Standing::HeldWithoutCall(first) if call.is_some() => Standing::Repeated(first),
-            standing => {
-                self.check_compared(&verdict)?;
-                standing
-            }
-        };
+        let (call, standing) = (verdict.call_transaction_id, self.standing_in(&verdict, &transfer)?);
+        self.check_compared(&verdict)?;
         Ok(Comparison { standing, transfer, is_pending: verdict.same_order, call })
     }
 

@@ -66,7 +66,10 @@ impl Call {
         } else if self.no_key {
             self.run_without_key(out)
         } else if let Some(key) = self.idempotency.key() {
-            self.run_with_key(out, key, &self.payload.read_canonical()?)
+            // No run can have sent a payload that cannot be built, so a retry is of no use.
+            let payload = self.payload.read_canonical();
+            let payload = payload.map_err(|error| Report::refused(RefusalCode::Usage).failing(error))?;
+            self.run_with_key(out, key, &payload)
         } else {
             CALL.require_id_or_person(None)?;
             let payload = self.payload.read_canonical()?;
@@ -153,7 +156,7 @@ impl Call {
         writeln!(out, "called {}", self.name)?;
         let query = [("id", batch.transactions[0].header_signature.as_str()), ("after", &batch.header_signature)];
         // A failure would invite a second call.
-        let receipt = match connection.data("/receipts", &query) {
+        let receipt = match connection.data::<[Receipt; 1]>("/receipts", &query) {
             Ok([receipt]) => Some(receipt),
             Err(error) => {
                 warn(NoDoubt::TooLate, format_args!("the call is committed, but its receipt cannot be read: {error:#}"));

@@ -5,8 +5,9 @@ use std::io::Write;
 use anyhow::{Result, anyhow};
 use clap::Args;
 use dgt_client::PaymentError;
-use txfamilies::dec::{Label, Transfer};
+use txfamilies::dec::{Label, Payer, Transfer, TransferStatus};
 
+use super::namesakes::PendingNames;
 use super::reject::{Owner, RejectIds};
 use super::standing::{self, can_reject, command_line, report_of};
 use super::wallet::{Wallet, check_spelling, transfer_id};
@@ -58,6 +59,22 @@ impl Cancel {
 
 fn print_withdrawal(out: &mut dyn Write, wallet: &Wallet<'_>, transfer: &Transfer) -> Result<Report> {
     let Transfer { payer, tid, .. } = transfer;
+    let report = Report::default().id_checked().or(report_of(transfer));
+    // A line of a pending run reads as free, but the run's next approval may pay it.
+    if let Payer::Account(account) = *payer
+        && transfer.status() == TransferStatus::Free
+        && can_reject(wallet.node)
+    {
+        let pending = PendingNames::of(wallet.node, account);
+        let danger = match (pending.run_with_line(tid), &pending.gap) {
+            (Some(_), _) => pending.describe(wallet.node, account, tid),
+            (None, gap) => gap.as_ref().map(|gap| format!("dgt cannot check whether a pending run has it: {gap}")),
+        };
+        if let Some(danger) = danger {
+            let error = anyhow!("{tid} can still be paid: {danger}");
+            return Err(Report::of(Outcome::Incomplete).or(report).failing(error));
+        }
+    }
     let line = match (&transfer.pending, &transfer.offer, &transfer.cancellation) {
         (Some(pending), ..) => format!(
             "your approval does not count, but {}, and can still pay",
@@ -69,7 +86,6 @@ fn print_withdrawal(out: &mut dyn Write, wallet: &Wallet<'_>, transfer: &Transfe
         (None, None, None) => format!("{tid} is not pending for {payer}, and nothing was paid"),
     };
     writeln!(out, "{line}")?;
-    let report = Report::default().id_checked().or(report_of(transfer));
     if transfer.is_used_for_ever() || !can_reject(wallet.node) {
         return Ok(report);
     }

@@ -9,7 +9,6 @@ use super::id_uses;
 use super::lookup::Lookup;
 use super::payers::EXAMINED;
 use super::standing::command_line;
-use crate::ask::tell;
 use crate::outcome::{RefusalCode, refusal};
 use crate::output::printable;
 use crate::parties::acting::Signer;
@@ -75,8 +74,6 @@ pub(super) fn only_payer(node: Lookup<'_>, key: &Signer, tid: &Label) -> Result<
     if payers.is_empty() {
         // A checker's first act for an account may be a rejection.
         payers = awaiting_owner(node, own, tid)?;
-    } else if payers == [Payer::Account(own)] {
-        tell_of_other_order(node, own, tid);
     }
     let problem = match payers[..] {
         [payer] => return Ok(payer),
@@ -110,14 +107,16 @@ fn awaiting_owner(node: Lookup<'_>, owner: AccountId, tid: &Label) -> Result<Vec
     orders.iter().map(|order| Ok(Payer::Account(order.account.parse()?))).collect()
 }
 
-/// The account may be a stranger's, so neither its order nor a failed search may keep the key from closing its own id.
-fn tell_of_other_order(node: Lookup<'_>, own: AccountId, tid: &Label) {
-    let payers = awaiting_owner(node, own, tid).unwrap_or_default();
-    if let Some(payer) = payers.into_iter().find(|payer| *payer != Payer::Account(own)) {
-        tell(format_args!(
-            "note: this command is for the key's own account, and does not stop the order {tid} of {payer}, which names \
-             this key as an owner. To stop that order:\n  {}",
+/// Describes a pending order of another account that a rejection without `--by` may have meant. That account may be a
+/// stranger's, so this is asked only after the key has closed its own id.
+pub(super) fn unstopped_order(node: Lookup<'_>, key: &Signer, tid: &Label) -> Result<Option<String>> {
+    let own = AccountId::of_key(&key.seen);
+    let other = awaiting_owner(node, own, tid)?.into_iter().find(|payer| *payer != Payer::Account(own));
+    Ok(other.map(|payer| {
+        format!(
+            "this command has closed the id for the key's own account, and does not stop the order {tid} of {payer}, \
+             which names this key as an owner. To stop that order:\n  {}\nIf you meant the key's own account, add --by {own}",
             command_line(node, "reject", payer, tid)
-        ));
-    }
+        )
+    }))
 }

@@ -11,7 +11,7 @@ use clap::Args;
 use dgt_client::PaymentError;
 use txfamilies::dec::{Label, Payer, Reject};
 
-use super::guards::only_payer;
+use super::guards::{only_payer, unstopped_order};
 use super::namesakes::has_order;
 use super::reject_checks::{advise_withdrawal, before_rejecting, before_sealing};
 use super::reject_report::Closures;
@@ -96,10 +96,17 @@ impl RejectIds {
         };
         checked.map_err(|error| Report::default().id_checked().failing(error))?;
 
-        let with_order = before.into_iter().filter(has_order).map(|transfer| transfer.tid).collect();
+        let with_order: BTreeSet<Label> = before.into_iter().filter(has_order).map(|transfer| transfer.tid).collect();
+        let is_guessed = self.owner.by.is_none() && !self.owner.payout && with_order.is_empty();
         let mut closures = Closures::new(wallet.node, self.used, tids.len(), with_order);
         let error = match wallet.writer()?.close_all(&reject, &tids, |parts| closures.add(parts)) {
-            Ok(()) if !wallet.wait.is_zero() => return closures.print(out),
+            Ok(()) if !wallet.wait.is_zero() => {
+                let report = closures.print(out)?;
+                if is_guessed && let Some(order) = unstopped_order(wallet.node, &wallet.key, &tids[0])? {
+                    return Err(Report::of(Outcome::Incomplete).or(report).failing(anyhow!(order)));
+                }
+                return Ok(report);
+            }
             Ok(()) if print_if_pending(out, wallet.wait)? => {
                 return Ok(Report::default().and("nothing is rejected until the batch is committed"));
             }

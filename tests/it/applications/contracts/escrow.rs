@@ -174,8 +174,8 @@ fn an_interrupted_approval_of_a_call_is_reported_and_pays_once() {
 
     assert_eq!(batch.transactions.len(), 2);
     network.commit(0, &batch);
-    // This contract leaves the coins in the hold.
-    assert_says(&user.run(&format!("{APPROVE} {CHECKER}")).failed(5), "the coins are held, but not paid");
+    // This contract leaves the coins in the hold, but its call was made.
+    assert_says(&user.ok(&format!("{APPROVE} {CHECKER}")), "already paid");
     assert_eq!(user.ok("dgt dec balance $(cat account)"), "249990\n");
 }
 

@@ -163,7 +163,7 @@ fn w6_a_rejection_without_by_finds_the_only_payer_or_is_refused() {
 
     open_strangers_accounts(&network, account(&user, "alice.pub").parse().unwrap(), 1);
     assert_says(
-        &said(&user, "dgt dec cancel pending --key alice.priv"),
+        &user.run("dgt dec cancel pending --key alice.priv").failed(5),
         "does not stop the order pending of",
     );
     assert_eq!(user.json("dgt dec approvals").as_array().unwrap().len(), 1);

@@ -276,11 +276,12 @@ fn find_named_call(
         calls => calls?,
     };
     let in_batch = calls.iter().find(|made| made.call.is_for(hold));
-    if is_held {
-        return Ok(Finding { verdict: Verdict::HeldWithoutCall, ..called_by(in_batch) });
-    }
+    // A contract may succeed and still leave the coins in the hold. Its call must not be made again.
     if in_batch.is_some() {
         return Ok(called_by(in_batch));
+    }
+    if is_held {
+        return Ok(Verdict::HeldWithoutCall.into());
     }
     let settlement = evidence.settlement_of((payer, name), made_by)?;
     Ok(if settlement.call.is_for(hold) { called_by(Some(&settlement)) } else { Verdict::NotCalled.into() })
