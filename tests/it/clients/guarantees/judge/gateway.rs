@@ -220,6 +220,8 @@ fn read(client: &mut BufReader<&TcpStream>) -> io::Result<Request> {
 
 fn accepted_batch(answer: &[u8]) -> Option<String> {
     let accepted = str::from_utf8(answer).ok()?.strip_prefix("HTTP/1.1 202")?;
-    let (_, ids) = accepted.split_once("/batch_statuses?id=")?;
+    // The link keeps the post's parameters in alphabetical order, so a pinned network comes before the ids.
+    let (_, query) = accepted.split_once("/batch_statuses?")?;
+    let ids = query.split('&').find_map(|parameter| parameter.strip_prefix("id="))?;
     ids.get(..BATCH_ID_CHARACTERS).map(str::to_owned)
 }
