@@ -77,7 +77,9 @@ pub(super) fn require_yes(question: &str) -> Result<()> {
     }
     Err(refusal(
         if is_strict() { RefusalCode::Strict } else { RefusalCode::Usage },
-        format_args!("nothing was sent, because nobody has confirmed the prompt \"{question}\" To confirm, add --yes"),
+        format_args!(
+            "nothing was sent, because nobody has confirmed the prompt \"{question}\" To confirm, add --yes"
+        ),
     ))
 }
 
@@ -151,7 +153,11 @@ fn refuse(reason: impl Display) -> Result<()> {
 
 /// Parses the value of a flag that is on by default. An empty value is probably an unset variable of the shell.
 pub(super) fn flag_value(text: &str) -> Result<bool, &'static str> {
-    if text.is_empty() { Err("expected true or false") } else { switch(text).map_err(|_| "expected true or false") }
+    if text.is_empty() {
+        Err("expected true or false")
+    } else {
+        switch(text).map_err(|_| "expected true or false")
+    }
 }
 
 /// Parses the value of `--strict` or its variable. An empty variable counts as unset, but a typo must not.

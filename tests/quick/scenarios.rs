@@ -74,7 +74,9 @@ fn the_modules_that_releases_built_are_deployed_and_called() {
         let user = node.user().with("DGT_HOME", node.home().path()).with("module", modules.join(&name));
         user.ok(r#"dgt contract deploy "$module" --name token"#);
         let payee = "1".repeat(64);
-        user.ok(&format!(r#"dgt contract call token '{{"transfer": {{"to": "{payee}", "amount": 25}}}}' --no-key"#));
+        user.ok(&format!(
+            r#"dgt contract call token '{{"transfer": {{"to": "{payee}", "amount": 25}}}}' --no-key"#
+        ));
         assert_says(&user.ok(r#"dgt contract call token '{"balance": {}}' --dry-run"#), "999975");
     }
 }

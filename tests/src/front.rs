@@ -130,11 +130,12 @@ pub fn delaying_first_post(node: &str) -> String {
         if !(request.posts_batches() && is_first.swap(false, Ordering::Relaxed)) {
             return request.pass_to(&node);
         }
-        let node = node.clone();
+        let (node, client) = (node.clone(), dgt_client::Client::new(&node).unwrap());
+        client.status().unwrap();
         std::thread::spawn(move || {
             std::thread::sleep(Duration::from_millis(500));
             request.pass_to(&node)
         });
-        response("202 Accepted")
+        response(&format!("202 Accepted\r\ndgt-position: {}", client.position().unwrap()))
     })
 }

@@ -171,7 +171,10 @@ impl Testnet {
     /// A user whose commands go to this node.
     pub fn user_of(&self, index: usize) -> User {
         let node = self.client(index);
-        self.home(index).user().asking(node).pinning_if_remote(node, || self.lineage(index).current().to_string())
+        self.home(index)
+            .user()
+            .asking(node)
+            .pinning_if_remote(node, || self.lineage(index).current().to_string())
     }
 
     /// Waits until a node logs a warning with these words.

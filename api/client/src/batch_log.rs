@@ -6,6 +6,8 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use dgt_api_types::{BatchState, BatchStatus, RejectionCode, WaitingCode};
 use ledger_types::proto::client::Batch;
 
+use crate::error::Error;
+
 /// The batches that clients have posted, with what is known of each. It only grows, so it suits a short process.
 #[derive(Clone, Debug, Default)]
 pub struct BatchLog(Arc<Mutex<Entries>>);
@@ -16,6 +18,8 @@ struct Entries {
     batches: Vec<LoggedBatch>,
     /// Their positions, by id.
     positions: BTreeMap<String, usize>,
+    is_closed: bool,
+    last_failure: Option<Arc<Error>>,
 }
 
 /// One batch of a [`BatchLog`].
@@ -38,7 +42,11 @@ pub enum Delivery {
     Waiting(BatchState, Option<WaitingCode>),
     Committed,
     /// `has_copy` is set if the rejection is not final, and another copy of the batch may be on its way.
-    Rejected { code: RejectionCode, is_final: bool, has_copy: bool },
+    Rejected {
+        code: RejectionCode,
+        is_final: bool,
+        has_copy: bool,
+    },
 }
 
 impl Delivery {
@@ -64,6 +72,20 @@ impl BatchLog {
         self.lock().batches.clone()
     }
 
+    /// The failed request that has last left a batch undecided. An unknown outcome has only its text.
+    pub fn last_failure(&self) -> Option<Arc<Error>> {
+        self.lock().last_failure.clone()
+    }
+
+    pub(crate) fn note_failure(&self, failure: Error) {
+        self.lock().last_failure = Some(Arc::new(failure));
+    }
+
+    /// For a process that is about to end: a thread that wants to post a further batch waits for ever instead.
+    pub fn close(&self) {
+        self.lock().is_closed = true;
+    }
+
     pub(crate) fn note(&self, batch: &Batch, delivery: Delivery, url: &str) {
         let mut entries = self.lock();
         let logged = LoggedBatch { id: batch.header_signature.clone(), delivery, url: url.to_owned() };
@@ -82,6 +104,10 @@ impl BatchLog {
             if matches!(self.delivery_of(batch), None | Some(Delivery::Unsent | Delivery::Unconfirmed)) {
                 self.note(batch, delivery, url);
             }
+        }
+        // Whoever has closed the log before this point may not have seen these batches.
+        while self.lock().is_closed {
+            std::thread::park();
         }
     }
 

@@ -192,7 +192,7 @@ impl Client {
         };
         let taken = self.retry(|error| Some(error), attempt);
         let (taker, verdicts) = taken.map_err(|error| match batches.first() {
-            Some(batch) if is_open => undecided(batch, Some(error)),
+            Some(batch) if is_open => self.undecided_after(batch, error),
             _ => error,
         })?;
         let mut verdicts = verdicts.into_iter();
@@ -207,6 +207,13 @@ impl Client {
         };
         self.log_statuses(&posted, &taker);
         Ok(posted)
+    }
+
+    fn undecided_after(&self, batch: &Batch, cause: Error) -> Error {
+        if let Some(log) = &self.batch_log {
+            log.note_failure(cause.shared(self.url()));
+        }
+        undecided(batch, Some(cause))
     }
 
     fn log_attempt(&self, batches: &[Batch], delivery: Delivery) {
@@ -350,7 +357,7 @@ impl Client {
         let open = posts.iter().find_map(|posted| Some(&posted.batches[posted.open().next()?]));
         followed.map_err(|error| match (error, open) {
             (error @ Error::Undecided { .. }, _) | (error, None) => error,
-            (error, Some(batch)) => undecided(batch, Some(error)),
+            (error, Some(batch)) => self.undecided_after(batch, error),
         })
     }
 }

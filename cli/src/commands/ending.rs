@@ -4,7 +4,7 @@ use std::io::Write;
 use std::process::ExitCode;
 
 use anyhow::{Context as _, Error, Result, anyhow};
-use dgt_client::LoggedBatch;
+use dgt_client::{Delivery, LoggedBatch};
 use parking_lot::Mutex;
 
 use crate::ask::{NoDoubt, has_person, tell, warn};
@@ -23,11 +23,15 @@ const NAMED: usize = 3;
 static REPORTED: Mutex<Option<u8>> = Mutex::new(None);
 
 /// Runs a command, and reports its outcome.
-pub(super) fn run(invocation: &Invocation, command: impl FnOnce(&mut dyn Write) -> Result<Report>) -> ExitCode {
+pub(super) fn run(
+    invocation: &Invocation,
+    command: impl FnOnce(&mut dyn Write) -> Result<Report>,
+) -> ExitCode {
     let mut printed = Vec::new();
     let result = if invocation.is_write {
         let watched = invocation.clone();
-        let watching = interruption::watch(move |signal| end_by(&watched, signal)).context("handling signals");
+        let watching =
+            interruption::watch(move |signal| end_by(&watched, signal)).context("handling signals");
         match invocation.format {
             Some(_) => watching.and_then(|()| command(&mut printed)),
             None => watching.and_then(|()| write(command)),
@@ -69,12 +73,15 @@ fn read(command: impl FnOnce(&mut dyn Write) -> Result<Report>) -> Result<Report
     let mut out = Stdout::for_read();
     let result = command(&mut out).and_then(|report| Ok(out.flush().map(|()| report)?));
     match result {
-        Err(error) if out.is_closed() && Report::of_error(&error).outcome().is_none() => Ok(Report::default()),
+        Err(error) if out.is_closed() && Report::of_error(&error).outcome().is_none() => {
+            Ok(Report::default())
+        }
         result => result,
     }
 }
 
 fn end_by(invocation: &Invocation, signal: i32) {
+    outcome::batch_log().close();
     if has_person() {
         // The terminal has echoed ^C without a line break.
         tell("");
@@ -107,7 +114,9 @@ fn report(invocation: &Invocation, result: Result<Report>, printed: &[u8]) -> u8
     }
     conclusion.notes().iter().for_each(tell);
     if invocation.is_write && conclusion.outcome == Outcome::AwaitingApproval && code != 0 && !has_person() {
-        tell("note: the exit code is 4, because nothing is executed yet. If you expect that, add --for-approval");
+        tell(
+            "note: the exit code is 4, because nothing is executed yet. If you expect that, add --for-approval",
+        );
     }
     code
 }
@@ -123,7 +132,8 @@ fn print_batches(conclusion: &Conclusion<'_>) {
 
 fn print_object(invocation: &Invocation, conclusion: &Conclusion<'_>, printed: &[u8], message: Option<&str>) {
     let Some(format) = invocation.format else { return };
-    let (mut out, document) = (Stdout::for_write(), conclusion.document(&String::from_utf8_lossy(printed), message));
+    let (mut out, document) =
+        (Stdout::for_write(), conclusion.document(&String::from_utf8_lossy(printed), message));
     // The exit code still tells the outcome, which a failure to print does not change.
     if let Err(error) = print_document(&mut out, format, &document).and_then(|()| Ok(out.flush()?)) {
         warn(NoDoubt::TooLate, format_args!("cannot print the outcome: {error}"));
@@ -156,14 +166,28 @@ fn retry_advice(invocation: &Invocation, conclusion: &Conclusion<'_>) -> Option<
         } else {
             "it has not taken effect so far"
         };
-        return Some(format!("{state}. Run the same command again: with the same id, it takes effect only once"));
+        return Some(format!(
+            "{state}. Run the same command again: with the same id, it takes effect only once"
+        ));
     }
     let subject = match open.len() {
-        0 => return None,
+        0 => {
+            let (committed, _) =
+                conclusion.batches().filter(|(batch, _)| batch.delivery == Delivery::Committed).last()?;
+            return Some(format!(
+                "this run has already committed a batch, which a retry may repeat:\n  dgt batch status {}{}",
+                committed.id,
+                url_flag(&committed.url)
+            ));
+        }
         1 => "the batch may still be committed; check it".to_owned(),
         count @ ..=NAMED => format!("{count} batches may still be committed; check them"),
         count => format!("{count} batches may still be committed; check {NAMED} of them"),
     };
     let ids: Vec<String> = open.iter().take(NAMED).map(|batch| shell_word(&batch.id)).collect();
-    Some(format!("{subject} with:\n  dgt batch status {} --wait 30{}", ids.join(" "), url_flag(&open.last()?.url)))
+    Some(format!(
+        "{subject} with:\n  dgt batch status {} --wait 30{}",
+        ids.join(" "),
+        url_flag(&open.last()?.url)
+    ))
 }

@@ -8,7 +8,7 @@ use clap::{Args, ValueEnum};
 use ledger_types::PublicKey;
 use ledger_types::signature::Curve;
 
-use crate::ask::{NoDoubt, confirm, warn};
+use crate::ask::{NoDoubt, confirm, tell, warn};
 use crate::output::printable;
 use dgt::home::keys::{KeyFiles, client_folder, generate, read_pair, read_private};
 use dgt::home::signing_key::SigningKey;
@@ -59,6 +59,14 @@ impl Keygen {
         });
         let folder = self.key_dir.clone().map_or_else(client_folder, Ok)?;
         let files = KeyFiles::new(&folder, &self.name);
+        // A first start makes this key too, so a script cannot know whether it exists.
+        let wants_any_default = self.name == "default"
+            && self.key_dir.is_none()
+            && (curve, &self.from, &self.agent, self.force) == (None, &None, &None, false);
+        if wants_any_default && let Some(key) = files.read(Curve::Ed25519)? {
+            tell("note: the default key exists, and is kept; use --force to replace it");
+            return print(out, &files, &key);
+        }
         let key = match (&self.agent, &self.from) {
             (Some(socket), _) => SigningKey::Agent(self.key_at(&std::path::absolute(socket)?, curve)?),
             (None, Some(file)) => key_in(file, curve)?,
@@ -66,10 +74,7 @@ impl Keygen {
         };
         self.check_vote_key(&folder, &files)?;
         files.write(&key, self.force)?;
-        writeln!(out, "private key: {}", files.private.display())?;
-        writeln!(out, "public key:  {}", files.public.display())?;
-        writeln!(out, "{}", key.public_key())?;
-        Ok(())
+        print(out, &files, &key)
     }
 
     /// The committee knows a node's vote key, so a node whose key is simply replaced cannot vote again.
@@ -111,6 +116,12 @@ impl Keygen {
         key.connect()?;
         Ok(key)
     }
+}
+
+fn print(out: &mut dyn Write, files: &KeyFiles, key: &SigningKey) -> Result<()> {
+    writeln!(out, "private key: {}", files.private.display())?;
+    writeln!(out, "public key:  {}", files.public.display())?;
+    Ok(writeln!(out, "{}", key.public_key())?)
 }
 
 /// A secret in hex has no curve of its own, so the user may name it.

@@ -336,7 +336,9 @@ fn execute(command: Command, out: &mut dyn Write) -> Result<Report> {
         Command::Transaction(transaction) => transaction.run(out).map(Report::from),
         Command::State(state) => state.run(out).map(Report::from),
         Command::Query(query) => query.run(out).map(Report::from),
-        Command::QueryWorker { file } => sql_worker::serve(&file, out, || std::process::exit(0)).map(Report::from),
+        Command::QueryWorker { file } => {
+            sql_worker::serve(&file, out, || std::process::exit(0)).map(Report::from)
+        }
         Command::Receipt(receipt) => receipt.run(out).map(Report::from),
         Command::Peer(peer) => peer.run(out).map(Report::from),
         Command::Settings(settings) => settings.run(out).map(Report::from),

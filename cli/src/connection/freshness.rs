@@ -10,6 +10,7 @@ use crate::ask::{doubt, is_strict};
 
 /// By URL. A command builds many clients, and some commands compare nodes.
 static SESSIONS: Mutex<BTreeMap<String, Session>> = Mutex::new(BTreeMap::new());
+static IS_UNCONFIRMED: AtomicBool = AtomicBool::new(false);
 static IS_EXAMINING: AtomicBool = AtomicBool::new(false);
 
 /// For the commands that ask what a node has, and not what the network has.
@@ -21,11 +22,17 @@ pub(crate) fn is_examining() -> bool {
     IS_EXAMINING.load(Ordering::Relaxed)
 }
 
+/// Whether a node could not confirm the command's first read, so that later reads may be out of date too.
+pub(crate) fn is_unconfirmed() -> bool {
+    IS_UNCONFIRMED.load(Ordering::Relaxed)
+}
+
 pub(crate) fn of_command(builder: Builder, url: &str) -> Builder {
     if is_examining() {
         return builder.without_position();
     }
     let warn = |error: &Error| {
+        IS_UNCONFIRMED.store(true, Ordering::Relaxed);
         // Under --strict, the session fails the read instead of calling this, so the doubt cannot be refused here.
         let _ = doubt(format_args!("the data that this command reads may be out of date. {error}"));
     };

@@ -33,6 +33,10 @@ impl<'a> Conclusion<'a> {
         let mut report = Report::of_error(error);
         if let Some(cause) = Report::client_error(error) {
             report = report.or(report_of_cause(cause));
+        } else if report.outcome == Some(Outcome::Unknown)
+            && let Some(cause) = super::batch_log().last_failure()
+        {
+            report = report.or(report_of_cause(&cause));
         }
         let is_stopped = matches!(report.refusal, Some(RefusalCode::Strict | RefusalCode::Cancelled));
         let is_last_rejected = batches.last().is_some_and(|batch| is_rejected(batch.delivery));
@@ -59,11 +63,10 @@ impl<'a> Conclusion<'a> {
             (Outcome::AwaitingApproval, _) if report.is_step_only || invocation.is_for_approval => 0,
             (Outcome::Pending, _) if !invocation.waits => 0,
             (Outcome::AwaitingApproval | Outcome::Pending, _) => 4,
-            (_, Some(RefusalCode::Interrupted)) => 3,
+            (_, Some(RefusalCode::Interrupted | RefusalCode::NodeBusy)) => 3,
             (Outcome::Incomplete, _) | (_, Some(RefusalCode::NotComparable | RefusalCode::Sealed)) => 5,
             (Outcome::Refused, Some(RefusalCode::Usage)) => 2,
-            (Outcome::Unknown | Outcome::Unreachable, _)
-            | (_, Some(RefusalCode::NodeBusy)) => 3,
+            (Outcome::Unknown | Outcome::Unreachable, _) => 3,
             (Outcome::Rejected | Outcome::Refused, _) if self.is_id_unchecked() => 3,
             (Outcome::Rejected | Outcome::Refused, _) => 1,
         }
@@ -91,7 +94,9 @@ impl<'a> Conclusion<'a> {
             Outcome::Refused => json!(report.refusal.unwrap_or(RefusalCode::Invalid)),
             Outcome::Rejected => json!(report.rejection.map(RejectionCode::name).or(code_of_batch)),
             Outcome::Unknown if report.refusal == Some(RefusalCode::Sealed) => json!(report.refusal),
-            Outcome::Unknown | Outcome::Incomplete => code_of_batch.map_or(json!(report.refusal), Value::from),
+            Outcome::Unknown | Outcome::Incomplete => {
+                code_of_batch.map_or(json!(report.refusal), Value::from)
+            }
             _ => Value::Null,
         };
         let listed = |batch: &LoggedBatch| json!({"code": code(batch.delivery), "id": batch.id, "status": self.status(batch)});
@@ -110,7 +115,8 @@ impl<'a> Conclusion<'a> {
             document["status"] = json!(BatchState::Committed);
         }
         if self.outcome == Outcome::Rejected {
-            let is_final = |batch: &LoggedBatch| matches!(batch.delivery, Delivery::Rejected { is_final: true, .. });
+            let is_final =
+                |batch: &LoggedBatch| matches!(batch.delivery, Delivery::Rejected { is_final: true, .. });
             document["final"] = batch.is_none_or(is_final).into();
         }
         if let Some(id) = &invocation.transfer_id {
@@ -129,7 +135,9 @@ impl<'a> Conclusion<'a> {
         let batches = &self.batches;
         let (open, committed) = (last(batches, Delivery::is_open), last(batches, is_committed));
         match self.outcome {
-            Outcome::Committed | Outcome::AlreadyDone | Outcome::Unchanged | Outcome::AwaitingApproval => committed,
+            Outcome::Committed | Outcome::AlreadyDone | Outcome::Unchanged | Outcome::AwaitingApproval => {
+                committed
+            }
             Outcome::Pending | Outcome::Unknown => open.or(batches.last()),
             Outcome::Rejected => last(batches, is_rejected),
             Outcome::Incomplete => last(batches, is_rejected).or(committed).or(batches.last()),
@@ -166,9 +174,10 @@ fn report_of_cause(cause: &dgt_client::Error) -> Report {
             Report::refused(code).with("error", error)
         }
         Error::OtherNetwork { .. } => Report::refused(RefusalCode::OtherNetwork),
-        Error::NoAnswer { .. } | Error::BrokenAnswer { .. } | Error::Http { .. } | Error::Unexpected { .. } => {
-            Report::of(Outcome::Unreachable)
-        }
+        Error::NoAnswer { .. }
+        | Error::BrokenAnswer { .. }
+        | Error::Http { .. }
+        | Error::Unexpected { .. } => Report::of(Outcome::Unreachable),
         _ => Report::default(),
     }
 }

@@ -12,9 +12,12 @@ const FORMAT: &str = "format";
 const FOR_APPROVAL: &str = "for_approval";
 const SHOW_BATCHES: &str = "show_batches";
 /// These wait for something else than a batch of their own.
-const READERS: [&[&str]; 3] = [&["backup", "create"], &["batch", "status"], &["contract", "events"]];
+const READERS: [&[&str]; 2] = [&["batch", "status"], &["contract", "events"]];
+/// It posts no batch, but prints the same object on request.
+const BACKUP: &[&str] = &["backup", "create"];
 /// Nobody has to approve the writes of these commands, or the command is itself only an approval.
-const WITHOUT_APPROVALS: [&[&str]; 5] = [&["batch"], &["bgt"], &["container"], &["dec", "approve"], &["proposal"]];
+const WITHOUT_APPROVALS: [&[&str]; 5] =
+    [&["batch"], &["bgt"], &["container"], &["dec", "approve"], &["proposal"]];
 
 /// How a command is to report its outcome.
 #[derive(Clone, Debug, Default)]
@@ -41,6 +44,10 @@ impl Invocation {
             let has_outcome = path == ["verify-proof"] || (path == ["batch", "status"] && waits);
             return Self { has_outcome, waits, ..Self::default() };
         }
+        let format = value(matches, FORMAT).filter(|format| *format != DocumentFormat::Default);
+        if path == BACKUP {
+            return Self { is_write: format.is_some(), format, ..Self::default() };
+        }
         let mut transfer_ids: Vec<Label> = match matches.try_get_many("tids") {
             Ok(Some(tids)) => tids.cloned().collect(),
             // The id of an offer is also the default id of its acceptance.
@@ -50,11 +57,12 @@ impl Invocation {
         Self {
             is_write: true,
             has_outcome: true,
-            format: value(matches, FORMAT).filter(|format| *format != DocumentFormat::Default),
+            format,
             is_for_approval: value(matches, FOR_APPROVAL).unwrap_or(false),
             waits,
             shows_batches: value(matches, SHOW_BATCHES).unwrap_or(false),
-            has_id: !transfer_ids.is_empty() || idempotency_key.is_some(),
+            // A rejection may have its ids in a file.
+            has_id: !transfer_ids.is_empty() || idempotency_key.is_some() || path == ["dec", "reject"],
             transfer_id: if transfer_ids.len() == 1 { transfer_ids.pop() } else { None },
             idempotency_key,
         }
@@ -96,9 +104,12 @@ fn with_flags_below(parent: Command, path: &[&str]) -> Command {
 fn with_flags(mut command: Command, path: &[&str]) -> Command {
     if !has(&command, FORMAT) {
         let flag = Arg::new(FORMAT).short('F').long(FORMAT).value_name("FORMAT");
-        let help =
-            "With json or yaml, print one object with the outcome and the batch's id, even if the command fails";
-        command = command.arg(flag.value_parser(value_parser!(DocumentFormat)).default_value("default").help(help));
+        let help = "With json or yaml, print one object with the outcome and the batch's id, even if the command fails";
+        command =
+            command.arg(flag.value_parser(value_parser!(DocumentFormat)).default_value("default").help(help));
+    }
+    if path == BACKUP {
+        return command;
     }
     if !WITHOUT_APPROVALS.iter().any(|start| path.starts_with(start)) {
         let flag = Arg::new(FOR_APPROVAL).long("for-approval").action(ArgAction::SetTrue);

@@ -123,10 +123,14 @@ impl Report {
         self.is_id_checked
     }
 
-    /// The client's error behind a command's, with or without a report.
-    pub(crate) fn client_error(error: &Error) -> Option<&dgt_client::Error> {
+    /// The error of this type behind a command's, with or without a report.
+    pub(crate) fn cause<E: std::error::Error + 'static>(error: &Error) -> Option<&E> {
         let cause = error.downcast_ref::<Failure>().map_or(error, |failure| &failure.cause);
         cause.chain().find_map(|link| link.downcast_ref())
+    }
+
+    pub(crate) fn client_error(error: &Error) -> Option<&dgt_client::Error> {
+        Self::cause(error)
     }
 }
 

@@ -13,22 +13,28 @@ use txfamilies::member::{self, MemberRecord};
 
 use crate::connection::client::Connection;
 use crate::connection::pages::{Window, read_values};
-use crate::outcome::{RefusalCode, refusal};
+use crate::outcome::{RefusalCode, Report, refusal};
 use crate::output::printable;
 use crate::parties::member_ids::admin_keys;
 use crate::parties::{holders, names, users};
 
 const FORMER_MEMBER: &str = "a member that has left";
 
+/// A name stands for the `account` of an owner who was removed or has left.
+#[derive(Debug, thiserror::Error)]
+#[error("{message}")]
+pub(crate) struct Departed {
+    pub(crate) account: AccountId,
+    pub(crate) message: String,
+}
+
 /// The refusal of `name`, which stands for the `account` of `owner`.
 pub(crate) fn refuse(name: &str, owner: &str, account: AccountId) -> Error {
-    refusal(
-        RefusalCode::Usage,
-        format_args!(
-            "nothing was sent: {name:?} belongs to {owner}, so what the account receives may be stuck. To use the \
-             account anyway, write its id {account}"
-        ),
-    )
+    let message = format!(
+        "nothing was sent: {name:?} belongs to {owner}, so what the account receives may be stuck. To use the account \
+         anyway, write its id {account}"
+    );
+    Report::refused(RefusalCode::Usage).failing(Departed { account, message }.into())
 }
 
 /// Describes the owner of a key, if that is a removed user, a member that has left, or a user of such a member.

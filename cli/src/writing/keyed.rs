@@ -84,7 +84,8 @@ impl<'a> KeyedWriter<'a> {
         mut steps: impl FnMut(Purpose) -> Result<Vec<Step>>,
     ) -> Result<KeyedWrite> {
         let key = self.key.as_str();
-        let result = match self.signer.find_write(key, || steps(Purpose::Compare).map_err(failure_to_compare)) {
+        let result = match self.signer.find_write(key, || steps(Purpose::Compare).map_err(failure_to_compare))
+        {
             Ok(Some(earlier)) => Ok(earlier),
             Ok(None) => {
                 self.refuse_use_by_other_role()?;
@@ -131,14 +132,18 @@ impl<'a> KeyedWriter<'a> {
             Err(error @ WriteError::Unknown { .. }) => {
                 // This explains why a signer cannot act for its role.
                 let cause = self.signing.signer().err().map(|cause| format!("{cause:#}"));
-                return Err(cause.into_iter().fold(Report::default(), Report::and).failing(self.explain(error)));
+                return Err(cause
+                    .into_iter()
+                    .fold(Report::default(), Report::and)
+                    .failing(self.explain(error)));
             }
             Err(error) => return Err(self.explain(error)),
         };
         self.check_cancelled_for_roles()?;
         self.warn_of_pending_order();
         writeln!(out, "cancelled: no write with the idempotency key {} takes effect", self.key)?;
-        Ok(Report::of(if cancelled.is_repeat { Outcome::AlreadyDone } else { Outcome::Committed }).id_checked())
+        Ok(Report::of(if cancelled.is_repeat { Outcome::AlreadyDone } else { Outcome::Committed })
+            .id_checked())
     }
 
     fn role_keys(&self) -> Result<RoleKeys> {

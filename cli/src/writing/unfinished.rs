@@ -15,7 +15,7 @@ use ledger_types::BatchId;
 use ledger_types::hash::sha256;
 use txfamilies::dec::Label;
 
-use crate::ask::{choose, has_person};
+use crate::ask::{choose, has_person, tell};
 use crate::outcome::{self, Outcome, RefusalCode, Report, WithReport as _, interruption};
 use crate::output::shell_word;
 use dgt::home::keys::client_folder;
@@ -104,6 +104,12 @@ impl RunId {
             if note.age < BLOCKING && (given.is_some() || note.id.is_none()) {
                 return Err(note.refusal(kind));
             }
+            if let (Some(id), None) = (&note.id, given) {
+                let (Kind { noun, flag, .. }, id) = (kind, shell_word(id.as_str()));
+                tell(format_args!(
+                    "note: to finish the earlier {noun}, run the same command with {flag} {id}"
+                ));
+            }
         }
         if let Some(id) = given {
             return Ok(Self { id: id.clone(), kind, note: None, is_retry: false });
@@ -121,11 +127,14 @@ impl RunId {
     pub(crate) fn finish(self, result: Result<Report>) -> Result<Report> {
         let Some(path) = &self.note else { return result };
         let is_open = match &result {
-            Ok(_) => false,
+            Ok(report) => report.outcome().is_none() && outcome::has_open_batch(),
+            // An id that is free now says nothing about the batch of the earlier run, which may still arrive.
+            Err(_) if self.is_retry => true,
             Err(error) => {
                 let report = Report::of_error(error);
-                let is_unknown = report.outcome() == Some(Outcome::Unknown);
-                is_unknown || !report.is_id_checked() && (self.is_retry || outcome::may_have_effect())
+                report.outcome() == Some(Outcome::Unknown)
+                    || outcome::has_open_batch()
+                    || (!report.is_id_checked() && outcome::may_have_effect())
             }
         };
         if is_open {
@@ -154,8 +163,8 @@ impl RunId {
 impl Note {
     /// `None` if there is no note. One that cannot be read belongs to another user's folder, or has no run behind it.
     fn read(path: PathBuf) -> Result<Option<Self>> {
-        let text = match std::fs::read_to_string(&path) {
-            Ok(text) => text,
+        let text = match std::fs::read(&path) {
+            Ok(bytes) => String::from_utf8_lossy(&bytes).into_owned(),
             Err(error) if is_absent(&error) => return Ok(None),
             Err(error) => return Err(error).with_context(|| format!("reading {}", path.display())),
         };
@@ -164,7 +173,8 @@ impl Note {
             Some(hex) => HEXLOWER.decode(hex.as_bytes()).ok().and_then(|id| String::from_utf8(id).ok()),
             None => first.starts_with(MADE).then(|| first.to_owned()),
         };
-        let batches = text.lines().filter(|line| line.parse::<BatchId>().is_ok()).map(str::to_owned).collect();
+        let batches =
+            text.lines().filter(|line| line.parse::<BatchId>().is_ok()).map(str::to_owned).collect();
         let age = std::fs::metadata(&path)?.modified()?.elapsed().unwrap_or_default();
         Ok(Some(Self { path, id: id.and_then(|id| id.parse().ok()), batches, age }))
     }
@@ -182,7 +192,9 @@ impl Note {
 
     fn refusal(&self, Kind { noun, flag, .. }: Kind) -> anyhow::Error {
         let next_step = match &self.id {
-            Some(id) => format!("had the id {id}. To finish that run, use {flag} {}", shell_word(id.as_str())),
+            Some(id) => {
+                format!("had the id {id}. To finish that run, use {flag} {}", shell_word(id.as_str()))
+            }
             None => format!("had no id. Check it with `dgt batch status {}`", self.batches.join(",")),
         };
         outcome::refusal(
@@ -200,8 +212,18 @@ fn is_absent(error: &io::Error) -> bool {
     matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory | ErrorKind::PermissionDenied)
 }
 
+/// Whether any run is unfinished. If not, a command need not work out the name of its note.
+pub(crate) fn has_notes() -> bool {
+    let Ok(folder) = folder() else { return false };
+    std::fs::read_dir(folder).is_ok_and(|mut notes| notes.next().is_some())
+}
+
+fn folder() -> Result<PathBuf> {
+    Ok(client_folder()?.with_file_name("unfinished"))
+}
+
 fn note_path(request: &str) -> Result<PathBuf> {
-    Ok(client_folder()?.with_file_name("unfinished").join(sha256(&[request.as_bytes()]).to_string()))
+    Ok(folder()?.join(sha256(&[request.as_bytes()]).to_string()))
 }
 
 /// The note must outlive a power cut, as the batch does.

@@ -65,7 +65,9 @@ const PAYMENTS: &[Step] = &[
     Run("dec transfer", "status: done"),
     Prepare("dgt dec send bob.pub 50 --by team.pub --tid rent-08 --for-approval --key alice.priv"),
     Run("dec cancel", "rent-08 is void for ever"),
-    Prepare("dgt dec send bob.pub 5 --by team.pub --tid rent-09 --for-approval --key alice.priv; echo rent-01 > paid.txt"),
+    Prepare(
+        "dgt dec send bob.pub 5 --by team.pub --tid rent-09 --for-approval --key alice.priv; echo rent-01 > paid.txt",
+    ),
     Run("dec reject", "rent-01 is sealed"),
     Run("dec account show", "450"),
     Run("dec hold", "held 40 "),

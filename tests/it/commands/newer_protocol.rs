@@ -128,7 +128,10 @@ fn an_alias_is_not_paid_in_place_of_a_role_whose_user_cannot_be_decoded() {
     let clerk = user::address(&operator.read("clerk.pub").parse().unwrap());
     let values = BTreeMap::from([(clerk, b"\xffuser".to_vec())]);
     let user = under_protocol_99(&node, move |path, document| replace_values(path, document, &values));
-    assert_says_all(&user.fails("dgt dec send member:alpha:treasury 30 --tid funding --key admin.priv"), &NEWER);
+    assert_says_all(
+        &user.fails("dgt dec send member:alpha:treasury 30 --tid funding --key admin.priv"),
+        &NEWER,
+    );
     assert_eq!(operator.ok(&format!("dgt dec balance {account}")), "100\n");
 }
 

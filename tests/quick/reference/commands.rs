@@ -87,11 +87,11 @@ fn words(option: &str) -> Vec<&str> {
 }
 
 fn flag(option: &str) -> &str {
-    option.split_whitespace().find(|word| word.starts_with("--")).unwrap()
+    option.split([' ', '\n', '[']).find(|word| word.starts_with("--")).unwrap()
 }
 
 fn is_universal(option: &str) -> bool {
-    ["--help", "--strict[=<BOOL>]"].contains(&flag(option))
+    ["--help", "--strict"].contains(&flag(option))
 }
 
 /// A link to a heading of the same page.

@@ -67,7 +67,9 @@ impl Machine for Compose {
         // Docker finds a user's own Compose plugin there.
         let config = std::env::home_dir().unwrap_or_default().join(".docker");
         let profile = user.file(PROFILE);
-        user.with("COMPOSE_PROJECT_NAME", self.0.name()).with("DOCKER_CONFIG", config).with("BASH_ENV", profile)
+        user.with("COMPOSE_PROJECT_NAME", self.0.name())
+            .with("DOCKER_CONFIG", config)
+            .with("BASH_ENV", profile)
     }
 
     fn install(&self, company: &Company) {

@@ -88,10 +88,9 @@ fn deploy_board(site: &FullSite) {
     let module = board_module();
     site.companies().iter().for_each(|company| company.user().save("board.wasm", &module));
     for company in [&site.alpha, &site.beta, &site.gamma] {
-        let ran = company.user().run(&format!(
-            "dgt contract deploy board.wasm --name board --key {}/admin.priv",
-            company.name()
-        ));
+        let ran = company
+            .user()
+            .run(&format!("dgt contract deploy board.wasm --name board --key {}/admin.priv", company.name()));
         // The third vote decides. A release may exit with 0 before that.
         let awaits_votes = ran.code == Some(4) && company.name() != site.gamma.name();
         assert!(ran.code == Some(0) || awaits_votes, "{ran:?}");

@@ -1,7 +1,7 @@
 //! The orders that this process has posted without learning their outcome.
 //!
 //! Such an order may wait at a node that is cut off, and pay after its repeat was rejected elsewhere. The list is shared
-//! by all wallets, because many programs make a new one for each call. `dgt dec` stores its own list in files.
+//! by all wallets, because many programs make a new one for each call.
 //!
 //! An order is listed before it is signed, because a key service may take longer than the caller's timeout and retry.
 

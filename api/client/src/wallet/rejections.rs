@@ -176,12 +176,7 @@ impl Wallet {
 
     /// The state of the [rejected ids](Self::ids_to_reject) after their batch, and of any part that the maker has begun in
     /// the meantime.
-    fn after_rejections(
-        &self,
-        payer: Payer,
-        ids: &[Label],
-        verdict: &BatchStatus,
-    ) -> Result<Vec<Transfer>> {
+    fn after_rejections(&self, payer: Payer, ids: &[Label], verdict: &BatchStatus) -> Result<Vec<Transfer>> {
         let look_up = |id| self.transfer_after(payer, id, verdict);
         let mut parts = ids.iter().map(look_up).collect::<Result<Vec<_>>>()?;
         let Some(first) = ids.first() else { return Ok(parts) };

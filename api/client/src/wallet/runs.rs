@@ -77,7 +77,8 @@ impl Wallet {
     /// The maker passes the lines. A checker passes its own copy of them, or those from [`Wallet::run_lines`] that it has
     /// checked. `None` is refused, because the maker could replace the run between a check and its approval.
     pub fn approve_run(&self, id: &str, lines: Option<&[RunLine]>) -> Result<RunOutcome, PaymentError> {
-        let refusal = "an approval must name the run's lines; read them with `run_lines`, check them, and pass them";
+        let refusal =
+            "an approval must name the run's lines; read them with `run_lines`, check them, and pass them";
         let lines = lines.ok_or_else(|| self.signer.client.unsigned(&refusal))?;
         self.give_run(&self.checked(id)?, lines, RunPurpose::Approve)
     }
@@ -183,7 +184,12 @@ impl Wallet {
         run.filter(|run| run == listed).map(Some).ok_or_else(changed)
     }
 
-    fn give_run(&self, id: &Label, lines: &[RunLine], purpose: RunPurpose) -> Result<RunOutcome, PaymentError> {
+    fn give_run(
+        &self,
+        id: &Label,
+        lines: &[RunLine],
+        purpose: RunPurpose,
+    ) -> Result<RunOutcome, PaymentError> {
         self.require_protocol()?;
         let must_pay = purpose == RunPurpose::Pay;
         let plan = self.plan_at(&self.reader().retrying_for(self.time_left()), id, lines)?;

@@ -53,7 +53,9 @@ impl Wallet {
             Standing::Unused | Standing::Contested => match rejection {
                 None => Ok(transfer),
                 // Nothing was withdrawn, so nothing about the payment is final.
-                Some(reason) => Err(PaymentError::Rejected { code, reason: reason.to_owned(), is_final: false }),
+                Some(reason) => {
+                    Err(PaymentError::Rejected { code, reason: reason.to_owned(), is_final: false })
+                }
             },
         }
     }

@@ -5,10 +5,11 @@ use std::time::{Duration, Instant};
 
 use anyhow::Result;
 use dgt_client::api::{BatchState, BatchStatus};
+use ledger_types::BatchId;
 use serde_json::Value;
 
 use crate::connection::client::{Connection, typed};
-use crate::outcome::{Outcome, Report, WithReport as _};
+use crate::outcome::{Outcome, RefusalCode, Report, WithReport as _, refusal};
 use crate::output::{DocumentFormat, print_document};
 
 /// Batch ids per status request.
@@ -16,12 +17,6 @@ const IDS_PER_REQUEST: usize = 100;
 /// The longest wait of one status request, in seconds. A connection that has gone silent is noticed only after it, and
 /// gateways end a request after 15 s.
 const LONGEST_WAIT: u128 = 10;
-/// The first of these statuses that any batch has decides the outcome.
-const OUTCOMES: [(BatchState, Outcome); 3] = [
-    (BatchState::Invalid, Outcome::Rejected),
-    (BatchState::Unknown, Outcome::Unknown),
-    (BatchState::Pending, Outcome::Pending),
-];
 
 pub(super) fn run(
     out: &mut dyn Write,
@@ -30,16 +25,34 @@ pub(super) fn run(
     wait: Duration,
     format: DocumentFormat,
 ) -> Result<Report> {
-    let documents = fetch(connection, ids, wait)?;
+    if !wait.is_zero()
+        && let Some(malformed) = ids.iter().find(|id| id.parse::<BatchId>().is_err())
+    {
+        return Err(refusal(
+            RefusalCode::Usage,
+            format_args!("{malformed:?} is not a batch id, which has 128 hex digits"),
+        ));
+    }
+    // A failure must not read as a rejection.
+    let documents =
+        fetch(connection, ids, wait).map_err(|error| Report::of(Outcome::Unknown).failing(error))?;
     let report = if wait.is_zero() { Report::default() } else { report_of(&states(&documents)?) };
     print_document(out, format, &documents.into()).map(Report::from).with_report(report)
 }
 
 fn report_of(states: &[BatchState]) -> Report {
-    match OUTCOMES.into_iter().find(|(state, _)| states.contains(state)) {
-        Some((_, outcome)) => Report::of(outcome),
-        None => Report::default(),
-    }
+    let outcome = if states.contains(&BatchState::Unknown) {
+        Outcome::Unknown
+    } else if states.contains(&BatchState::Pending) {
+        Outcome::Pending
+    } else if !states.contains(&BatchState::Invalid) {
+        Outcome::Committed
+    } else if states.contains(&BatchState::Committed) {
+        Outcome::Incomplete
+    } else {
+        Outcome::Rejected
+    };
+    Report::of(outcome)
 }
 
 /// The statuses as the node sent them. `wait` limits the total time spent waiting while any is pending.

@@ -28,7 +28,7 @@ use crate::writing::commit::{Sent, commit};
 use crate::writing::governance::{LIFETIME_MS, deadline_ms};
 use crate::writing::keyed::{IdempotencyFlag, KeyedWriter, Purpose, before_lookup};
 use crate::writing::signing::{Signing, require_write_protocol};
-use crate::writing::unfinished::{CALL, RunId};
+use crate::writing::unfinished::{CALL, RunId, has_notes};
 use dgt::clock::wall_ms;
 
 #[derive(Debug, Args)]
@@ -65,30 +65,39 @@ impl Call {
             self.approve(out, approver)
         } else if self.no_key {
             self.run_without_key(out)
-        } else if let Some(key) = self.idempotency.key() {
-            // No run can have sent a payload that cannot be built, so a retry is of no use.
-            let payload = self.payload.read_canonical();
-            let payload = payload.map_err(|error| Report::refused(RefusalCode::Usage).failing(error))?;
-            self.run_with_key(out, key, &payload)
         } else {
-            CALL.require_id_or_person(None)?;
-            let payload = self.payload.read_canonical()?;
-            let run = RunId::choose(CALL, &self.request_text(&payload)?, None)?;
-            let result = self.run_with_key(out, &run.id, &payload);
-            run.finish(result)
+            self.run_with_any_key(out)
         }
+    }
+
+    /// Uses the given key, or makes one for a person.
+    fn run_with_any_key(&self, out: &mut dyn Write) -> Result<Report> {
+        let given = self.idempotency.key();
+        CALL.require_id_or_person(given)?;
+        let typed = self.payload.read()?;
+        let payload = self.payload.canonical(&typed)?;
+        if let Some(key) = given
+            && !has_notes()
+        {
+            return self.run_with_key(out, key, &payload);
+        }
+        let run = RunId::choose(CALL, &self.request_text(&typed)?, given)?;
+        let result = self.run_with_key(out, &run.id, &payload);
+        run.finish(result)
     }
 
     fn simulate(&self, out: &mut dyn Write) -> Result<Report> {
         let payload = self.payload.read()?;
         let contract = contract_named(&self.signing.connection, &self.name)?;
         let key = self.signing.signer_for_simulation()?;
-        let request = SimulationRequest::new(&self.name, self.version(&contract)?, payload, &key.public_key());
+        let request =
+            SimulationRequest::new(&self.name, self.version(&contract)?, payload, &key.public_key());
         let simulation = self.signing.connection.ask(|node| match key.actor() {
             Some(actor) => node.simulate_as(actor, &request),
             None => node.simulate(&request),
         })?;
-        let refusal = simulation.rejection.as_ref().map(|rejection| self.refusal(&contract, &request, rejection));
+        let refusal =
+            simulation.rejection.as_ref().map(|rejection| self.refusal(&contract, &request, rejection));
         let report = Outcome::simulated(simulation).print(out, self.style.format)?;
         match refusal {
             Some(error) => Err(report.failing(error)),
@@ -108,7 +117,11 @@ impl Call {
         require_write_protocol(connection)?;
         let contract = contract_named(connection, &self.name)?;
         self.check_payable(&contract)?;
-        let call = ContractCall { contract: self.name.clone(), version: self.version(&contract)?.to_owned(), payload };
+        let call = ContractCall {
+            contract: self.name.clone(),
+            version: self.version(&contract)?.to_owned(),
+            payload,
+        };
         let approval = self.payment.of_owners(connection)?.context("--by needs --pay and --tid")?;
         let (report, receipt) = approver(out, &self.signing, &approval, call)?;
         self.print_receipt(out, receipt).with_report(report)
@@ -143,35 +156,43 @@ impl Call {
         let (connection, payload) = (&self.signing.connection, self.payload.read()?);
         let key = self.signing.signer()?;
         let contract = contract_named(connection, &self.name)?;
-        let request = SimulationRequest::new(&self.name, self.version(&contract)?, payload, &key.public_key());
+        let request =
+            SimulationRequest::new(&self.name, self.version(&contract)?, payload, &key.public_key());
         let Prepared { simulation, transaction } = self.prepare(&request, &key)?;
         if let Some(rejection) = &simulation.rejection {
             return Err(self.refusal(&contract, &request, rejection));
         }
-        let nonce = nonce::expiring(connection.network_id()?, deadline_ms(connection)?, dgt_client::new_nonce()?);
+        let nonce =
+            nonce::expiring(connection.network_id()?, deadline_ms(connection)?, dgt_client::new_nonce()?);
         let batch = key.sign_round(&[transaction.with_nonce(nonce)], 1)?;
         if commit(out, connection, &batch, &[], Duration::from_secs(self.signing.wait))? == Sent::Pending {
             return self.print_pending(out);
         }
         writeln!(out, "called {}", self.name)?;
-        let query = [("id", batch.transactions[0].header_signature.as_str()), ("after", &batch.header_signature)];
+        let query =
+            [("id", batch.transactions[0].header_signature.as_str()), ("after", &batch.header_signature)];
         // A failure would invite a second call.
         let receipt = match connection.data::<[Receipt; 1]>("/receipts", &query) {
             Ok([receipt]) => Some(receipt),
             Err(error) => {
-                warn(NoDoubt::TooLate, format_args!("the call is committed, but its receipt cannot be read: {error:#}"));
+                warn(
+                    NoDoubt::TooLate,
+                    format_args!("the call is committed, but its receipt cannot be read: {error:#}"),
+                );
                 None
             }
         };
         self.print_receipt(out, receipt)
     }
 
-    /// Identifies a call without its idempotency key.
+    /// Identifies a call without its idempotency key. The notes of 0.6.0 are named after the same text.
     fn request_text(&self, payload: &[u8]) -> Result<String> {
         let connection = &self.signing.connection;
         let (network, signer) = (connection.network_id()?, self.signing.signer()?.seen);
         let paid = self.payment.of_signer(connection)?.as_ref().map(Payment::words).unwrap_or_default();
-        Ok(format!("call {network} {signer} {} {}{paid}", self.name, sha256(&[payload])))
+        let contract = contract_named(connection, &self.name)?;
+        let version = self.version(&contract)?;
+        Ok(format!("contract {network} {signer} {} {version:?} {}{paid}", self.name, sha256(&[payload])))
     }
 
     /// The call as the step of a write with an idempotency key.

@@ -82,7 +82,9 @@ impl Contracts {
             Self::Call(call) => call.run(out, approver),
             Self::Events(events) => events.run(out).map(Report::from),
             Self::List { connection, style } => show::list(out, &connection, style.format).map(Report::from),
-            Self::Show { name, connection, style } => show::show(out, &connection, &name, style.format).map(Report::from),
+            Self::Show { name, connection, style } => {
+                show::show(out, &connection, &name, style.format).map(Report::from)
+            }
             Self::Pause(switch) => switch.set_paused(out, true),
             Self::Resume(switch) => switch.set_paused(out, false),
             Self::Remove(switch) => switch.remove(out),

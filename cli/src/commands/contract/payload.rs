@@ -4,6 +4,7 @@ use std::fs::File;
 use std::io::Read;
 use std::path::{Path, PathBuf};
 
+use crate::outcome::{RefusalCode, refusal};
 use anyhow::{Context as _, Result, anyhow, ensure};
 use clap::Args;
 use dgt::text_file::read_text;
@@ -28,7 +29,8 @@ impl PayloadFlags {
     pub(super) fn read(&self) -> Result<Vec<u8>> {
         let payload = match (self.json.as_deref(), &self.file, &self.binary) {
             (Some("-"), ..) => json_file(Path::new("-"))?,
-            (Some(text), ..) => json(text).map_err(|error| anyhow!("{error}{}", hint(text)))?,
+            (Some(text), ..) => json(text)
+                .map_err(|error| refusal(RefusalCode::Usage, format_args!("{error}{}", hint(text))))?,
             (_, Some(path), _) => json_file(path)?,
             (_, _, Some(path)) => read(path, |source| {
                 let mut bytes = Vec::new();
@@ -41,13 +43,17 @@ impl PayloadFlags {
         Ok(payload)
     }
 
-    /// Like [`Self::read`], but writes JSON as the gateway does, so that each recognises the other's attempts.
-    pub(super) fn read_canonical(&self) -> Result<Vec<u8>> {
-        let payload = self.read()?;
+    /// Writes the JSON that was [read](Self::read) as the gateway does, so that each recognises the other's attempts.
+    pub(super) fn canonical(&self, payload: &[u8]) -> Result<Vec<u8>> {
         if self.binary.is_some() {
-            return Ok(payload);
+            return Ok(payload.to_vec());
         }
-        canonical_json(str::from_utf8(&payload)?).context("the payload cannot be used with --idempotency-key")
+        canonical_json(str::from_utf8(payload)?).map_err(|problem| {
+            refusal(
+                RefusalCode::Usage,
+                format_args!("the payload cannot be used with --idempotency-key: {problem}"),
+            )
+        })
     }
 }
 

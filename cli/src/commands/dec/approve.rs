@@ -70,7 +70,13 @@ impl Approve {
         };
         found.retain(|known| !known.is_freed());
         if let Some(account) = payer_of_run(&wallet, &found, named.is_some())? {
-            return self.checking.approve(out, &wallet.of_payer(account.into()), tid, self.transaction, named.is_some());
+            return self.checking.approve(
+                out,
+                &wallet.of_payer(account.into()),
+                tid,
+                self.transaction,
+                named.is_some(),
+            );
         }
         self.checking.require_unused(tid, &found)?;
         let meant = |payer, executed: &Instruction| match self.transaction {
@@ -128,7 +134,10 @@ impl Approve {
         }
         // After an appointment has lowered the threshold, a repeated approval executes the command.
         if count < needed && pending.approved_by.contains_key(&signer) {
-            writeln!(out, "this key has already approved {tid}, which is still pending, {count} of {needed}")?;
+            writeln!(
+                out,
+                "this key has already approved {tid}, which is still pending, {count} of {needed}"
+            )?;
             let next_step = command_line(node, "approve", transfer.payer, tid);
             let report = awaiting(Tally { approvals: count, needed }).with("transfer_status", "pending");
             return Ok(report.and(format!("another signer must run:\n  {next_step}")));
@@ -264,7 +273,8 @@ fn repeat(
         return Err(wallet.explain(&ticket, PaymentError::TransferIdUsed(transfer.into())));
     };
     let Some(order) = meant(&first.instruction) else {
-        return Err(wallet.before_order(anyhow!("nothing to approve; to identify the order, add --by and --transaction")));
+        return Err(wallet
+            .before_order(anyhow!("nothing to approve; to identify the order, add --by and --transaction")));
     };
     let intent = wallet.intent(order)?;
     match wallet.of_library()?.recall(&intent) {

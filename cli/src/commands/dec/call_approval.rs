@@ -29,7 +29,9 @@ pub(crate) fn send(
         .map_err(|problem| refusal(RefusalCode::Usage, format_args!("invalid --until: {problem}")))?;
     let most = ContractCall::PAYLOAD_BYTES;
     if call.payload.len() > most {
-        let message = format!("the call is too large: a call that needs the owners' approval may have at most {most} bytes");
+        let message = format!(
+            "the call is too large: a call that needs the owners' approval may have at most {most} bytes"
+        );
         return Err(refusal(RefusalCode::Usage, message));
     }
     let mut wallet = Wallet { tid: Some(tid.clone()), reuse, ..Wallet::new(signing)?.acting_for(Some(by))? };

@@ -34,7 +34,8 @@ impl Cancel {
             return RejectIds::one(self.tid, self.owner).run(out);
         }
         check_spelling(&self.tid)?;
-        let wallet = self.owner.choose_payer(self.owner.key.wallet_to_withdraw()?, std::slice::from_ref(&self.tid))?;
+        let wallet =
+            self.owner.choose_payer(self.owner.key.wallet_to_withdraw()?, std::slice::from_ref(&self.tid))?;
         let wallet = Wallet { tid: Some(self.tid.clone()), ..wallet };
         match wallet.writer()?.withdraw_at(wallet.payer(), &self.tid, wallet.node.0.signing_ms()?) {
             Ok(transfer) => print_withdrawal(out, &wallet, &transfer),
@@ -47,7 +48,9 @@ impl Cancel {
             }
             Err(PaymentError::StillPending { reason, transfer }) => {
                 let report = Report::default().id_checked().or(report_of(&transfer));
-                Err(report.and(standing::explain_use(&transfer)).failing(anyhow!("nothing was withdrawn: {reason}")))
+                Err(report
+                    .and(standing::explain_use(&transfer))
+                    .failing(anyhow!("nothing was withdrawn: {reason}")))
             }
             Err(PaymentError::Rejected { code, reason, .. }) => Err(Report::default()
                 .and(format!("{} was not withdrawn, so a signed order with this id can still pay", self.tid))
@@ -68,7 +71,9 @@ fn print_withdrawal(out: &mut dyn Write, wallet: &Wallet<'_>, transfer: &Transfe
         let pending = PendingNames::of(wallet.node, account);
         let danger = match (pending.run_with_line(tid), &pending.gap) {
             (Some(_), _) => pending.describe(wallet.node, account, tid),
-            (None, gap) => gap.as_ref().map(|gap| format!("dgt cannot check whether a pending run has it: {gap}")),
+            (None, gap) => {
+                gap.as_ref().map(|gap| format!("dgt cannot check whether a pending run has it: {gap}"))
+            }
         };
         if let Some(danger) = danger {
             let error = anyhow!("{tid} can still be paid: {danger}");
@@ -89,5 +94,8 @@ fn print_withdrawal(out: &mut dyn Write, wallet: &Wallet<'_>, transfer: &Transfe
     if transfer.is_used_for_ever() || !can_reject(wallet.node) {
         return Ok(report);
     }
-    Ok(report.and(format!("to void the id for ever, run:\n  {}", command_line(wallet.node, "reject", *payer, tid))))
+    Ok(report.and(format!(
+        "to void the id for ever, run:\n  {}",
+        command_line(wallet.node, "reject", *payer, tid)
+    )))
 }

@@ -3,8 +3,8 @@
 
 use anyhow::{Result, bail};
 use txfamilies::dec::{
-    Account, AccountId, Command, Hold, Holding, Instruction, Label, Order, Owners, Payer, Quantity, RecordName,
-    Settlement, TokenItem, Trade, TradeTerms, TransferStatus, is_hold_name,
+    Account, AccountId, Command, Hold, Holding, Instruction, Label, Order, Owners, Payer, Quantity,
+    RecordName, Settlement, TokenItem, Trade, TradeTerms, TransferStatus, is_hold_name,
 };
 
 use super::claim;
@@ -39,11 +39,15 @@ pub(super) fn of_order(wallet: &Wallet<'_>, instruction: &Instruction) -> Result
         (Instruction::Trade(Trade::Accept { terms, .. }), _) => {
             return confirm_issuer(wallet, terms).map(|()| None);
         }
-        (Instruction::Trade(Trade::Offer { terms, .. }), _) => of_offer(node, account, wallet.tid.as_ref(), terms)?,
-        (_, Some(Order::Hold { name, .. })) if is_hold_name(name) && wallet.approved_call().is_none() => bail!(
-            "nothing was sent: the hold {name} pays for one specific contract call, which this command cannot show \
+        (Instruction::Trade(Trade::Offer { terms, .. }), _) => {
+            of_offer(node, account, wallet.tid.as_ref(), terms)?
+        }
+        (_, Some(Order::Hold { name, .. })) if is_hold_name(name) && wallet.approved_call().is_none() => {
+            bail!(
+                "nothing was sent: the hold {name} pays for one specific contract call, which this command cannot show \
              you. To see the call before you approve it, use `dgt dec approve`"
-        ),
+            )
+        }
         (_, Some(Order::Hold { name, .. })) if is_hold_name(name) => None,
         (_, Some(Order::Hold { payee, arbiter, .. })) => of_hold(node, account, *payee, *arbiter)?,
         (_, Some(Order::TokenTransfer { price: Some(price), .. })) => {
@@ -103,18 +107,14 @@ fn refuse_contract(node: Lookup<'_>, payee: AccountId, what: &str) -> Result<()>
         "this pays the contract {contract} without a call, so the contract records and delivers nothing for these {what}"
     );
     confirm_or_refuse(
-        &format!("warning: {danger}\n{GO_ON}"),
+        &format!("{danger}.\n{GO_ON}"),
         format_args!("nothing was sent: {danger}. If you mean that, add --without-call"),
     )
 }
 
 /// A rejection succeeds with any id, so a mistyped one would pass for the end of an order or a trade.
 /// Returns the question for a person, if there is one.
-pub(super) fn of_mistyped_id(
-    node: Lookup<'_>,
-    payer: Payer,
-    tid: &Label,
-) -> Result<Option<&'static str>> {
+pub(super) fn of_mistyped_id(node: Lookup<'_>, payer: Payer, tid: &Label) -> Result<Option<&'static str>> {
     let Payer::Account(account) = payer else { return Ok(None) };
     let mut live = match other_open_ids(node, account, tid) {
         Ok(live) if live.is_empty() => return Ok(None),

@@ -87,7 +87,8 @@ impl Claim {
         }
         let after = node.0.data(&format!("/dec/accounts/{}", claimable.account()), &[("after", &id)]);
         let after = after.map_err(|error| {
-            let error = error.context("the batch is committed, but dgt cannot tell whether more votes are needed");
+            let error =
+                error.context("the batch is committed, but dgt cannot tell whether more votes are needed");
             Report::of(Outcome::Unknown).failing(error)
         })?;
         let report = claimable.report(out, node, &before, &after)?;

@@ -176,7 +176,11 @@ impl Emission {
         );
         writeln!(out, "already issued: {total} {name}. Nothing was changed")?;
         let report = Report::of(Outcome::AlreadyDone);
-        Ok(if coin.pool(CoinPool::Minting) == coin.total { report.and(self.payout_advice(requested)) } else { report })
+        Ok(if coin.pool(CoinPool::Minting) == coin.total {
+            report.and(self.payout_advice(requested))
+        } else {
+            report
+        })
     }
 
     /// Adds what the caller, and any other member, must do before the coins can be spent.

@@ -125,7 +125,8 @@ impl Exchange {
                 Ok(writeln!(out, "{}", terms(node, &checked(node, &transfer)?)?)?.into())
             }
             Self::Accept { file, deal, by, signing } => {
-                accept(out, &Wallet::new(&signing)?.acting_for(by.as_deref())?, &file, &deal).map(Report::from)
+                accept(out, &Wallet::new(&signing)?.acting_for(by.as_deref())?, &file, &deal)
+                    .map(Report::from)
             }
             Self::Settle { file, deal, signing } => settle(out, &Wallet::new(&signing)?, &file, &deal),
         }

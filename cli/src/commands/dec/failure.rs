@@ -90,7 +90,9 @@ impl Wallet<'_> {
     /// The report on an order that the state of its transfer id keeps from being executed.
     fn about(&self, transfer: &Transfer, code: RejectionCode) -> Report {
         let report = Report::rejected(last_rejection().unwrap_or(code)).id_checked().or(report_of(transfer));
-        standing::rejection_lines(self.node, standing::objections(transfer)).into_iter().fold(report, Report::and)
+        standing::rejection_lines(self.node, standing::objections(transfer))
+            .into_iter()
+            .fold(report, Report::and)
     }
 }
 

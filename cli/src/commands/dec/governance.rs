@@ -106,8 +106,9 @@ impl Governance {
             Self::Appoint(appoint) => appoint.run(out),
             Self::Payout { pool, amount, to, gift, signer } => {
                 signer.wallet()?.of_payer(Payer::Pools).allowing(gift).order(out, |wallet| {
-                    let default = (pool == CoinPool::Foundation).then_some(wallet.node.coin()?.charter.consortium);
-                    let to = to.map(|to| wallet.node.party(&to)).transpose()?.or(default);
+                    let default =
+                        (pool == CoinPool::Foundation).then_some(wallet.node.coin()?.charter.consortium);
+                    let to = to.map(|to| wallet.payee(&to)).transpose()?.or(default);
                     let to = to.with_context(|| format!("a payout from the {pool} pool needs --to"))?;
                     Ok(Command::Payout { pool, to, amount: amount.coins(wallet.node.0)? })
                 })

@@ -1,5 +1,7 @@
 //! Stops a signer who has forgotten `--by` or `--as` from using the wrong account.
 
+use std::collections::BTreeSet;
+
 use anyhow::Result;
 use dgt_client::api::{PendingOrder, TransferIdUse};
 use ledger_types::acting::Actor;
@@ -7,6 +9,7 @@ use txfamilies::dec::{Account, AccountId, Label, Payer, RecordName};
 
 use super::id_uses;
 use super::lookup::Lookup;
+use super::namesakes::PendingNames;
 use super::payers::EXAMINED;
 use super::standing::command_line;
 use crate::outcome::{RefusalCode, refusal};
@@ -111,12 +114,36 @@ fn awaiting_owner(node: Lookup<'_>, owner: AccountId, tid: &Label) -> Result<Vec
 /// stranger's, so this is asked only after the key has closed its own id.
 pub(super) fn unstopped_order(node: Lookup<'_>, key: &Signer, tid: &Label) -> Result<Option<String>> {
     let own = AccountId::of_key(&key.seen);
-    let other = awaiting_owner(node, own, tid)?.into_iter().find(|payer| *payer != Payer::Account(own));
+    let mut other = None;
+    for owner in id_uses::owners(node, key)? {
+        other = awaiting_owner(node, owner, tid)?.into_iter().find(|payer| *payer != Payer::Account(own));
+        if other.is_none() {
+            other = run_with_line(node, owner, tid)?;
+        }
+        if other.is_some() {
+            break;
+        }
+    }
     Ok(other.map(|payer| {
         format!(
-            "this command has closed the id for the key's own account, and does not stop the order {tid} of {payer}, \
-             which names this key as an owner. To stop that order:\n  {}\nIf you meant the key's own account, add --by {own}",
+            "this command is for the key's own account, and does not stop the order {tid} of {payer}, \
+             which names this key or one of its roles as an owner. To stop that order:\n  {}\nIf you meant the key's own account, add --by {own}",
             command_line(node, "reject", payer, tid)
         )
     }))
+}
+
+/// An account that names this owner, and whose pending run has a line with this id. Only one page of orders is read.
+fn run_with_line(node: Lookup<'_>, owner: AccountId, tid: &Label) -> Result<Option<Payer>> {
+    let (owner, limit) = (owner.to_string(), EXAMINED.to_string());
+    let orders: Vec<PendingOrder> = node.0.data("/dec/pending", &[("owner", &owner), ("limit", &limit)])?;
+    let accounts: BTreeSet<&str> =
+        orders.iter().filter(|order| order.run.is_some()).map(|order| order.account.as_str()).collect();
+    for account in accounts {
+        let account: AccountId = account.parse()?;
+        if PendingNames::of(node, account).run_with_line(tid).is_some() {
+            return Ok(Some(account.into()));
+        }
+    }
+    Ok(None)
 }

@@ -85,24 +85,30 @@ impl Payments {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<Report> {
         match self {
             Self::Send { to, amount, gift, owner } => owner.wallet()?.allowing(gift).order(out, |wallet| {
-                let (to, amount) = (wallet.node.party(&to)?, amount.coins(wallet.node.0)?);
+                let (to, amount) = (wallet.payee(&to)?, amount.coins(wallet.node.0)?);
                 Ok(Order::Pay { to, amount, purchase: None })
             }),
-            Self::Hold { name, payee, amount, until, arbiter, call, owner } => owner.wallet()?.order(out, |wallet| {
-                if let (Some(arbiter), Some(json)) = (&arbiter, call) {
-                    wallet.delivery = Some(Delivery::typed(wallet.node, arbiter, json)?);
-                }
-                let payee = wallet.node.party(&payee)?;
-                let arbiter = wallet.node.optional_party(arbiter.as_deref())?;
-                let (amount, until_ms) = (amount.coins(wallet.node.0)?, wallet.end_ms(until)?);
-                Ok(Order::Hold { name, payee, amount, until_ms, arbiter })
-            }),
-            Self::Release { hold, gift } => {
-                hold.owner.wallet()?.allowing(gift).order(out, |wallet| hold.order(wallet, Settlement::Release))
+            Self::Hold { name, payee, amount, until, arbiter, call, owner } => {
+                owner.wallet()?.order(out, |wallet| {
+                    if let (Some(arbiter), Some(json)) = (&arbiter, call) {
+                        wallet.delivery = Some(Delivery::typed(wallet.node, arbiter, json)?);
+                    }
+                    let payee = wallet.payee(&payee)?;
+                    let arbiter = wallet.node.optional_party(arbiter.as_deref())?;
+                    let (amount, until_ms) = (amount.coins(wallet.node.0)?, wallet.end_ms(until)?);
+                    Ok(Order::Hold { name, payee, amount, until_ms, arbiter })
+                })
             }
-            Self::Refund(hold) => hold.owner.wallet()?.order(out, |wallet| hold.order(wallet, Settlement::Refund)),
+            Self::Release { hold, gift } => hold
+                .owner
+                .wallet()?
+                .allowing(gift)
+                .order(out, |wallet| hold.order(wallet, Settlement::Release)),
+            Self::Refund(hold) => {
+                hold.owner.wallet()?.order(out, |wallet| hold.order(wallet, Settlement::Refund))
+            }
             Self::Faucet { to, amount, gift, key } => key.wallet()?.allowing(gift).order(out, |wallet| {
-                Ok(Command::Faucet { to: wallet.node.party(&to)?, amount: amount.coins(wallet.node.0)? })
+                Ok(Command::Faucet { to: wallet.payee(&to)?, amount: amount.coins(wallet.node.0)? })
             }),
         }
     }

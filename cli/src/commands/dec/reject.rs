@@ -64,7 +64,8 @@ impl Owner {
             (None, _) if self.payout => Payer::Pools,
             (None, [tid]) => only_payer(wallet.node, &wallet.key, tid)?,
             (None, _) => {
-                let message = "nothing was sent: for several transfer ids, name the payer with --by or --payout";
+                let message =
+                    "nothing was sent: for several transfer ids, name the payer with --by or --payout";
                 return Err(outcome::refusal(RefusalCode::Usage, message));
             }
         };
@@ -96,19 +97,24 @@ impl RejectIds {
         };
         checked.map_err(|error| Report::default().id_checked().failing(error))?;
 
-        let with_order: BTreeSet<Label> = before.into_iter().filter(has_order).map(|transfer| transfer.tid).collect();
+        let with_order: BTreeSet<Label> =
+            before.into_iter().filter(has_order).map(|transfer| transfer.tid).collect();
         let is_guessed = self.owner.by.is_none() && !self.owner.payout && with_order.is_empty();
+        let unless_other_order = |report: Report| {
+            let order = if is_guessed { unstopped_order(wallet.node, &wallet.key, &tids[0])? } else { None };
+            match order {
+                Some(order) => {
+                    Err(Report::of(Outcome::Incomplete).id_checked().or(report).failing(anyhow!(order)))
+                }
+                None => Ok(report),
+            }
+        };
         let mut closures = Closures::new(wallet.node, self.used, tids.len(), with_order);
         let error = match wallet.writer()?.close_all(&reject, &tids, |parts| closures.add(parts)) {
-            Ok(()) if !wallet.wait.is_zero() => {
-                let report = closures.print(out)?;
-                if is_guessed && let Some(order) = unstopped_order(wallet.node, &wallet.key, &tids[0])? {
-                    return Err(Report::of(Outcome::Incomplete).or(report).failing(anyhow!(order)));
-                }
-                return Ok(report);
-            }
+            Ok(()) if !wallet.wait.is_zero() => return unless_other_order(closures.print(out)?),
             Ok(()) if print_if_pending(out, wallet.wait)? => {
-                return Ok(Report::default().and("nothing is rejected until the batch is committed"));
+                let report = Report::default().and("nothing is rejected until the batch is committed");
+                return unless_other_order(report);
             }
             Ok(()) => anyhow!("a node has not confirmed the batch"),
             Err(PaymentError::Rejected { code, reason, .. }) => wallet.rejection(code, &reason),

@@ -71,7 +71,11 @@ impl Sell {
             (None, _) => bail!("there is no target {name}"),
         };
         // A script takes the item's id from the output, so that is the only line.
-        let report = if wallet.wait.is_zero() { wallet.send(out, command)? } else { wallet.send(&mut sink(), command)? };
+        let report = if wallet.wait.is_zero() {
+            wallet.send(out, command)?
+        } else {
+            wallet.send(&mut sink(), command)?
+        };
         writeln!(out, "{id}")?;
         Ok(report)
     }

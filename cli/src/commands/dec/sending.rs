@@ -51,7 +51,7 @@ impl Wallet<'_> {
         Ok(Given { report: run.finish(result)?, approval })
     }
 
-    fn give_with_id(&self, out: &mut dyn Write, command: Instruction) -> Result<Given> {
+    fn give_with_id(&mut self, out: &mut dyn Write, command: Instruction) -> Result<Given> {
         let checked = self.check(&command);
         // Only now, because a person may have taken longer than a signed command is valid.
         let intent = self.intent(command)?;
@@ -63,7 +63,9 @@ impl Wallet<'_> {
             Err(error) => self.unless_repeat(&intent, error)?,
         };
         match result {
-            Ok(approval) => Ok(Given { report: self.print(out, &intent.ticket, &approval)?, approval: Some(approval) }),
+            Ok(approval) => {
+                Ok(Given { report: self.print(out, &intent.ticket, &approval)?, approval: Some(approval) })
+            }
             Err(PaymentError::Unknown { .. }) if print_if_pending(out, self.wait)? => Ok(pending()),
             Err(error) => Err(self.explain(&intent.ticket, error)),
         }
@@ -79,7 +81,7 @@ impl Wallet<'_> {
         }
     }
 
-    fn give_without_id(&self, out: &mut dyn Write, command: Instruction) -> Result<Given> {
+    fn give_without_id(&mut self, out: &mut dyn Write, command: Instruction) -> Result<Given> {
         self.check(&command)?;
         let ticket = self.ticket(command)?;
         if matches!(ticket.instruction.command(), Some(Command::Emission(_) | Command::Appoint(_))) {
@@ -132,7 +134,10 @@ impl Wallet<'_> {
     }
 
     /// Refuses what is probably a slip, and asks a person where that is due.
-    fn check(&self, command: &Instruction) -> Result<()> {
+    fn check(&mut self, command: &Instruction) -> Result<()> {
+        if let Some(objection) = self.objection.take() {
+            return Err(objection);
+        }
         if let Some(tid) = &self.tid
             && self.by.is_none()
             && command.is_order()
@@ -157,7 +162,8 @@ impl Wallet<'_> {
     fn approvals_needed(&self, payer: Payer) -> Result<usize> {
         let coin = self.node.coin()?;
         let Payer::Account(id) = payer else { return Ok(coin.issuers.needed) };
-        let account = self.node.record(&RecordName::Account(id))?.unwrap_or_else(|| Account::new(id, &coin, 0));
+        let account =
+            self.node.record(&RecordName::Account(id))?.unwrap_or_else(|| Account::new(id, &coin, 0));
         Ok(account.signers(|| anyhow::Ok(coin))?.needed)
     }
 
@@ -195,8 +201,9 @@ impl Wallet<'_> {
 
     fn print_repeat(&self, out: &mut dyn Write, request: &Request, payment: &Payment) -> Result<Report> {
         let time = payment.first_time_ms.map(utc);
-        let report =
-            Report::of(Outcome::AlreadyDone).with("transaction_id", payment.transaction).with("executed", &time);
+        let report = Report::of(Outcome::AlreadyDone)
+            .with("transaction_id", payment.transaction)
+            .with("executed", &time);
         // Only the ledger's record has the end of the first order, and the state of an offer.
         let transfer = request.tid.as_ref().and_then(|tid| self.node.transfer(request.payer, tid).ok());
         let Some((line, transfer)) =
@@ -209,18 +216,19 @@ impl Wallet<'_> {
         Ok(report.or(standing::report_of(&transfer)))
     }
 
-fn print_offer(&self, out: &mut dyn Write, request: &Request) -> Result<Report> {
-    writeln!(out, "the offer is open: {}", request.asks(None))?;
-    let report = Report::of(Outcome::Committed).with("transfer_status", "offered");
-    let (Instruction::Trade(Trade::Offer { buyer, terms, .. }), Some(tid)) = (&request.instruction, &request.tid)
-    else {
-        return Ok(report);
-    };
-    Ok(report.and(format!(
+    fn print_offer(&self, out: &mut dyn Write, request: &Request) -> Result<Report> {
+        writeln!(out, "the offer is open: {}", request.asks(None))?;
+        let report = Report::of(Outcome::Committed).with("transfer_status", "offered");
+        let (Instruction::Trade(Trade::Offer { buyer, terms, .. }), Some(tid)) =
+            (&request.instruction, &request.tid)
+        else {
+            return Ok(report);
+        };
+        Ok(report.and(format!(
         "nothing moves until the buyer accepts. The buyer runs this with their own --key, and --as if needed:\n  {}",
         acceptance_line((self.account(), tid), *buyer, terms)
     )))
-}
+    }
 
     fn print_approval(&self, out: &mut dyn Write, request: &Request, tally: Tally) -> Result<Report> {
         let done = match &request.instruction {
@@ -230,7 +238,11 @@ fn print_offer(&self, out: &mut dyn Write, request: &Request) -> Result<Report> 
         };
         let Tally { approvals, needed } = tally;
         let Some(tid) = &request.tid else { return Ok(standing::awaiting(tally)) };
-        writeln!(out, "{approvals} of {needed} have approved {tid}, nothing {done} yet: {}", request.asks(None))?;
+        writeln!(
+            out,
+            "{approvals} of {needed} have approved {tid}, nothing {done} yet: {}",
+            request.asks(None)
+        )?;
         let report = standing::awaiting(tally).with("transfer_status", "pending");
         if has_price(&request.instruction) {
             return Ok(report);
@@ -262,5 +274,8 @@ fn print_offer(&self, out: &mut dyn Write, request: &Request) -> Result<Report> 
 }
 
 fn pending() -> Given {
-    Given { report: Report::default().and("nothing is paid or changed until the batch is committed"), approval: None }
+    Given {
+        report: Report::default().and("nothing is paid or changed until the batch is committed"),
+        approval: None,
+    }
 }

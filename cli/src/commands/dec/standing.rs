@@ -3,8 +3,8 @@
 use dgt_client::api::RejectionCode;
 use ledger_types::{Rule, TransactionId};
 use txfamilies::dec::{
-    AccountId, Execution, Instruction, Label, Order, OrderRejection, Payer, PendingTransfer, Quantity, Reuse, Tally,
-    Trade, TradeTerms, Transfer, TransferStatus,
+    AccountId, Execution, Instruction, Label, Order, OrderRejection, Payer, PendingTransfer, Quantity, Reuse,
+    Tally, Trade, TradeTerms, Transfer, TransferStatus,
 };
 
 use super::lookup::Lookup;
@@ -158,7 +158,9 @@ pub(super) fn explain_other_use(transfer: &Transfer, sent: &Instruction) -> Stri
         (Some(cancellation), execution, _) => {
             let from = utc(cancellation.time_ms);
             let cancelled = if transfer.is_void() {
-                format!("the transfer id {tid} was rejected for ever at {from}, so a new order needs another id")
+                format!(
+                    "the transfer id {tid} was rejected for ever at {from}, so a new order needs another id"
+                )
             } else {
                 let until = utc(transfer.free_ms);
                 format!("the transfer id {tid} was cancelled at {from}, and cannot be used until {until}")
@@ -219,10 +221,17 @@ pub(super) fn pending_state(transfer: &Transfer, tally: Tally) -> String {
 }
 
 /// Says what to do about a pending order, after the ledger has rejected the order that was `sent` with this `code`.
-pub(super) fn explain_pending(node: Lookup<'_>, transfer: &Transfer, sent: &Instruction, code: RejectionCode) -> String {
+pub(super) fn explain_pending(
+    node: Lookup<'_>,
+    transfer: &Transfer,
+    sent: &Instruction,
+    code: RejectionCode,
+) -> String {
     use RejectionCode::{AlreadyApproved, ApprovalVoid, ApprovalsMissing, NotAuthorized};
     let Transfer { payer, tid, .. } = transfer;
-    let Some(tally) = transfer.pending.as_ref().map(PendingTransfer::tally) else { return explain_use(transfer) };
+    let Some(tally) = transfer.pending.as_ref().map(PendingTransfer::tally) else {
+        return explain_use(transfer);
+    };
     let is_about_approval = matches!(code, AlreadyApproved | ApprovalVoid | ApprovalsMissing | NotAuthorized);
     let state = pending_state(transfer, tally);
     let line = |verb: &str| command_line(node, verb, *payer, tid);

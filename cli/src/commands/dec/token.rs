@@ -6,7 +6,9 @@ use anyhow::{Context as _, Result, ensure};
 use clap::{Args, Subcommand};
 use dgt_client::api::TokenHolder;
 use serde_json::{Value, json};
-use txfamilies::dec::{DecRecord, Decimal, Label, Order, Quantity, RecordGroup, RecordName, Token, TokenId, TokenKind};
+use txfamilies::dec::{
+    DecRecord, Decimal, Label, Order, Quantity, RecordGroup, RecordName, Token, TokenId, TokenKind,
+};
 
 use super::lookup::Lookup;
 use super::possessions::WantedItems;
@@ -170,11 +172,14 @@ impl Tokens {
                 define(out, owner.wallet()?, token, kind, cap)
             }
             Self::Mint { lot, to, gift, owner } => owner.wallet()?.allowing(gift).order(out, |wallet| {
-                let to = to.map_or_else(|| Ok(wallet.account()), |to| wallet.node.party(&to))?;
+                let to = match to {
+                    Some(to) => wallet.payee(&to)?,
+                    None => wallet.account(),
+                };
                 Ok(Order::TokenMint { quantity: lot.quantity(wallet.node)?, token: lot.token, to })
             }),
             Self::Transfer { lot, to, gift, owner } => owner.wallet()?.allowing(gift).order(out, |wallet| {
-                let (to, quantity) = (wallet.node.party(&to)?, lot.quantity(wallet.node)?);
+                let (to, quantity) = (wallet.payee(&to)?, lot.quantity(wallet.node)?);
                 Ok(Order::TokenTransfer { token: lot.token, to, quantity, price: None })
             }),
             Self::Burn { lot, owner } => owner.wallet()?.order(out, |wallet| {
@@ -218,7 +223,10 @@ fn define(
 ) -> Result<Report> {
     if let Some(defined) = wallet.node.record::<Token>(&RecordName::Token(token.clone()))? {
         let units = cap.map_or(Ok(i64::MAX.unsigned_abs()), |cap| cap.units(kind.decimals()));
-        if defined.issuer == wallet.account() && defined.kind == kind && units.is_ok_and(|units| units == defined.cap) {
+        if defined.issuer == wallet.account()
+            && defined.kind == kind
+            && units.is_ok_and(|units| units == defined.cap)
+        {
             writeln!(out, "the token {token} is already defined with these terms")?;
             return Ok(Report::default());
         }

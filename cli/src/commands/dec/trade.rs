@@ -112,7 +112,7 @@ impl Trades {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<Report> {
         match self {
             Self::Offer { terms, to, until, owner } => trading(&owner)?.order(out, |wallet| {
-                let (buyer, terms) = (wallet.node.party(&to)?, terms.typed(wallet.node)?);
+                let (buyer, terms) = (wallet.payee(&to)?, terms.typed(wallet.node)?);
                 let own = Instruction::from(Trade::Offer { buyer, terms, until_ms: wallet.end_ms(until)? });
                 // Approvals must be for the same end, but a duration gives a co-signer a later one than the first signer.
                 let pending = wallet.pending_like(own.clone())?.and_then(|pending| pending.instruction);
@@ -127,7 +127,11 @@ impl Trades {
                     let terms = terms.typed(wallet.node)?;
                     if let Some(expected) = wallet.node.optional_account(issuer.as_deref())? {
                         let issuer = wallet.node.token(&terms.token)?.issuer;
-                        ensure!(issuer == expected, "nothing was paid: the issuer of {} is {issuer}", terms.token);
+                        ensure!(
+                            issuer == expected,
+                            "nothing was paid: the issuer of {} is {issuer}",
+                            terms.token
+                        );
                         wallet.knows_issuer = true;
                     }
                     Ok(Trade::Accept { seller, offer, terms })

@@ -4,7 +4,7 @@
 use std::io::Write;
 use std::time::Duration;
 
-use anyhow::Result;
+use anyhow::{Error, Result};
 use clap::{ArgAction, Args};
 use dgt_client::{Approval, Intent};
 use ledger_types::TransactionId;
@@ -21,6 +21,7 @@ use crate::ask::{self, NoDoubt, confirm, warn};
 use crate::connection::client::Connection;
 use crate::outcome::{RefusalCode, Report, refusal};
 use crate::parties::acting::Signer;
+use crate::parties::departed::Departed;
 use crate::writing::commit::writing_client;
 use crate::writing::signing::Signing;
 
@@ -138,6 +139,8 @@ pub(super) struct Wallet<'a> {
     pub(super) lasts: Option<Duration>,
     /// The first transaction of the only pending order that the signed order may join.
     pub(super) approves: Option<TransactionId>,
+    /// Why the order must not be sent. It is raised only once the order has proved to be no repeat.
+    pub(super) objection: Option<Error>,
 }
 
 /// What has become of an order.
@@ -169,6 +172,7 @@ impl<'a> Wallet<'a> {
             delivery: None,
             lasts: None,
             approves: None,
+            objection: None,
         }
     }
 
@@ -200,6 +204,15 @@ impl<'a> Wallet<'a> {
     /// Resolves `name` to an account. Defaults to the acting account.
     pub(super) fn account_or_own(&self, name: Option<&str>) -> Result<AccountId> {
         Ok(self.node.optional_account(name)?.unwrap_or_else(|| self.account()))
+    }
+
+    /// Resolves the account that an order gives something to. A payee who has left may have been paid by an earlier run.
+    pub(super) fn payee(&mut self, name: &str) -> Result<AccountId> {
+        self.node.party(name).or_else(|error| {
+            let Some(&Departed { account, .. }) = Report::cause(&error) else { return Err(error) };
+            self.objection = Some(error);
+            Ok(account)
+        })
     }
 
     /// The end of a hold or an offer. A repeat is compared with the first order by the way in which it was given.

@@ -150,7 +150,9 @@ impl Topology {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<Report> {
         let connection = &self.url.or(HomeFlag::default());
         let (step, how) = match self.command {
-            Command::Show { home, style } => return show::run(out, &self.url.or(home), style).map(Report::from),
+            Command::Show { home, style } => {
+                return show::run(out, &self.url.or(home), style).map(Report::from);
+            }
             Command::Quorum { rule: None, .. } => {
                 return print_quorum(out, &read_membership(connection)?.committee).map(Report::from);
             }

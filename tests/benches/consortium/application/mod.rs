@@ -164,7 +164,9 @@ impl Application {
             Library::Rust => Box::new(Threads::with_library(self, &urls, id, &payer.key)),
             Library::Gateway => Box::new(Threads::with_gateway(self, &urls, &network.user())),
             Library::Python => Box::new(Script::start(script::python(checkout), self, &urls, id, &payer.key)),
-            Library::Javascript => Box::new(Script::start(script::node(checkout), self, &urls, id, &payer.key)),
+            Library::Javascript => {
+                Box::new(Script::start(script::node(checkout), self, &urls, id, &payer.key))
+            }
         }
     }
 }

@@ -51,7 +51,7 @@ fn a_write_prints_one_line_and_a_repeated_definition_is_unchanged() {
 #[test]
 fn an_import_finishes_its_work_although_nobody_reads_its_output() {
     let (user, _node) = lone();
-    user.save("fees.csv", "id,amount\n1,100\n2,250\n");
+    user.save("fees.csv", "id,amount\n1,100.00\n2,250.00\n");
     let (reader, writer) = std::io::pipe().unwrap();
     drop(reader);
     let mut import = user.command("dgt container import fees fees.csv --create");

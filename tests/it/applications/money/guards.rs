@@ -178,8 +178,15 @@ fn w9_a_removed_user_and_a_former_member_are_paid_only_by_their_account_ids() {
         dgt member enrol ann.priv ben.priv --role desk {ADMIN}
         dgt dec alias ann@example.org ann.pub {ADMIN}
         dgt dec send member:alpha:desk 1 --tid desk --key alice.priv
+        dgt dec send ann.pub 1 --tid ann --key alice.priv
+        printf 'to,amount,id\\nann.pub,1,wage\\n' > wages.csv
+        dgt dec run wages.csv --tid may --key alice.priv
         dgt member remove ann {ADMIN}"
     ));
+    assert_says(&user.ok("dgt dec send ann.pub 1 --tid ann --key alice.priv"), "already paid at");
+    assert_says(&user.ok("dgt dec run wages.csv --tid may --key alice.priv"), "already paid may at");
+    let next_month = user.run("dgt dec run wages.csv --tid june --id-prefix june- --key alice.priv");
+    assert_says(&next_month.failed(1), "line 2: the payee \"ann.pub\" is the key of");
     let [ann, ben, alpha, desk] =
         ["ann.pub", "ben.pub", "member:alpha", "member:alpha:desk"].map(|name| account(&user, name));
     let assert_refused = |name: &str, owner: &str, id: &str| {
@@ -199,10 +206,10 @@ fn w9_a_removed_user_and_a_former_member_are_paid_only_by_their_account_ids() {
     }
     assert_refused("member:alpha:desk", "a member that has left", &desk);
     assert_refused("ben.pub", "ben, a user of a member that has left", &ben);
-    assert_eq!(user.ok("dgt dec balance alice.pub"), "999\n");
+    assert_eq!(user.ok("dgt dec balance alice.pub"), "997\n");
 
     user.ok(&format!("for id in {ann} {alpha}; do dgt dec send $id 1 --tid $id --key alice.priv; done"));
-    assert_eq!(user.ok("dgt dec balance alice.pub"), "997\n");
+    assert_eq!(user.ok("dgt dec balance alice.pub"), "995\n");
 }
 
 #[test]
@@ -314,7 +321,7 @@ fn no_list_in_csv_has_a_formula_but_rows_keep_their_bytes() {
 fn an_error_names_its_cause_and_advises_only_what_works() {
     let (_network, user) = with_keys("");
     let locked = serve(|_| response("401 Unauthorized"));
-    let error = user.fails(&format!("dgt dec emission coin.toml {ADMIN} --url {locked}"));
+    let error = user.run(&format!("dgt dec emission coin.toml {ADMIN} --url {locked}")).failed(3);
     assert!(error.contains("401") && !error.contains("coin.toml"), "{error}");
 
     let error = user.fails(&format!("dgt proposal create dgt.protocol=99 {ADMIN}"));

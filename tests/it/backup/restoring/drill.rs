@@ -93,7 +93,10 @@ fn is_as_before(site: &FullSite, notice: &str) {
             .for_each(|(_, terms)| drop(holder.user().wait_for("dgt container rows deals --private", terms)));
     }
     site.gamma.stop();
-    assert_says(&site.beta.user().ok(&format!("dgt contract call board '\"{notice}\"' --no-key --show-batches")), "COMMITTED");
+    assert_says(
+        &site.beta.user().ok(&format!("dgt contract call board '\"{notice}\"' --no-key --show-batches")),
+        "COMMITTED",
+    );
     site.start_all();
     site.wait_same_head();
 }

@@ -96,7 +96,9 @@ mod long {
         see(tab, &format!("Key {key} Balance 999975"));
 
         let call = |amount| {
-            format!(r#"dgt contract call token '{{"transfer": {{"to": "{key}", "amount": {amount}}}}}' --no-key"#)
+            format!(
+                r#"dgt contract call token '{{"transfer": {{"to": "{key}", "amount": {amount}}}}}' --no-key"#
+            )
         };
         user.ok(&call(QUIET_AMOUNT));
         see(tab, &format!("{key} {} {MARKUP}", 999_975 + QUIET_AMOUNT));

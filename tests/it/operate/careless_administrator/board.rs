@@ -18,8 +18,9 @@ impl Fleet {
     pub(super) fn call(&mut self, number: Number) {
         let payload = |height: u64| format!("\"after-{height}\"");
         let height = self.witness.height();
-        let printed =
-            self.machines[&number].asker().ok(&format!("dgt contract call board '{}' --no-key", payload(height)));
+        let printed = self.machines[&number]
+            .asker()
+            .ok(&format!("dgt contract call board '{}' --no-key", payload(height)));
         if let Some(last) = self.calls.last() {
             assert_says(&printed, &payload(*last));
         }

@@ -45,7 +45,8 @@ fn tour(site: &FullSite) {
 
 /// Calls the contract, and returns what the command prints once the call is committed.
 fn post(company: &Company, notice: &str) -> String {
-    let printed = company.user().ok(&format!("dgt contract call board '\"{notice}\"' --no-key --show-batches"));
+    let printed =
+        company.user().ok(&format!("dgt contract call board '\"{notice}\"' --no-key --show-batches"));
     assert_says(&printed, "COMMITTED");
     printed
 }

@@ -27,8 +27,14 @@ pub(super) struct Company<'a> {
 impl<'a> Company<'a> {
     pub(super) fn new(cluster: &'a Kubernetes, name: &'static str, nodes: usize) -> Self {
         let nodes = (1..=nodes).map(|number| format!("{}{number}", &name[..1])).collect();
-        let company =
-            Self { name, nodes, cluster, home: Home::new(), url: Mutex::default(), network_id: Mutex::default() };
+        let company = Self {
+            name,
+            nodes,
+            cluster,
+            home: Home::new(),
+            url: Mutex::default(),
+            network_id: Mutex::default(),
+        };
         let context = format!(
             "current-context: own\ncontexts: [{{name: own, context: {{cluster: test, user: admin, namespace: {name}}}}}]"
         );

@@ -37,7 +37,6 @@ fn every_route_is_closed_unless_the_token_has_its_role() {
     let node = Closed::start(&[]);
     let (reader, writer) = (node.add("reader", "read"), node.add("writer", "write"));
     let writes = "POST /batches,POST /legacy/batches,POST /legacy/private/batches,POST /healthz,\
-                  POST /legacy/dec/payers,\
                   POST /legacy/dec/accounts/account/run-plan,POST /legacy/dec/accounts/account/verdict,\
                   POST /new,PUT /query,DELETE /blocks,OPTIONS /blocks";
     for route in routes() {

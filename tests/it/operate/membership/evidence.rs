@@ -75,7 +75,8 @@ fn a_node_that_runs_twice_is_removed_with_proof_and_false_proofs_get_no_vote() {
     }
 
     let url = network.client(witness).url();
-    let proposed = user.ok(&format!("dgt topology remove {name} --evidence --for-approval --url {url} {ADMIN}"));
+    let proposed =
+        user.ok(&format!("dgt topology remove {name} --evidence --for-approval --url {url} {ADMIN}"));
     network.wait_same_head();
     assert_says(&vote(&proposed).ok(), &format!("verified: {name} signed conflicting statements"));
     network.wait_votes_in(2);

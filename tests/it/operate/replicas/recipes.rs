@@ -82,9 +82,12 @@ fn a_first_replica_equals_its_source_and_replaces_a_dead_validator() {
     let [copy_keys, copy_settings, promote] = both.recipe("promote");
     let replica = both.start_node(&start);
     replica.client().wait_ready();
-    for (script, words) in
-        [(create, "created the container"), (put, "wrote 1 row"), (rows, "Bolt"), (status, "observer, follows")]
-    {
+    for (script, words) in [
+        (create, "created the container"),
+        (put, "wrote 1 row"),
+        (rows, "Bolt"),
+        (status, "observer, follows"),
+    ] {
         let script = script.replace("http://127.0.0.1:8308", replica.client().url());
         assert_says(&user.ok(&script), words);
     }

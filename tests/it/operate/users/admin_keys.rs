@@ -42,7 +42,10 @@ fn one_of_two_members_who_decide_together_needs_the_others_vote() {
          dgt genesis new --approval-threshold 2 $(sed 's/^/--authorized-key /' a.pub b.pub)");
     let node = Start::new(&home).arg("--network").arg("network.toml").serve();
     let (user, replace) = (node.user(), "dgt member replace-key new.priv --key a.priv");
-    assert_says_all(&user.ok(&format!("{replace} --for-approval 2>&1")), &["1 of 2", "The old key signs until"]);
+    assert_says_all(
+        &user.ok(&format!("{replace} --for-approval 2>&1")),
+        &["1 of 2", "The old key signs until"],
+    );
     let repeated = user.run(replace);
     assert_says(&repeated.stdout, "already accepted");
     repeated.failed(4);

@@ -36,7 +36,13 @@ pub(super) struct PaymentFlags {
     #[arg(long, requires = "by", conflicts_with = "hold", value_parser = dgt_client::check_transfer_id)]
     tid: Option<Label>,
     /// With false, the transfer id is free again after 7 days, and a later retry pays a second time [default: true].
-    #[arg(long, value_name = "BOOL", requires = "by", conflicts_with = "hold", default_missing_value = "true")]
+    #[arg(
+        long,
+        value_name = "BOOL",
+        requires = "by",
+        conflicts_with = "hold",
+        default_missing_value = "true"
+    )]
     #[arg(action = ArgAction::Set, num_args = 0..=1, require_equals = true, value_parser = ask::flag_value)]
     once: Option<bool>,
     /// When the hold for --pay ends: a day, a time or a duration. All approvals must arrive before then. Afterwards,

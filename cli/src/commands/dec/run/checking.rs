@@ -141,7 +141,8 @@ impl Checking {
         }
         let mut review = Review::of(wallet, &library, id, &list)?;
         review.left_out.append(&mut left_out);
-        self.require_checked(&review, transaction.is_some()).map_err(|error| review.report().failing(error))?;
+        self.require_checked(&review, transaction.is_some())
+            .map_err(|error| review.report().failing(error))?;
         if self.dry_run || self.export.is_some() {
             return review.conclude_dry_run(out);
         }

@@ -1,11 +1,11 @@
 //! Reads the file of a run into lines, and keeps the file's row numbers for messages.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use anyhow::{Context as _, Result};
 use clap::Args;
-use dgt_client::api::{LineEffect, LineNote, RunPlan};
+use dgt_client::api::{LineEffect, LineNote, PartState, RunPlan};
 use dgt_client::check_transfer_id;
 use import::{
     CsvOptions, DecimalSign, HiddenRows, LineFault, MergedCells, PaymentList, PaymentOptions, PaymentRow,
@@ -14,7 +14,7 @@ use import::{
 use txfamilies::container::Identifier;
 use txfamilies::dec::{Label, Run, RunLine};
 
-use super::payees::Payees;
+use super::payees::{PayeeFault, Payees};
 use crate::ask::tell;
 use crate::commands::dec::lookup::Lookup;
 use crate::local::files::open_input;
@@ -76,12 +76,14 @@ pub(super) struct RunList {
     pub(super) rows: Vec<u64>,
     /// The lines of the file that are missing from `lines`.
     pub(super) faults: Vec<LineFault>,
+    /// The faults of lines that are in `lines` all the same, because their payees have only left.
+    departed: Vec<LineFault>,
 }
 
 impl FromIterator<(u64, RunLine)> for RunList {
     fn from_iter<I: IntoIterator<Item = (u64, RunLine)>>(numbered: I) -> Self {
         let (rows, lines) = numbered.into_iter().unzip();
-        Self { lines, rows, faults: Vec::new() }
+        Self { lines, rows, ..Self::default() }
     }
 }
 
@@ -104,7 +106,14 @@ impl FileFlags {
         let mut list = RunList { faults, ..RunList::default() };
         for PaymentRow { line, payee, amount, id } in rows {
             let to = payee.map(|name| payees.account(&name)).transpose()?;
-            let to = to.and_then(|to| list.unless_faulty(line, to));
+            let to = match to {
+                Some(Err(PayeeFault { message, departed: Some(account) })) => {
+                    list.departed.push(LineFault { line, message });
+                    Some(account)
+                }
+                Some(to) => list.unless_faulty(line, to.map_err(|fault| fault.message)),
+                None => None,
+            };
             let tid = id.and_then(|id| list.unless_faulty(line, self.transfer_id(&id)));
             if let (Some(to), Some(amount), Some(tid)) = (to, amount, tid) {
                 list.lines.push(RunLine { to, amount, tid });
@@ -165,6 +174,15 @@ impl RunList {
     pub(super) fn explain(&self, note: &LineNote) -> String {
         let RunLine { to, amount, tid } = &self.lines[note.index];
         format!("{} ({tid}: {amount} to {to})", note.message)
+    }
+
+    /// The faults of the lines whose payees have left, unless an earlier command has entered or paid those lines.
+    pub(super) fn departed_payees(&self, plan: &RunPlan) -> Vec<LineFault> {
+        let begun =
+            plan.parts.iter().filter(|part| part.state != PartState::New).flat_map(|part| &part.lines);
+        let mut known: BTreeSet<u64> = begun.filter_map(|index| self.rows.get(*index).copied()).collect();
+        known.extend(self.noted(plan, LineEffect::LeftOut).map(|(row, _)| row));
+        self.departed.iter().filter(|fault| !known.contains(&fault.line)).cloned().collect()
     }
 
     fn unless_faulty<T>(&mut self, line: u64, value: Result<T, String>) -> Option<T> {

@@ -58,7 +58,11 @@ impl PayRun {
         let list = self.reading.read(wallet.node, &self.file).map_err(|error| wallet.before_order(error))?;
         if wallet.by.is_none() {
             let line_ids = list.lines.iter().map(|line| line.tid.clone());
-            check_payer(wallet.node, &wallet.key, &std::iter::once(self.tid.clone()).chain(line_ids).collect::<Vec<_>>())?;
+            check_payer(
+                wallet.node,
+                &wallet.key,
+                &std::iter::once(self.tid.clone()).chain(line_ids).collect::<Vec<_>>(),
+            )?;
         }
         let library = wallet.of_library()?;
         let review = Review::of(&wallet, &library, &self.tid, &list)?;

@@ -14,6 +14,8 @@ use txfamilies::dec::{AccountId, Alias, RecordName};
 
 use crate::ask::tell;
 use crate::commands::dec::lookup::{Lookup, direct_account, direct_key};
+use crate::outcome::Report;
+use crate::parties::departed::Departed;
 use crate::parties::member_ids::admin_keys;
 use crate::parties::{contract_keys, departed};
 use dgt::home::keys::has_standard_extension;
@@ -21,10 +23,18 @@ use dgt::home::keys::has_standard_extension;
 /// The longest text that is looked up, or shown in a message. It has room for the path of a `.pub` file.
 const NAME_BYTES: usize = 1_024;
 
+/// Why a line cannot be paid.
+#[derive(Clone)]
+pub(super) struct PayeeFault {
+    pub(super) message: String,
+    /// Set if the payee has left. An earlier run may have paid the line before that.
+    pub(super) departed: Option<AccountId>,
+}
+
 pub(super) struct Payees<'a> {
     node: Lookup<'a>,
     admin_keys: AdminKeys,
-    known: BTreeMap<String, Result<AccountId, String>>,
+    known: BTreeMap<String, Result<AccountId, PayeeFault>>,
 }
 
 impl<'a> Payees<'a> {
@@ -33,13 +43,16 @@ impl<'a> Payees<'a> {
     }
 
     /// The inner error is the line's fault. The outer one is a failed request, which says nothing about the line.
-    pub(super) fn account(&mut self, name: &str) -> Result<Result<AccountId, String>> {
+    pub(super) fn account(&mut self, name: &str) -> Result<Result<AccountId, PayeeFault>> {
         if let Some(known) = self.known.get(name) {
             return Ok(known.clone());
         }
         let found = match self.resolve(name) {
             Err(error) if error.is::<dgt_client::Error>() => return Err(error),
-            found => found.map_err(|error| format!("the payee {error:#}")),
+            found => found.map_err(|error| PayeeFault {
+                message: format!("the payee {error:#}"),
+                departed: Report::cause::<Departed>(&error).map(|departed| departed.account),
+            }),
         };
         self.known.insert(name.to_owned(), found.clone());
         Ok(found)
@@ -73,7 +86,7 @@ impl<'a> Payees<'a> {
         let account = AccountId::of_key(&self.admin_keys.id_of(key));
         let fix = format!("To pay it anyway, write the account id {account}");
         if let Some(owner) = departed::owner_of_key(self.node.0, &self.admin_keys, key)? {
-            bail!("{name:?} is the key of {owner}. {fix}");
+            bail!(Departed { account, message: format!("{name:?} is the key of {owner}. {fix}") });
         }
         let is_typed = name.to_ascii_lowercase().parse::<PublicKey>().is_ok();
         ensure!(
@@ -93,9 +106,10 @@ impl<'a> Payees<'a> {
             ),
             Some(Some(account)) => {
                 if let Some(owner) = departed::owner_of_account(self.node.0, &self.admin_keys, account)? {
-                    bail!(
+                    let message = format!(
                         "{name:?} is an alias of {owner}. To pay it anyway, write the account id {account}"
                     );
+                    bail!(Departed { account, message });
                 }
                 // Anyone can register an alias, so the signer must see where it leads.
                 tell(format_args!("{name:?} is {account}"));

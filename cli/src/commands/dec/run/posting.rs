@@ -32,7 +32,8 @@ pub(super) fn sign_open_parts(
 ) -> Result<Report> {
     if let Some(first) = review.steps.next_to_sign() {
         claim::warn_of(wallet.node, wallet.account())?;
-        let is_last = review.steps.steps()[first].tally.is_some_and(|tally| tally.approvals + 1 >= tally.needed);
+        let is_last =
+            review.steps.steps()[first].tally.is_some_and(|tally| tally.approvals + 1 >= tally.needed);
         // Nothing that `--strict` refuses is left: the file's doubts are faults, and a checker has identified the run.
         if !is_strict() {
             confirm_routine(if is_last { "Pay the run?" } else { "Approve the run?" })
@@ -74,7 +75,12 @@ fn explain(wallet: &Wallet<'_>, review: &Review<'_>, error: PaymentError) -> Err
     }
 }
 
-fn state_after_failure(wallet: &Wallet<'_>, review: &Review<'_>, is_rejected: bool, next_step: &str) -> Result<Report> {
+fn state_after_failure(
+    wallet: &Wallet<'_>,
+    review: &Review<'_>,
+    is_rejected: bool,
+    next_step: &str,
+) -> Result<Report> {
     let (library, id) = (wallet.of_library()?, review.id.as_str());
     let (mut lines, mut is_repeatable) = (Vec::new(), true);
     if is_rejected {
@@ -148,7 +154,12 @@ fn print_result(out: &mut dyn Write, wallet: &Wallet<'_>, review: &Review<'_>) -
 }
 
 /// Reports a run that earlier commands have paid, with the date of its first part.
-pub(super) fn print_repeat(out: &mut dyn Write, wallet: &Wallet<'_>, id: &Label, figures: &str) -> Result<Report> {
+pub(super) fn print_repeat(
+    out: &mut dyn Write,
+    wallet: &Wallet<'_>,
+    id: &Label,
+    figures: &str,
+) -> Result<Report> {
     let execution = wallet.node.transfer(wallet.payer(), id)?.execution;
     let time = execution.map(|execution| utc(execution.time_ms));
     let at = time.as_ref().map(|time| format!(" at {time}")).unwrap_or_default();

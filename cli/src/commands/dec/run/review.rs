@@ -41,7 +41,7 @@ impl<'a> Review<'a> {
         // The good lines of a bad file are planned too, so that one correction is enough.
         // A node that is behind would plan lines that are paid.
         let plan = library.fresh().plan_run(id.as_str(), &list.lines)?;
-        if !plan.payable || !list.faults.is_empty() {
+        if !plan.payable || !list.faults.is_empty() || !list.departed_payees(&plan).is_empty() {
             return Err(refuse(wallet, library, id, list, &plan));
         }
         // Even with `--now`, a part that the signer has approved is not signed again, but reported as pending.
@@ -190,7 +190,11 @@ fn refuse(wallet: &Wallet<'_>, library: &Library, id: &Label, list: &RunList, pl
             hints.push(format!("parts may have paid earlier; the run's status cannot be read: {cause}"));
         }
     }
-    report.failing(refuse_with(list.faults.iter().cloned().chain(faults_in(list, plan)).collect(), &problems, hints))
+    report.failing(refuse_with(
+        list.faults.iter().cloned().chain(faults_in(list, plan)).collect(),
+        &problems,
+        hints,
+    ))
 }
 
 /// A forgotten or mistyped `--by` shows as a low balance, or as a signer who is no owner.
@@ -209,7 +213,8 @@ fn payer_hint(wallet: &Wallet<'_>, is_stranger: bool) -> String {
 
 pub(super) fn faults_in(list: &RunList, plan: &RunPlan) -> Vec<LineFault> {
     let faults = list.noted(plan, LineEffect::Fault);
-    faults.map(|(line, note)| LineFault { line, message: list.explain(note) }).collect()
+    let faults = faults.map(|(line, note)| LineFault { line, message: list.explain(note) });
+    faults.chain(list.departed_payees(plan)).collect()
 }
 
 fn refuse_with(mut faults: Vec<LineFault>, problems: &[RunProblem], hints: Vec<String>) -> Error {

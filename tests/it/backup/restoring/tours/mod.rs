@@ -93,7 +93,10 @@ fn takes_part(company: &Company) {
     company.client().head().unwrap();
     // A node that lacks few blocks is ready, even if they are all that there are.
     company.user().wait_for("dgt contract list", "board");
-    assert_says(&company.user().ok("dgt contract call board '\"here\"' --no-key --show-batches"), "COMMITTED");
+    assert_says(
+        &company.user().ok("dgt contract call board '\"here\"' --no-key --show-batches"),
+        "COMMITTED",
+    );
     for (_, terms) in DEALS.iter().filter(|_| company.name() != "delta") {
         company.user().wait_for("dgt container rows deals --private", terms);
     }

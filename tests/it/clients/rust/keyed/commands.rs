@@ -114,9 +114,13 @@ fn a_write_that_is_not_awaited_is_pending() {
     let shop = Shop::open();
     // A node may commit the batch before the command has read the key.
     let node = shop.url();
-    let idle =
-        serve(move |request| if request.posts_batches() { response("202 Accepted") } else { request.pass_to(&node) });
-    let put = format!("dgt container put orders id=1 --wait 0 --idempotency-key k --key ann.priv --url {idle}");
+    let idle = serve(
+        move |request| {
+            if request.posts_batches() { response("202 Accepted") } else { request.pass_to(&node) }
+        },
+    );
+    let put =
+        format!("dgt container put orders id=1 --wait 0 --idempotency-key k --key ann.priv --url {idle}");
     assert_eq!(shop.network.user().json(&put)["outcome"], "pending");
 }
 
@@ -200,7 +204,7 @@ fn a_json_payload_is_the_same_request_in_any_order() {
     let shop = Shop::open();
     notes::deploy(&shop.network, "board", &notes::module(r#"(module (memory 1) (func (export "apply")))"#));
     let call = |json: &str| format!("contract call board '{json}' --idempotency-key k");
-    shop.expect(&call(r#"{"a": 1, "a": 2}"#), "3 refused invalid");
+    shop.expect(&call(r#"{"a": 1, "a": 2}"#), "2 refused usage");
     shop.expect(&call(r#"{"b": 1.50, "a": "\u00e9"}"#), "0 committed");
     assert_writes(&shop.ann, "k", [Call::new("board", r#"{"a":"é","b":1.50}"#).into()], "already_done");
     let nested = |depth: usize| canonical_json(&("[".repeat(depth) + &"]".repeat(depth)));

@@ -85,7 +85,7 @@ impl Shop {
     /// Issues a coin, and gives `ann` 100.
     pub(super) fn issue_coins(&self) {
         self.user.ok("dgt dec emission --name Credit --total 1000 --key net/keys/admin.priv
-             dgt dec send ann.pub 100 --tid funding --key net/keys/admin.priv");
+             dgt dec send $(dgt dec account id ann.pub) 100 --tid funding --key net/keys/admin.priv");
     }
 
     pub(super) fn balance(&self, name: &str) -> String {

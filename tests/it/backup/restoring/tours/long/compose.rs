@@ -276,10 +276,7 @@ fn admit_a_fifth_company(site: &FullSite) {
     epsilon.ok(&init);
     epsilon.refused(&deploy, "token");
     let token = alpha.user().read("partner.token");
-    epsilon.ok(&format!(
-        "echo {} {token} > .dgt/credentials\n{deploy}\n{cd}\n{import}",
-        alpha.url()
-    ));
+    epsilon.ok(&format!("echo {} {token} > .dgt/credentials\n{deploy}\n{cd}\n{import}", alpha.url()));
     let_reach_alpha(site, &epsilon, "e1");
     epsilon.ok(&format!("{cd}\n{up}"));
     epsilon.wait_for("dgt status", &head(site).1);
