@@ -204,6 +204,8 @@ def test_the_node_is_asked_only_if_an_order_has_the_id(proxy: Any, payer: dgt.Wa
     assert (question["version"], question["signer"]) == ("1.1", payer.account)
 
     transfer = dgt.Client(proxy.url).get(f"/dec/accounts/{payer.account}/transfer", {"id": "paid"})["data"]
+    # The retries are rejected in later blocks.
+    transfer |= {"block_num": "1000000"}
     later = {"verdict": "suspended", "approved": False, "same_order": False, "transfer": transfer}
     for doubt, found in [
         ("'suspended'", later),

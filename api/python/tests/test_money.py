@@ -43,7 +43,7 @@ def test_a_transfer_id_pays_once(node, key, payer, payee):
     with pytest.raises(dgt.TransferIdUsed, match="send 100 to"):
         payer.pay(payee.account, 1, transfer_id="a b")
     node.run("dec", "cancel", "void", "--key", node.key_file(key))
-    with pytest.raises(dgt.TransferIdUsed, match="cancelled"):
+    with pytest.raises(dgt.TransferIdUsed, match="rejected for ever"):
         payer.pay(payee.account, 1, transfer_id="void")
     node.run("dec", "govern", payer.account, "--freeze", "--key", "bank.priv")
     assert payer.pay(payee.account, 100, transfer_id="a b").is_repeat

@@ -84,7 +84,7 @@ fn waiting_for_a_status_exits_by_the_outcome_and_a_nonce_takes_effect_once() {
     let unknown = batch("unsent");
     for (batch, status, code) in [
         (&committed, "COMMITTED", 0),
-        (&rejected, "INVALID", 1),
+        (&rejected, "INVALID", 5),
         (&unknown, "UNKNOWN", 3),
         (&pending, "PENDING", 4),
     ] {
@@ -94,6 +94,8 @@ fn waiting_for_a_status_exits_by_the_outcome_and_a_nonce_takes_effect_once() {
         assert_says(&ran.stdout, status);
         assert_says(&user.ok(&command), status);
     }
+    user.run(&format!("dgt batch status {} --wait 1", rejected.header_signature)).failed(1);
+    user.run("dgt batch status 12ab --wait 1").failed(2);
 
     // A rejection does not use up the nonce.
     let add = "bgt inc till 5 --nonce first";

@@ -57,7 +57,7 @@ fn an_import_finishes_its_work_although_nobody_reads_its_output() {
     let mut import = user.command("dgt container import fees fees.csv --create");
     let ended = import.stdin(Stdio::null()).stdout(writer).stderr(Stdio::null()).status().unwrap();
     assert_eq!(ended.code(), Some(0));
-    assert_eq!(user.ok("dgt container export fees"), "id,amount\n1,100\n2,250\n");
+    assert_eq!(user.ok("dgt container export fees"), "id,amount\n1,100.00\n2,250.00\n");
 }
 
 #[test]

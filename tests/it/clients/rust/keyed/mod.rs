@@ -184,7 +184,7 @@ fn paid_calls_pay_once_and_do_not_block_each_other() {
     assert_eq!((names, &*shop.balance("ann")), (vec!["a".to_owned(), "b".to_owned()], "80"));
 
     shop.user.ok("for name in bob joint; do dgt keygen $name --key-dir .; done
-         dgt dec account open --owners 2 ann.pub bob.pub --key joint.priv
+         dgt dec account open --owners 2 $(dgt dec account id ann.pub) bob.pub --key joint.priv
          dgt dec send joint.pub 30 --tid joint --key ann.priv");
     let joint = Coins::new(5.into()).from_account(AccountId::of_text(&shop.user.read("joint.pub")));
     assert_writes(&shop.ann, "d", [count().paying(joint).into()], "rejected");
