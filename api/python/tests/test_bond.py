@@ -126,7 +126,7 @@ def test_the_page_can_be_followed_and_the_checker_reads_the_terms(office: Office
         office.wallet("gamma", "treasury").cancel(str(time.time()))
     output, _ = office.start(office.node.url).communicate(timeout=60)
     assert f"the checker refuses {BOND}/sale-2" in output
-    maker.cancel(f"{BOND}/sale-2")
+    maker.withdraw(f"{BOND}/sale-2")
 
     assert sorted(office.finish().splitlines()) == sorted(BLOCKS["output"].splitlines())
     assert office.finish().count("already paid") == 2

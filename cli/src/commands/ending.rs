@@ -161,6 +161,8 @@ fn retry_advice(invocation: &Invocation, conclusion: &Conclusion<'_>) -> Option<
     if invocation.has_id {
         let state = if conclusion.outcome == Outcome::Unknown {
             "it may have taken effect, or may still do so"
+        } else if conclusion.is_id_unchecked() && conclusion.needs_correction() {
+            "an earlier run may have taken effect, and this error needs a correction first"
         } else if conclusion.is_id_unchecked() {
             "dgt has not checked whether an earlier run has taken effect"
         } else {

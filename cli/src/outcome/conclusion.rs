@@ -77,6 +77,12 @@ impl<'a> Conclusion<'a> {
         self.has_failed && self.invocation.has_id && !self.report.is_id_checked
     }
 
+    /// Whether the same failure will recur until somebody changes something.
+    pub(crate) fn needs_correction(&self) -> bool {
+        let passes = matches!(self.report.refusal, Some(RefusalCode::NodeBusy | RefusalCode::Interrupted));
+        self.outcome == Outcome::Refused && !passes
+    }
+
     pub(crate) fn notes(&self) -> &[String] {
         &self.report.notes
     }

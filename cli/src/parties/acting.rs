@@ -6,10 +6,12 @@ use ledger_types::admin_keys::AdminKeys;
 use ledger_types::proto::client as proto;
 use ledger_types::user::{Group, Members, User, check_role};
 use ledger_types::{NetworkId, PublicKey, Rule, Signature, nonce};
+use txfamilies::dec::AccountId;
 use txfamilies::{BatchSigner, UnsignedTransaction};
 
 use crate::connection::client::Connection;
 use crate::connection::settings::require_rule;
+use crate::parties::departed::Departed;
 use crate::parties::member_ids::admin_keys;
 use crate::parties::{names, users};
 use dgt::home::keys::{is_public_file, read_public};
@@ -32,11 +34,13 @@ pub(crate) fn receiving_role(node: &Connection, text: &str) -> Result<Option<Pub
     let (Some(key), Some(group)) = (role_named(node, text)?, names::group(node, text)?) else {
         return Ok(None);
     };
-    ensure!(
-        names::has_users(node, &group)?,
-        "{text} has no user, so nothing was sent. `dgt member users` lists the roles; to create a role, enrol a user \
-         with that role first"
-    );
+    if !names::has_users(node, &group)? {
+        let message = format!(
+            "{text} has no user, so nothing was sent. `dgt member users` lists the roles; to create a role, enrol a \
+             user with that role first"
+        );
+        return Err(Departed { account: AccountId::of_key(&key), message }.into());
+    }
     Ok(Some(key))
 }
 

@@ -20,7 +20,7 @@ use crate::parties::{holders, names, users};
 
 const FORMER_MEMBER: &str = "a member that has left";
 
-/// A name stands for the `account` of an owner who was removed or has left.
+/// A name stands for the `account` of an owner who was removed or has left, or of a role without users.
 #[derive(Debug, thiserror::Error)]
 #[error("{message}")]
 pub(crate) struct Departed {

@@ -8,8 +8,8 @@ use clap::Args;
 use dgt_client::PaymentError;
 use ledger_types::TransactionId;
 use txfamilies::dec::{
-    AccountId, Coin, Command, Hold, Instruction, Label, Order, Payer, PendingCommand, RecordName, Tally,
-    Trade, is_hold_name,
+    AccountId, Coin, Command, Execution, Hold, Instruction, Label, Order, Payer, PendingCommand, RecordName,
+    Tally, Trade, is_hold_name,
 };
 
 use super::delivery::{Delivery, call_words};
@@ -79,9 +79,11 @@ impl Approve {
             );
         }
         self.checking.require_unused(tid, &found)?;
-        let meant = |payer, executed: &Instruction| match self.transaction {
+        let meant = |payer, first: &Execution| match self.transaction {
             Some(checked) => order_in(node, checked, (payer, tid), named.is_some()),
-            None => named.is_some().then(|| executed.clone()),
+            // Anyone can open an account that names the key as an owner, but not give that key's approval.
+            None if named.is_some() || first.approved_by.contains(&signer) => Some(first.instruction.clone()),
+            None => None,
         };
         let Some((transfer, pending)) = choose(node, &found, (signer, tid))? else {
             return nothing_to_approve(out, wallet, &found, (named, tid), meant);
@@ -227,7 +229,7 @@ fn nothing_to_approve(
     wallet: Wallet<'_>,
     found: &[KnownId],
     (named, tid): (Option<Payer>, &Label),
-    meant: impl Fn(Payer, &Instruction) -> Option<Instruction>,
+    meant: impl Fn(Payer, &Execution) -> Option<Instruction>,
 ) -> Result<Report> {
     let signer = wallet.account();
     let own = || found.iter().filter(|known| known.has_signer(signer));
@@ -252,7 +254,10 @@ fn nothing_to_approve(
     );
     Err(match named {
         Some(payer) => wallet.of_payer(payer).before_order(error),
-        None => error,
+        // Another account may have executed the order, so this is no proof that it is unpaid.
+        None => Report::refused(RefusalCode::Usage)
+            .and("check --key and --as, and name the paying account with --by")
+            .failing(error),
     })
 }
 
@@ -262,7 +267,7 @@ fn repeat(
     out: &mut dyn Write,
     wallet: &Wallet<'_>,
     tid: &Label,
-    meant: impl FnOnce(&Instruction) -> Option<Instruction>,
+    meant: impl FnOnce(&Execution) -> Option<Instruction>,
 ) -> Result<Report> {
     let transfer = wallet.node.transfer(wallet.payer(), tid)?;
     let Some(first) = transfer.execution.as_ref().or(transfer.offer.as_ref()) else {
@@ -272,7 +277,7 @@ fn repeat(
         let ticket = wallet.ticket(Command::Cancel)?;
         return Err(wallet.explain(&ticket, PaymentError::TransferIdUsed(transfer.into())));
     };
-    let Some(order) = meant(&first.instruction) else {
+    let Some(order) = meant(first) else {
         return Err(wallet
             .before_order(anyhow!("nothing to approve; to identify the order, add --by and --transaction")));
     };

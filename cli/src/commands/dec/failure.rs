@@ -25,7 +25,7 @@ impl Wallet<'_> {
             PaymentError::Rejected { code, reason, is_final } => {
                 let mut report = Report::default();
                 if is_payment(sent, self.account()) {
-                    report = report.and(unexecuted(ticket, code, is_final));
+                    report = report.and(unexecuted(ticket, self.payer(), code, is_final));
                 }
                 report.failing(self.rejection(code, &reason))
             }
@@ -116,12 +116,13 @@ fn last_rejection() -> Option<RejectionCode> {
 }
 
 /// What the rejection of a payment means, whose transfer id is free.
-fn unexecuted(ticket: &Ticket, code: RejectionCode, is_final: bool) -> String {
+fn unexecuted(ticket: &Ticket, payer: Payer, code: RejectionCode, is_final: bool) -> String {
     let paid = if ticket.instruction.is_offer() { "offered" } else { "paid" };
     if code == RejectionCode::OfferAccepted {
         "the offer was already paid for under another transfer id, and not paid again".to_owned()
     } else if is_final {
-        format!("nothing was {paid}")
+        // With a wrong --key or --by, another account may have paid under the same id.
+        format!("nothing was {paid} from {payer}")
     } else {
         format!(
             "nothing is {paid} so far, but anyone with a copy of the order can post it again until {}",

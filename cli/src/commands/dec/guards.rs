@@ -1,15 +1,12 @@
 //! Stops a signer who has forgotten `--by` or `--as` from using the wrong account.
 
-use std::collections::BTreeSet;
-
 use anyhow::Result;
-use dgt_client::api::{PendingOrder, TransferIdUse};
+use dgt_client::api::{AccountSummary, PendingOrder, TransferIdUse};
 use ledger_types::acting::Actor;
 use txfamilies::dec::{Account, AccountId, Label, Payer, RecordName};
 
 use super::id_uses;
 use super::lookup::Lookup;
-use super::namesakes::PendingNames;
 use super::payers::EXAMINED;
 use super::standing::command_line;
 use crate::outcome::{RefusalCode, refusal};
@@ -88,7 +85,7 @@ pub(super) fn only_payer(node: Lookup<'_>, key: &Signer, tid: &Label) -> Result<
             let lines: Vec<String> =
                 payers.iter().take(EXAMINED).map(|payer| command_line(node, "reject", *payer, tid)).collect();
             format!(
-                "{tid} may belong to {} payers; choose one with --by or --payout:\n  {}",
+                "{tid} may belong to {} payers; choose one with --by or --payout, and keep --key and --as:\n  {}",
                 payers.len(),
                 lines.join("\n  ")
             )
@@ -110,40 +107,30 @@ fn awaiting_owner(node: Lookup<'_>, owner: AccountId, tid: &Label) -> Result<Vec
     orders.iter().map(|order| Ok(Payer::Account(order.account.parse()?))).collect()
 }
 
-/// Describes a pending order of another account that a rejection without `--by` may have meant. That account may be a
-/// stranger's, so this is asked only after the key has closed its own id.
-pub(super) fn unstopped_order(node: Lookup<'_>, key: &Signer, tid: &Label) -> Result<Option<String>> {
+/// Describes another account that a rejection without `--by` may have meant, because the key is an owner of it, and it has
+/// the id pending or has coins. It may be a stranger's, so this is asked only after the key has closed its own id.
+pub(super) fn other_candidate(node: Lookup<'_>, key: &Signer, tid: &Label) -> Result<Option<String>> {
     let own = AccountId::of_key(&key.seen);
-    let mut other = None;
     for owner in id_uses::owners(node, key)? {
-        other = awaiting_owner(node, owner, tid)?.into_iter().find(|payer| *payer != Payer::Account(own));
-        if other.is_none() {
-            other = run_with_line(node, owner, tid)?;
-        }
-        if other.is_some() {
-            break;
-        }
-    }
-    Ok(other.map(|payer| {
-        format!(
-            "this command is for the key's own account, and does not stop the order {tid} of {payer}, \
-             which names this key or one of its roles as an owner. To stop that order:\n  {}\nIf you meant the key's own account, add --by {own}",
-            command_line(node, "reject", payer, tid)
-        )
-    }))
-}
-
-/// An account that names this owner, and whose pending run has a line with this id. Only one page of orders is read.
-fn run_with_line(node: Lookup<'_>, owner: AccountId, tid: &Label) -> Result<Option<Payer>> {
-    let (owner, limit) = (owner.to_string(), EXAMINED.to_string());
-    let orders: Vec<PendingOrder> = node.0.data("/dec/pending", &[("owner", &owner), ("limit", &limit)])?;
-    let accounts: BTreeSet<&str> =
-        orders.iter().filter(|order| order.run.is_some()).map(|order| order.account.as_str()).collect();
-    for account in accounts {
-        let account: AccountId = account.parse()?;
-        if PendingNames::of(node, account).run_with_line(tid).is_some() {
-            return Ok(Some(account.into()));
+        let mut payers = awaiting_owner(node, owner, tid)?;
+        payers.extend(funded_accounts(node, owner)?);
+        if let Some(payer) = payers.into_iter().find(|payer| *payer != Payer::Account(own)) {
+            return Ok(Some(format!(
+                "this command is for the signer's own account, and does not stop an order {tid} of {payer}, which this \
+                 key or one of its roles owns. To close the id for that account, run this with the same --key, and \
+                 --as if needed:\n  {}\nIf you meant the signer's own account, add --by {own}",
+                command_line(node, "reject", payer, tid)
+            )));
         }
     }
     Ok(None)
+}
+
+/// Accounts that name this owner and have coins. Anybody can open such accounts, so only one page is read.
+fn funded_accounts(node: Lookup<'_>, owner: AccountId) -> Result<Vec<Payer>> {
+    let (owner, limit) = (owner.to_string(), EXAMINED.to_string());
+    let accounts: Vec<AccountSummary> =
+        node.0.data("/dec/accounts", &[("owner", &owner), ("limit", &limit)])?;
+    let funded = accounts.iter().filter(|summary| summary.balance != "0");
+    funded.map(|summary| Ok(Payer::Account(summary.account.parse()?))).collect()
 }

@@ -14,7 +14,7 @@ use super::lookup::Lookup;
 use super::payers::EXAMINED;
 use crate::connection::freshness;
 use crate::connection::pages::{Window, read_list};
-use crate::outcome::{RefusalCode, Report, refusal};
+use crate::outcome::{Outcome, RefusalCode, Report, refusal};
 use crate::parties::acting::Signer;
 use crate::parties::users;
 
@@ -54,7 +54,8 @@ pub(super) fn find(node: Lookup<'_>, key: &Signer, tids: &[Label]) -> Result<Vec
             .map(|found| Ok((found.account.parse::<AccountId>()?.into(), found)))
             .collect();
     }
-    if may_have_other_payer(node, key, tids).context(FAILED)? {
+    let may_have_other = may_have_other_payer(node, key, tids).context(FAILED);
+    if may_have_other.map_err(|error| Report::of(Outcome::Unknown).failing(error))? {
         return Err(refusal(
             RefusalCode::Usage,
             "nothing was sent: another account of this key may have the transfer id, and this node is too old to tell. \

@@ -11,7 +11,7 @@ use clap::Args;
 use dgt_client::PaymentError;
 use txfamilies::dec::{Label, Payer, Reject};
 
-use super::guards::{only_payer, unstopped_order};
+use super::guards::{only_payer, other_candidate};
 use super::namesakes::has_order;
 use super::reject_checks::{advise_withdrawal, before_rejecting, before_sealing};
 use super::reject_report::Closures;
@@ -79,7 +79,7 @@ impl RejectIds {
     }
 
     pub(super) fn run(self, out: &mut dyn Write) -> Result<Report> {
-        let tids = self.distinct_ids()?;
+        let tids = self.distinct_ids().map_err(|error| Report::refused(RefusalCode::Usage).failing(error))?;
         let wallet = self.owner.key.wallet_to_reject();
         let wallet = if self.used { wallet? } else { wallet.map_err(advise_withdrawal)? };
         let wallet = self.owner.choose_payer(wallet, &tids)?;
@@ -101,7 +101,7 @@ impl RejectIds {
             before.into_iter().filter(has_order).map(|transfer| transfer.tid).collect();
         let is_guessed = self.owner.by.is_none() && !self.owner.payout && with_order.is_empty();
         let unless_other_order = |report: Report| {
-            let order = if is_guessed { unstopped_order(wallet.node, &wallet.key, &tids[0])? } else { None };
+            let order = if is_guessed { other_candidate(wallet.node, &wallet.key, &tids[0])? } else { None };
             match order {
                 Some(order) => {
                     Err(Report::of(Outcome::Incomplete).id_checked().or(report).failing(anyhow!(order)))

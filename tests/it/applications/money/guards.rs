@@ -160,11 +160,17 @@ fn w6_a_rejection_without_by_finds_the_only_payer_or_is_refused() {
     }
     user.ok("dgt dec reject A --key carol.priv");
     assert_eq!(user.json("dgt dec approvals"), json!([]));
+    // The firm may still get an order with this id.
+    assert_says(
+        &user.run("dgt dec reject later --key alice.priv").failed(5),
+        "does not stop an order later of",
+    );
+    user.ok("dgt dec reject later --by alice.pub --key alice.priv");
 
     open_strangers_accounts(&network, account(&user, "alice.pub").parse().unwrap(), 1);
     assert_says(
         &user.run("dgt dec cancel pending --key alice.priv").failed(5),
-        "does not stop the order pending of",
+        "does not stop an order pending of",
     );
     assert_eq!(user.json("dgt dec approvals").as_array().unwrap().len(), 1);
 }

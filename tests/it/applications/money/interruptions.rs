@@ -115,7 +115,7 @@ fn a_rejected_batch_never_pays_and_a_paid_id_never_fails() {
     bank.says("dgt dec send bob.pub 1 --tid little --key alice.priv");
     let (_, first) = bank.interrupt(&send("A"), Signal::KILL);
     bank.0.client(0).rejection(&first);
-    assert!(bank.refuses(&send("A")).ends_with("\nnothing was paid\n"));
+    assert_says(&bank.refuses(&send("A")), "\nnothing was paid from ");
     bank.says(&format!("{SEND} --tid more"));
     bank.0.client(0).rejection(&first);
     assert_eq!(bank.balance("bob"), "11");

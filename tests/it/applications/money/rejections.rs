@@ -446,10 +446,10 @@ mod long {
             ("inv-1 inv-2", 2, "name the payer with --by or --payout"),
             ("inv-l --by firm.pub --strict", 1, "These transfer ids are pending or open: inv-1"),
             ("inv-1 --by firm.pub --reason \"$(printf 'a\\033b')\"", 2, "without control characters"),
-            ("--file table.csv --by firm.pub", 1, "line 1 contains a separator"),
-            ("--file spaces.txt --by firm.pub", 1, "line 2: a transfer id cannot begin or end with a space"),
-            ("--file latin.txt --by firm.pub", 1, "not UTF-8"),
-            ("--file empty.txt --by firm.pub", 1, "no transfer ids"),
+            ("--file table.csv --by firm.pub", 2, "line 1 contains a separator"),
+            ("--file spaces.txt --by firm.pub", 2, "line 2: a transfer id cannot begin or end with a space"),
+            ("--file latin.txt --by firm.pub", 2, "not UTF-8"),
+            ("--file empty.txt --by firm.pub", 2, "no transfer ids"),
         ] {
             assert_says(&bank.exits(code, &format!("dgt dec reject {arguments} --key bank1.priv")), words);
         }

@@ -95,7 +95,7 @@ fn every_command_says_who_paid_whom_how_much() {
         "<alice> is both payer and payee",
     );
     let too_much = "dgt dec send bob.pub 5000 --tid much --key alice.priv";
-    assert_says(&bank.refuses(too_much), "\nnothing was paid\n");
+    assert_says(&bank.refuses(too_much), "\nnothing was paid from ");
     let bgt = bank.prints("dgt bgt set anna 9; dgt bgt set boris 0; dgt bgt trans anna boris 4");
     assert_says(&bgt, "\npaid 4 from anna to boris\n");
 }
@@ -259,7 +259,7 @@ mod long {
         enter("send bob.pub 1 --by one.pub --tid S").ok();
         assert_says(&bank.prints(&approve("S", "bank1")), "this key has already approved S");
         assert_says(&bank.refuses(&approve("S", "alice")), "is not one of that payer's signers");
-        assert_says(&bank.refuses(&approve("s", "bank2")), "no order with the transfer id s is pending");
+        assert_says(&bank.exits(2, &approve("s", "bank2")), "no order with the transfer id s is pending");
         enter("send bob.pub 2 --by two.pub --tid S").ok();
         let both = bank.refuses(&approve("S", "bank2"));
         assert_says_all(&both, &["pay 1 from <one>", "pay 2 from <two>", "approve S --by <two>"]);

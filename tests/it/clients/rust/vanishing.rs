@@ -79,7 +79,10 @@ mod long {
                 );
             }),
             ("a download", &|| {
-                assert_says(&user.ok(&format!("dgt block list --url {reading} 2>&1")), "trying again");
+                assert_says(
+                    &user.ok(&format!("env -u DGT_NETWORK_ID dgt block list --url {reading} 2>&1")),
+                    "trying again",
+                );
             }),
         ];
         std::thread::scope(|scope| {

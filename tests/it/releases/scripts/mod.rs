@@ -29,7 +29,7 @@ fn steps_in(path: &Path) -> Vec<Step> {
 fn run(commands: &[&str], release: Option<Released>) -> Vec<Ran> {
     tools::require_root();
     ["ip", "curl", "jq", "node", "mdb_dump"].into_iter().for_each(tools::require);
-    let home = Home::new();
+    let home = Home::of_newcomer("c1/dgt1");
     let mut user = home.user().with_programs(tools::installed("python-client/bin"));
     let mut sources = workspace::root().to_owned();
     if let Some(release) = release {
