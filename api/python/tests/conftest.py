@@ -62,7 +62,9 @@ class Node:
         return path
 
     def fund(self, account, amount):
-        self.run("dec", "payout", "minting", amount, "--to", account, "--tid", secrets.token_hex(8), "--key", "bank.priv")
+        self.run(
+            "dec", "payout", "minting", amount, "--to", account, "--tid", secrets.token_hex(8), "--key", "bank.priv"
+        )
 
 
 def started(folder, *options):
