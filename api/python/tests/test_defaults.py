@@ -67,12 +67,15 @@ def test_w1_on_day_8_only_a_reusable_id_has_lapsed(
     assert payer.balance() == 97
 
 
-def test_w1_an_approval_takes_once_from_the_pending_order(node: Node, client: dgt.Client) -> None:
-    maker, checker = owners_of_new_account(node, client, 2)
+def test_w1_an_approval_takes_once_from_the_pending_order(node: Node, proxy: Any) -> None:
+    maker, checker = owners_of_new_account(node, dgt.Client(proxy.url), 2)
     maker.approve(PAYEE, 1, transfer_id="invoice")
     maker.approve(PAYEE, 1, transfer_id="rent", once=False)
     for pending in list(checker.inbox()):
         assert isinstance(checker.approve_pending(pending), dgt.Done)
+        # The maker's `once` alone binds the order, so only the signed header's family and version show the checker's.
+        batch = [request.body for request in proxy.requests if request.path.startswith("/batches")][-1]
+        assert (b"dec\x22\x031.1" in batch) == (pending.id == "invoice")
     assert (maker.transfer("invoice").once, maker.transfer("rent").once) == (True, False)
 
 
