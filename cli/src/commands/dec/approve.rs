@@ -279,7 +279,8 @@ fn repeat(
     };
     let Some(order) = meant(first) else {
         return Err(wallet
-            .before_order(anyhow!("nothing to approve; to identify the order, add --by and --transaction")));
+            .before_order(anyhow!("nothing to approve, and dgt cannot tell whether you mean the order that has used the id. That needs --by, \
+             and for --transaction a node that still has that transaction")));
     };
     let intent = wallet.intent(order)?;
     match wallet.of_library()?.recall(&intent) {

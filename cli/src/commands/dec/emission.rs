@@ -176,7 +176,7 @@ impl Emission {
         );
         writeln!(out, "already issued: {total} {name}. Nothing was changed")?;
         let report = Report::of(Outcome::AlreadyDone);
-        Ok(if coin.pool(CoinPool::Minting) == coin.total {
+        Ok(if self.file.is_none() && coin.pool(CoinPool::Minting) == coin.total {
             report.and(self.payout_advice(requested))
         } else {
             report

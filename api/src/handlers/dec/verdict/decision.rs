@@ -269,12 +269,7 @@ fn find_named_call(
     evidence: &impl Evidence,
 ) -> Result<Finding, LookupError> {
     let is_held = matches!(evidence.open_hold(payer, name)?, Some(open) if open.made_by == made_by.0);
-    let calls = match evidence.calls_after(made_by) {
-        Err(LookupError::Missing(reason)) if is_held => {
-            return Ok(Finding { reason: Some(reason), ..Verdict::HeldWithoutCall.into() });
-        }
-        calls => calls?,
-    };
+    let calls = evidence.calls_after(made_by)?;
     let in_batch = calls.iter().find(|made| made.call.is_for(hold));
     // A contract may succeed and still leave the coins in the hold. Its call must not be made again.
     if in_batch.is_some() {
