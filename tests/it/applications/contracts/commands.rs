@@ -127,9 +127,10 @@ fn a_module_is_deployed_and_called_and_slips_change_nothing() {
         &user.ok(r#"dgt contract call tally '{"add":1}' --dry-run"#),
         &["output    {\"add\":1}\n", "fuel  "],
     );
+    for (payload, cause) in [("'{add:1}'", "double quotes"), ("tally.wasm", "--file")] {
+        assert_shows(&user.run(&format!("dgt contract call tally {payload} --no-key")).failed(2), &[cause]);
+    }
     for (line, cause) in [
-        ("contract call tally '{add:1}' --no-key", "double quotes"),
-        ("contract call tally tally.wasm --no-key", "--file"),
         ("contract call Taly 1 --no-key", "did you mean \"tally\"?"),
         ("contract call tally 1 --family-version 2 --no-key", "serves only"),
         ("contract pause jar", "dgt processor"),

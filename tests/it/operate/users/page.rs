@@ -36,7 +36,7 @@ fn a_running_network_is_closed_and_commands_warn_of_what_outlasts_a_removal() {
     user.ok("dgt member enrol ann.priv && dgt bgt set b 1 --key ann.priv && dgt member remove ann");
 
     assert_says(
-        &user.run("dgt dec send ann.pub 1 --key alpha/admin.priv").stderr,
+        &user.run("dgt dec send ann.pub 1 --tid a --key alpha/admin.priv").stderr,
         "ann, a user who has been removed",
     );
     node.stop();
