@@ -27,11 +27,15 @@ test('connections stay open', async context => {
 test('a suspension names its member, and is not retried', async context => {
   const over_budget = { budget: '0', member: '02ab', name: 'beta', wait_ms: null };
   const error = { cause: 'over_budget', code: 31, message: 'full', over_budget, title: 'Full' };
-  const { url } = await serve(context, response => response.writeHead(429).end(JSON.stringify({ error })));
-  const client = new Client(url, { timeoutMs: 500 });
-  await assert.rejects(client.get('/blocks'), { causeCode: 'over_budget', member: '02ab', waitMs: null });
+  let requests = 0;
+  const { url } = await serve(context, response => {
+    requests++;
+    response.writeHead(429).end(JSON.stringify({ error }));
+  });
+  await assert.rejects(new Client(url).get('/blocks'), { causeCode: 'over_budget', member: '02ab', waitMs: null });
+  assert.equal(requests, 1);
   over_budget.wait_ms = 90_000;
-  await assert.rejects(client.get('/blocks'), Unavailable);
+  await assert.rejects(new Client(url, { timeoutMs: 500 }).get('/blocks'), Unavailable);
 });
 
 test('a redirect is not followed', async context => {
