@@ -38,12 +38,12 @@ pub(super) fn confirm(question: &str) -> Result<()> {
     ask_person(question)
 }
 
-/// Asks a person at a terminal, and refuses a script. `message` names the flag that takes the place of the answer.
+/// Prompts a person at a terminal, and refuses a script. `message` names the flag that takes the place of the prompt.
 pub(super) fn confirm_or_refuse(question: &str, message: impl Display) -> Result<()> {
     if has_person() { ask_person(question) } else { Err(refusal(RefusalCode::Usage, message)) }
 }
 
-/// Asks a person at a terminal a question that has no safe default. Any answer but yes or no ends the command.
+/// Prompts a person at a terminal for a choice that has no safe default. Any input but yes or no ends the command.
 pub(super) fn choose(question: &str) -> Result<bool> {
     eprint!("{question} [y/n] ");
     read_answer()?.ok_or_else(|| refusal(RefusalCode::Cancelled, "cancelled"))
@@ -54,7 +54,7 @@ fn ask_person(question: &str) -> Result<()> {
     if read_answer()? == Some(true) { Ok(()) } else { Err(refusal(RefusalCode::Cancelled, "cancelled")) }
 }
 
-/// `None` if the answer is neither yes nor no.
+/// `None` if the input is neither yes nor no.
 fn read_answer() -> Result<Option<bool>> {
     let mut answer = String::new();
     stdin().lock().take(ANSWER_BYTES).read_line(&mut answer).context("reading the answer")?;

@@ -19,7 +19,7 @@ use crate::request::Request;
 
 impl Client {
     /// Fails with [`Error::Unpinned`] unless the network's id is [pinned](crate::Builder::network_id), or all nodes are
-    /// on loopback. Otherwise, whoever answers at a URL would choose the network for which the client signs.
+    /// on loopback. Otherwise, whoever serves a URL would choose the network for which the client signs.
     ///
     /// The library calls this before it signs anything. It makes no request.
     pub fn require_pinned_network(&self) -> Result<()> {

@@ -58,7 +58,7 @@ impl Client {
                 continue;
             }
             let version = row_version(value);
-            // With another version, the put ends in the conflict that the caller has asked for.
+            // With another version, the put ends in the conflict that the caller's condition demands.
             let may_commit = expected.is_none() || expected == Some(version);
             let has_value = |at: &usize| !matches!(stored.values.get(*at), None | Some(Value::Null));
             if may_commit && let Some(at) = omitted.into_iter().find(has_value) {

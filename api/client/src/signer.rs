@@ -176,7 +176,7 @@ impl Signer {
     }
 
     /// Signs an order of [`Signer::account`], such as a payment. It is valid for 5 minutes, and is rejected if it needs
-    /// more approvals, or if the account has ever used the transfer id. A [`Wallet`](crate::Wallet) also tells a repeat
+    /// more approvals, or if the account has ever used the transfer id. A [`Wallet`](crate::Wallet) also distinguishes a repeat
     /// from a failure.
     pub fn sign_order(&self, order: Order, transfer_id: Label) -> Result<Batch> {
         self.sign([self

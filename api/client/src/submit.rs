@@ -30,7 +30,7 @@ use crate::request::{Request, TimeLimit};
 const POLL: Duration = Duration::from_secs(5);
 /// The same for [`Client::wait_for`], which keeps closer to its time.
 const SHORT_POLL: Duration = Duration::from_secs(2);
-/// The least that a node is asked to wait, even if the caller's time is over.
+/// The shortest wait of a poll, even if the caller's time is over.
 const LEAST_POLL: Duration = Duration::from_secs(1);
 /// How long a post that awaits no verdict waits for a node's [backlog](Error::is_backlog).
 pub(crate) const BACKLOG_PATIENCE: Duration = Duration::from_secs(300);
@@ -480,7 +480,7 @@ impl Pipeline {
         open(&self.pending) < before
     }
 
-    /// For `dgt`, which says why an import is slow. Whether the newest batch has yet to leave its node.
+    /// For `dgt`, which reports why an import is slow. Whether the newest batch has yet to leave its node.
     #[doc(hidden)]
     pub fn waits_for_links(&self) -> bool {
         let Some(newest) = self.pending.back() else { return false };

@@ -9,7 +9,7 @@ const ROWS_WITH_CONDITIONS = 9990;
 
 /**
  * Reads the stored row of each row that omits a column, and throws a `RangeError` if the put would erase a value.
- * Returns the versions that it has read, by the rows' indexes. Null says that there is no such row.
+ * Returns the versions that it has read, by the rows' indexes. Null means that there is no such row.
  * @param {Dgt.Definition} definition
  * @param {Dgt.Row[]} rows
  * @param {(index: number) => Promise<Dgt.FoundRow | null>} readStored

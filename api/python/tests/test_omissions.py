@@ -1,4 +1,4 @@
-"""A put never erases a column that its row omits, unless the caller says so."""
+"""A put never erases a column that its row omits, unless the caller allows it."""
 
 from collections.abc import Callable
 from itertools import repeat

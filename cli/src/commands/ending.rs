@@ -134,7 +134,7 @@ fn print_object(invocation: &Invocation, conclusion: &Conclusion<'_>, printed: &
     let Some(format) = invocation.format else { return };
     let (mut out, document) =
         (Stdout::for_write(), conclusion.document(&String::from_utf8_lossy(printed), message));
-    // The exit code still tells the outcome, which a failure to print does not change.
+    // The exit code still reports the outcome, which a failure to print does not change.
     if let Err(error) = print_document(&mut out, format, &document).and_then(|()| Ok(out.flush()?)) {
         warn(NoDoubt::TooLate, format_args!("cannot print the outcome: {error}"));
     }

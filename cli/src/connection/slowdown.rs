@@ -63,7 +63,7 @@ pub(crate) fn pause_for(refusal: &OverBudget) -> Option<Duration> {
     refusal.wait_ms.map(|_| Duration::from_secs(refusal.retry_after()))
 }
 
-/// Says why the client tries a request again.
+/// Prints why the client tries a request again.
 pub(crate) fn warn_of_retry(error: &Error) {
     if pause_after(error).is_some() {
         note(error);

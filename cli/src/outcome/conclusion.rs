@@ -166,7 +166,7 @@ impl<'a> Conclusion<'a> {
     }
 }
 
-/// What the failure of a request says about the command.
+/// What the failure of a request implies for the command.
 fn report_of_cause(cause: &dgt_client::Error) -> Report {
     use dgt_client::Error;
     match cause {

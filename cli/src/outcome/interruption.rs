@@ -1,4 +1,4 @@
-//! Lets a write say what it knows before a signal ends it.
+//! Lets a write report what it knows before a signal ends it.
 
 use std::io;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -19,7 +19,7 @@ static PROGRESS: Mutex<Option<Report>> = Mutex::new(None);
 
 /// From now on, a signal calls `end` instead of ending the process.
 pub(crate) fn watch(end: impl Fn(i32) + Send + 'static) -> io::Result<()> {
-    // A script's background jobs are told to ignore signals.
+    // A script's background jobs are set to ignore signals.
     let ignored = own_process().map_or(0, |process| process.sigignore);
     let watched: Vec<i32> =
         [SIGINT, SIGTERM].into_iter().filter(|signal| ignored >> (signal - 1) & 1 == 0).collect();

@@ -1,4 +1,4 @@
-//! The flags that all writing commands share, and what the command line says about the outcome. The writing commands
+//! The flags that all writing commands share, and what the command line specifies for the outcome. The writing commands
 //! are those with `--wait`, which none can do without.
 
 use std::ffi::OsString;

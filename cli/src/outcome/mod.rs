@@ -1,4 +1,4 @@
-//! What a command that writes to the ledger tells its caller: one outcome, from which the exit code and the object of
+//! What a command that writes to the ledger reports to its caller: one outcome, from which the exit code and the object of
 //! `-F json` follow.
 //!
 //! The client [logs](batch_log) each batch that it posts, and most outcomes follow from those batches. A command
@@ -36,7 +36,7 @@ pub(crate) enum Outcome {
     Rejected,
     /// The command or a node has turned it away before it reached a block.
     Refused,
-    /// No node has answered, or taken anything.
+    /// No node has responded, or taken anything.
     Unreachable,
     /// Only a part of the effect holds.
     Incomplete,
@@ -50,7 +50,7 @@ pub(crate) enum RefusalCode {
     /// The command line is wrong, or lacks a flag that the message names.
     Usage,
     Strict,
-    /// A person has answered no.
+    /// A person has declined a prompt.
     Cancelled,
     Interrupted,
     /// The node may take it later.

@@ -39,7 +39,7 @@ impl Report {
         Self { outcome: Some(outcome), ..Self::default() }
     }
 
-    /// Says why a command has stopped. If it has posted batches before, these still decide the outcome.
+    /// Records why a command has stopped. If it has posted batches before, these still decide the outcome.
     pub(crate) fn refused(code: RefusalCode) -> Self {
         Self::default().with_code(code)
     }
@@ -70,19 +70,19 @@ impl Report {
         Self { batch: Some(id.to_string()), ..self }
     }
 
-    /// Says that the outcome rests on the current status of the command's transfer id or idempotency key. It then holds
+    /// Records that the outcome rests on the current status of the command's transfer id or idempotency key. It then holds
     /// whatever becomes of this run's own batches. Without this, the failure of a command with an id has the exit code 3.
     pub(crate) fn id_checked(self) -> Self {
         Self { is_id_checked: true, ..self }
     }
 
-    /// Says that the command names only one step, such as a vote. It then succeeds although others must add theirs.
+    /// Records that the command names only one step, such as a vote. It then succeeds although others must add theirs.
     pub(crate) fn step_only(self) -> Self {
         Self { is_step_only: true, ..self }
     }
 
     /// Attaches the report to an error. This hides the error's type from `downcast_ref`, so examine the error first.
-    /// What an earlier report of the same error says has priority.
+    /// An earlier report of the same error has priority.
     pub(crate) fn failing(self, mut error: Error) -> Error {
         let Some(failure) = error.downcast_mut::<Failure>() else {
             return Failure { report: self, cause: error }.into();

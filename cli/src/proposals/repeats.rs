@@ -77,7 +77,7 @@ fn is_in_force(connection: &Connection, key: &str, value: &str) -> Result<bool> 
     if key == setting::PROTOCOL {
         return Ok(connection.exact_protocol()?.is_ok_and(|protocol| protocol.to_string() == value));
     }
-    // The ledger says what is wrong with a value that nobody can propose, even if a setting has it.
+    // The ledger reports what is wrong with a value that nobody can propose, even if a setting has it.
     if key == setting::TOPOLOGY || check_value(key, value, Protocol::NEWEST).is_err() {
         return Ok(false);
     }

@@ -52,7 +52,7 @@ impl Signing {
         Signer::new(&self.connection, client_key(self.key.as_deref())?, self.acting.as_deref())
     }
 
-    /// For a command that only reads or stops something, before it asks for a signer: see [`existing_client_key`].
+    /// For a command that only reads or stops something, before it builds a signer: see [`existing_client_key`].
     pub(crate) fn require_existing_key(&self) -> Result<()> {
         if self.key.is_some() || default_key::files().is_ok_and(|files| files.private.exists()) {
             return Ok(());

@@ -100,7 +100,7 @@ impl RunId {
             {
                 return Ok(Self { id, kind, note: Some(note.path), is_retry: true }.announced());
             }
-            // A person without an id has just said that this is no retry.
+            // A person without an id has just confirmed that this is no retry.
             if note.age < BLOCKING && (given.is_some() || note.id.is_none()) {
                 return Err(note.refusal(kind));
             }
@@ -128,7 +128,7 @@ impl RunId {
         let Some(path) = &self.note else { return result };
         let is_open = match &result {
             Ok(report) => report.outcome().is_none() && outcome::has_open_batch(),
-            // An id that is free now says nothing about the batch of the earlier run, which may still arrive.
+            // An id that is free now proves nothing about the batch of the earlier run, which may still arrive.
             Err(_) if self.is_retry => true,
             Err(error) => {
                 let report = Report::of_error(error);
@@ -140,7 +140,7 @@ impl RunId {
         if is_open {
             return result.with_report(self.advice());
         }
-        // Another run of the same command may have replaced the note. If it stays, the next run only asks.
+        // Another run of the same command may have replaced the note. If it stays, the next run only prompts.
         if Note::read(path.clone()).ok().flatten().is_some_and(|note| note.id.as_ref() == Some(&self.id)) {
             let _ = std::fs::remove_file(path);
         }

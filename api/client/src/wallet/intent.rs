@@ -1,4 +1,4 @@
-//! What a caller has asked for, and how the wallet asks a node to compare that with the state of the transfer id.
+//! What a caller has requested, and how the wallet has a node compare that with the state of the transfer id.
 
 use std::time::Duration;
 

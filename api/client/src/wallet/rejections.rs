@@ -82,7 +82,7 @@ impl Wallet {
     }
 
     /// Rejects or seals many ids, in as few batches as possible. After each batch, `on_result` gets the state of each of
-    /// its orders, which has several parts if it is a run. [`Closure`] says what that state means.
+    /// its orders, which has several parts if it is a run. [`Closure`] decides what that state means.
     #[doc(hidden)]
     pub fn close_all(
         &self,

@@ -13,7 +13,7 @@ impl Wallet {
         Self { trusted_ms: Some(now_ms), valid_seconds, ..self.clone() }
     }
 
-    /// Like [`Wallet::approve_order`], with all that a [ticket](Wallet::ticket) can say, and with the call of a hold.
+    /// Like [`Wallet::approve_order`], with all that a [ticket](Wallet::ticket) can express, and with the call of a hold.
     pub fn send(&self, intent: Intent) -> Result<Approval, PaymentError> {
         if let Some(call) = intent.call.clone() {
             let call = (call.contract.as_str(), call.version.as_str(), call.payload);

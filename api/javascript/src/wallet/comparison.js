@@ -1,4 +1,4 @@
-// Asks a node how an order compares with whatever has its transfer id. The rules are in
+// Has a node compare an order with whatever has its transfer id. The rules are in
 // docs/reference/transfer-ids.md, "What counts as a repeat".
 
 import { nodeCount, postRead } from '../client.js';

@@ -1,4 +1,4 @@
-// What a caller asks a wallet for.
+// What a caller requests of a wallet.
 
 import { shortHash } from '../core/addresses.js';
 import { concat, toHex } from '../core/codec/bytes.js';

@@ -175,7 +175,7 @@ class KeyedWrite:
     def _read_record(self, failure: Exception) -> WriteStatus:
         try:
             record = write_status(self._client, self._key, self._idempotency_key)
-            # The failure may have been the first sign of another network, whose record says nothing.
+            # The failure may have been the first sign of another network, whose record proves nothing.
             self._client._signing_network()
         except Error as error:
             raise self._unknown(f"{_reason(failure)}; then reading the key's record failed: {error}") from failure

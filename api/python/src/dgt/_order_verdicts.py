@@ -1,4 +1,4 @@
-"""Asks a node whether a transfer id was used for this very order. The node has both the record and the rules.
+"""Has a node check whether a transfer id was used for this very order. The node has both the record and the rules.
 
 They are in docs/reference/transfer-ids.md, "What counts as a repeat".
 """

@@ -1,4 +1,4 @@
-"""Tells the outcome of a rejected order, or of a withdrawal, from the state of its transfer id.
+"""Determines the outcome of a rejected order, or of a withdrawal, from the state of its transfer id.
 
 A rejected batch says little about a payment, since it may be the repeat of one that was made. So the wallet asks what
 has become of the id, at that block or a later one. If an order has the id, the node says whether it is this one.

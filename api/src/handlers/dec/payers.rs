@@ -27,7 +27,7 @@ use crate::reading::committed::StateAtHeight;
 use crate::reading::record_index::{Search, Term};
 use crate::reading::shared::ApiContext;
 
-/// How many accounts that name a key are read while the index cannot tell for which of them the key has signed.
+/// How many accounts that name a key are read while the index cannot show for which of them the key has signed.
 const READ_WITHOUT_INDEX: usize = 16;
 /// How long one request searches.
 const REQUEST_TIME: Duration = Duration::from_secs(5);
@@ -125,7 +125,7 @@ impl Lookup<'_> {
 
     /// The shared accounts for which one of the owners has signed, except perhaps those that have none of the ids.
     fn signed_accounts(&self) -> ApiResult<BTreeSet<Address>> {
-        // Most keys share no account, and a node that only these ask never has to index its transfer ids.
+        // Most keys share no account, and a node that only these use never has to index its transfer ids.
         let naming = self.some_naming_accounts()?;
         let mut signed = BTreeSet::new();
         if naming.is_empty() {

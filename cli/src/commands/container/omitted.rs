@@ -165,7 +165,7 @@ impl<'a> Omission<'a> {
         checked.map_err(|error| anyhow!("{}; nothing was imported", error.at(format_args!("line {line}"))))
     }
 
-    /// If values would be lost, asks a person at a terminal, and refuses a script. With private columns, it refuses both.
+    /// If values would be lost, prompts a person at a terminal, and refuses a script. With private columns, it refuses both.
     pub(super) fn confirm_losses(&self) -> Result<()> {
         let Some(loss) = self.loss() else { return self.replacement().iter().try_for_each(Erasure::confirm) };
         let consent = if self.flags.private_from.is_some() {
@@ -194,7 +194,7 @@ impl<'a> Omission<'a> {
         (self.replaced > 0).then_some(Erasure::Replace(&self.definition.name, self.replaced))
     }
 
-    /// Says which values would be lost, if any.
+    /// Lists which values would be lost, if any.
     fn loss(&self) -> Option<String> {
         let rows = match self.losses.1 {
             0 => return None,

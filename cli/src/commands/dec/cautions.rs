@@ -1,5 +1,5 @@
 //! What a signer should know before it gives or approves a command that the ledger would take. An order that would lose
-//! coins is refused. For the others, a script gets a warning, and a person is asked as well.
+//! coins is refused. For the others, a script gets a warning, and a person is prompted as well.
 
 use anyhow::{Result, bail};
 use txfamilies::dec::{
@@ -23,7 +23,7 @@ const COINS: &str = "coins. To pay as part of a call, use `dgt contract call --p
 const TOKENS: &str = "tokens, and keeps them unless its code transfers them";
 const HELD_COINS: &str = "coins. To take them back, use `dgt dec refund` once the hold has ended";
 
-/// Says what is at stake in an order. Returns the question for a person, if there is one.
+/// Warns of an order's risks. Returns the prompt for a person, if there is one.
 pub(super) fn of_order(wallet: &Wallet<'_>, instruction: &Instruction) -> Result<Option<&'static str>> {
     let (node, account) = (wallet.node, wallet.account());
     if let Some((payee, what)) = gift_in(node, instruction)?

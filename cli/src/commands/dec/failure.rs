@@ -66,7 +66,7 @@ impl Wallet<'_> {
             return cause.into();
         }
         let mut report = Report::of(Outcome::Unknown);
-        // No retry ever tells more about a sealed id, so a person must look.
+        // No retry ever reveals more about a sealed id, so a person must look.
         if let Some(tid) = &self.tid
             && !outcome::has_open_batch()
             && let Ok(transfer) = self.node.transfer(self.payer(), tid)

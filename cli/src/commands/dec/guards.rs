@@ -108,7 +108,7 @@ fn awaiting_owner(node: Lookup<'_>, owner: AccountId, tid: &Label) -> Result<Vec
 }
 
 /// Describes another account that a rejection without `--by` may have meant, because the key is an owner of it, and it has
-/// the id pending or has coins. It may be a stranger's, so this is asked only after the key has closed its own id.
+/// the id pending or has coins. It may be a stranger's, so this is checked only after the key has closed its own id.
 pub(super) fn other_candidate(node: Lookup<'_>, key: &Signer, tid: &Label) -> Result<Option<String>> {
     let own = AccountId::of_key(&key.seen);
     for owner in id_uses::owners(node, key)? {

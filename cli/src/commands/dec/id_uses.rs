@@ -1,4 +1,4 @@
-//! Asks the node which of a key's accounts have a transfer id pending or used.
+//! Looks up which of a key's accounts have a transfer id pending or used.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -75,7 +75,7 @@ pub(super) fn owners(node: Lookup<'_>, key: &Signer) -> Result<BTreeSet<AccountI
     Ok(owners)
 }
 
-/// For a node of 0.6.0, which cannot tell for which accounts a key has signed. It can only rule out a single id.
+/// For a node of 0.6.0, which does not know for which accounts a key has signed. It can only rule out a single id.
 fn may_have_other_payer(node: Lookup<'_>, key: &Signer, tids: &[Label]) -> Result<bool> {
     let own = AccountId::of_key(&key.seen);
     let mut accounts = BTreeSet::new();

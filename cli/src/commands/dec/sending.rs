@@ -72,7 +72,7 @@ impl Wallet<'_> {
     }
 
     /// The repeat of a payment that was made may fail for any reason, such as a policy, or a payee who has left since.
-    /// So `error` is the command's only if the transfer id has no other answer.
+    /// So `error` is the command's only if the transfer id has no other outcome.
     fn unless_repeat(&self, intent: &Intent, error: Error) -> Result<Result<Approval, PaymentError>> {
         match self.of_library()?.recall(intent).transpose() {
             None => Err(Report::default().id_checked().failing(error)),
@@ -133,7 +133,7 @@ impl Wallet<'_> {
         Ok(sent)
     }
 
-    /// Refuses what is probably a slip, and asks a person where that is due.
+    /// Refuses what is probably a slip, and prompts a person where that is due.
     fn check(&mut self, command: &Instruction) -> Result<()> {
         if let Some(objection) = self.objection.take() {
             return Err(objection);

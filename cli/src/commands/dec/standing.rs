@@ -135,7 +135,7 @@ pub(super) fn explain_repeat(transfer: &Transfer) -> Option<String> {
     }
 }
 
-/// Says what an id that is not free stands for.
+/// Describes what an id that is not free stands for.
 pub(super) fn explain_use(transfer: &Transfer) -> String {
     let tid = &transfer.tid;
     match (&transfer.pending, &transfer.execution, &transfer.offer) {
@@ -150,7 +150,7 @@ pub(super) fn explain_use(transfer: &Transfer) -> String {
     }
 }
 
-/// Says why the order that was `sent` can never be executed under its id.
+/// Explains why the order that was `sent` can never be executed under its id.
 pub(super) fn explain_other_use(transfer: &Transfer, sent: &Instruction) -> String {
     let tid = &transfer.tid;
     match (&transfer.cancellation, &transfer.execution, &transfer.offer) {
@@ -220,7 +220,7 @@ pub(super) fn pending_state(transfer: &Transfer, tally: Tally) -> String {
     format!("{} is still pending, {} of {}{what}", transfer.tid, tally.approvals, tally.needed)
 }
 
-/// Says what to do about a pending order, after the ledger has rejected the order that was `sent` with this `code`.
+/// The next step for a pending order, after the ledger has rejected the order that was `sent` with this `code`.
 pub(super) fn explain_pending(
     node: Lookup<'_>,
     transfer: &Transfer,

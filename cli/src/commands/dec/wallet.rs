@@ -270,7 +270,7 @@ impl<'a> Wallet<'a> {
         Ok(self.key.sign_transaction(&transaction, &self.key.public_key())?)
     }
 
-    /// Gives the order that `build` makes from the command line. A failure of `build` says nothing about earlier runs, so
+    /// Gives the order that `build` makes from the command line. A failure of `build` proves nothing about earlier runs, so
     /// this then looks at the transfer id.
     pub(super) fn order<I: Into<Instruction>>(
         mut self,

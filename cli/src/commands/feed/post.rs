@@ -24,7 +24,7 @@ const RESPONSE_BYTES: u64 = 1 << 20;
 /// A source that takes batches.
 struct PostTarget {
     name: String,
-    /// The error says why the source's URL cannot be used.
+    /// The error explains why the source's URL cannot be used.
     client: Result<Client, Error>,
 }
 

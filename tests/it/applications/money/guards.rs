@@ -46,7 +46,7 @@ fn account(user: &User, name: &str) -> String {
     user.ok(&format!("dgt dec account id {name}")).trim().to_owned()
 }
 
-/// The error of a command that must ask for a flag or another name, and send nothing.
+/// The error of a command that must require a flag or another name, and send nothing.
 #[track_caller]
 fn usage_error(user: &User, command: &str) -> String {
     let ran = user.run(command);

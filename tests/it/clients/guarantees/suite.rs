@@ -13,7 +13,7 @@
 //! a script in the user's `shell`, `deliver` the batches that nodes have held back, or make firewalls `forget` their
 //! connections. After `count_anew`, the limits ignore what the nodes received before. The `lines` of a payment run may be
 //! a number, which stands for so many payments of 1. With `by` 1 or 2, another library performs the step's order. A step
-//! that `needs_verdict` is undecided at a node of 0.6.0, which cannot say what a rejected retry means.
+//! that `needs_verdict` is undecided at a node of 0.6.0, which cannot decide what a rejected retry means.
 
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};

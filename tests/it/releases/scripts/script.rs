@@ -4,7 +4,7 @@ use std::fmt;
 
 use tests::binary::Ran;
 
-/// The release printed these before the id of each batch. The exit code says the same.
+/// The release printed these before the id of each batch. The exit code shows the same.
 const BATCH_STATUSES: [&str; 2] = ["COMMITTED", "INVALID"];
 
 /// What a command did.

@@ -189,7 +189,7 @@ impl Question {
         }
     }
 
-    /// Whether an order that was executed, or an offer that was opened, has the fields and the end that were asked for.
+    /// Whether an order that was executed, or an offer that was opened, has the fields and the end that were requested.
     fn is_asked_for(
         &self,
         transfer: &Transfer,

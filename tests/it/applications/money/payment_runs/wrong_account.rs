@@ -5,7 +5,7 @@ use tests::user::{assert_says, assert_says_all};
 use super::{CHECKER, MAKER, assert_paid_once, employee, firm, outcome, payroll};
 use crate::applications::money::bank::Bank;
 
-/// The error of a command that must ask for `--by`, and send nothing.
+/// The error of a command that must require `--by`, and send nothing.
 #[track_caller]
 fn usage_error(bank: &Bank, command: &str) -> String {
     let ran = bank.run(command);

@@ -39,7 +39,7 @@ struct Setup {
     has_tid: bool,
 }
 
-/// The clerk without `--tid` must be refused: nothing could tell its retry from a second payment.
+/// The clerk without `--tid` must be refused: nothing could distinguish its retry from a second payment.
 const SETUPS: [Setup; 4] = [
     Setup { home: HomeFolder::Kept, has_tid: true },
     Setup { home: HomeFolder::ReadOnly, has_tid: true },

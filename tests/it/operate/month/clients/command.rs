@@ -1,5 +1,5 @@
 //! Requests as the commands of a script, which sets no option for safety, and whose home folder changes with each command.
-//! The exit code decides, and the object of `-F json` only says why.
+//! The exit code decides, and the object of `-F json` only gives the reason.
 
 use serde_json::Value;
 use tests::homes::ChangingHomes;
