@@ -11,6 +11,7 @@ mod report;
 
 use std::sync::LazyLock;
 
+use dgt_client::api::RejectionCode;
 use dgt_client::{BatchLog, Delivery};
 use serde::Serialize;
 
@@ -75,9 +76,12 @@ pub(crate) fn batch_log() -> &'static BatchLog {
     &BATCH_LOG
 }
 
-/// How far the command's newest batch has come.
-pub(crate) fn last_delivery() -> Option<Delivery> {
-    BATCH_LOG.batches().last().map(|batch| batch.delivery)
+/// Why the command's newest batch was rejected, if it was.
+pub(crate) fn last_rejection() -> Option<RejectionCode> {
+    match BATCH_LOG.batches().last()?.delivery {
+        Delivery::Rejected { code, .. } => Some(code),
+        _ => None,
+    }
 }
 
 /// Whether a batch of this command may still be committed.

@@ -96,6 +96,8 @@ fn waiting_for_a_status_exits_by_the_outcome_and_a_nonce_takes_effect_once() {
     }
     user.run(&format!("dgt batch status {} --wait 1", rejected.header_signature)).failed(1);
     user.run("dgt batch status 12ab --wait 1").failed(2);
+    let elsewhere = format!("--wait 1 --network-id {}", "e".repeat(64));
+    user.run(&format!("dgt batch status {} {elsewhere}", committed.header_signature)).failed(3);
 
     // A rejection does not use up the nonce.
     let add = "bgt inc till 5 --nonce first";

@@ -1,8 +1,8 @@
 //! Turns the error of the client's wallet into a command's outcome, with the next step for a person.
 
 use anyhow::{Error, anyhow};
+use dgt_client::PaymentError;
 use dgt_client::api::RejectionCode;
-use dgt_client::{Delivery, PaymentError};
 use txfamilies::dec::{Payer, Ticket, Transfer};
 
 use super::outcome::is_payment;
@@ -42,7 +42,7 @@ impl Wallet<'_> {
                 ))
             }
             PaymentError::StillPending { reason, transfer } => {
-                let code = last_rejection().unwrap_or(RejectionCode::TransferIdPending);
+                let code = outcome::last_rejection().unwrap_or(RejectionCode::TransferIdPending);
                 let next_step = standing::explain_pending(self.node, &transfer, sent, code);
                 let report = Report::default().and(next_step).or(self.about(&transfer, code));
                 report.failing(self.rejection(code, &reason))
@@ -89,7 +89,8 @@ impl Wallet<'_> {
 
     /// The report on an order that the state of its transfer id keeps from being executed.
     fn about(&self, transfer: &Transfer, code: RejectionCode) -> Report {
-        let report = Report::rejected(last_rejection().unwrap_or(code)).id_checked().or(report_of(transfer));
+        let report =
+            Report::rejected(outcome::last_rejection().unwrap_or(code)).id_checked().or(report_of(transfer));
         standing::rejection_lines(self.node, standing::objections(transfer))
             .into_iter()
             .fold(report, Report::and)
@@ -106,13 +107,6 @@ pub(super) fn with_advice(error: Error) -> Error {
         _ => return error,
     };
     Report::default().and(advice).failing(error)
-}
-
-fn last_rejection() -> Option<RejectionCode> {
-    match outcome::last_delivery() {
-        Some(Delivery::Rejected { code, .. }) => Some(code),
-        _ => None,
-    }
 }
 
 /// What the rejection of a payment means, whose transfer id is free.

@@ -4,7 +4,7 @@ use std::io::Write;
 
 use anyhow::{Error, Result, anyhow, ensure};
 use dgt_client::api::{RejectionCode, RunProblemKind};
-use dgt_client::{Delivery, PaymentError, RunPurpose};
+use dgt_client::{PaymentError, RunPurpose};
 use txfamilies::dec::{Label, Tally};
 
 use super::left_out;
@@ -48,10 +48,7 @@ pub(super) fn sign_open_parts(
 
 /// Adds the state of the run's parts, and the next step.
 fn explain(wallet: &Wallet<'_>, review: &Review<'_>, error: PaymentError) -> Error {
-    let rejection = match outcome::last_delivery() {
-        Some(Delivery::Rejected { code, .. }) => Some(code),
-        _ => None,
-    };
+    let rejection = outcome::last_rejection();
     let next_step = next_step(&error, rejection);
     let is_unknown = matches!(error, PaymentError::Unknown { .. }) || outcome::has_open_batch();
     let error = match error {

@@ -123,6 +123,12 @@ fn w2_the_retry_after_ctrl_c_has_the_same_id() {
     let id = noted_id(&bank);
     assert_says(&interrupted.stdout, &format!("run the same command with --tid {id}"));
 
+    // The first batch can still arrive, so a retry that fails must keep the id.
+    bank.says("dgt dec account set --status off --key alice.priv");
+    assert_says(&at_terminal(&bank, SEND, "y\n", 1), "nothing was paid");
+    assert_eq!(noted_id(&bank), id);
+    bank.says("dgt dec account set --status on --key alice.priv");
+
     assert_says(
         &at_terminal(&bank, SEND, "y\n", 0),
         &format!("paid 10 from <alice> to <bob>, transfer id {id}"),
