@@ -18,25 +18,27 @@ use crate::ask::doubt;
 pub(crate) const SET_ASIDE_PREFIX: &str = "set-aside-";
 
 /// Opens a file that can be read several times, or standard input for `-`. Also returns its name for messages.
-pub(crate) fn open_input(path: &Path) -> Result<(String, File)> {
+///
+/// A pipe or a device is cut one byte past `most_bytes`, so the caller must refuse a file that is longer than that.
+pub(crate) fn open_input(path: &Path, most_bytes: u64) -> Result<(String, File)> {
     let (label, file) = if path.as_os_str() == "-" {
-        ("standard input".to_owned(), spool(io::stdin()))
+        ("standard input".to_owned(), spool(io::stdin(), most_bytes))
     } else {
-        (path.display().to_string(), open_seekable(path))
+        (path.display().to_string(), open_seekable(path, most_bytes))
     };
     let file = file.with_context(|| format!("reading {label}"))?;
     Ok((label, file))
 }
 
-fn open_seekable(path: &Path) -> io::Result<File> {
+fn open_seekable(path: &Path, most_bytes: u64) -> io::Result<File> {
     let file = File::open(path)?;
-    if file.metadata()?.is_file() { Ok(file) } else { spool(file) }
+    if file.metadata()?.is_file() { Ok(file) } else { spool(file, most_bytes) }
 }
 
 /// Copies the data from a pipe to a temporary file, because the input is read several times.
-fn spool(mut pipe: impl Read) -> io::Result<File> {
+fn spool(pipe: impl Read, most_bytes: u64) -> io::Result<File> {
     let mut file = tempfile::tempfile()?;
-    io::copy(&mut pipe, &mut file)?;
+    io::copy(&mut pipe.take(most_bytes + 1), &mut file)?;
     Ok(file)
 }
 
