@@ -1,5 +1,6 @@
 //! `dgt batch`.
 
+mod list_file;
 mod status;
 mod submit;
 

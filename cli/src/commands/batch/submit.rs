@@ -1,7 +1,6 @@
 //! `dgt batch submit`: reads a file of signed batches, hands them to the client, and prints the status of each.
 
-use std::fs::File;
-use std::io::{Read as _, Write};
+use std::io::Write;
 use std::path::Path;
 use std::time::Duration;
 
@@ -12,6 +11,7 @@ use ledger_types::Batch;
 use ledger_types::proto::client as proto;
 use prost::Message as _;
 
+use super::list_file::read_batch_list;
 use crate::ask::doubt;
 use crate::connection::client::Connection;
 use crate::connection::slowdown;
@@ -20,17 +20,13 @@ use crate::output::progress::Progress;
 use crate::writing::commit::{BatchRejected, explain_expiry};
 use crate::writing::list_size::{LEAST_LIST_BYTES, list_bytes};
 
-/// Size limit of the input file.
-const FILE_BYTES: u64 = 1 << 30;
-
 pub(super) fn run(
     out: &mut dyn Write,
     connection: &Connection,
     file: &Path,
     wait: Duration,
 ) -> Result<Report> {
-    let list = proto::BatchList::decode(&read_file(file)?[..])
-        .with_context(|| format!("{}: not an encoded BatchList", file.display()))?;
+    let list = read_batch_list(file).with_context(|| format!("reading {}", file.display()))?;
     ensure!(!list.batches.is_empty(), "{}: the file contains no batches", file.display());
     let client = connection.client()?;
     let node = Connection::of(&client);
@@ -94,17 +90,4 @@ fn request_bytes(node: &Connection, list: &proto::BatchList) -> usize {
         return list_bytes(node, &first.signer, ListSubmission::REQUEST_BYTES);
     }
     ListSubmission::REQUEST_BYTES
-}
-
-fn read_file(file: &Path) -> Result<Vec<u8>> {
-    let context = || format!("reading {}", file.display());
-    let mut bytes = Vec::new();
-    let read = if file.as_os_str() == "-" {
-        std::io::stdin().take(FILE_BYTES + 1).read_to_end(&mut bytes)
-    } else {
-        File::open(file).with_context(context)?.take(FILE_BYTES + 1).read_to_end(&mut bytes)
-    };
-    read.with_context(context)?;
-    ensure!(bytes.len() as u64 <= FILE_BYTES, "{}: larger than 1 GiB", file.display());
-    Ok(bytes)
 }
