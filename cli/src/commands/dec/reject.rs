@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, anyhow, ensure};
 use clap::Args;
+use dgt::text_file::read_text;
 use dgt_client::PaymentError;
 use txfamilies::dec::{Label, Payer, Reject};
 
@@ -140,15 +141,12 @@ impl RejectIds {
     }
 }
 
-/// Accepts the byte order mark and the line ends that Windows programs write, and skips empty lines.
+/// Accepts the encodings and the line ends that Windows programs write, and skips empty lines.
 fn read_ids(file: &Path) -> Result<Vec<Label>> {
     let source: Box<dyn Read> =
         if file == Path::new("-") { Box::new(stdin().lock()) } else { Box::new(File::open(file)?) };
-    let mut bytes = Vec::new();
-    source.take(FILE_BYTES + 1).read_to_end(&mut bytes)?;
-    ensure!(bytes.len() as u64 <= FILE_BYTES, "the file has more than {} MiB; split it", FILE_BYTES >> 20);
-    let text = String::from_utf8(bytes).context("the file is not UTF-8; save it again in that encoding")?;
-    let lines = text.strip_prefix('\u{feff}').unwrap_or(&text).lines().zip(1u64..);
+    let text = read_text(source, FILE_BYTES)?;
+    let lines = text.lines().zip(1u64..);
     let parse = |(line, number): (&str, u64)| {
         // A row or a quoted cell of a CSV file would close an id that nobody uses, and leave the real one open.
         ensure!(

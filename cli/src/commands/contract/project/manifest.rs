@@ -1,9 +1,9 @@
 //! Finds a contract's project, and reads its `Cargo.toml`.
 
-use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, bail};
+use dgt::text_file::read_text_file;
 use ledger_types::contract::Callee;
 use serde::Deserialize;
 use toml::Value;
@@ -33,8 +33,8 @@ impl Project {
         for folder in start.ancestors() {
             let path = folder.join("Cargo.toml");
             if path.is_file()
-                && let Some(project) =
-                    Self::read(folder, &path).with_context(|| format!("reading {}", path.display()))?
+                && let Some(project) = Self::parse(folder, &read_text_file(&path)?)
+                    .with_context(|| format!("reading {}", path.display()))?
             {
                 return Ok(project);
             }
@@ -47,8 +47,8 @@ impl Project {
     }
 
     /// `None` for a package that is no contract.
-    fn read(folder: &Path, path: &Path) -> Result<Option<Self>> {
-        let manifest: Value = toml::from_str(&fs::read_to_string(path)?)?;
+    fn parse(folder: &Path, text: &str) -> Result<Option<Self>> {
+        let manifest: Value = toml::from_str(text)?;
         let at = |keys: &[&str]| keys.iter().try_fold(&manifest, |table, key| table.get(key));
         let metadata = match at(&["package", "metadata", "dgt"]) {
             Some(table) => table.clone().try_into().context("[package.metadata.dgt]")?,
@@ -87,7 +87,9 @@ impl Project {
 
 #[cfg(test)]
 mod tests {
-    use super::{Callee, Project, fs};
+    use std::fs;
+
+    use super::{Callee, Project};
 
     #[test]
     fn a_project_is_found_from_below_and_slips_in_its_manifest_are_named() {

@@ -5,6 +5,7 @@ use std::io::Write;
 use std::path::Path;
 
 use anyhow::{Context as _, Result, ensure};
+use dgt::text_file::read_text_file;
 
 use super::manifest::Project;
 use super::toolchain::{PIN_FILE, pin_of};
@@ -43,14 +44,14 @@ pub(super) fn write_files(folder: &Path, files: Vec<(String, Vec<u8>)>) -> Resul
 /// Git may have changed the ends of lines.
 fn is_current(sdk: &Path) -> bool {
     let lines = |bytes: &[u8]| String::from_utf8_lossy(bytes).replace("\r\n", "\n");
-    files()
-        .iter()
-        .all(|(path, ours)| fs::read(sdk.join(path)).is_ok_and(|theirs| lines(&theirs) == lines(ours)))
+    files().iter().all(|(path, ours)| {
+        read_text_file(&sdk.join(path)).is_ok_and(|theirs| lines(theirs.as_bytes()) == lines(ours))
+    })
 }
 
 /// `None` if the version cannot be read.
 fn is_later(sdk: &Path) -> Option<bool> {
-    let manifest: toml::Value = toml::from_str(&fs::read_to_string(sdk.join("Cargo.toml")).ok()?).ok()?;
+    let manifest: toml::Value = toml::from_str(&read_text_file(&sdk.join("Cargo.toml")).ok()?).ok()?;
     let version = manifest.get("package")?.get("version")?.as_str()?;
     Some(numbers(version) > numbers(env!("CARGO_PKG_VERSION")))
 }

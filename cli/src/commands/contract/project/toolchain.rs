@@ -1,12 +1,13 @@
 //! Finds the Rust toolchain for a project, which may be rustup's or any other on the `PATH`.
 
+use std::env;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
 use std::time::SystemTime;
-use std::{env, fs};
 
 use anyhow::{Context as _, Result, bail, ensure};
+use dgt::text_file::read_text_file;
 
 use crate::ask::{NoDoubt, warn};
 
@@ -108,7 +109,7 @@ impl Toolchain {
 
 /// The channel in the `rust-toolchain.toml` that applies to a project.
 pub(super) fn pin_of(folder: &Path) -> Option<String> {
-    let text = folder.ancestors().find_map(|folder| fs::read_to_string(folder.join(PIN_FILE)).ok())?;
+    let text = folder.ancestors().find_map(|folder| read_text_file(&folder.join(PIN_FILE)).ok())?;
     let file: toml::Value = toml::from_str(&text).ok()?;
     Some(file.get("toolchain")?.get("channel")?.as_str()?.to_owned())
 }
