@@ -7,6 +7,7 @@ mod budgets;
 mod config;
 mod examples;
 mod export;
+mod file_limits;
 mod gateways;
 mod help;
 mod homes;
