@@ -94,7 +94,8 @@ impl CellStyles {
                 Some(section) => section.around(text),
                 None => text.to_owned(),
             };
-            CsvCell { text, is_quoted: *is_quoted, ..CsvCell::default() }
+            let is_shown_otherwise = shown.hides_text && !text.trim().is_empty();
+            CsvCell { text, is_quoted: *is_quoted, is_shown_otherwise, ..CsvCell::default() }
         };
         let number = |number: f64| match reading {
             _ if !number.is_finite() => CsvCell::invalid("#NUM!", format!("{number} is not a number")),
@@ -139,16 +140,19 @@ impl CellStyles {
             (SectionForm::Time(form), _) => self.time(number, *form),
             _ if number.abs() >= INEXACT => approximate(number),
             (form, _) => {
-                let text = with_decimals(without_noise(number, section.decimals), section.decimals);
+                let value = meant_value(number, section.decimals);
+                let text = with_decimals(value, section.decimals);
+                let is_shown_otherwise = value != 0.0 && !shows_in_full(&appearance, value, &text);
                 if let SectionForm::Code(code) = form
                     && !text.contains(['-', '.'])
                     // Zero can leave a code without any digit.
                     && let digits = filled(code, &text)
                     && digits.contains(|it: char| it.is_ascii_digit())
                 {
-                    return CsvCell::plain(&[&*section.before, &digits, &section.after].concat());
+                    let text = [&*section.before, &digits, &section.after].concat();
+                    return CsvCell { text, is_shown_otherwise, ..CsvCell::default() };
                 }
-                quantity(text, format, &appearance)
+                CsvCell { is_shown_otherwise, ..quantity(text, format, &appearance) }
             }
         }
     }
@@ -196,9 +200,16 @@ fn quantity(text: String, format: &CellFormat, appearance: &Appearance<'_>) -> C
     };
     let bare = if section.is_percentage { CellKind::Percentage } else { CellKind::Number };
     let kind = label.map_or(bare, |label| CellKind::Labelled(Box::new(label)));
+    CsvCell { text, kind, ..CsvCell::default() }
+}
+
+/// Whether a person can read all of `number`, which `text` spells out, from the sheet.
+fn shows_in_full(appearance: &Appearance<'_>, number: f64, text: &str) -> bool {
+    let section = appearance.section;
     let decimals = text.split_once('.').map_or(0, |(_, fraction)| fraction.trim_end_matches('0').len());
-    let is_shown_rounded = section.most_decimals.is_some_and(|most| decimals > most);
-    CsvCell { text, kind, is_shown_rounded, ..CsvCell::default() }
+    let lacks_decimals = section.most_decimals.is_some_and(|most| decimals > most);
+    let lacks_digits = section.most_digits.is_some_and(|most| significant_digits(number) > most);
+    appearance.stand_in.is_none() && !section.is_scaled && !lacks_decimals && !lacks_digits
 }
 
 fn with_decimals(number: f64, least: usize) -> String {
@@ -211,8 +222,16 @@ fn with_decimals(number: f64, least: usize) -> String {
     text
 }
 
+/// Like [`without_noise`], but a tiny number becomes zero only if it is what a subtraction leaves of zero.
+fn meant_value(number: f64, decimals: usize) -> f64 {
+    let cleaned = without_noise(number, decimals);
+    // Such a residue has few significant bits. The tolerance is for programs that save only 15 digits of it.
+    let is_residue = (f64::from(number as f32) - number).abs() <= number.abs() * 1e-14;
+    if cleaned == 0.0 && !is_residue { number } else { cleaned }
+}
+
 /// Removes the error of binary arithmetic, as in 0.30000000000000004. Other digits stay, even if they are not among the
-/// `decimals` that are shown.
+/// `decimals` that are shown. The keys that the plain reading has stored depend on the result.
 pub(super) fn without_noise(number: f64, decimals: usize) -> f64 {
     let rounded = |text: String| text.parse().unwrap_or(number);
     let kept = rounded(format!("{number:.*e}", DIGITS - 1));

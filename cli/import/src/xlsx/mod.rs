@@ -3,6 +3,8 @@
 mod archive;
 mod cells;
 mod format;
+mod layout;
+mod modules;
 mod package;
 mod plain;
 mod sheet;
@@ -10,6 +12,6 @@ mod sums;
 mod writer;
 
 pub use cells::CellReading;
-pub(crate) use sheet::read;
+pub(crate) use sheet::{ReadSheet, read};
 pub use sheet::{HiddenRows, MergedCells, WorkbookOptions};
 pub use writer::WorkbookWriter;

@@ -2,13 +2,18 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::fmt::Display;
+use std::fs::File;
 use std::io::{self, BufReader, Read, Seek, SeekFrom};
+use std::ops::ControlFlow;
 
 use quick_xml::XmlVersion;
 use quick_xml::events::{BytesStart, Event};
 use zip::ZipArchive;
 
+use super::layout::SheetLayout;
+use super::modules::linked_copy;
 use super::sums::position;
+use crate::limits::FileLimits;
 use crate::source::{ImportError, quoted};
 
 const MIB: u64 = 1 << 20;
@@ -16,6 +21,8 @@ const MIB: u64 = 1 << 20;
 const LARGEST_RATIO: u64 = 100;
 /// `calamine` keeps all parts but the sheets in memory.
 const LARGEST_SHARED_TEXT: u64 = 256 * MIB;
+/// The XML readers keep a whole tag or text in memory. A cell holds only 32,767 characters.
+const LONGEST_EVENT: u64 = 16 * MIB;
 /// Styles, fonts, fills and borders together. Excel allows 65,490 styles.
 const STYLES: usize = 1 << 18;
 /// The ids below this one belong to built-in number formats.
@@ -30,14 +37,26 @@ pub(super) fn damaged(reason: impl Display) -> ImportError {
 
 pub(super) struct WorkbookPackage<R> {
     zip: ZipArchive<R>,
+    /// The index of each part, by its path in lower case.
+    indexes: HashMap<String, usize>,
+    limits: FileLimits,
     /// How many bytes the file may unpack to.
     pub(super) allowance: u64,
-    /// Each sheet's name and part.
-    sheets: HashMap<String, String>,
+    /// Without the sheets for charts, dialogs and macros.
+    pub(super) sheets: Vec<WorksheetPart>,
+    /// The part with the workbook's links, if it lacks one for a former module of macros.
+    incomplete_links: Option<usize>,
     /// Whether the program that wrote the file asks for all formulas to be calculated.
     pub(super) wants_calculation: bool,
     /// The ids of the built-in number formats for which the file gives a code.
     pub(super) redefined_formats: BTreeSet<u32>,
+}
+
+#[derive(Clone)]
+pub(super) struct WorksheetPart {
+    pub(super) name: String,
+    pub(super) is_hidden: bool,
+    path: String,
 }
 
 /// The total rows of a sheet's tables: each one's row and first column, with its last column.
@@ -50,26 +69,29 @@ impl TotalRows {
     }
 }
 
-/// What a sheet says about its cells, apart from their values.
-#[derive(Default)]
-pub(super) struct SheetLayout {
-    /// Counted from 0.
-    pub(super) hidden_rows: BTreeSet<u32>,
-    /// For each cell in the order of the file, whether it has a formula.
-    pub(super) formulas: Vec<bool>,
-}
-
 impl<R: Read + Seek> WorkbookPackage<R> {
-    pub(super) fn open(mut file: R) -> Result<Self, ImportError> {
-        let allowance =
-            (32 * MIB + file.seek(SeekFrom::End(0))?.saturating_mul(LARGEST_RATIO)).min(4096 * MIB);
+    /// Unpacks only the list of sheets, so that a workbook beyond the limits is refused quickly.
+    pub(super) fn open(mut file: R, limits: FileLimits) -> Result<Self, ImportError> {
+        let plausible = 32 * MIB + file.seek(SeekFrom::End(0))?.saturating_mul(LARGEST_RATIO);
         let zip = ZipArchive::new(file).map_err(damaged)?;
-        let (sheets, redefined_formats) = Default::default();
-        let mut package = Self { zip, allowance, sheets, wants_calculation: false, redefined_formats };
+        let paths = zip
+            .file_names_raw()
+            .map(|name| String::from_utf8_lossy(name).replace('\\', "/").to_ascii_lowercase());
+        let indexes = paths.zip(0..).collect();
+        let mut package = Self {
+            zip,
+            indexes,
+            limits,
+            allowance: plausible.min(limits.bytes.saturating_mul(4)),
+            sheets: Vec::new(),
+            incomplete_links: None,
+            wants_calculation: false,
+            redefined_formats: BTreeSet::new(),
+        };
         if let Some(what) = package.other_format() {
             return Err(format!("this is {what}").into());
         }
-        package.check_parts()?;
+        package.check_sizes()?;
         package.find_sheets()?;
         Ok(package)
     }
@@ -87,37 +109,61 @@ impl<R: Read + Seek> WorkbookPackage<R> {
     }
 
     fn index_of(&self, part: &str) -> Option<usize> {
-        let wanted = part.to_ascii_lowercase();
-        self.paths().position(|path| path == wanted)
+        self.indexes.get(&part.to_ascii_lowercase()).copied()
     }
 
-    fn paths(&self) -> impl Iterator<Item = String> {
-        self.zip
-            .file_names_raw()
-            .map(|name| String::from_utf8_lossy(name).replace('\\', "/").to_ascii_lowercase())
-    }
-
-    /// Unpacks every part, because the sizes that an archive states may be false. This also verifies the checksums.
-    fn check_parts(&mut self) -> Result<(), ImportError> {
+    /// The sizes that the archive states are binding: `zip` fails as soon as a part unpacks to more.
+    fn check_sizes(&self) -> Result<(), ImportError> {
+        let too_large = |limit: u64| -> ImportError {
+            format!("the workbook unpacks to more than {} MiB; save the sheet as CSV", limit / MIB).into()
+        };
+        let largest_shared_text = LARGEST_SHARED_TEXT.min(self.limits.bytes);
         let mut left = self.allowance;
-        let names: Vec<_> = self.zip.file_names_raw().map(<[u8]>::to_ascii_lowercase).collect();
-        for (index, name) in names.iter().enumerate() {
-            let limit =
-                if name.ends_with(b"sharedstrings.xml") { left.min(LARGEST_SHARED_TEXT) } else { left };
-            let part = self.zip.by_index(index).map_err(damaged)?;
-            let size = io::copy(&mut part.take(limit + 1), &mut io::sink()).map_err(damaged)?;
-            if size > limit {
-                let limit = if limit < left { limit } else { self.allowance } / MIB;
-                return Err(
-                    format!("the workbook unpacks to more than {limit} MiB; save the sheet as CSV").into()
-                );
-            }
-            left -= size;
-            if name.ends_with(b"styles.xml") {
-                self.check_styles(index)?;
+        for (index, name) in self.zip.file_names_raw().enumerate() {
+            let size = self.zip.by_index_data(index).map_err(damaged)?.size();
+            left = left.checked_sub(size).ok_or_else(|| too_large(self.allowance))?;
+            if size > largest_shared_text && name.to_ascii_lowercase().ends_with(b"sharedstrings.xml") {
+                return Err(too_large(largest_shared_text));
             }
         }
         Ok(())
+    }
+
+    /// Must pass before `calamine` opens the file. Unpacks every part, which verifies the checksums.
+    pub(super) fn check_parts(&mut self) -> Result<(), ImportError> {
+        let names: Vec<_> = self.zip.file_names_raw().map(<[u8]>::to_ascii_lowercase).collect();
+        for (index, name) in names.iter().enumerate() {
+            let size = io::copy(&mut self.zip.by_index(index).map_err(damaged)?, &mut io::sink())
+                .map_err(damaged)?;
+            if name.ends_with(b"styles.xml") {
+                self.check_styles(index)?;
+            } else if name.ends_with(b"sharedstrings.xml") {
+                self.check_shared_texts(index, size)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// A short text takes several times as much memory in `calamine` as in its part.
+    fn check_shared_texts(&mut self, index: usize, size: u64) -> Result<(), ImportError> {
+        let most = self.limits.bytes / 32;
+        if size / "<si/>".len() as u64 <= most {
+            return Ok(());
+        }
+        let mut count = 0;
+        self.visit(index, |tag, _| {
+            count += u64::from(tag == "si");
+            if count > most {
+                return Err(format!("the workbook has more than {most} texts; save the sheet as CSV").into());
+            }
+            Ok(())
+        })
+    }
+
+    /// The file that `calamine` must read instead, if it would refuse this one for a former module of macros.
+    pub(super) fn repaired_copy(&mut self) -> io::Result<Option<File>> {
+        let Some(links) = self.incomplete_links else { return Ok(None) };
+        Ok(Some(linked_copy(&mut self.zip, links)?))
     }
 
     /// `calamine` copies a font's name and a number format into every style, and counts brackets in a byte.
@@ -144,22 +190,35 @@ impl<R: Read + Seek> WorkbookPackage<R> {
         let (_, workbook) = main.ok_or_else(|| damaged("it has no main part"))?;
         let (folder, name) = folder_and_name(&workbook);
         let mut links = self.links(folder, name)?;
-        let (mut sheets, mut wants_calculation) = (HashMap::new(), false);
-        let mut parts = BTreeSet::new();
+        let (mut sheets, mut wants_calculation, mut has_module) = (Vec::new(), false, false);
+        let (mut names, mut paths) = (BTreeSet::new(), BTreeSet::new());
         self.visit(self.part(&workbook)?, |tag, element| {
             wants_calculation |= tag == "calcPr" && is_set(element, "fullCalcOnLoad");
-            if tag == "sheet" {
-                let link = attribute(element, "id").and_then(|id| links.remove(&id));
-                // With a part and a name of its own for each sheet, no part is read over and over.
-                let link = link.filter(|(_, part)| parts.insert(part.to_ascii_lowercase()));
-                let (_, part) = link.ok_or_else(|| damaged("a sheet has no part of its own"))?;
-                if sheets.insert(attribute(element, "name").unwrap_or_default(), part).is_some() {
-                    return Err(damaged("two sheets have the same name"));
-                }
+            if tag != "sheet" {
+                return Ok(());
+            }
+            let [name, id, state] =
+                ["name", "id", "state"].map(|key| attribute(element, key).unwrap_or_default());
+            let is_hidden = matches!(state.as_str(), "hidden" | "veryHidden");
+            // With a part and a name of its own for each sheet, no part is read over and over.
+            if !names.insert(name.clone()) {
+                return Err(damaged("two sheets have the same name"));
+            }
+            if id.is_empty() && is_hidden {
+                has_module = true;
+                return Ok(());
+            }
+            let link = links.remove(&id).filter(|(_, path)| paths.insert(path.to_ascii_lowercase()));
+            let (kind, path) = link.ok_or_else(|| damaged("a sheet has no part of its own"))?;
+            if kind.ends_with("/worksheet") {
+                sheets.push(WorksheetPart { name, is_hidden, path });
             }
             Ok(())
         })?;
         (self.sheets, self.wants_calculation) = (sheets, wants_calculation);
+        if has_module {
+            self.incomplete_links = self.index_of(&format!("{folder}_rels/{name}.rels"));
+        }
         Ok(())
     }
 
@@ -179,41 +238,35 @@ impl<R: Read + Seek> WorkbookPackage<R> {
         Ok(links)
     }
 
-    pub(super) fn layout(&mut self, sheet: &str) -> Result<SheetLayout, ImportError> {
-        let part = self.sheets.get(sheet).ok_or_else(|| damaged("a sheet has no part"))?;
+    pub(super) fn has_data(&mut self, sheet: &WorksheetPart) -> Result<bool, ImportError> {
         let mut layout = SheetLayout::default();
-        let (mut row, mut is_in_cell) = (0, false);
-        self.visit(self.part(part)?, |tag, element| {
-            match tag {
-                "row" => {
-                    row = attribute(element, "r").and_then(|it| it.parse().ok()).unwrap_or(row + 1);
-                    if !(1..=ROWS).contains(&row) {
-                        return Err(damaged("it has too many rows"));
-                    }
-                    layout.hidden_rows.extend(is_set(element, "hidden").then_some(row - 1));
-                }
-                "c" => layout.formulas.push(false),
-                // Rules for validation and colours have formulas, too.
-                "f" if is_in_cell => layout.formulas.last_mut().into_iter().for_each(|last| *last = true),
-                _ => {}
-            }
-            is_in_cell = tag == "c";
-            Ok(())
+        self.scan(self.part(&sheet.path)?, |event| {
+            layout.add(event)?;
+            Ok(if layout.has_found_data() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) })
+        })?;
+        Ok(layout.has_found_data())
+    }
+
+    /// Fails at the first row beyond the limit.
+    pub(super) fn layout(&mut self, sheet: &WorksheetPart) -> Result<SheetLayout, ImportError> {
+        let (mut layout, limits) = (SheetLayout::default(), self.limits);
+        self.scan(self.part(&sheet.path)?, |event| {
+            layout.add(event)?;
+            limits.check_rows(layout.filled_rows)?;
+            Ok(ControlFlow::Continue(()))
         })?;
         Ok(layout)
     }
 
-    pub(super) fn total_rows(&mut self, sheet: &str) -> Result<TotalRows, ImportError> {
-        let part = self.sheets.get(sheet).cloned().unwrap_or_default();
-        let (folder, name) = folder_and_name(&part);
+    pub(super) fn total_rows(&mut self, sheet: &WorksheetPart) -> Result<TotalRows, ImportError> {
+        let (folder, name) = folder_and_name(&sheet.path);
         let mut rows = TotalRows::default();
         if self.index_of(&format!("{folder}_rels/{name}.rels")).is_none() {
             return Ok(rows);
         }
         let links = self.links(folder, name)?.into_values().filter(|(kind, _)| kind.ends_with("/table"));
-        let tables: BTreeSet<_> = links.map(|(_, path)| resolved(&path)).collect();
-        let parts: Vec<_> = self.paths().enumerate().filter(|(_, path)| tables.contains(path)).collect();
-        for (index, _) in parts {
+        let tables: BTreeSet<_> = links.filter_map(|(_, path)| self.index_of(&resolved(&path))).collect();
+        for index in tables {
             self.visit(index, |tag, element| {
                 if tag == "table"
                     && attribute(element, "totalsRowCount").is_some_and(|count| count != "0")
@@ -238,17 +291,32 @@ impl<R: Read + Seek> WorkbookPackage<R> {
         index: usize,
         mut each: impl FnMut(&str, &BytesStart<'_>) -> Result<(), ImportError>,
     ) -> Result<(), ImportError> {
+        self.scan(index, |event| {
+            if let Event::Start(element) | Event::Empty(element) = event {
+                each(element.local_name().as_ref(), element)?;
+            }
+            Ok(ControlFlow::Continue(()))
+        })
+    }
+
+    /// Calls `each` with the XML events of a part, until it breaks.
+    fn scan(
+        &mut self,
+        index: usize,
+        mut each: impl FnMut(&Event<'_>) -> Result<ControlFlow<()>, ImportError>,
+    ) -> Result<(), ImportError> {
         let part = self.zip.by_index(index).map_err(damaged)?;
-        let mut xml = quick_xml::Reader::from_reader(BufReader::new(part));
+        let mut xml = quick_xml::Reader::from_reader(BufReader::new(part).take(LONGEST_EVENT));
         let mut buffer = Vec::new();
         loop {
             buffer.clear();
-            match xml.read_event_into(&mut buffer).map_err(damaged)? {
-                Event::Start(element) | Event::Empty(element) => {
-                    each(element.local_name().as_ref(), &element)?;
-                }
-                Event::Eof => return Ok(()),
-                _ => {}
+            xml.get_mut().set_limit(LONGEST_EVENT);
+            let event = xml.read_event_into(&mut buffer).map_err(damaged)?;
+            if xml.get_ref().limit() == 0 {
+                return Err(damaged("it has a text that is too long"));
+            }
+            if matches!(event, Event::Eof) || each(&event)?.is_break() {
+                return Ok(());
             }
         }
     }
@@ -270,7 +338,7 @@ fn resolved(path: &str) -> String {
     names.join("/").to_ascii_lowercase()
 }
 
-fn attribute(element: &BytesStart<'_>, name: &str) -> Option<String> {
+pub(super) fn attribute(element: &BytesStart<'_>, name: &str) -> Option<String> {
     let mut attributes = element.attributes();
     let found = attributes
         .with_checks(false)
@@ -279,6 +347,6 @@ fn attribute(element: &BytesStart<'_>, name: &str) -> Option<String> {
     Some(found.normalized_value(XmlVersion::Implicit1_0).ok()?.into_owned())
 }
 
-fn is_set(element: &BytesStart<'_>, name: &str) -> bool {
+pub(super) fn is_set(element: &BytesStart<'_>, name: &str) -> bool {
     matches!(attribute(element, name).as_deref(), Some("1" | "true"))
 }

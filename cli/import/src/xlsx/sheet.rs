@@ -6,15 +6,20 @@ use std::io::{Read, Seek};
 use std::mem;
 use std::str::FromStr;
 
-use calamine::{DataRef, Dimensions, Reader as _, Sheet, SheetType, SheetVisible, Xlsx};
+use calamine::{DataRef, Dimensions, Reader as _, Xlsx};
 
 use super::archive::SharedArchive;
 use super::cells::{CellReading, CellStyles};
-use super::package::{SheetLayout, WorkbookPackage, damaged};
+use super::layout::SheetLayout;
+use super::package::{WorkbookPackage, WorksheetPart, damaged};
 use super::sums;
+use crate::limits::{FileLimits, WIDEST};
 use crate::records::{CsvCell, RECORD_BYTES};
 use crate::source::{ImportError, quoted};
-use crate::spool::{RecordSpool, WIDEST};
+use crate::spool::RecordSpool;
+
+/// For how many sheets a refusal offers a command.
+const MOST_CHOICES: usize = 10;
 
 /// The user's answers to what a workbook leaves open. Without an answer, reading stops at the question.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -39,18 +44,39 @@ pub enum MergedCells {
     FirstRow,
 }
 
-/// Also returns whether the user has left open how to read the cells, although it matters for one of them.
+pub(crate) struct ReadSheet {
+    pub(crate) spool: RecordSpool,
+    /// Whether the user has left open how to read the cells, although it matters for one of them.
+    pub(crate) has_two_readings: bool,
+    /// Counted from 0. They may be empty, or lie beyond the last cell of the records.
+    pub(crate) hidden_columns: BTreeSet<usize>,
+}
+
+trait WorkbookFile: Read + Seek {}
+
+impl<T: Read + Seek> WorkbookFile for T {}
+
 pub(crate) fn read(
     file: impl Read + Seek,
     options: &WorkbookOptions,
+    limits: FileLimits,
     notes: &mut Vec<String>,
-) -> Result<(RecordSpool, bool), ImportError> {
+) -> Result<ReadSheet, ImportError> {
     let file = SharedArchive::new(file).map_err(damaged)?;
-    let mut package = WorkbookPackage::open(&file)?;
-    let mut workbook = Xlsx::new(&file).map_err(damaged)?;
-    let name = choose(&mut workbook, options.sheet.as_deref(), notes)?;
-    let SheetLayout { hidden_rows, formulas } = package.layout(&name)?;
-    let total_rows = package.total_rows(&name)?;
+    let mut package = WorkbookPackage::open(&file, limits)?;
+    let sheet = choose(&mut package, options.sheet.as_deref(), notes)?;
+    // This counts the rows, so it comes before the steps that unpack everything and load the texts.
+    let layout = package.layout(&sheet)?;
+    let hidden_columns = layout.hidden_columns();
+    let SheetLayout { hidden_rows, formulas, .. } = layout;
+    package.check_parts()?;
+    let total_rows = package.total_rows(&sheet)?;
+    let readable: Box<dyn WorkbookFile + '_> = match package.repaired_copy()? {
+        Some(copy) => Box::new(copy),
+        None => Box::new(&file),
+    };
+    let mut workbook = Xlsx::new(readable).map_err(damaged)?;
+    let name = sheet.name;
     let mut merged = workbook.merge_cells_by_sheet_name(&name).map_err(damaged)?;
     merged.sort_by_key(|range| Reverse(range.start));
     // Many cells can refer to one long text, so the records can be larger than the workbook.
@@ -62,6 +88,8 @@ pub(crate) fn read(
         covered: BTreeMap::new(),
         spool: RecordSpool::new()?,
         room,
+        limits,
+        count: 0,
     };
 
     let sums = if formulas.contains(&true) { sums::find(&mut workbook, &name) } else { Ok(Vec::new()) };
@@ -104,7 +132,7 @@ pub(crate) fn read(
     }
     rows.add(current, row)?;
     notes.extend(percentage.map(|at| format!("{} is a percentage; 19% is read as 0.19", address(at))));
-    Ok((rows.spool, has_two_readings))
+    Ok(ReadSheet { spool: rows.spool, has_two_readings, hidden_columns })
 }
 
 const UNCALCULATED: &str =
@@ -121,50 +149,51 @@ fn is_uncalculated(value: &DataRef<'_>, wants_calculation: bool) -> bool {
 }
 
 fn choose(
-    workbook: &mut Xlsx<impl Read + Seek>,
+    package: &mut WorkbookPackage<impl Read + Seek>,
     wanted: Option<&str>,
     notes: &mut Vec<String>,
-) -> Result<String, ImportError> {
-    let mut sheets = workbook.sheets_metadata().to_vec();
-    sheets.retain(|sheet| sheet.typ == SheetType::WorkSheet);
+) -> Result<WorksheetPart, ImportError> {
+    let sheets = package.sheets.clone();
     if let Some(wanted) = wanted {
         let found = sheets.iter().find(|sheet| sheet.name.to_lowercase() == wanted.to_lowercase());
         let missing = || format!("--sheet: there is no sheet {}, only {}", quoted(wanted), names(&sheets));
-        return Ok(found.ok_or_else(missing)?.name.clone());
+        return Ok(found.ok_or_else(missing)?.clone());
     }
     let (mut visible, mut hidden) = (Vec::new(), Vec::new());
     for sheet in sheets {
-        if has_values(workbook, &sheet.name).map_err(damaged)? {
-            if sheet.visible == SheetVisible::Visible { &mut visible } else { &mut hidden }.push(sheet);
+        if package.has_data(&sheet)? {
+            if sheet.is_hidden { &mut hidden } else { &mut visible }.push(sheet);
         }
     }
     match (&visible[..], &hidden[..]) {
-        ([only], []) => Ok(only.name.clone()),
+        ([only], []) => Ok(only.clone()),
         ([only], _) => {
             notes.push(format!(
                 "reading the sheet {}, and not the hidden {}",
                 quoted(&only.name),
                 names(&hidden)
             ));
-            Ok(only.name.clone())
+            Ok(only.clone())
         }
         ([], []) => Err("the workbook is empty".to_owned().into()),
-        ([], _) => Err(format!("only hidden sheets have data: {}; add --sheet NAME", names(&hidden)).into()),
-        _ => Err(format!("several sheets have data: {}; add --sheet NAME", names(&visible)).into()),
+        ([], _) => Err(needs_sheet("only hidden sheets have data", &hidden)),
+        _ => Err(needs_sheet("several sheets have data", &visible)),
     }
 }
 
-fn has_values(workbook: &mut Xlsx<impl Read + Seek>, sheet: &str) -> Result<bool, calamine::XlsxError> {
-    let mut cells = workbook.worksheet_cells_reader(sheet)?;
-    while let Some(cell) = cells.next_cell_with_formula_metadata()? {
-        if cell.value != DataRef::Empty || cell.formula.is_some() {
-            return Ok(true);
+fn needs_sheet(problem: &str, sheets: &[WorksheetPart]) -> ImportError {
+    let choices = sheets.iter().take(MOST_CHOICES).map(|WorksheetPart { name, .. }| {
+        // As a word of its own, such a name would be taken for a flag.
+        if name.starts_with('-') {
+            vec![format!("--sheet={name}")]
+        } else {
+            vec!["--sheet".to_owned(), name.clone()]
         }
-    }
-    Ok(false)
+    });
+    ImportError::needs(format!("{problem}: {}; add --sheet NAME", names(sheets)), choices)
 }
 
-fn names(sheets: &[Sheet]) -> String {
+fn names(sheets: &[WorksheetPart]) -> String {
     sheets.iter().map(|sheet| quoted(&sheet.name)).collect::<Vec<_>>().join(", ")
 }
 
@@ -183,6 +212,8 @@ struct SheetRows<'a> {
     covered: BTreeMap<u32, (Dimensions, CsvCell)>,
     spool: RecordSpool,
     room: u64,
+    limits: FileLimits,
+    count: u64,
 }
 
 impl SheetRows<'_> {
@@ -190,6 +221,9 @@ impl SheetRows<'_> {
         if cells.values().all(|cell| cell.text.trim().is_empty() && !cell.is_quoted) {
             return Ok(());
         }
+        // The layout has not counted the rows that have only formulas without results.
+        self.count += 1;
+        self.limits.check_rows(self.count)?;
         self.unmerge(row, &mut cells);
         let line = u64::from(row) + 1;
         match self.options.hidden_rows {
@@ -198,7 +232,10 @@ impl SheetRows<'_> {
             Some(HiddenRows::Skip) => return Ok(()),
             None => {
                 let flags = "--hidden-rows include or --hidden-rows skip";
-                return Err(format!("line {line} is hidden or filtered out; add {flags}").into());
+                return Err(ImportError::needs(
+                    format!("line {line} is hidden or filtered out; add {flags}"),
+                    [["--hidden-rows", "skip"], ["--hidden-rows", "include"]],
+                ));
             }
         }
         let size: usize = cells.values().map(|cell| cell.size() + 16).sum();

@@ -4,7 +4,7 @@ use import::{CellReading, CsvOptions};
 use proptest::prelude::{ProptestConfig, prop, proptest};
 use rust_xlsxwriter::Format;
 
-use crate::workbooks::{edited, read_as, saved, sheet, with_number};
+use crate::workbooks::{edited, paid, payment_sheet, read_as, saved, sheet, with_number};
 use crate::{assert_says, created, into, read};
 
 const ACCOUNTING: &str = r#"_("$"* #,##0.00_);_("$"* \(#,##0.00\);_("$"* "-"??_);_(@_)"#;
@@ -37,13 +37,14 @@ fn assert_means(format: &str, numbers: &[f64], expected: &str) {
 }
 
 #[test]
-fn a_column_with_several_currencies_or_units_gets_a_warning() {
+fn a_column_with_several_currencies_or_units_is_refused() {
     let mixed =
         column(&[(100.0, "[$€-407]#,##0.00"), (100.0, "[$$-409]#,##0.00"), (-100.0, "[$¥-411]#,##0")]);
     let numbers = |file: &[u8]| into("id LONG; the_value DOUBLE", file, &CsvOptions::default());
-    let warning = r#"warning: column the_value: "100.00 €" in line 4 and "100.00 $" in line 5 have different currencies"#;
-    assert_says(&numbers(&mixed), warning);
-    assert_eq!(inferred(&mixed), "DECIMAL(18,2) 100.00|100.00|-100.00");
+    let refusal =
+        r#"column the_value: "100.00 €" in line 4 and "100.00 $" in line 5 have different currencies"#;
+    assert!(numbers(&mixed).starts_with(refusal), "{}", numbers(&mixed));
+    assert_says(&inferred(&mixed), "have different currencies");
     assert_eq!(read_as("STRING", &mixed), "1|€100.00\n2|$100.00\n3|-¥100");
     for (one, other) in [
         (ACCOUNTING, r#"#,##0.00\ "zł""#),
@@ -58,7 +59,7 @@ fn a_column_with_several_currencies_or_units_gets_a_warning() {
     let euros = column(&[(5.0, "[$€-407]0"), (6.0, r#"0.00\ "EUR""#), (7.0, "General")]);
     let rows = into("id LONG; the_value LONG", &euros, &CsvOptions::default());
     assert_says(&rows, "the currency € is not stored");
-    assert!(rows.ends_with("\n1|5\n2|6\n3|7") && !rows.contains("warning"), "{rows}");
+    assert!(rows.ends_with("\n1|5\n2|6\n3|7"), "{rows}");
     assert_means("[$¥-411]#,##0", &[1e10], "DECIMAL(18,2) 10000000000.00");
 }
 
@@ -150,6 +151,50 @@ fn a_quantity_keeps_its_value_however_it_is_shown() {
     }
     let options = CsvOptions { nulls: vec!["-1.00".into()], ..CsvOptions::default() };
     assert_eq!(read("DOUBLE".parse().unwrap(), with_number(-1.0, ACCOUNTING), &options), "1");
+}
+
+#[test]
+fn a_tiny_number_is_zero_only_if_a_subtraction_has_left_it() {
+    for tiny in [1.234_567_890_123e-10, -6.626_070_150_123_4e-34, 1.234_567_890_123e-60] {
+        let row = read_as("DOUBLE", &with_number(tiny, "0.00"));
+        assert_eq!(row.strip_prefix("1|").unwrap().parse::<f64>().unwrap(), tiny);
+    }
+    for residue in [0.1 + 0.2 - 0.3, 5.551_115_123_125_78e-17, 1_000.1 - 1_000.0 - 0.1] {
+        assert_eq!(read_as("STRING", &with_number(residue, "0.00")), "1|0.00", "{residue}");
+    }
+    // Stored keys depend on the plain reading.
+    let mut options = CsvOptions::default();
+    options.workbook.cells = Some(CellReading::Plain);
+    assert_eq!(
+        read("STRING".parse().unwrap(), with_number(1.234_567_890_123e-10, "0.00"), &options),
+        "1|0.00"
+    );
+}
+
+#[test]
+fn an_amount_is_paid_only_if_the_sheet_shows_it_in_full() {
+    let number = |format: &str| {
+        let mut sheet = payment_sheet();
+        sheet.write_number_with_format(1, 1, 1_234.5, &Format::new().set_num_format(format)).unwrap();
+        paid(&saved([sheet]))
+    };
+    for format in ["General", "@", "#,##0.00", "0.0;;;", "0.0000E+00"] {
+        assert_eq!(number(format).unwrap(), "1234.5", "{format}");
+    }
+    for format in ["0", "#,##0.0,", "0.0E+00", ";;;", r#"[>1000]"many";0.00"#] {
+        assert_says(&number(format).unwrap_err(), "show");
+    }
+    let text = |format: &str| {
+        let mut sheet = payment_sheet();
+        sheet.write_string_with_format(1, 1, "10", &Format::new().set_num_format(format)).unwrap();
+        paid(&saved([sheet]))
+    };
+    for format in [";;", ";;;@", ";;;General"] {
+        assert_eq!(text(format).unwrap(), "10", "{format}");
+    }
+    for format in [";;;", r#"0;0;0;"none""#] {
+        assert_says(&text(format).unwrap_err(), "show");
+    }
 }
 
 #[test]

@@ -2,12 +2,15 @@
 
 use std::io::{Cursor, Read as _, Write as _};
 
-use import::{CsvOptions, DecimalSign, HiddenRows, MergedCells, WorkbookOptions, WorkbookWriter};
+use import::{
+    CsvOptions, DecimalSign, HiddenRows, MergedCells, PaymentList, PaymentOptions, TableFile,
+    WorkbookOptions, WorkbookWriter,
+};
 use proptest::prelude::{ProptestConfig, any, prop, proptest};
 use rust_xlsxwriter::{Format, Formula, Workbook, Worksheet};
 use txfamilies::container::{ColumnType, Value, timestamp};
 use zip::write::SimpleFileOptions;
-use zip::{ZipArchive, ZipWriter};
+use zip::{CompressionMethod, ZipArchive, ZipWriter};
 
 use crate::{assert_says, read};
 
@@ -43,6 +46,38 @@ pub(crate) fn edited(workbook: &[u8], from: &str, to: &str) -> Vec<u8> {
         new.write_all(xml.replace(from, to).as_bytes()).unwrap();
     }
     new.finish().unwrap().into_inner()
+}
+
+fn with_part(workbook: Vec<u8>, path: &str, content: &str) -> Vec<u8> {
+    let mut zip = ZipWriter::new_append(Cursor::new(workbook)).unwrap();
+    zip.start_file(path, SimpleFileOptions::default()).unwrap();
+    zip.write_all(content.as_bytes()).unwrap();
+    zip.finish().unwrap().into_inner()
+}
+
+/// A list with one payment of 10, whose amount is in B2.
+pub(crate) fn payment_sheet() -> Worksheet {
+    let mut sheet = Worksheet::new();
+    sheet.write_row(0, 0, ["to", "amount", "id"]).unwrap();
+    sheet.write_row(1, 0, ["a", "10", "R-1"]).unwrap();
+    sheet
+}
+
+/// The faults of a list of payments if there are any, or else its amounts.
+pub(crate) fn paid(file: &[u8]) -> Result<String, String> {
+    let options =
+        PaymentOptions { coin: "DEC".into(), decimals: 7, most_lines: 100, ..PaymentOptions::default() };
+    let list = PaymentList::read(Cursor::new(file), &options).map_err(|error| error.to_string())?;
+    if !list.faults.is_empty() {
+        return Err(list.faults.into_iter().map(|fault| fault.message).collect::<Vec<_>>().join("\n"));
+    }
+    Ok(list.rows.into_iter().map(|row| row.amount.unwrap().to_string()).collect::<Vec<_>>().join("|"))
+}
+
+/// The flags that the refusal of a workbook offers.
+fn choices(file: &[u8]) -> Vec<String> {
+    let error = TableFile::open(Cursor::new(file), &CsvOptions::default()).err().unwrap();
+    error.choices().iter().map(|words| words.join(" ")).collect()
 }
 
 pub(crate) fn read_as(kind: &str, file: &[u8]) -> String {
@@ -135,11 +170,106 @@ fn the_user_chooses_among_sheets() {
     let named = |name: &str| WorkbookOptions { sheet: Some(name.to_owned()), ..WorkbookOptions::default() };
     let file = saved([Worksheet::new(), sheet(1), sheet(2)]);
     assert_eq!(read_as("LONG", &file), r#"several sheets have data: "Sheet2", "Sheet3"; add --sheet NAME"#);
+    assert_eq!(choices(&file), ["--sheet Sheet2", "--sheet Sheet3"]);
+    assert_eq!(choices(&saved((0..11).map(|_| sheet(1)))).len(), 10);
     assert_eq!(strings(&file, named("sheet3")), "1\n2");
     assert_says(&strings(&file, named("May")), r#"there is no sheet "May", only "Sheet1""#);
     let mut hidden = sheet(2);
     hidden.set_hidden(true);
     assert_eq!(read_as("LONG", &saved([Worksheet::new(), hidden, sheet(1)])), "1");
+
+    let mut hidden = sheet(2);
+    hidden.set_name("-old-").unwrap().set_hidden(true);
+    let file = saved([Worksheet::new(), hidden]);
+    assert_eq!(read_as("LONG", &file), r#"only hidden sheets have data: "-old-"; add --sheet NAME"#);
+    assert_eq!(choices(&file), ["--sheet=-old-"]);
+}
+
+#[test]
+fn sheets_for_macros_and_dialogs_are_passed_over() {
+    let file = saved([sheet(2)]);
+    let listing = |attributes: &str| {
+        edited(&file, "<sheets>", &format!(r#"<sheets><sheet name="Macro1" sheetId="9" {attributes}/>"#))
+    };
+    for module in [r#"state="veryHidden" r:id="""#, r#"state="veryHidden""#] {
+        assert_eq!(read_as("LONG", &listing(module)), "1\n2", "{module}");
+    }
+    // These may have had data.
+    for lost in [r#"r:id="""#, r#"state="veryHidden" r:id="rId99""#] {
+        assert_says(&read_as("LONG", &listing(lost)), "a sheet has no part of its own");
+    }
+    let microsoft = "http://schemas.microsoft.com/office/2006/relationships";
+    let standard = "http://schemas.openxmlformats.org/officeDocument/2006/relationships";
+    for (schema, kind, root) in [
+        (microsoft, "xlMacrosheet", "macrosheet"),
+        (microsoft, "xlIntlMacrosheet", "macrosheet"),
+        (standard, "dialogsheet", "dialogsheet"),
+    ] {
+        let link =
+            format!(r#"<Relationship Id="rId99" Type="{schema}/{kind}" Target="{root}s/sheet1.xml"/>"#);
+        let linked =
+            edited(&listing(r#"r:id="rId99""#), "</Relationships>", &format!("{link}</Relationships>"));
+        let content = format!("<{root}><sheetData><row><c><f>RETURN()</f></c></row></sheetData></{root}>");
+        let whole = with_part(linked, &format!("xl/{root}s/sheet1.xml"), &content);
+        assert_eq!(read_as("LONG", &whole), "1\n2", "{kind}");
+    }
+}
+
+#[test]
+fn a_hidden_column_is_read_only_on_request() {
+    let mut filled = sheet(1);
+    filled.write(3, 1, 5).unwrap();
+    let file = saved([filled]);
+    let with_columns =
+        |columns: &str| edited(&file, "<sheetData>", &format!("<cols>{columns}</cols><sheetData>"));
+    let mapped = vec![("The Value".to_owned(), "the_value".parse().unwrap())];
+    let mapping = CsvOptions { mapped, ..CsvOptions::default() };
+    for columns in [
+        r#"<col min="2" max="2" width="9" hidden="1"/>"#,
+        r#"<col min="2" max="2" width="0"/>"#,
+        r#"<col min="2" max="16384" hidden="true"/><col min="2" max="2" hidden="1"/>"#,
+    ] {
+        let file = with_columns(columns);
+        let refusal = read_as("LONG", &file);
+        assert_says(&refusal, "The Value");
+        assert_says(&refusal, "--ignore");
+        assert_eq!(read(ColumnType::Long, file, &mapping), "1|5", "{columns}");
+    }
+    let unused = r#"<col min="1" max="2" width="0.5" hidden="0"/><col min="3" max="16384" hidden="1"/>"#;
+    assert_eq!(read_as("LONG", &with_columns(unused)), "1|5");
+}
+
+#[test]
+fn a_list_of_payments_is_refused_at_the_first_row_beyond_the_limit() {
+    let file = saved([payment_sheet()]);
+    let with_rows = |rows: String| edited(&file, "</sheetData>", &format!("{rows}</sheetData>"));
+    // Reading never reaches the broken XML at the end.
+    let long = with_rows("<row><c><v>1</v></c></row>".repeat(100_099) + "</broken>");
+    assert_says(&paid(&long).unwrap_err().replace(',', ""), "100100");
+    let padded = with_rows(r#"<row><c t="str"><v></v></c></row>"#.repeat(100_099));
+    assert_eq!(paid(&padded).unwrap(), "10");
+}
+
+#[test]
+fn the_sizes_that_an_archive_states_are_checked_first_and_are_binding() {
+    // Without this part, the ratio to the size of the file would be the lower limit.
+    let mut zip = ZipWriter::new_append(Cursor::new(saved([payment_sheet()]))).unwrap();
+    let stored = SimpleFileOptions::default().compression_method(CompressionMethod::Stored);
+    zip.start_file("xl/media/image1.png", stored).unwrap();
+    zip.write_all(&vec![0; 3 << 20]).unwrap();
+    let file = zip.finish().unwrap().into_inner();
+    assert_eq!(paid(&file).unwrap(), "10");
+    for (part, size, words) in [
+        ("xl/worksheets/sheet1.xml", 257_u32 << 20, "unpacks to more than 256 MiB"),
+        ("xl/sharedStrings.xml", 65 << 20, "unpacks to more than 64 MiB"),
+        ("xl/media/image1.png", 1, "damaged"),
+    ] {
+        let entry =
+            ZipArchive::new(Cursor::new(&file)).unwrap().by_name(part).unwrap().central_header_start();
+        let mut forged = file.clone();
+        forged[entry as usize + 24..][..4].copy_from_slice(&size.to_le_bytes());
+        assert_says(&paid(&forged).unwrap_err(), words);
+    }
 }
 
 #[test]
@@ -148,6 +278,9 @@ fn the_user_decides_about_hidden_rows_and_merged_cells() {
     filtered.set_row_hidden(1).unwrap().set_row_hidden(3).unwrap();
     let file = saved([filtered]);
     assert_says(&read_as("LONG", &file), "line 4 is hidden or filtered out; add --hidden-rows");
+    assert_eq!(choices(&file), ["--hidden-rows skip", "--hidden-rows include"]);
+    let flat = edited(&saved([sheet(2)]), r#"<row r="5""#, r#"<row r="5" ht="0" customHeight="1""#);
+    assert_says(&read_as("LONG", &flat), "line 5 is hidden or filtered out");
     for (choice, rows) in [(HiddenRows::Include, "1\n2"), (HiddenRows::Skip, "2")] {
         assert_eq!(strings(&file, WorkbookOptions { hidden_rows: Some(choice), ..Default::default() }), rows);
     }
@@ -178,6 +311,8 @@ fn the_work_follows_the_size_of_the_file() {
     assert_says(&read_as("LONG", &stray), "the cell XFD1048576 is beyond column 1024");
     let bomb = edited(&file, "<sheetData>", &format!("<sheetData>{}", " ".repeat(40 << 20)));
     assert_says(&read_as("LONG", &bomb), "the workbook unpacks to more than");
+    let long = edited(&file, "<sheetData>", &format!("<sheetData>{}", " ".repeat(17 << 20)));
+    assert_says(&read_as("LONG", &long), "a text that is too long");
     assert_says(&read_as("LONG", &with_number(1.0, &"[".repeat(256))), "its styles are too large");
     assert_says(&read_as("LONG", &file[..file.len() / 2]), "damaged or cut off");
 }

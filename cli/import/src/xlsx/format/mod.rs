@@ -11,6 +11,8 @@ pub(super) struct CellFormat {
     sections: Vec<FormatSection>,
     /// The section for text.
     pub(super) text: Option<FormatSection>,
+    /// Whether that section shows nothing or only its own words, as in `;;;`.
+    pub(super) hides_text: bool,
     general: FormatSection,
 }
 
@@ -26,10 +28,15 @@ pub(super) struct Appearance<'a> {
 
 impl CellFormat {
     pub(super) fn new(code: &str) -> Self {
+        // A style without a code shows everything, unlike an empty section.
+        if code.is_empty() {
+            return Self::default();
+        }
         let codes = syntax::sections(code);
         let is_alone = codes.len() == 1;
         let mut sections: Vec<_> = codes.into_iter().map(|code| FormatSection::new(code, is_alone)).collect();
         let text = sections.pop_if(|last| last.form == SectionForm::Text);
+        let hides_text = sections.get(3).is_some_and(|fourth| fourth.form == SectionForm::Words);
         sections.truncate(3);
         // Words that change with the number tell its sign or size, as in `0 "CR";0 "DR"`, and are no unit.
         let mut units = sections.iter().filter(|it| it.has_firm_place).map(|it| &it.unit);
@@ -40,7 +47,7 @@ impl CellFormat {
                 section.is_name &= has_conditions;
             }
         }
-        Self { sections, text, general: FormatSection::default() }
+        Self { sections, text, hides_text, general: FormatSection::default() }
     }
 
     pub(super) fn is_percentage(&self) -> bool {

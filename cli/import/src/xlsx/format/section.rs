@@ -41,7 +41,11 @@ pub(crate) struct FormatSection {
     pub(crate) decimals: usize,
     /// How many decimals can be shown, if the format limits them.
     pub(crate) most_decimals: Option<usize>,
+    /// How many significant digits can be shown, if the format has an exponent.
+    pub(crate) most_digits: Option<usize>,
     pub(crate) is_percentage: bool,
+    /// Whether it shows the number in thousands or millions, as `#,##0,` does.
+    pub(crate) is_scaled: bool,
     /// What the literal text says about the number, such as `€` or `kg`.
     pub(crate) unit: Option<String>,
     /// Whether a word before a whole number makes it the name of something, as in `Week 5`.
@@ -98,6 +102,8 @@ impl FormatSection {
         }
         self.most_decimals = (!signs.contains('e') && !digits.contains(&General))
             .then(|| fraction.bytes().filter(|sign| b"0#?".contains(sign)).count());
+        self.most_digits =
+            signs.split_once('e').map(|(mantissa, _)| mantissa.matches(['0', '#', '?']).count());
         self.has_firm_place = signs.contains(['0', '#']) || digits.contains(&General);
         let is_whole = !self.is_percentage && !signs.contains(['.', ',', 'e']) && !is_fraction(digits);
         // A plus that no section for negative numbers answers begins a telephone number.
@@ -113,8 +119,8 @@ impl FormatSection {
         let words = sample.map_or_else(|| self.words(), |it| it.unit);
         self.currency = self.currency.or_else(|| words.as_deref().and_then(currency_in).map(str::to_owned));
         // A comma after the digits divides by 1,000, so the `K` of `0,"K"` is no unit of the value.
-        let is_scaled = self.is_percentage || signs.ends_with(',') || signs.contains(",.");
-        self.unit = if is_scaled { self.currency.clone() } else { words };
+        self.is_scaled = signs.ends_with(',') || signs.contains(",.");
+        self.unit = if self.is_scaled || self.is_percentage { self.currency.clone() } else { words };
         self.is_name = is_whole
             && self.currency.is_none()
             && self.before.contains(|it: char| it.is_alphabetic() || it == '#');
