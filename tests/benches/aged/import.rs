@@ -29,8 +29,9 @@ pub(crate) fn measure(setup: &Setup) -> Result<Measured> {
     let (mut status, stopwatch) = (watched.client.status(), watched.machine.stopwatch());
     let (first_height, mut changed_at) = (watched.client.head().height, Instant::now());
     let mut longest_pause = Duration::ZERO;
-    let script =
-        format!("dgt container import {ORDERS} rows.csv --key owner.priv && echo imported everything");
+    let script = format!(
+        "dgt container import {ORDERS} rows.csv --replace --key owner.priv && echo imported everything"
+    );
     let is_finished = Script::spawn(&user, &script, setup.patience)?.wait_until(|import| {
         let newer = watched.client.status();
         longest_pause = longest_pause.max(changed_at.elapsed());

@@ -1,19 +1,20 @@
 //! The first phase of an import: decides which rows to send. Nothing here writes to the ledger.
 
-use anyhow::{Result, bail, ensure};
+use anyhow::{Error, Result, anyhow, bail};
 use import::{SourceRow, StagedRow, StagedRows, Staging};
 use ledger_types::{Address, Hash};
 use serde::Serialize;
 use txfamilies::container::{Definition, Row, RowError, StoredRow};
 
+use super::conflicts::{Conflict, Conflicts};
 use super::existing::{ExistingRow, ExistingRows};
 use super::failover::Failover;
 use super::holding::SlipGuard;
 use super::omitted::{Omission, OmissionFlags};
-use super::rejects::RejectsFile;
+use super::rejects::{RejectsFile, unused_name};
 use crate::ask::{NoDoubt, confirm, tell, unasked, warn};
 use crate::output::progress::Progress;
-use crate::output::{printable, rows_text};
+use crate::output::{command_with, printable, rows_text};
 
 /// The maximum number of bad lines to report when the import fails.
 const EXPLAINED: u64 = 20;
@@ -30,19 +31,16 @@ pub(super) struct SkippedRows {
 pub(super) struct CheckedRows {
     pub(super) staged: StagedRows,
     pub(super) skipped: SkippedRows,
-    /// Whether the checks hold only as long as nobody else writes these rows.
     pub(super) guard: Guard,
-    /// Whether they hold only as long as the container gets no further column.
-    pub(super) relies_on_columns: bool,
 }
 
-/// What an import has concluded from the rows that it has read.
+/// What must still hold when an import's rows are written.
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum Guard {
     Nothing,
-    /// It erases no value by omitting its column, or has merged those values into its own.
-    Omission,
-    /// It changes none of them.
+    /// The stored rows are the versions with which the import has merged its own, and there is no further column.
+    Merge,
+    /// No row has one of their keys.
     Protection,
 }
 
@@ -54,8 +52,9 @@ pub(super) struct RowChecker<'a> {
     staged: StagedRows,
     skipped: SkippedRows,
     progress: Progress,
-    /// The reason why existing rows must not be changed, or `None` if changing them is allowed.
+    /// The reason why not even `--merge` or `--replace` may change existing rows, if there is one.
     protection: Option<String>,
+    conflicts: Conflicts,
     omission: Omission<'a>,
     slips: Option<SlipGuard<'a>>,
     /// The first possible slip with its line, and how many rows have one.
@@ -73,13 +72,14 @@ impl<'a> RowChecker<'a> {
         now_ms: u64,
         rejects: Option<&'a mut RejectsFile>,
     ) -> Result<Self> {
-        let (skipped, progress) = Default::default();
+        let (skipped, progress, conflicts) = Default::default();
         let protection = definition.options.insert_only.then(|| "is insert-only".to_owned());
         let omission = Omission::new(definition, OmissionFlags::default(), Vec::new());
         let staged = StagedRows::new()?;
         Ok(Self {
             definition,
             protection,
+            conflicts,
             now_ms,
             rejects,
             staged,
@@ -169,7 +169,6 @@ impl<'a> RowChecker<'a> {
             }
             Ok(None) => {}
         }
-        self.omission.note_absent(absent);
         let address = definition.row_address(&definition.schema.key_of(&values));
         let row = StoredRow { drops: definition.drops, values };
         let problem = match self.staged.add_if_absent(&address, &row, line, key_times, absent)? {
@@ -190,12 +189,16 @@ impl<'a> RowChecker<'a> {
     /// `stored` is the container as the ledger has it.
     pub(super) fn finish(mut self, nodes: &Failover, stored: &Definition) -> Result<CheckedRows> {
         self.progress.clear();
-        ensure!(
-            self.skipped.bad == 0 || self.rejects.is_some() || self.has_reported,
-            "found errors in {}, so nothing was imported; correct them, or add --rejects FILE to import the valid \
-             rows and write the invalid rows to FILE",
-            rows_text(self.skipped.bad)
-        );
+        if self.skipped.bad > 0 && self.rejects.is_none() && !self.has_reported {
+            return Err(self.bad_lines_error());
+        }
+        let compared = self.skip_unchanged(nodes, stored);
+        self.progress.clear();
+        compared?;
+        self.conflicts.check(stored)?;
+        if self.omission.merges() {
+            self.staged.try_for_each(|line, row| self.omission.check_merged(line, &row))?;
+        }
         if let Some((first, rows)) = &self.doubts {
             warn(
                 NoDoubt::Asked,
@@ -203,26 +206,36 @@ impl<'a> RowChecker<'a> {
             );
             (if self.is_rehearsal { unasked } else { confirm })("Publish them?")?;
         }
-        let compared = self.skip_unchanged(nodes, stored);
-        self.progress.clear();
-        compared?;
-        if self.omission.merges() {
-            self.staged.try_for_each(|line, row| self.omission.check_merged(line, &row))?;
-        }
+        let guard = self.guard();
+        Ok(CheckedRows { staged: self.staged, skipped: self.skipped, guard })
+    }
+
+    fn bad_lines_error(&self) -> Error {
+        let file = unused_name();
+        let found = format!("found errors in {}, so nothing was imported", rows_text(self.skipped.bad));
+        let choice = format!("Correct them, or import the valid rows and write the invalid rows to {file}");
+        // The two flags exclude each other.
         if self.is_rehearsal {
-            self.omission.rehearse_losses()?;
-        } else {
-            self.omission.confirm_losses()?;
+            return anyhow!("{found}. {choice}, with --rejects {file} in place of --dry-run");
         }
-        let guard = match self.protection {
-            // The ledger itself protects those.
-            _ if self.definition.options.insert_only && !self.omission.merges() => Guard::Nothing,
-            Some(_) => Guard::Protection,
-            None if self.omission.merges() || self.omission.relies_on_old_rows() => Guard::Omission,
-            None => Guard::Nothing,
-        };
-        let relies_on_columns = self.omission.relies_on_columns();
-        Ok(CheckedRows { staged: self.staged, skipped: self.skipped, guard, relies_on_columns })
+        anyhow!("{found}. {choice}:\n  {}", command_with(&["--rejects", file.as_str()]))
+    }
+
+    fn may_change_rows(&self) -> bool {
+        self.protection.is_none() && (self.omission.merges() || self.omission.replaces())
+    }
+
+    fn guard(&self) -> Guard {
+        if self.definition.options.insert_only && !self.omission.merges() {
+            // The ledger itself protects those rows.
+            Guard::Nothing
+        } else if !self.may_change_rows() {
+            Guard::Protection
+        } else if self.omission.merges() {
+            Guard::Merge
+        } else {
+            Guard::Nothing
+        }
     }
 
     /// Removes staged rows that already exist on the ledger with the same values, so that a repeated import sends only
@@ -247,22 +260,30 @@ impl<'a> RowChecker<'a> {
     fn compare(&mut self, address: &Address, old: Option<Row>, version: Hash) -> Result<()> {
         let name = &self.definition.name;
         let Some(StagedRow { line, row: mut new, absent }) = self.staged.get(address)? else { return Ok(()) };
-        self.omission.note_absent(&absent);
-        match &old {
-            Some(old) => self.omission.meet(&mut new.values, &absent, old),
-            None => self.omission.meet_unreadable(&absent)?,
+        if !self.omission.replaces() {
+            self.conflicts.omits_values |= match &old {
+                Some(old) => self.omission.fill(&mut new.values, &absent, old),
+                None => {
+                    self.omission.check_unreadable(&absent)?;
+                    self.omission.omits_columns() || !absent.is_empty()
+                }
+            };
         }
-        if old.is_some_and(|old| old == new.values) {
+        if old.as_ref() == Some(&new.values) {
             self.staged.remove(address)?;
-        } else if self.protection.is_some() && self.is_second {
+        } else if self.may_change_rows() {
+            if self.omission.merges() {
+                self.staged.set_merged(address, &new, version)?;
+            }
+        } else if self.is_second {
             bail!(
                 "line {line} would change a row that another writer has just written to {name}. Wait until \
                  that writer has finished, then run the import again"
             );
         } else if let Some(reason) = &self.protection {
             bail!("line {line} would change a row, but {name} {reason}; nothing was imported");
-        } else if self.omission.needs_old_rows() || self.omission.merges() {
-            self.staged.set_merged(address, &new, version)?;
+        } else {
+            self.conflicts.add(Conflict { line, new: new.values, old });
         }
         Ok(())
     }

@@ -257,8 +257,8 @@ impl PutRow {
         let old = reads.then(|| ExistingRow::read(&writer.nodes, definition, address, now_ms));
         let (old, version) = old.transpose()?.flatten().map(|it| (it.values, it.version)).unzip();
         match old.as_ref().filter(|_| omission.needs_old_rows()) {
-            Some(Some(old)) => omission.meet(&mut row, &[], old),
-            Some(None) => omission.meet_unreadable(&[])?,
+            Some(Some(old)) => omission.meet(&mut row, old),
+            Some(None) => omission.meet_unreadable()?,
             None => {}
         }
         let row = schema.check_row_after(row, old.iter().flatten().next().map_or(&[], Vec::as_slice))?;

@@ -12,8 +12,8 @@ use crate::output::rows_text;
 const COUNTED_ROWS: u64 = 100_000;
 
 pub(super) enum Erasure<'a> {
-    /// `put` or `import` changes the values in so many rows.
-    Replace(&'a Identifier, u64),
+    /// `put` changes the values of a row.
+    Replace(&'a Identifier),
     Delete(&'a Identifier),
     /// Rows will expire at this age, in milliseconds, which is lower than before.
     Expire(&'a ContainerWriter, &'a Definition, u64),
@@ -23,15 +23,8 @@ pub(super) enum Erasure<'a> {
 impl Erasure<'_> {
     /// Warns, and asks a person at a terminal.
     pub(super) fn confirm(&self) -> Result<()> {
-        self.warn()?;
-        confirm("Erase them?")
-    }
-
-    pub(super) fn warn(&self) -> Result<()> {
         let (what, flag) = match *self {
-            Self::Replace(name, rows) => {
-                (format!("the old private values of {} of {name}", rows_text(rows)), "--replace")
-            }
+            Self::Replace(name) => (format!("the old private values of 1 row of {name}"), "--replace"),
             Self::Delete(name) => (format!("the private values of 1 row of {name}"), "--force"),
             Self::Expire(writer, container, age_ms) => {
                 let limit = writer.now_ms().cast_signed().saturating_sub_unsigned(age_ms);
@@ -53,7 +46,7 @@ impl Erasure<'_> {
             NoDoubt::Asked,
             format_args!("all holders will permanently erase {what}; pass {flag} to skip this warning"),
         );
-        Ok(())
+        confirm("Erase them?")
     }
 }
 

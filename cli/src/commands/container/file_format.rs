@@ -50,19 +50,29 @@ pub(super) struct CsvFlags {
     /// meant.
     #[arg(long)]
     times_in_order: bool,
-    /// The character encoding, such as windows-1250, shift_jis or cp850 [default: UTF-8, UTF-16 or Windows-1252, as detected].
+    /// The character encoding, such as windows-1252, windows-1250 or shift_jis [default: UTF-8, unless the file has a
+    /// byte order mark].
     #[arg(long, value_name = "NAME")]
     encoding: Option<TextEncoding>,
+    /// Accept quoted cells whose lines look like whole rows. Without this flag, they are refused as stray quotes.
+    #[arg(long)]
+    multiline_cells: bool,
+    /// Store cells such as 007 as numbers in this column, without their leading zeros; may be repeated. Without this
+    /// flag, they are refused.
+    #[arg(long, value_name = "COLUMN", value_parser = column)]
+    drop_zeros: Vec<Identifier>,
     /// Treat this text, such as N/A, as NULL; may be repeated.
     #[arg(long, value_name = "TEXT", allow_hyphen_values = true)]
     null: Vec<String>,
     /// A constant value for a column that is missing from the file; may be repeated.
     #[arg(long, value_name = "COLUMN=VALUE", value_parser = named::<String>)]
     set: Vec<(Identifier, String)>,
-    /// Import the CSV column with this heading into a container column with a different name; may be repeated.
+    /// Import the file's column with this heading, or with a letter such as D:D, into this column of the container; may
+    /// be repeated. A hidden column is imported only if this flag names it.
     #[arg(long, value_name = "HEADING=COLUMN", value_parser = mapping)]
     map: Vec<(String, Identifier)>,
-    /// Skip the CSV column with this heading; may be repeated.
+    /// Skip the file's column with this heading, or with a letter such as D:D; may be repeated. A hidden column stops
+    /// the import until this flag or --map names it.
     #[arg(long, value_name = "HEADING")]
     ignore: Vec<String>,
     /// Skip all columns of the file that the container does not have.
@@ -71,7 +81,8 @@ pub(super) struct CsvFlags {
     /// The line of the header; the text above it is skipped [default: detected].
     #[arg(long, value_name = "NUMBER", conflicts_with = "columns")]
     header_line: Option<u64>,
-    /// What to do with totals, and with notes below the table: skip or keep [default: stop or warn].
+    /// What to do with totals, and with notes below the table: skip or keep [default: skip a workbook's own totals,
+    /// and stop at others].
     #[arg(long, value_name = "ACTION")]
     totals: Option<TotalLines>,
     /// Fill the key column that is missing from the file with row numbers. A key column named row_no is filled
@@ -130,6 +141,8 @@ impl CsvFlags {
             header_line: self.header_line,
             totals: self.totals,
             rejects_lines: false,
+            has_multiline_cells: self.multiline_cells,
+            drops_zeros: self.drop_zeros,
             nulls: self.null,
             headings: self.columns,
             mapped: self.map,

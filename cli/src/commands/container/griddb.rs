@@ -14,6 +14,7 @@ use super::checking::{CheckedRows, RowChecker};
 use super::edit::pair;
 use super::holding::check_not_private;
 use super::names::new_name;
+use super::omitted::OmissionFlags;
 use super::rejects::RejectsFile;
 use super::target::ImportTarget;
 use super::upload::{ImportTotals, upload};
@@ -76,7 +77,7 @@ impl ExportImport {
         out: &mut dyn Write,
         writer: &ContainerWriter,
         options: &CsvOptions,
-        flags: &ExportFlags,
+        (flags, omission): (&ExportFlags, OmissionFlags),
         rejects: Option<PathBuf>,
         totals: &mut ImportTotals,
     ) -> Result<()> {
@@ -100,6 +101,7 @@ impl ExportImport {
             |container: &ExportedContainer, target: &ImportTarget, is_again| -> Result<CheckedRows> {
                 let has_reported = is_again && rejects.is_some();
                 let mut checker = RowChecker::new(&target.definition, writer.now_ms(), rejects.as_mut())?;
+                checker.omit(omission, Vec::new());
                 if has_reported {
                     checker.skip_reported_lines();
                 }
@@ -120,7 +122,7 @@ impl ExportImport {
             let definition = target.create_if_missing(out, writer)?;
             let recheck = |staged| {
                 let checker = RowChecker::new(&definition, writer.now_ms(), None)?;
-                let mut checker = checker.again(staged, Default::default(), Vec::new());
+                let mut checker = checker.again(staged, omission, Vec::new());
                 if container.table.numbers_rows() {
                     checker.protect_existing_rows(KEYLESS);
                 }

@@ -3,10 +3,10 @@
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context as _, Error, Result, bail, ensure};
+use anyhow::{Context as _, Error, Result, anyhow, bail, ensure};
 use clap::Args;
 use dgt_client::api::Row;
-use import::{CellReading, CsvOptions, CsvTable, InferredSchema, TableFile};
+use import::{CellReading, CsvOptions, CsvTable, FileLimits, InferredSchema, TableFile};
 use txfamilies::container::limits::ROWS_PER_TRANSACTION;
 use txfamilies::container::{ColumnType, Identifier, TableOptions};
 
@@ -16,7 +16,7 @@ use super::failover::BulkSigning;
 use super::file_format::{CsvFlags, TimeFlags};
 use super::griddb::{ExportFlags, ExportImport};
 use super::holding::{PublishFlag, SlipGuard, check_not_private};
-use super::inferring::{CreationFlags, column_list};
+use super::inferring::{CreationFlags, chosen_numbers, column_list};
 use super::names::new_name;
 use super::omitted::OmissionFlags;
 use super::plain_keys::Readings;
@@ -24,10 +24,10 @@ use super::rejects::RejectsFile;
 use super::target::ImportTarget;
 use super::upload::{ImportTotals, upload};
 use super::writer::{ContainerWriter, Needs};
-use crate::ask::{NoDoubt, confirm, doubt, tell, unasked, warn};
+use crate::ask::tell;
 use crate::local::files::open_input;
-use crate::outcome::{Report, WithReport as _, interruption};
-use crate::output::rows_text;
+use crate::outcome::{Outcome, Report, WithReport as _, interruption};
+use crate::output::{file_error, printable, rows_text};
 
 #[derive(Debug, Args)]
 #[command(
@@ -40,7 +40,7 @@ pub(crate) struct ImportRows {
     /// A CSV file (- for standard input), or a GridDB export: its folder, its gs_export.json, or _properties.json files.
     #[arg(value_name = "FILE")]
     files: Vec<PathBuf>,
-    /// Write bad lines to this new file, and import the remaining lines.
+    /// Write bad lines to this new file, and import the remaining lines. If there are bad lines, the exit code is 5.
     #[arg(long, value_name = "FILE")]
     rejects: Option<PathBuf>,
     /// Check the file, but write nothing. With --create, print the inferred columns in the syntax of `dgt container
@@ -69,8 +69,21 @@ impl ImportRows {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<Report> {
         let mut totals = ImportTotals::default();
         interruption::set_progress(totals.report());
-        let imported = self.import(out, &mut totals);
+        let imported = self.import(out, &mut totals).and_then(|()| self.check_complete(totals));
         imported.map(Report::from).with_report(totals.report())
+    }
+
+    /// Fails if lines were rejected, because the container then lacks a part of the file.
+    fn check_complete(&self, totals: ImportTotals) -> Result<()> {
+        let Some(path) = &self.rejects else { return Ok(()) };
+        if totals.bad_lines() == 0 {
+            return Ok(());
+        }
+        Err(Report::of(Outcome::Incomplete).failing(anyhow!(
+            "the import is incomplete: it has left out {} with errors. Correct {}, and import that file",
+            rows_text(totals.bad_lines()),
+            printable(&path.display().to_string())
+        )))
     }
 
     fn import(&self, out: &mut dyn Write, totals: &mut ImportTotals) -> Result<()> {
@@ -87,7 +100,8 @@ impl ImportRows {
                 "--dry-run, --type and --primary-key do not apply to a GridDB export"
             );
             let options = self.csv.clone().into_options(self.times.clone().into());
-            return export.run(out, &connect()?, &options, &self.griddb, self.rejects.clone(), totals);
+            let flags = (&self.griddb, self.omission);
+            return export.run(out, &connect()?, &options, flags, self.rejects.clone(), totals);
         }
         ensure!(self.griddb.is_empty(), "--map-container applies only to a GridDB export");
         let [path] = &self.files[..] else {
@@ -108,10 +122,11 @@ impl ImportRows {
         totals: &mut ImportTotals,
     ) -> Result<()> {
         let existing = (!self.creation.create).then(|| ImportTarget::existing(writer, name)).transpose()?;
-        let (label, source) = open_input(path)?;
+        let (label, source) = open_input(path, FileLimits::IMPORT.bytes)?;
+        let in_file = |error| file_error(&label, error);
         let options = self.csv.clone().into_options(self.times.clone().into());
-        let options = CsvOptions { rejects_lines: self.rejects.is_some(), ..options };
-        let mut file = TableFile::open(&source, &options).context(label.clone())?;
+        let mut options = CsvOptions { rejects_lines: self.rejects.is_some(), ..options };
+        let mut file = TableFile::open(&source, &options).map_err(in_file)?;
         print_notes(file.notes());
         let has_formats = file.has_two_readings();
         let suggest_plain = |_: &Error| {
@@ -122,8 +137,10 @@ impl ImportRows {
         let target = match existing {
             Some(target) => target,
             None => {
-                let inferred = self.creation.infer(&mut file, &options).context(label.clone());
-                inferred.and_then(|inferred| plan(out, writer, name, &inferred)).inspect_err(suggest_plain)?
+                let inferred =
+                    self.creation.infer(&mut file, &options).map_err(in_file).inspect_err(suggest_plain)?;
+                options.drops_zeros.extend(chosen_numbers(&inferred));
+                plan(out, writer, name, &inferred).inspect_err(suggest_plain)?
             }
         };
         if !target.exists {
@@ -132,19 +149,18 @@ impl ImportRows {
         self.copies.check(writer, &target.definition)?;
         let whole = target.definition.whole();
         let schema = self.omission.schema_to_read(&whole.schema);
-        let table = CsvTable::survey(&mut file, &schema, &options)
-            .context(label.clone())
-            .inspect_err(suggest_plain)?;
+        let table =
+            CsvTable::survey(&mut file, &schema, &options).map_err(in_file).inspect_err(suggest_plain)?;
         let has_text_key = schema.key_columns().any(|column| column.kind == ColumnType::String);
         if target.exists && has_text_key && has_formats {
             let mut plainly = options.clone();
             plainly.workbook.cells = Some(CellReading::Plain);
-            let plain = TableFile::open(&source, &plainly).context(label.clone())?;
-            let readings = Readings { shown: &mut file, plain, schema: &schema, options: &options };
-            readings.check_keys(&writer.nodes, &target.definition).context(label.clone())?;
+            let plain = TableFile::open(&source, &plainly).map_err(in_file)?;
+            let readings =
+                Readings { label: &label, shown: &mut file, plain, schema: &schema, options: &options };
+            readings.check_keys(&writer.nodes, &target.definition)?;
         }
         print_notes(table.notes());
-        table.warnings().iter().for_each(|warning| warn(NoDoubt::Asked, warning));
         let mut rejects = self
             .rejects
             .clone()
@@ -158,13 +174,17 @@ impl ImportRows {
             is_numbered: table.numbered_column().is_some(),
             constants: (0..schema.columns().len()).filter(is_constant).collect(),
         });
-        checker.omit(self.omission.of(&target.definition), table.omitted_columns());
+        checker.omit(self.omission, table.omitted_columns());
         let protection = self.protection(writer, &target, table.numbered_column())?;
         protection.iter().for_each(|reason| checker.protect_existing_rows(reason));
         if self.dry_run {
             checker.rehearse();
         }
-        table.rows(&mut file)?.try_for_each(|row| checker.check(&label, row?)).inspect_err(suggest_plain)?;
+        table
+            .rows(&mut file)
+            .map_err(in_file)?
+            .try_for_each(|row| checker.check(&label, row.map_err(in_file)?))
+            .inspect_err(suggest_plain)?;
         let rows = checker.finish(&writer.nodes, &target.definition).inspect_err(suggest_plain)?;
         if table.numbered_column().is_some() && rows.skipped.unchanged > 0 {
             tell(format_args!(
@@ -172,9 +192,6 @@ impl ImportRows {
                  different file, add --first-row",
                 rows_text(rows.skipped.unchanged)
             ));
-        }
-        if !table.warnings().is_empty() {
-            (if self.dry_run { unasked } else { confirm })("Import the file anyway?")?;
         }
         if self.dry_run {
             let summary = format!("{name}: {} would be written", rows_text(rows.staged.count()));
@@ -189,7 +206,7 @@ impl ImportRows {
         let addresses = rows.staged.addresses(ROWS_PER_TRANSACTION + 1)?;
         let recheck = |staged| {
             let checker = RowChecker::new(&whole, writer.now_ms(), None)?;
-            let mut checker = checker.again(staged, self.omission.of(&definition), table.omitted_columns());
+            let mut checker = checker.again(staged, self.omission, table.omitted_columns());
             protection.iter().for_each(|reason| checker.protect_existing_rows(reason));
             checker.finish(&writer.nodes, &definition)
         };
@@ -197,7 +214,7 @@ impl ImportRows {
         self.copies.confirm(out, writer, &definition, &addresses)
     }
 
-    /// Why the import must not change existing rows, if it must not. `numbered` is the column of the row numbers.
+    /// Why not even `--merge` or `--replace` may change existing rows, if so. `numbered` is the column of the row numbers.
     fn protection(
         &self,
         writer: &ContainerWriter,
@@ -205,10 +222,9 @@ impl ImportRows {
         numbered: Option<usize>,
     ) -> Result<Option<String>> {
         let Some(at) = numbered.filter(|_| target.exists) else {
-            return Ok(self
-                .creation
-                .create
-                .then(|| "exists already; to change its rows, omit --create".to_owned()));
+            return Ok(self.creation.create.then(|| {
+                "exists already; to change its rows, omit --create and pass --merge or --replace".to_owned()
+            }));
         };
         let mut next = None;
         // Rows are sorted by the first column of the key.
@@ -234,7 +250,6 @@ fn plan(
     inferred: &InferredSchema,
 ) -> Result<ImportTarget> {
     print_notes(&inferred.notes);
-    inferred.doubts.iter().try_for_each(doubt)?;
     writeln!(out, "{}", column_list(&inferred.schema))?;
     out.flush()?;
     ImportTarget::find_or_plan(writer, name, &inferred.schema, &TableOptions::default())?.with_context(|| {

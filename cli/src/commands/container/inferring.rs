@@ -1,8 +1,7 @@
 //! `dgt container import --create`: the flags that shape the new container, and how its columns are shown.
 
-use anyhow::{Error, Result};
 use clap::Args;
-use import::{CsvOptions, InferredSchema, SchemaWishes, TableFile};
+use import::{CsvOptions, ImportError, InferredSchema, SchemaWishes, TableFile};
 use query::ColumnList;
 use txfamilies::container::{ColumnType, Identifier, TableSchema};
 
@@ -25,13 +24,29 @@ impl CreationFlags {
         !self.primary_key.is_empty() || !self.types.is_empty()
     }
 
-    pub(super) fn infer(&self, file: &mut TableFile<'_>, options: &CsvOptions) -> Result<InferredSchema> {
+    pub(super) fn infer(
+        &self,
+        file: &mut TableFile<'_>,
+        options: &CsvOptions,
+    ) -> Result<InferredSchema, ImportError> {
         let wishes = SchemaWishes { types: self.types.clone(), key: self.primary_key.clone() };
         let mut inferred = InferredSchema::of(file, options, &wishes)?;
-        let as_created = ColumnList::parse(&column_list(&inferred.schema), str::parse).map_err(Error::msg)?;
+        let as_created = ColumnList::parse(&column_list(&inferred.schema), str::parse)?;
         inferred.notes.extend(as_created.notes);
         Ok(inferred)
     }
+}
+
+/// The columns to which `--type` gives a numeric type. The user has thereby accepted the loss of leading zeros.
+pub(super) fn chosen_numbers(inferred: &InferredSchema) -> Vec<Identifier> {
+    let is_number = |kind| {
+        !matches!(kind, ColumnType::Bool | ColumnType::String | ColumnType::Blob | ColumnType::Timestamp)
+    };
+    let columns = inferred.schema.columns().iter();
+    columns
+        .filter(|column| is_number(column.kind) && inferred.typed_by_user.contains(&column.name))
+        .map(|column| column.name.clone())
+        .collect()
 }
 
 fn typed_column(text: &str) -> Result<(String, ColumnType), String> {

@@ -1,6 +1,7 @@
 //! `dgt container`.
 
 mod checking;
+mod conflicts;
 mod copies;
 mod define;
 mod dropping;
@@ -57,8 +58,8 @@ pub(super) enum ContainerCommand {
     Drop(dropping::DropContainers),
     /// Remove expired rows, and the rows of dropped containers, from the state.
     Sweep(sweep::SweepRows),
-    /// Check a CSV, .xlsx or JSON file or a GridDB export, then write its rows to the container. An import is safe to
-    /// retry.
+    /// Check a CSV, .xlsx or JSON file or a GridDB export, then add its rows to the container. To change stored rows,
+    /// pass --merge or --replace. An import is safe to retry.
     Import(Box<importing::ImportRows>),
     /// Print or save the rows as CSV or .xlsx that `import` reads back unchanged.
     Export(exporting::ExportRows),

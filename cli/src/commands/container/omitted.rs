@@ -1,22 +1,20 @@
 //! The columns that a `put` or an import does not supply. The ledger replaces whole rows, so a write that would
 //! erase their values is refused, unless the user chooses to copy them from the existing row or to erase them.
 
-use std::collections::BTreeSet;
-
 use anyhow::{Result, anyhow, bail, ensure};
 use clap::Args;
 use txfamilies::container::{Column, Definition, Row, RowError, TableSchema, Value};
 
 use super::erasure::Erasure;
-use crate::ask::{NoDoubt, confirm_or_refuse, has_person, unasked, warn};
+use crate::ask::confirm_or_refuse;
 use crate::outcome::{Outcome, RefusalCode, Report, refusal};
 
 #[derive(Clone, Copy, Debug, Default, Args)]
 pub(super) struct OmissionFlags {
-    /// In existing rows, keep the values of the columns that you leave out.
+    /// If a row with the same key exists, change the columns that you supply, and keep the values of the others.
     #[arg(long)]
     merge: bool,
-    /// Replace existing rows entirely: the columns that you leave out become NULL.
+    /// If a row with the same key exists, replace it entirely: the columns that you leave out become NULL.
     #[arg(long, conflicts_with = "merge")]
     replace: bool,
     /// The position of the first private column in a whole row. Its erased values are gone for good.
@@ -49,21 +47,23 @@ pub(super) struct Omission<'a> {
     flags: OmissionFlags,
     /// The positions of the omitted columns, in ascending order.
     columns: Vec<usize>,
-    /// The columns in which a value would be erased, and the number of such rows.
-    losses: (BTreeSet<usize>, u64),
-    /// In how many rows a private value would be replaced.
-    replaced: u64,
-    /// Whether some row omits further columns.
-    has_absent: bool,
+    /// The columns in which a `put` would erase a value.
+    lost: Vec<usize>,
+    /// Whether a `put` would replace a private value.
+    replaces_private: bool,
 }
 
 impl<'a> Omission<'a> {
     pub(super) fn new(definition: &'a Definition, flags: OmissionFlags, columns: Vec<usize>) -> Self {
-        Self { definition, flags, columns, losses: Default::default(), replaced: 0, has_absent: false }
+        Self { definition, flags, columns, lost: Vec::new(), replaces_private: false }
     }
 
     pub(super) fn merges(&self) -> bool {
         self.flags.merge
+    }
+
+    pub(super) fn replaces(&self) -> bool {
+        self.flags.replace
     }
 
     /// Whether the write must not erase an omitted value. An insert-only container loses nothing: it rejects the change.
@@ -77,7 +77,7 @@ impl<'a> Omission<'a> {
     }
 
     pub(super) fn omits_columns(&self) -> bool {
-        self.has_absent || !self.columns.is_empty()
+        !self.columns.is_empty()
     }
 
     /// Whether [`Self::meet`] can have an effect.
@@ -87,19 +87,14 @@ impl<'a> Omission<'a> {
         may_replace || (self.omits_columns() && self.relies_on_columns())
     }
 
-    /// Notes the further columns that one row omits.
-    pub(super) fn note_absent(&mut self, absent: &[usize]) {
-        self.has_absent |= !absent.is_empty();
-    }
-
     /// Whether the write is right only as long as the old rows are those that it has met. It is not if the user has
     /// been told of all that it may erase, and has gone on.
     pub(super) fn relies_on_old_rows(&self) -> bool {
-        self.needs_old_rows() && self.losses.1 == 0 && (self.omits_columns() || self.replaced == 0)
+        self.needs_old_rows() && self.lost.is_empty() && (self.omits_columns() || !self.replaces_private)
     }
 
     pub(super) fn notes(&self) -> impl Iterator<Item = String> {
-        let rows = if self.flags.merge { " in new rows" } else { "" };
+        let rows = if self.flags.replace { "" } else { " in new rows" };
         let columns = self.columns.iter().map(|at| self.column(*at)).filter(|column| !column.not_null);
         columns
             .map(move |it| format!("the file has no column {}, so that column will be NULL{rows}", it.name))
@@ -112,41 +107,47 @@ impl<'a> Omission<'a> {
         Err(RowError { column: Some(self.column(at).name.clone()), reason: "NULL is not allowed".to_owned() })
     }
 
-    /// Copies the omitted values of the existing row into the new one, or records that they would be lost. `absent`
-    /// are further columns that only this row omits.
-    pub(super) fn meet(&mut self, new: &mut Row, absent: &[usize], old: &[Value]) {
-        let mut filled =
-            self.columns.iter().chain(absent).copied().filter(|at| has_value(old, *at)).peekable();
+    /// Copies the omitted values of the existing row into the new one, and returns whether there were any. `absent` are
+    /// further columns that only this row omits.
+    pub(super) fn fill(&self, new: &mut Row, absent: &[usize], old: &[Value]) -> bool {
+        let mut has_copied = false;
+        for at in self.columns.iter().chain(absent).copied().filter(|at| has_value(old, *at)) {
+            new.resize(new.len().max(at + 1), Value::Null);
+            new[at] = old[at].clone();
+            has_copied = true;
+        }
+        has_copied
+    }
+
+    /// Fails if a merge needs values of an existing row that the node cannot read. They may arrive yet.
+    pub(super) fn check_unreadable(&self, absent: &[usize]) -> Result<()> {
+        let is_whole = self.columns.is_empty() && absent.is_empty();
+        ensure!(
+            is_whole || !self.flags.merge,
+            "this node is missing the private values of a row, so that row cannot be merged with the new values; see \
+             `dgt private status {}`",
+            self.definition.name
+        );
+        Ok(())
+    }
+
+    /// Merges the row of a `put` with the existing one, or records what would be lost.
+    pub(super) fn meet(&mut self, new: &mut Row, old: &[Value]) {
         if self.flags.merge {
-            for at in filled {
-                new.resize(new.len().max(at + 1), Value::Null);
-                new[at] = old[at].clone();
-            }
-        } else if !self.flags.replace && filled.peek().is_some() {
-            self.losses.0.extend(filled);
-            self.losses.1 += 1;
-        } else if let Some(first) = self.flags.private_from.filter(|_| !self.flags.replace) {
-            self.replaced +=
-                u64::from((first..old.len()).any(|at| has_value(old, at) && new.get(at) != old.get(at)));
+            self.fill(new, &[], old);
+        } else if !self.flags.replace {
+            self.lost = self.columns.iter().copied().filter(|at| has_value(old, *at)).collect();
+            let mut private = self.flags.private_from.unwrap_or(old.len())..old.len();
+            self.replaces_private = private.any(|at| has_value(old, at) && new.get(at) != old.get(at));
         }
     }
 
-    /// Like [`Self::meet`], if the node cannot read the existing row's private values. They may arrive yet.
-    pub(super) fn meet_unreadable(&mut self, absent: &[usize]) -> Result<()> {
-        if self.columns.is_empty() && absent.is_empty() {
-            // Another holder may have them.
-            self.replaced += u64::from(!self.flags.merge && !self.flags.replace);
-            return Ok(());
-        }
-        let name = &self.definition.name;
-        ensure!(
-            !self.flags.merge,
-            "this node is missing the private values of a row, so that row cannot be merged with the new values; see \
-             `dgt private status {name}`"
-        );
-        if !self.flags.replace {
-            self.losses.0.extend(self.columns.iter().chain(absent));
-            self.losses.1 += 1;
+    /// Like [`Self::meet`], if the node cannot read the existing row's private values. Another holder may have them.
+    pub(super) fn meet_unreadable(&mut self) -> Result<()> {
+        self.check_unreadable(&[])?;
+        if !self.flags.merge && !self.flags.replace {
+            self.lost = self.columns.clone();
+            self.replaces_private = true;
         }
         Ok(())
     }
@@ -167,7 +168,16 @@ impl<'a> Omission<'a> {
 
     /// If values would be lost, prompts a person at a terminal, and refuses a script. With private columns, it refuses both.
     pub(super) fn confirm_losses(&self) -> Result<()> {
-        let Some(loss) = self.loss() else { return self.replacement().iter().try_for_each(Erasure::confirm) };
+        let name = &self.definition.name;
+        if self.lost.is_empty() {
+            return if self.replaces_private { Erasure::Replace(name).confirm() } else { Ok(()) };
+        }
+        let columns: Vec<_> = self.lost.iter().map(|at| self.column(*at).name.as_str()).collect();
+        let loss = format!(
+            "this would erase the values of {} in 1 existing row of {name}. Add --merge to keep those values, or \
+             --replace to erase them",
+            columns.join(", ")
+        );
         let consent = if self.flags.private_from.is_some() {
             Err(refusal(RefusalCode::Usage, &loss))
         } else {
@@ -175,39 +185,6 @@ impl<'a> Omission<'a> {
         };
         // The value may have appeared after the first check, so that a batch of this command was rejected.
         consent.map_err(|error| Report::of(Outcome::Refused).failing(error))
-    }
-
-    /// The same for a dry run, which asks nothing.
-    pub(super) fn rehearse_losses(&self) -> Result<()> {
-        if let Some(loss) = self.loss() {
-            if !has_person() || self.flags.private_from.is_some() {
-                return Err(refusal(RefusalCode::Usage, loss));
-            }
-            warn(NoDoubt::Certain, loss);
-        }
-        let Some(replacement) = self.replacement() else { return Ok(()) };
-        replacement.warn()?;
-        unasked("Erase them?")
-    }
-
-    fn replacement(&self) -> Option<Erasure<'a>> {
-        (self.replaced > 0).then_some(Erasure::Replace(&self.definition.name, self.replaced))
-    }
-
-    /// Lists which values would be lost, if any.
-    fn loss(&self) -> Option<String> {
-        let rows = match self.losses.1 {
-            0 => return None,
-            1 => "1 existing row".to_owned(),
-            count => format!("{count} existing rows"),
-        };
-        let names: Vec<_> = self.losses.0.iter().map(|at| self.column(*at).name.as_str()).collect();
-        Some(format!(
-            "this would erase the values of {} in {rows} of {}. Add --merge to keep those values, or --replace to \
-             erase them",
-            names.join(", "),
-            self.definition.name
-        ))
     }
 
     /// The positions of the NOT NULL columns in which `row` has no value.

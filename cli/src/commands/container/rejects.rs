@@ -3,10 +3,20 @@
 use std::fs::File;
 use std::io::{Read as _, Write as _};
 use std::os::unix::fs::OpenOptionsExt as _;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, ensure};
 use txfamilies::container::Definition;
+
+/// A name to suggest for the file. One that exists may hold the lines of another import.
+pub(super) fn unused_name() -> String {
+    let (mut name, mut number) = ("rejects.csv".to_owned(), 1);
+    while Path::new(&name).exists() {
+        number += 1;
+        name = format!("rejects-{number}.csv");
+    }
+    name
+}
 
 /// The file is created when the first bad line is found. An existing file is never overwritten: its lines must match
 /// the ones being written, which is the case when an import is repeated.

@@ -38,6 +38,10 @@ impl ImportTotals {
         Report::default().with("rows_written", self.written).with("rows_skipped", self.skipped)
     }
 
+    pub(super) fn bad_lines(self) -> u64 {
+        self.skipped.bad
+    }
+
     fn plus(self, written: u64, skipped: SkippedRows) -> Self {
         let skipped = SkippedRows {
             unchanged: self.skipped.unchanged + skipped.unchanged,
@@ -55,11 +59,11 @@ pub(super) fn upload(
     out: &mut dyn Write,
     writer: &ContainerWriter,
     definition: &Definition,
-    CheckedRows { mut staged, mut skipped, guard, relies_on_columns }: CheckedRows,
+    CheckedRows { mut staged, mut skipped, guard }: CheckedRows,
     recheck: Recheck<'_>,
     totals: &mut ImportTotals,
 ) -> Result<()> {
-    let (before, mut is_guarded, mut digest) = (*totals, guard != Guard::Nothing, definition.digest());
+    let (before, mut digest) = (*totals, definition.digest());
     let (all, unchanged_before) = (staged.count(), skipped.unchanged);
     let (mut written, mut most_rows, mut advanced) = (0, ROWS_PER_TRANSACTION, Instant::now());
     let node = Connection::of(&writer.nodes.client);
@@ -77,21 +81,21 @@ pub(super) fn upload(
         note_written(0);
         let mut pipeline = BatchPipeline::new(writer, Some(definition));
         pipeline.on_commit = &note_written;
-        if is_guarded {
+        if guard != Guard::Nothing {
             pipeline.checked = Some(&staged);
         }
-        if relies_on_columns {
+        if guard == Guard::Merge {
             pipeline.digest = Some(digest);
         }
         let mut show = |done| progress.show(&slowdown::task("import"), "rows", written + done, Some(all));
         let pushed = for_each_put(&staged, most_rows, most_bytes, |rows| {
             show(pipeline.committed_rows);
             // Of two imports that want the same keys, the first batch decides. Otherwise each might win some batches.
-            if is_guarded && guard == Guard::Protection && pipeline.committed_rows == 0 {
+            if guard == Guard::Protection && pipeline.committed_rows == 0 {
                 pipeline.drain(|_| ())?;
             }
-            // Without a guard, only an altered definition causes a conflict, and it would for every further batch.
-            if matches!(guard, Guard::Protection | Guard::Nothing) && !pipeline.overtaken.is_empty() {
+            // The next check may stop the import, so nothing more is written before it.
+            if guard != Guard::Merge && !pipeline.overtaken.is_empty() {
                 pipeline.put_off(definition, &rows);
                 return Ok(());
             }
@@ -121,10 +125,9 @@ pub(super) fn upload(
         );
         let again = recheck(staged.unmerged(&pipeline.overtaken)?)?;
         // One row that others keep changing must not hold up the rest of its batch.
-        if guard != Guard::Protection && !is_altered {
+        if guard == Guard::Merge && !is_altered {
             most_rows = most_rows.div_ceil(10);
         }
-        is_guarded = again.guard != Guard::Nothing;
         skipped.unchanged += again.skipped.unchanged;
         staged = again.staged;
     };

@@ -1,5 +1,6 @@
 //! The networks and files that these tests begin with.
 
+use tests::binary::Ran;
 use tests::node::{Home, Node};
 use tests::testnet::Testnet;
 use tests::user::User;
@@ -31,6 +32,15 @@ pub(super) fn with_container(arguments: &str) -> (User, Node) {
 /// The first row of a query's result. Retries while the node's SQL file is being rebuilt.
 pub(super) fn first_row(user: &User, sql: &str) -> String {
     user.wait_for(&format!("dgt query -F csv '{sql}' | sed -n 2p"), "\n").trim().to_owned()
+}
+
+/// Runs the command that a refusal has printed with these flags at its end.
+#[track_caller]
+pub(super) fn run_printed(user: &User, refusal: &str, flags: &str) -> Ran {
+    let mut lines = refusal.lines().map(str::trim);
+    let found = lines.find(|line| line.starts_with("dgt container import ") && line.ends_with(flags));
+    user.save("next.sh", found.unwrap_or_else(|| panic!("no command with {flags} in:\n{refusal}")));
+    user.run("sh next.sh")
 }
 
 pub(super) fn save_griddb_export(user: &User) {

@@ -66,7 +66,7 @@ fn a_doubtful_number_or_date_writes_nothing() {
 }
 
 #[test]
-fn a_second_header_writes_nothing_and_a_total_gets_a_warning() {
+fn a_second_header_or_a_total_writes_nothing() {
     let (user, _node) = lone();
     user.ok("dgt container create t 'code STRING PRIMARY KEY, name STRING'");
     for (file, flags) in [
@@ -77,9 +77,9 @@ fn a_second_header_writes_nothing_and_a_total_gets_a_warning() {
         user.save("t.csv", file);
         user.refused(&format!("dgt container import t t.csv {flags}"), "header");
     }
-    assert_eq!(user.ok("dgt container export t"), "code,name\n");
     user.save("t.csv", "code,name\na,3\nTotal,3\n");
-    assert_says(&user.ok("dgt container import t t.csv 2>&1"), "warning: \"Total\" in line 3 may be a total");
+    user.refused("dgt container import t t.csv", "--totals skip");
+    assert_eq!(user.ok("dgt container export t"), "code,name\n");
 }
 
 #[test]

@@ -67,16 +67,19 @@ fn an_import_that_stops_after_some_rows_is_incomplete_and_counts_them() {
     let (code, word, object) = outcome(&user, "import t bad.csv");
     assert_eq!((code, word.as_str(), &object["rows_written"]), (1, "refused", &json!(0)));
     let (code, word, object) = outcome(&user, "import t bad.csv --rejects rejects.csv");
-    assert_eq!((code, word.as_str(), &object["rows_written"]), (0, "committed", &json!(1)));
+    assert_eq!((code, word.as_str(), &object["rows_written"]), (5, "incomplete", &json!(1)));
     assert_eq!(object["rows_skipped"], json!({"bad": 1, "expired": 0, "repeated": 1, "unchanged": 0}));
 
     // The first post creates the container, and the import waits for the second before it sends the third.
     let lines: String = (1..=1_001).map(|id| format!("{id},part\n")).collect();
     user.save("parts.csv", format!("id,name\n{lines}"));
-    let url = overtaken_by(&node, "dgt container alter parts --add 'price LONG'", 2);
+    let url = overtaken_by(&node, "dgt container put parts id=1001 name=other", 2);
     let (code, word, object) = outcome(&user, &format!("import parts parts.csv --create --url {url}"));
     assert_eq!((code, word.as_str(), &object["rows_written"]), (5, "incomplete", &json!(1_000)));
     assert_eq!(object["rows_skipped"]["unchanged"], 0);
     assert_says(object["message"].as_str().unwrap(), "run the import again");
-    assert_eq!(user.ok("dgt container import parts parts.csv"), "parts: 1 row written, 1000 unchanged\n");
+    assert_eq!(
+        user.ok("dgt container import parts parts.csv --merge"),
+        "parts: 1 row written, 1000 unchanged\n"
+    );
 }

@@ -9,17 +9,18 @@ fn german_and_american_excel_give_the_same_rows_or_a_question() {
     let (user, node) = with_container("'ts TIMESTAMP PRIMARY KEY, town STRING, amount DOUBLE, paid BOOL'");
     user.save("de.csv", b"TS;Town;Amount;Paid\r\n01.02.2024 00:05;K\xf6ln;1.234;WAHR\r\n31.12.2024 14:05;\"\x80; a, b\";-0,5;FALSCH\r\n;;;\r\n");
     user.save("us.csv", "\u{feff}Town,TS,Amount,Paid\r\nKöln,2/1/2024 12:05 AM,\"1,234\",TRUE\r\n\"€; a, b\",12/31/2024 2:05 PM,-0.5,FALSE\r\n");
-    assert_eq!(user.ok("dgt container import t de.csv"), "t: 2 rows written\n");
+    assert_eq!(user.ok("dgt container import t de.csv --encoding windows-1252"), "t: 2 rows written\n");
     assert_eq!(
         user.ok("dgt container export t"),
         "ts,town,amount,paid\n2024-02-01T00:05:00.000Z,Köln,1234.0,true\n2024-12-31T14:05:00.000Z,\"€; a, b\",-0.5,false\n"
     );
     let head = node.client().head();
     assert_eq!(user.ok("dgt container import t - < us.csv"), "t: 0 rows written, 2 unchanged\n");
-    for (file, dates, decimal) in
-        [("de", "--dates dmy", "--decimal comma"), ("us", "--dates mdy", "--decimal point")]
-    {
-        let first_row = format!("dgt container import t <(head -n 2 {file}.csv)");
+    for (file, encoding, dates, decimal) in [
+        ("de", "--encoding windows-1252", "--dates dmy", "--decimal comma"),
+        ("us", "", "--dates mdy", "--decimal point"),
+    ] {
+        let first_row = format!("dgt container import t <(head -n 2 {file}.csv) {encoding}");
         user.refused(&first_row, dates);
         user.refused(&format!("{first_row} {dates}"), decimal);
         assert_says(&user.ok(&format!("{first_row} {dates} {decimal}")), "1 unchanged");
@@ -72,11 +73,11 @@ fn nothing_is_sent_before_the_last_line_is_checked() {
     );
     user.refused("dgt container import t t.csv --rejects t.csv", "exists with other content");
     assert_eq!(node.client().head(), head);
-    assert_eq!(
-        user.ok("dgt container import t t.csv --rejects bad.csv"),
-        "t: 1500 rows written, 1 repeated in the file, 2 bad\n"
-    );
-    assert_says(&user.ok("dgt container import t t.csv --rejects bad.csv"), "1500 unchanged");
+    for counts in ["1500 rows written", "0 rows written, 1500 unchanged"] {
+        let ran = user.run("dgt container import t t.csv --rejects bad.csv");
+        assert_eq!(ran.stdout, format!("t: {counts}, 1 repeated in the file, 2 bad\n"));
+        ran.failed(5);
+    }
     assert_eq!(user.ok("cat bad.csv"), "id,n\n2,2\n0,abc\n");
 
     user.refused(r"dgt container import t <(printf 'id,n\n-1,1\n900,2')", "line 3 would change a row");

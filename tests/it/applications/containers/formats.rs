@@ -11,7 +11,7 @@ fn japanese_text_is_not_stored_garbled() {
     let (user, _node) = lone();
     user.ok("dgt container create t 'code STRING PRIMARY KEY, name STRING'");
     user.save("t.csv", b"code,name\r\n13,\x93\x8c\x8b\x9e\x93\x73\r\n");
-    user.refused("dgt container import t t.csv", "--encoding shift_jis     \"13,東京都\"");
+    user.refused("dgt container import t t.csv", "--encoding");
     assert_eq!(user.ok("dgt container export t"), "code,name\n");
     user.ok("dgt container import t t.csv --encoding shift_jis");
     assert_eq!(user.ok("dgt container export t"), "code,name\n13,東京都\n");
@@ -22,8 +22,8 @@ fn json_lines_are_imported_and_their_rejects_are_json_lines() {
     let (user, _node) = lone();
     user.ok("dgt container create t 'id LONG PRIMARY KEY, price DOUBLE'");
     user.save("t.txt", "{\"id\":1,\"price\":1.200}\n{\"id\":2,\"price\":[1]}\n{\"id\":3}\n");
-    user.refused("dgt container import t t.txt", "line 2, price: \"[1]\" is nested");
-    user.ok("dgt container import t - --rejects bad < t.txt");
+    user.refused("dgt container import t t.txt", "line 2, price: \"[1]\"");
+    user.run("dgt container import t - --rejects bad < t.txt").failed(5);
     assert_eq!(user.ok("dgt container export t"), "id,price\n1,1.2\n3,\n");
     assert_eq!(user.ok("cat bad"), "{\"id\":2,\"price\":[1]}\n");
     user.save("t.parquet", b"PAR1\x15\x04\xc3\xa4\xff");

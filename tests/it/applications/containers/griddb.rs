@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 use tests::node::Node;
 use tests::user::{User, assert_says};
 
-use crate::applications::containers::common::lone;
+use crate::applications::containers::common::{lone, run_printed};
 
 fn start() -> (User, Node) {
     let (user, node) = lone();
@@ -45,10 +45,9 @@ fn several_containers_are_checked_and_imported_by_one_command() {
     }
     assert_eq!(node.client().head(), head);
 
-    assert_eq!(
-        user.ok("dgt container import out --rejects bad.csv"),
-        "a: created\na: 1 row written\nb: created\nb: 1 row written, 1 bad\n"
-    );
+    let ran = user.run("dgt container import out --rejects bad.csv");
+    assert_eq!(ran.stdout, "a: created\na: 1 row written\nb: created\nb: 1 row written, 1 bad\n");
+    ran.failed(5);
     assert_eq!(user.ok("cat bad.csv"), "x\n");
     export(&user, "b", "id:long", &["id"], "2\n");
     for files in ["gs_export.json", "*_properties.json", "*.json", "."] {
@@ -57,6 +56,25 @@ fn several_containers_are_checked_and_imported_by_one_command() {
     }
     user.save("out/gs_export.json", r#"{"container": [{"metafile": "../other_properties.json"}]}"#);
     user.refused("dgt container import out", "is not a file in the export's folder");
+}
+
+#[test]
+fn a_later_export_changes_rows_only_with_a_flag() {
+    let (user, node) = start();
+    export(&user, "b", "id:long,v:long", &["id"], "1,10\n");
+    user.ok("dgt container import out");
+    export(&user, "a", "id:long", &["id"], "1\n");
+    export(&user, "b", "id:long,v:long", &["id"], "1,11\n2,20\n");
+    let head = node.client().head();
+    let refusal = user.run("dgt container import out").failed(2);
+    assert_says(&refusal, "1 line conflicts with a stored row of b");
+    assert_eq!(node.client().head(), head);
+    run_printed(&user, &refusal, "--merge").ok();
+    assert_eq!(user.ok("dgt container export b"), "id,v\n1,11\n2,20\n");
+
+    export(&user, "b", "id:long,v:long", &["id"], "1,12\n");
+    user.ok("dgt container import out --replace");
+    assert_eq!(user.ok("dgt container export b"), "id,v\n1,12\n2,20\n");
 }
 
 #[test]
@@ -110,9 +128,8 @@ fn truncating_times_does_not_merge_readings() {
     let collision = "line 4: the time in line 2 differs from this row's time by less than a millisecond";
     let import = "dgt container import out/public.a_properties.json --truncate-times";
     user.refused(import, collision);
-    assert_says(
-        &user.ok(&format!("{import} --rejects bad.csv")),
-        "1 row written, 1 repeated in the file, 1 bad",
-    );
+    let ran = user.run(&format!("{import} --rejects bad.csv"));
+    assert_says(&ran.stdout, "1 row written, 1 repeated in the file, 1 bad");
+    ran.failed(5);
     user.refused("dgt container import a a.csv --truncate-times", collision);
 }

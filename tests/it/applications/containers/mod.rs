@@ -1,6 +1,8 @@
 //! End-to-end tests of containers, from the user's point of view.
 
+mod as_shown;
 mod common;
+mod conflicts;
 mod creating;
 mod exit_codes;
 mod expiry;

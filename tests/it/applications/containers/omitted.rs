@@ -31,10 +31,12 @@ fn a_script_cannot_erase_a_value_by_omitting_its_column() {
         WRITES.into_iter().chain(["put t id=1 price=5 --wait 0", "put t id=1 price=5 --idempotency-key k"])
     {
         let refusal = user.run(&format!("dgt container {write}")).failed(2);
-        assert_says_all(
-            &refusal,
-            &["erase the values of name in 1 existing row of t", "--merge", "--replace"],
-        );
+        let cause = if write.starts_with("put") {
+            "erase the values of name in 1 existing row of t"
+        } else {
+            "1 line conflicts with a stored row of t"
+        };
+        assert_says_all(&refusal, &[cause, "--merge", "--replace"]);
     }
     assert_eq!(node.client().head(), head);
 
@@ -42,7 +44,7 @@ fn a_script_cannot_erase_a_value_by_omitting_its_column() {
     let keyed = "dgt container put t id=2 price=3 --idempotency-key k";
     user.ok(&format!("{keyed} && dgt container put t id=2 name=Nut --merge"));
     assert_eq!(user.json(keyed)["outcome"], "already_done");
-    user.ok(r"dgt container import t <(printf 'id,name,price\n1,,5')");
+    user.ok(r"dgt container import t <(printf 'id,name,price\n1,,5') --merge");
     assert_eq!(user.ok("dgt container export t"), "id,name,price,remark\n1,,5.0,\n2,Nut,3.0,\n");
     user.ok("dgt container put t id=2 --replace --idempotency-key replace");
     assert_says(&user.ok("dgt container export t"), "\n2,,,\n");
@@ -53,7 +55,7 @@ fn there_is_no_warning_unless_a_value_is_lost() {
     let (user, _node) = with_container(COLUMNS);
     save_files(&user);
     user.ok("dgt container import t rows.csv");
-    user.save("others.csv", "id,price\n2,7\n3,7\n");
+    user.save("others.csv", "id,price\n2,2\n3,7\n");
     let quiet = |script: &str| {
         let ran = user.run(script);
         assert!(!ran.stderr.contains("warning"), "{ran:?}");
@@ -74,7 +76,7 @@ fn each_json_object_omits_the_keys_that_it_lacks() {
     user.save("changes.jsonl", r#"{"id": 1, "price": null} {"id": 2, "name": "Nut"}"#.replace("} ", "}\n"));
     user.ok("dgt container import t rows.csv");
     let refusal = user.run("dgt container import t changes.jsonl --dry-run").failed(2);
-    assert_says(&refusal, "would erase the values of name, price in 2 existing rows");
+    assert_says_all(&refusal, &["2 lines conflict", "NULL in the column price", "--replace"]);
     user.ok("dgt container import t changes.jsonl --merge");
     assert_eq!(user.ok("dgt container export t"), "id,name,price,remark\n1,Bolt,,\n2,Nut,2.0,\n");
 }
@@ -99,7 +101,7 @@ fn merging_needs_a_required_column_only_for_new_rows() {
 
 #[test]
 #[ignore = "needs script"]
-fn a_terminal_is_asked_before_a_value_is_erased() {
+fn at_a_terminal_a_put_prompts_before_it_erases_a_value_and_an_import_refuses() {
     let (user, node) = with_container(COLUMNS);
     save_files(&user);
     user.ok("dgt container import t rows.csv");
@@ -107,13 +109,13 @@ fn a_terminal_is_asked_before_a_value_is_erased() {
         user.at_terminal(&format!("dgt container {write}"), &format!("{answer}\n"))
     };
     let head = node.client().head();
-    for write in WRITES {
-        let ran = answer("n", write);
-        assert_says(&ran.stdout, "Erase them? [y/N]");
-        ran.failed(1);
-    }
+    let [import, .., put] = WRITES;
+    let ran = answer("n", put);
+    assert_says(&ran.stdout, "Erase them? [y/N]");
+    ran.failed(1);
+    answer("y", import).failed(2);
     assert_eq!(node.client().head(), head);
-    answer("y", WRITES[0]).ok();
+    answer("y", put).ok();
     assert_says(&user.ok("dgt container export t"), "\n1,,5.0,\n");
 }
 
@@ -127,7 +129,7 @@ mod long {
         save_files(&user);
         for write in WRITES {
             for (flag, row) in [("--replace", "1,,5.0,"), ("--merge", "1,Bolt,5.0,")] {
-                user.ok("dgt container import t rows.csv");
+                user.ok("dgt container import t rows.csv --replace");
                 let ran = user.run(&format!("dgt container {write} {flag}"));
                 assert!(!ran.stderr.contains("warning"), "{write} {flag}: {ran:?}");
                 ran.ok();

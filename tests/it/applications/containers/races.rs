@@ -49,13 +49,23 @@ fn of_two_imports_that_create_a_container_the_second_changes_no_row() {
 fn a_value_that_appears_after_the_check_is_not_erased_unnoticed() {
     let (user, node) = with_container("'id LONG PRIMARY KEY, name STRING, price LONG'");
     user.save("prices.csv", "id,price\n1,5\n");
-    for write in ["put t id=1 price=5", "import t prices.csv"] {
-        user.ok("dgt container put t id=1 price=1 --replace");
-        let url = overtaken_by(&node, "dgt container put t id=1 name=Bolt price=1", 0);
-        let refusal = user.run(&format!("dgt container {write} --url {url}")).failed(2);
-        assert_says(&refusal, "this would erase the values of name");
-        assert_eq!(user.ok("dgt container export t"), "id,name,price\n1,Bolt,1\n", "{write}");
-    }
+    user.ok("dgt container put t id=1 price=1");
+    let url = overtaken_by(&node, "dgt container put t id=1 name=Bolt price=1", 0);
+    let refusal = user.run(&format!("dgt container put t id=1 price=5 --url {url}")).failed(2);
+    assert_says(&refusal, "this would erase the values of name");
+    assert_eq!(user.ok("dgt container export t"), "id,name,price\n1,Bolt,1\n");
+
+    let url = overtaken_by(&node, "dgt container put t id=1 name=Nut price=1", 0);
+    user.ok(&format!("dgt container import t prices.csv --merge --url {url}"));
+    assert_eq!(user.ok("dgt container export t"), "id,name,price\n1,Nut,5\n");
+
+    user.ok("dgt container delete t 1");
+    let url = overtaken_by(&node, "dgt container put t id=1 price=1", 0);
+    user.refused(
+        &format!("dgt container import t prices.csv --url {url}"),
+        "another writer has just written",
+    );
+    assert_eq!(user.ok("dgt container export t"), "id,name,price\n1,,1\n");
 }
 
 #[test]
@@ -63,7 +73,7 @@ fn a_column_that_is_added_after_the_check_is_not_erased() {
     let (user, node) = lone();
     user.save("names.csv", "id,name\n1,Nut\n");
     let fill = "dgt container alter t --add 'price LONG' && dgt container put t id=1 name=Bolt price=1";
-    for (write, code) in [("put t id=1 name=Nut", 2), ("import t names.csv", 1)] {
+    for (write, code) in [("put t id=1 name=Nut", 2), ("import t names.csv --merge", 1)] {
         user.ok("dgt container create t 'id LONG PRIMARY KEY, name STRING'");
         let url = overtaken_by(&node, fill, 0);
         user.run(&format!("dgt container {write} --url {url}")).failed(code);
@@ -74,5 +84,8 @@ fn a_column_that_is_added_after_the_check_is_not_erased() {
     // Any other alteration only makes the import send its rows again.
     user.ok("dgt container create t 'id LONG PRIMARY KEY, name STRING'");
     let url = overtaken_by(&node, "dgt container alter t --index name", 0);
-    assert_eq!(user.ok(&format!("dgt container import t names.csv --url {url}")), "t: 1 row written\n");
+    assert_eq!(
+        user.ok(&format!("dgt container import t names.csv --merge --url {url}")),
+        "t: 1 row written\n"
+    );
 }

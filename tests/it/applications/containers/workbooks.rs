@@ -9,6 +9,11 @@ use crate::applications::containers::common::lone;
 /// A workbook with these lines of CSV. A cell such as `7@"No. "0` is a number with its format, and
 /// `3=SUM(A1:A2)` a sum with its saved result.
 pub(super) fn workbook(lines: &[&str]) -> Vec<u8> {
+    workbook_with_columns("", lines)
+}
+
+/// `columns` is the sheet's element `cols`.
+pub(super) fn workbook_with_columns(columns: &str, lines: &[&str]) -> Vec<u8> {
     let (mut formats, mut styles, mut sheet) = (String::new(), String::new(), String::new());
     let mut count = 0;
     for line in lines {
@@ -41,7 +46,7 @@ pub(super) fn workbook(lines: &[&str]) -> Vec<u8> {
         ("_rels/workbook.xml.rels", link("worksheet", "sheet.xml")),
         ("workbook.xml", "<workbook><sheet name='s' id='r'/></workbook>".to_owned()),
         ("styles.xml", format!("<styleSheet>{styles}</styleSheet>")),
-        ("sheet.xml", format!("<worksheet><sheetData>{sheet}</sheetData></worksheet>")),
+        ("sheet.xml", format!("<worksheet>{columns}<sheetData>{sheet}</sheetData></worksheet>")),
     ] {
         zip.start_file(name, zip::write::SimpleFileOptions::default()).unwrap();
         zip.write_all(content.as_bytes()).unwrap();
@@ -57,7 +62,7 @@ fn a_row_is_not_stored_again_under_the_key_that_its_cell_shows() {
     user.ok("dgt container put old id=1002 total=200");
     let refusal = user.fails("dgt container import old t.xlsx");
     assert_says_all(&refusal, &["line 3 would be stored twice", "--cells plain"]);
-    user.ok("dgt container import old t.xlsx --cells plain");
+    user.ok("dgt container import old t.xlsx --cells plain --merge");
     assert_eq!(user.ok("dgt container export old"), "id,total\n1001,100\n1002,250\n");
 
     assert_says(&user.ok("dgt container import new t.xlsx 2>&1"), "2 rows written");
@@ -66,7 +71,7 @@ fn a_row_is_not_stored_again_under_the_key_that_its_cell_shows() {
 }
 
 #[test]
-fn amounts_in_several_currencies_are_imported() {
+fn amounts_in_several_currencies_need_a_column_for_the_currency() {
     let (user, _node) = lone();
     user.save(
         "t.xlsx",
@@ -75,8 +80,8 @@ fn amounts_in_several_currencies_are_imported() {
     user.ok("dgt container create t 'id LONG PRIMARY KEY, currency STRING, amount DECIMAL(12,2)'");
     assert_eq!(user.ok("dgt container import t t.xlsx 2>&1"), "t: 2 rows written\n");
     assert_eq!(user.ok("dgt container export t"), "id,currency,amount\n1,USD,100.50\n2,EUR,20.25\n");
-    let output = user.ok("dgt container import u t.xlsx --create --ignore currency 2>&1");
-    assert_says_all(&output, &["warning: column amount:", "different currencies", "u: 2 rows written"]);
+    let refusal = user.fails("dgt container import u t.xlsx --create --ignore currency");
+    assert_says_all(&refusal, &["column amount:", "different currencies"]);
 }
 
 #[test]

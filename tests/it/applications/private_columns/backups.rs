@@ -190,7 +190,7 @@ fn only_its_owner_can_read_a_file_with_private_values() {
     members.put("D-1", MARKER);
     members.at(0).save("deals.csv", format!("id,note,contract\nD-2,{MARKER},no hex\nD-3,x,\n"));
     let online = "umask 022; mkdir out; touch out/mdb
-        dgt container import deals deals.csv --rejects out/rejects.csv --key m0.priv
+        dgt container import deals deals.csv --rejects out/rejects.csv --key m0.priv || test $? = 5
         dgt container export deals --private -o out/export.csv";
     members.at(0).ok(online);
     members.network.stop(0);

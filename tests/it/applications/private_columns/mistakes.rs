@@ -46,10 +46,12 @@ fn commands_refuse_what_cannot_be_undone() {
         assert_says(&said, words);
         assert!(!said.contains(&stranger), "a key that is no member's may be a private one: {said}");
     }
-    for write in ["put deals id=D-1 contract=00", r"import deals <(printf 'id,contract\nD-1,00\n')"] {
-        let refusal = members.at(0).run(&format!("dgt container {write} --key m0.priv")).failed(2);
-        assert_says(&refusal, "Add --merge to keep those values");
-    }
+    let refusal = members.at(0).run("dgt container put deals id=D-1 contract=00 --key m0.priv").failed(2);
+    assert_says(&refusal, "Add --merge to keep those values");
+    members.at(0).save("changed.csv", "id,note\nD-1,confidential\n");
+    let refusal = members.at(0).run("dgt container import deals changed.csv --key m0.priv").failed(2);
+    assert_says_all(&refusal, &[r#"the key ("D-1")"#, "in the column note", "--merge"]);
+    assert!(!refusal.contains(MARKER) && !refusal.contains("confidential"), "{refusal}");
     members.at(0).refused(
         "unset DGT_HOME; dgt container import dealz deals.csv --create --key m0.priv",
         "the column note is private in deals",
@@ -251,14 +253,12 @@ mod long {
         let members = Members::start(1);
         let user = members.at(0);
         user.ok("day() { date -u -d \"$1 days ago\" +%F; }
-        printf 'at,note\\n%s,a\\n%s,b\\n%s,c\\n%s,d\\n' $(day 9) $(day 8) $(day 7) $(day -1) > visits.csv
-        sed 's/,[ab]$/,x/' visits.csv > changed.csv");
+        printf 'at,note\\n%s,a\\n%s,b\\n%s,c\\n%s,d\\n' $(day 9) $(day 8) $(day 7) $(day -1) > visits.csv");
         let create = "dgt container create visits 'at TIMESTAMP PRIMARY KEY, note STRING PRIVATE' --keep 6M --key m0.priv";
         assert_says(&user.run(create).stderr, "at the age of 6 months");
         user.ok("dgt container import visits visits.csv --key m0.priv");
         let first = user.read("visits.csv").lines().nth(1).unwrap()[..10].to_owned();
         for (command, words) in [
-            ("import visits changed.csv".to_owned(), "the old private values of 2 rows of visits"),
             (format!("put visits at={first} note=y"), "the old private values of 1 row of visits"),
             (format!("delete visits {first}"), "the private values of 1 row of visits"),
             (
