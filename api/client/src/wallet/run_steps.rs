@@ -47,6 +47,7 @@ pub struct RunSteps<'a> {
     left_out: Vec<usize>,
     total: Decimal,
     has_signed: bool,
+    has_fixed_lines: bool,
 }
 
 impl<'a> RunSteps<'a> {
@@ -77,7 +78,22 @@ impl<'a> RunSteps<'a> {
         let steps: Vec<RunStep> =
             plan.parts.iter().enumerate().map(step).collect::<Option<_>>().ok_or_else(misfit)?;
         let total = sum(steps.iter()).ok_or_else(misfit)?;
-        Ok(Self { wallet, id: id.clone(), lines, must_pay, steps, left_out, total, has_signed: false })
+        Ok(Self {
+            wallet,
+            id: id.clone(),
+            lines,
+            must_pay,
+            steps,
+            left_out,
+            total,
+            has_signed: false,
+            has_fixed_lines: false,
+        })
+    }
+
+    /// Makes the run fail if another order pays one of its lines from now on, instead of continuing without that line.
+    pub fn fix_lines(&mut self) {
+        self.has_fixed_lines = true;
     }
 
     pub fn steps(&self) -> &[RunStep] {
@@ -113,9 +129,9 @@ impl<'a> RunSteps<'a> {
     pub(super) fn recover(&mut self, at: usize) -> Result<Recovery> {
         let plan = self.wallet.plan_at(&self.wallet.client(), &self.id, self.lines)?;
         let again = match Self::new(self.wallet, (&self.id, self.lines), &plan, self.must_pay) {
-            Ok(again) => again,
+            Ok(again) if !self.has_fixed_lines || again.digest() == self.digest() => again,
             Err(PaymentError::NotSent(error)) => return Err(error),
-            Err(_) => {
+            Ok(_) | Err(_) => {
                 // Only the count of paid parts matters from here on.
                 for step in &mut self.steps {
                     let is_paid =
@@ -126,7 +142,7 @@ impl<'a> RunSteps<'a> {
             }
         };
         let is_same = again.digest() == self.digest();
-        *self = Self { has_signed: self.has_signed, ..again };
+        *self = Self { has_signed: self.has_signed, has_fixed_lines: self.has_fixed_lines, ..again };
         Ok(if !is_same {
             Recovery::Changed
         } else if self.steps[at].is_to_sign {

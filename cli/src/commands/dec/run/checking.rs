@@ -9,16 +9,14 @@ use clap::Args;
 use dgt_client::api::{LineEffect, PaymentRun, RunStatus};
 use dgt_client::{RunPurpose, Wallet as Library};
 use ledger_types::TransactionId;
-use serde_json::Value;
 use txfamilies::dec::{AccountId, Label, Payer, RunLine, Tally};
 
 use super::file::{FileFlags, RunList};
 use super::progress::Progress;
 use super::review::{Review, refuse_lines};
 use super::wording::{counted, refusal};
-use super::{export, left_out, posting};
+use super::{export, posting};
 use crate::ask::{has_person, tell};
-use crate::commands::dec::lookup::Lookup;
 use crate::commands::dec::payers::{EXAMINED, KnownId, Stage};
 use crate::commands::dec::standing::{command_line, payer_flag};
 use crate::commands::dec::wallet::Wallet;
@@ -28,8 +26,8 @@ use crate::output::{printable, shell_word};
 #[derive(Debug, Args)]
 #[command(next_help_heading = "Payment runs")]
 pub(in crate::commands::dec) struct Checking {
-    /// Approve the run only if it has exactly the payments in this CSV file or workbook, apart from those that are
-    /// already paid. This also works if the node no longer stores the run's lines.
+    /// Approve the run only if it has exactly the payments in this CSV file or workbook, apart from those that
+    /// --skip-paid leaves out. This also works if the node no longer stores the run's lines.
     #[arg(long, value_name = "FILE")]
     file: Option<PathBuf>,
     /// Approve the run only if it has this digest, which --dry-run and --export show. A script needs this flag or
@@ -116,11 +114,12 @@ impl Checking {
             Some(own) if !own.faults.is_empty() => return Err(refuse_lines(own.faults)),
             own => own,
         };
-        let mut left_out = Vec::new();
         let list = match (library.run_lines(&run)?, own) {
-            (Some(lines), own) => {
+            (Some(mut lines), own) => {
                 if let Some(own) = &own {
-                    left_out = compare(wallet.node, &library, id, &lines, own)?;
+                    // With the file's paid lines, the review makes the same checks as for the maker.
+                    let paid = compare(&library, id, &lines, own)?;
+                    lines.extend(paid);
                 }
                 RunList::numbered_like(lines, own.as_ref())
             }
@@ -139,8 +138,7 @@ impl Checking {
             export::write(path, &list.lines, wallet.node.coin()?.charter.decimals)?;
             tell(format_args!("wrote {} to {}", counted(list.lines.len(), "line"), path.display()));
         }
-        let mut review = Review::of(wallet, &library, id, &list)?;
-        review.left_out.append(&mut left_out);
+        let review = Review::of(wallet, &library, id, &list, RunPurpose::ApprovePending)?;
         self.require_checked(&review, transaction.is_some())
             .map_err(|error| review.report().failing(error))?;
         if self.dry_run || self.export.is_some() {
@@ -247,15 +245,8 @@ fn require_transaction(run: &PaymentRun, expected: TransactionId) -> Result<()> 
     Ok(())
 }
 
-/// Requires the same payments in any order. The file may also have lines that other orders have paid, which are returned
-/// for the command's JSON.
-fn compare(
-    node: Lookup<'_>,
-    library: &Library,
-    id: &Label,
-    lines: &[RunLine],
-    own: &RunList,
-) -> Result<Vec<Value>> {
+/// Requires the same payments in any order. The file may also have lines that other orders have paid, which are returned.
+fn compare(library: &Library, id: &Label, lines: &[RunLine], own: &RunList) -> Result<Vec<RunLine>> {
     let payment = |line: &RunLine| format!("{} to {}", line.amount, line.to);
     let (mut unmatched, mut repeated) = (BTreeMap::new(), Vec::new());
     // The ledger finds an id in two parts only when the second part is approved.
@@ -278,10 +269,9 @@ fn compare(
             None => extra.push((*row, line.clone())),
         }
     }
-    let (extra, mut left_out) = (RunList::from_iter(extra), Vec::new());
+    let extra = RunList::from_iter(extra);
     if !extra.lines.is_empty() {
         let plan = library.plan_run(id.as_str(), &extra.lines)?;
-        left_out = left_out::report(node, &extra, &plan);
         let mut missing = BTreeMap::from_iter(extra.rows.iter().zip(&extra.lines).enumerate());
         for note in plan.notes.iter().filter(|note| note.effect == LineEffect::LeftOut) {
             missing.remove(&note.index);
@@ -301,5 +291,5 @@ fn compare(
         return Err(report.failing(refusal(&format!("the run {id} differs from the file"), differences)));
     }
     tell(format_args!("the run {id} agrees with the file"));
-    Ok(left_out)
+    Ok(extra.lines)
 }

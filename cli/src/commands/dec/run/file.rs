@@ -3,13 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use anyhow::{Context as _, Result};
+use anyhow::Result;
 use clap::Args;
 use dgt_client::api::{LineEffect, LineNote, PartState, RunPlan};
 use dgt_client::check_transfer_id;
 use import::{
-    CsvOptions, DecimalSign, HiddenRows, LineFault, MergedCells, PaymentList, PaymentOptions, PaymentRow,
-    Separator, TextEncoding, TotalLines, WorkbookOptions,
+    CsvOptions, DecimalSign, FileLimits, HiddenRows, LineFault, MergedCells, PaymentList, PaymentOptions,
+    PaymentRow, Separator, TextEncoding, TotalLines, WorkbookOptions,
 };
 use txfamilies::container::Identifier;
 use txfamilies::dec::{Label, Run, RunLine};
@@ -18,7 +18,10 @@ use super::payees::{PayeeFault, Payees};
 use crate::ask::tell;
 use crate::commands::dec::lookup::Lookup;
 use crate::local::files::open_input;
-use crate::output::printable;
+use crate::output::{file_error, printable};
+
+/// The most lines of a run, and of one request for a plan.
+pub(super) const MOST_LINES: usize = Run::LINES * Run::PARTS as usize;
 
 /// The flags that say how to read a file of payments. Most are those of `dgt container import`.
 #[derive(Debug, Args)]
@@ -29,7 +32,8 @@ pub(super) struct FileFlags {
     /// to, amount or id; may be repeated [default: the usual English and German headings].
     #[arg(long, value_name = "HEADING=COLUMN", value_parser = mapping)]
     map: Vec<(String, Identifier)>,
-    /// Skip the column with this heading; may be repeated.
+    /// Skip the column with this heading, or with this letter, as in D:D; may be repeated. Any column other than the
+    /// payee, the amount, the transfer id and the currency stops the command until it is named here.
     #[arg(long, value_name = "HEADING")]
     ignore: Vec<String>,
     /// Comma-separated column names for a file without a header, such as id,name,to,amount.
@@ -41,10 +45,15 @@ pub(super) struct FileFlags {
     /// Put this text before the transfer id of each line, such as 2027-01/ before an employee's number.
     #[arg(long, value_name = "TEXT")]
     id_prefix: Option<String>,
-    /// Accept transfer ids that a spreadsheet may have changed, such as numbers and dates.
+    /// Leave out the lines that other orders have paid, because the file overlaps earlier ones [default: stop].
+    #[arg(long)]
+    skip_paid: bool,
+    /// Accept transfer ids that a spreadsheet may have changed, such as dates, or 123 if 000123 was used for another
+    /// order. If 000123 has paid the same amount to the same payee, the line is still refused.
     #[arg(long)]
     ids_as_read: bool,
-    /// The decimal separator: comma or point [default: stop at an amount such as 1.234].
+    /// The decimal separator: comma or point [default: decided by the whole column of amounts; stop if it can be read
+    /// in both ways].
     #[arg(long, value_name = "SIGN")]
     decimal: Option<DecimalSign>,
     /// With skip, leave out notes, and totals that differ from the sum of the payments. With keep, pay lines that only
@@ -54,7 +63,7 @@ pub(super) struct FileFlags {
     /// The character between the cells: comma, semicolon, tab, bar, or another such as ~ [default: detected].
     #[arg(long, value_name = "SIGN")]
     separator: Option<Separator>,
-    /// The character encoding, such as windows-1250 [default: UTF-8, UTF-16 or Windows-1252, as detected].
+    /// The character encoding, such as windows-1252 [default: UTF-8, unless the file has a byte order mark].
     #[arg(long, value_name = "NAME")]
     encoding: Option<TextEncoding>,
     /// The workbook's sheet [default: the only visible one with data].
@@ -78,6 +87,16 @@ pub(super) struct RunList {
     pub(super) faults: Vec<LineFault>,
     /// The faults of lines that are in `lines` all the same, because their payees have only left.
     departed: Vec<LineFault>,
+    /// `None` if the user has named no file.
+    pub(super) rules: Option<IdRules>,
+}
+
+/// What the flags specify for the transfer ids of a file.
+#[derive(Clone)]
+pub(super) struct IdRules {
+    pub(super) prefix: String,
+    pub(super) takes_as_read: bool,
+    pub(super) skips_paid: bool,
 }
 
 impl FromIterator<(u64, RunLine)> for RunList {
@@ -89,21 +108,27 @@ impl FromIterator<(u64, RunLine)> for RunList {
 
 impl FileFlags {
     pub(super) fn read(&self, node: Lookup<'_>, path: &Path) -> Result<RunList> {
-        let (label, source) = open_input(path)?;
+        let (label, source) = open_input(path, FileLimits::PAYMENTS.bytes)?;
         let charter = node.coin()?.charter;
         let options = PaymentOptions {
             format: self.format(),
             takes_ids_as_read: self.ids_as_read,
             coin: charter.name.as_str().to_owned(),
             decimals: charter.decimals,
-            most_lines: Run::LINES * usize::from(Run::PARTS),
+            most_lines: MOST_LINES,
         };
-        let PaymentList { rows, faults, notes } = PaymentList::read(&source, &options).context(label)?;
+        let PaymentList { rows, faults, notes } =
+            PaymentList::read(&source, &options).map_err(|error| file_error(&label, error))?;
         notes.iter().for_each(|note| tell(format_args!("note: {}", printable(note))));
 
         let connection = node.0.kept()?;
         let mut payees = Payees::new(Lookup(&connection))?;
-        let mut list = RunList { faults, ..RunList::default() };
+        let rules = IdRules {
+            prefix: self.id_prefix.clone().unwrap_or_default(),
+            takes_as_read: self.ids_as_read,
+            skips_paid: self.skip_paid,
+        };
+        let mut list = RunList { faults, rules: Some(rules), ..RunList::default() };
         for PaymentRow { line, payee, amount, id } in rows {
             let to = payee.map(|name| payees.account(&name)).transpose()?;
             let to = match to {
@@ -151,12 +176,14 @@ impl FileFlags {
 }
 
 impl RunList {
-    /// The lines of a run that was read from the node. They are numbered as in the checker's own list if there is one,
-    /// and else as in an exported file, whose first line is the header.
+    /// The lines of a run that was read from the node. They have the numbers and the rules of the checker's own list if
+    /// there is one. Otherwise they are numbered as in an exported file, whose first line is the header.
     pub(super) fn numbered_like(lines: Vec<RunLine>, own: Option<&Self>) -> Self {
         let own_rows = own.into_iter().flat_map(|own| own.lines.iter().zip(&own.rows));
         let own_rows = BTreeMap::from_iter(own_rows.map(|(line, row)| (&line.tid, *row)));
-        (2..).zip(lines).map(|(row, line)| (own_rows.get(&line.tid).copied().unwrap_or(row), line)).collect()
+        let numbered =
+            (2..).zip(lines).map(|(row, line)| (own_rows.get(&line.tid).copied().unwrap_or(row), line));
+        Self { rules: own.and_then(|own| own.rules.clone()), ..numbered.collect() }
     }
 
     /// The plan's notes with this effect, each with its line in the file.

@@ -12,22 +12,24 @@ use crate::commands::dec::lookup::Lookup;
 use crate::commands::dec::outcome::SignedCommand;
 use crate::output::printable;
 
-/// Lists the lines that other orders have paid, and returns them for the command's JSON.
-pub(super) fn report(node: Lookup<'_>, list: &RunList, plan: &RunPlan) -> Vec<Value> {
+/// The lines that other orders have paid, for the command's JSON.
+pub(super) fn entries(list: &RunList, plan: &RunPlan) -> Vec<Value> {
     let entry = |(line, note): (u64, &LineNote)| {
         let id = list.lines[note.index].tid.as_str();
         json!({"id": id, "line": line, "time_ms": note.time_ms, "transaction_id": note.transaction_id})
     };
-    let left_out = Vec::from_iter(list.noted(plan, LineEffect::LeftOut).map(entry));
+    list.noted(plan, LineEffect::LeftOut).map(entry).collect()
+}
+
+/// Lists the lines that other orders have paid, and returns their [`entries`].
+pub(super) fn report(node: Lookup<'_>, list: &RunList, plan: &RunPlan) -> Vec<Value> {
+    let left_out = entries(list, plan);
     for text in earlier_payments(node, list, plan) {
         tell(format_args!("left out: {text}"));
     }
     if !left_out.is_empty() {
-        tell(format_args!(
-            "note: leaving out {} that other orders have made; -F json lists each. New payments need new transfer ids; \
-             see --id-prefix",
-            counted(left_out.len(), "payment")
-        ));
+        let payments = counted(left_out.len(), "payment");
+        tell(format_args!("note: leaving out {payments} that other orders have made; -F json lists each"));
     }
     left_out
 }

@@ -10,7 +10,9 @@ mod left_out;
 mod payees;
 mod posting;
 mod progress;
+mod reused_ids;
 mod review;
+mod spellings;
 mod wording;
 
 use std::io::Write;
@@ -65,11 +67,11 @@ impl PayRun {
             )?;
         }
         let library = wallet.of_library()?;
-        let review = Review::of(&wallet, &library, &self.tid, &list)?;
+        let purpose = if self.now { RunPurpose::Pay } else { RunPurpose::Approve };
+        let review = Review::of(&wallet, &library, &self.tid, &list, purpose)?;
         if self.dry_run {
             return review.conclude_dry_run(out);
         }
-        let purpose = if self.now { RunPurpose::Pay } else { RunPurpose::Approve };
         posting::sign_open_parts(out, &wallet, review, purpose)
     }
 }

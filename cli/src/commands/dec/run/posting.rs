@@ -3,12 +3,13 @@
 use std::io::Write;
 
 use anyhow::{Error, Result, anyhow, ensure};
-use dgt_client::api::{RejectionCode, RunProblemKind};
+use dgt_client::api::{LineEffect, RejectionCode, RunProblemKind};
 use dgt_client::{PaymentError, RunPurpose};
 use txfamilies::dec::{Label, Tally};
 
 use super::left_out;
 use super::progress::Progress;
+use super::reused_ids::LASTING;
 use super::review::{Review, faults_in};
 use crate::ask::{confirm_routine, is_strict};
 use crate::commands::dec::claim;
@@ -19,10 +20,6 @@ use crate::outcome::{self, Outcome, Report, WithReport as _};
 use crate::output::printable;
 use crate::writing::commit::print_if_pending;
 use dgt::clock::utc;
-
-/// After these problems, the same command fails again.
-const LASTING: [RunProblemKind; 4] =
-    [RunProblemKind::Void, RunProblemKind::Used, RunProblemKind::Changed, RunProblemKind::Rejected];
 
 pub(super) fn sign_open_parts(
     out: &mut dyn Write,
@@ -88,7 +85,8 @@ fn state_after_failure(
         let problems = plan.problems.iter().map(|problem| problem.message.clone());
         lines.extend(faults.chain(problems).map(|reason| printable(&reason)));
         let has = |kind| plan.problems.iter().any(|problem| problem.kind == kind);
-        if has(RunProblemKind::Changed) {
+        let is_overtaken = review.list.noted(&plan, LineEffect::LeftOut).count() > review.left_out.len();
+        if has(RunProblemKind::Changed) || is_overtaken {
             lines.extend(left_out::earlier_payments(wallet.node, review.list, &plan));
         }
         is_repeatable = !LASTING.into_iter().any(has);

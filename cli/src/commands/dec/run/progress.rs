@@ -101,6 +101,12 @@ impl Progress {
                 self.states.len()
             ));
         }
+        if self.is_stopped() && self.has(PartState::Paid) {
+            lines.push(
+                "to pay the other lines, the maker enters the file again with a new --tid and --skip-paid"
+                    .to_owned(),
+            );
+        }
         lines
     }
 

@@ -5,7 +5,7 @@ use std::io::Write;
 use anyhow::{Error, Result};
 use data_encoding::HEXLOWER;
 use dgt_client::api::{LineEffect, PartState, RunPlan, RunProblem, RunProblemKind};
-use dgt_client::{RunSteps, Wallet as Library};
+use dgt_client::{RunPurpose, RunSteps, Wallet as Library};
 use import::LineFault;
 use serde_json::{Value, json};
 use txfamilies::dec::{AccountId, Label};
@@ -13,11 +13,13 @@ use txfamilies::dec::{AccountId, Label};
 use super::file::RunList;
 use super::left_out;
 use super::progress::Progress;
+use super::reused_ids::ReusedIds;
+use super::spellings::{self, SpellingFault};
 use super::wording::{NAMED, counted, refusal};
-use crate::ask::{NoDoubt, doubt, tell, warn};
+use crate::ask::{NoDoubt, tell, warn};
 use crate::commands::dec::wallet::Wallet;
-use crate::outcome::Report;
-use crate::output::printable;
+use crate::outcome::{RefusalCode, Report};
+use crate::output::{command_with, printable};
 use crate::parties::names::with_names;
 
 /// A payable run, whose figures the user has been shown.
@@ -37,26 +39,28 @@ impl<'a> Review<'a> {
         library: &'a Library,
         id: &'a Label,
         list: &'a RunList,
+        purpose: RunPurpose,
     ) -> Result<Self> {
         // The good lines of a bad file are planned too, so that one correction is enough.
         // A node that is behind would plan lines that are paid.
         let plan = library.fresh().plan_run(id.as_str(), &list.lines)?;
-        if !plan.payable || !list.faults.is_empty() || !list.departed_payees(&plan).is_empty() {
-            return Err(refuse(wallet, library, id, list, &plan));
+        let respelled = spellings::find(library, list, &plan)?;
+        let reused = ReusedIds::find(list, &plan, purpose);
+        let has_faults =
+            !list.faults.is_empty() || !list.departed_payees(&plan).is_empty() || !respelled.is_empty();
+        if !plan.payable || has_faults || reused.paid > 0 {
+            return Err(refuse(wallet, library, id, list, &plan, &respelled, &reused));
         }
         // Even with `--now`, a part that the signer has approved is not signed again, but reported as pending.
-        let steps = RunSteps::new(library, (id, &list.lines), &plan, false)?;
+        let mut steps = RunSteps::new(library, (id, &list.lines), &plan, false)?;
+        let skips_paid = list.rules.as_ref().is_some_and(|rules| rules.skips_paid);
+        if !skips_paid {
+            steps.fix_lines();
+        }
         let left_out = left_out::report(wallet.node, list, &plan);
         let review = Self { id, list, steps, account: wallet.account(), left_out };
         warn_of_doubts(list, &plan);
         tell(with_names(wallet.node.0, &review.summary(&plan)));
-        if review.steps.steps().is_empty() {
-            doubt(format_args!(
-                "the run {id} pays nobody, because other orders have already paid every line. If these are new \
-                 payments, give them new transfer ids, for example with --id-prefix"
-            ))
-            .map_err(|error| review.report().id_checked().failing(error))?;
-        }
         Ok(review)
     }
 
@@ -157,7 +161,15 @@ pub(super) fn refuse_lines(faults: Vec<LineFault>) -> Error {
     refuse_with(faults, &[], Vec::new())
 }
 
-fn refuse(wallet: &Wallet<'_>, library: &Library, id: &Label, list: &RunList, plan: &RunPlan) -> Error {
+fn refuse(
+    wallet: &Wallet<'_>,
+    library: &Library,
+    id: &Label,
+    list: &RunList,
+    plan: &RunPlan,
+    respelled: &[SpellingFault],
+    reused: &ReusedIds,
+) -> Error {
     // Without its bad lines, the list is not the one that the user means.
     let is_about_lines =
         |problem: &RunProblem| matches!(problem.kind, RunProblemKind::Empty | RunProblemKind::Changed);
@@ -168,7 +180,13 @@ fn refuse(wallet: &Wallet<'_>, library: &Library, id: &Label, list: &RunList, pl
     if has(RunProblemKind::Balance) || has(RunProblemKind::NotOwner) {
         hints.push(payer_hint(wallet, has(RunProblemKind::NotOwner)));
     }
-    if has(RunProblemKind::Changed) {
+    if reused.paid > 0 {
+        hints.push(format!(
+            "the file has {} that other orders have already paid",
+            counted(reused.paid, "line")
+        ));
+    }
+    if has(RunProblemKind::Changed) || reused.paid > 0 {
         hints.extend(left_out::earlier_payments(wallet.node, list, plan));
     }
     // A plan lacks the parts that do not match the list, and the reasons of rejections.
@@ -181,7 +199,8 @@ fn refuse(wallet: &Wallet<'_>, library: &Library, id: &Label, list: &RunList, pl
             if has(RunProblemKind::Changed) && run.paid != "0" {
                 hints.push(
                     "a line whose transfer id has changed would be paid AGAIN under a new --tid. First check that \
-                     --id-prefix is the same as before, and that no spreadsheet has altered the ids"
+                     --id-prefix is the same as before, and that no spreadsheet has altered the ids. If the paid \
+                     lines are the same payments again, add --skip-paid to the new --tid"
                         .to_owned(),
                 );
             }
@@ -190,11 +209,19 @@ fn refuse(wallet: &Wallet<'_>, library: &Library, id: &Label, list: &RunList, pl
             hints.push(format!("parts may have paid earlier; the run's status cannot be read: {cause}"));
         }
     }
-    report.failing(refuse_with(
-        list.faults.iter().cloned().chain(faults_in(list, plan)).collect(),
-        &problems,
-        hints,
-    ))
+    if reused.paid > 0 {
+        let run = json!({"left_out": left_out::entries(list, plan)});
+        report = Report::refused(RefusalCode::Usage).id_checked().with("run", run);
+    }
+    hints.extend(reused.next_steps());
+    let mut faults: Vec<LineFault> = list.faults.iter().cloned().chain(faults_in(list, plan)).collect();
+    let has_only_spellings = plan.payable && faults.is_empty() && reused.paid == 0;
+    if has_only_spellings && respelled.iter().all(|spelling| !spelling.is_paid) {
+        hints.push("if these ids are right as they are, run:".to_owned());
+        hints.push(format!("  {}", command_with(&["--ids-as-read"])));
+    }
+    faults.extend(respelled.iter().map(|spelling| spelling.fault.clone()));
+    report.failing(refuse_with(faults, &problems, hints))
 }
 
 /// A forgotten or mistyped `--by` shows as a low balance, or as a signer who is no owner.

@@ -8,7 +8,7 @@ use tests::user::{assert_says, assert_says_all};
 use tests::wait::{PATIENCE, now_ms};
 use txfamilies::dec::{Run, RunLine};
 
-use super::{CHECKER, MAKER, assert_paid_once, employee, firm, outcome, payroll};
+use super::{CHECKER, MAKER, assert_paid_once, employee, firm, outcome, payroll, printed_commands};
 
 #[test]
 fn a_checker_approves_only_the_payments_of_its_own_file() {
@@ -17,7 +17,7 @@ fn a_checker_approves_only_the_payments_of_its_own_file() {
     user.save("maker.csv", payroll(0..4));
     let single = format!("{} 1 --tid L-0 --by firm.pub --for-approval", employee(0));
     bank.says(&format!("for bank in 1 2; do dgt dec send {single} --key bank$bank.priv; done"));
-    bank.says(&format!("dgt dec run maker.csv --tid may --for-approval {MAKER}"));
+    bank.says(&format!("dgt dec run maker.csv --tid may --skip-paid --for-approval {MAKER}"));
 
     user.save("other.csv", payroll([0, 1, 2, 7]).replace(",1.02,", ",1.2,"));
     let refusal = bank.refuses(&format!("dgt dec approve may --file other.csv {CHECKER}"));
@@ -31,6 +31,13 @@ fn a_checker_approves_only_the_payments_of_its_own_file() {
 
     user.save("sorted.csv", payroll([3, 0, 2, 1]));
     let (words, object) = outcome(&bank, &format!("{approve} --file sorted.csv"));
+    assert_eq!((&*words, &object["run"]["left_out"][0]["line"]), ("2 refused usage", &3.into()), "{object}");
+    let message = object["message"].as_str().unwrap();
+    assert_says_all(message, &["line 3 (L-0), paid at 20", "Its maker must enter the file again"]);
+    let skipping = format!("dgt dec {approve} --file sorted.csv -F json --skip-paid");
+    assert_eq!(printed_commands(message), [skipping.as_str()]);
+    assert_paid_once(&bank, 1);
+    let (words, object) = outcome(&bank, &format!("{approve} --file sorted.csv --skip-paid"));
     assert_eq!((&*words, &object["run"]["left_out"][0]["line"]), ("0 committed", &3.into()), "{object}");
     assert_eq!(outcome(&bank, &approve).0, "0 already_done");
     assert_paid_once(&bank, 4);

@@ -71,13 +71,14 @@ fn overlapping_files_pay_each_invoice_once() {
         bank.0.user().save(name, payroll(employees));
     }
     bank.says(&format!("dgt dec send {} 1.01 --tid L-1 --key alice.priv", employee(1)));
-    for (name, expected, count, left_out) in [
-        ("first", "0 committed", 4, &[3][..]),
-        ("second", "0 committed", 4, &[2, 3]),
-        ("first", "0 already_done", 4, &[3]),
-        ("both", "1 refused strict", 0, &[2, 3, 4, 5, 6, 7, 8, 9, 10]),
+    for (name, flag, expected, count, left_out) in [
+        ("first", "--skip-paid", "0 committed", 4, &[3][..]),
+        ("second", "--skip-paid", "0 committed", 4, &[2, 3]),
+        ("first", "", "0 already_done", 4, &[3]),
+        ("both", "--skip-paid", "0 already_done", 0, &[2, 3, 4, 5, 6, 7, 8, 9, 10]),
     ] {
-        let (words, object) = outcome(&bank, &format!("run {name} --tid {name} --key alice.priv --strict"));
+        let (words, object) =
+            outcome(&bank, &format!("run {name} --tid {name} {flag} --key alice.priv --strict"));
         let lines =
             object["run"]["left_out"].as_array().unwrap().iter().map(|line| line["line"].as_u64().unwrap());
         assert_eq!(
@@ -86,16 +87,17 @@ fn overlapping_files_pay_each_invoice_once() {
         );
     }
     // Every line is paid by other orders, as with last month's file.
-    assert_eq!(outcome(&bank, "run both --tid both --key alice.priv").0, "0 already_done");
-    let shown = bank.says("dgt dec run both --tid both --key alice.priv");
+    assert_eq!(outcome(&bank, "run both --tid both --key alice.priv").0, "2 refused usage");
+    let shown = bank.says("dgt dec run both --tid both --skip-paid --key alice.priv");
     let payers = ["line 2 (L-0), paid at 20", "by the run first", "by a single payment", "by the run second"];
     assert_says_all(&shown, &payers);
-    assert_says(&shown, "warning: the run both pays nobody");
+    assert!(!shown.contains("warning"), "{shown}");
     // The run's id is bound to its lines.
     let (words, object) = outcome(&bank, "run both --tid first --key alice.priv --id-prefix new/");
     assert_eq!(words, "5 refused not_comparable");
     let advice = ["The run first is already paid, with other lines", "check that --id-prefix is the same"];
     assert_says_all(object["message"].as_str().unwrap(), &advice);
+    assert_says(object["message"].as_str().unwrap(), "add --skip-paid to the new --tid");
     assert_paid_once(&bank, 9);
 }
 

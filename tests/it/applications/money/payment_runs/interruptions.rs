@@ -9,7 +9,7 @@ use tests::front::{response, serve, serve_at};
 use tests::user::{assert_says, assert_says_all};
 use tests::wait::PATIENCE;
 
-use super::{CHECKER, MAKER, assert_paid_once, employee, firm, outcome, payroll};
+use super::{CHECKER, MAKER, assert_paid_once, employee, firm, outcome, payroll, printed_commands, received};
 
 #[test]
 fn an_approval_that_a_rejection_overtakes_reports_the_paid_and_the_void_parts() {
@@ -43,15 +43,24 @@ fn an_approval_that_a_rejection_overtakes_reports_the_paid_and_the_void_parts() 
     {
         assert_says_all(
             &text,
-            &["has 2 parts: 1 paid (1), 1 void (2)", "rejected by <bank3>: \"wrong month\""],
+            &[
+                "has 2 parts: 1 paid (1), 1 void (2)",
+                "rejected by <bank3>: \"wrong month\"",
+                "a new --tid and --skip-paid",
+            ],
         );
         assert!(!text.contains("pending") && !text.contains("same command"), "{text}");
     }
 
-    let again = bank.says(&format!("dgt dec run list.csv --tid rest --for-approval {MAKER}"));
+    let refusal = bank.run(&format!("dgt dec run list.csv --tid rest --for-approval {MAKER}")).failed(2);
+    assert_says_all(&refusal, &["500 lines that other orders have already paid", "by part 1 of the run may"]);
+    let again = bank.says(printed_commands(&refusal)[0]);
     assert_says_all(&again, &["line 2 (L-0) and 499 later lines, paid at 20", "by part 1 of the run may"]);
     assert!(again.lines().count() < 15, "{again}");
-    assert_paid_once(&bank, 500);
+    assert_eq!(received(&bank, 500), "0");
+    let approve = format!("approve rest --file list.csv --skip-paid {CHECKER}");
+    assert_eq!([outcome(&bank, &approve).0, outcome(&bank, &approve).0], ["0 committed", "0 already_done"]);
+    assert_paid_once(&bank, 501);
 }
 
 #[test]

@@ -107,7 +107,7 @@ fn d8_killed_between_its_parts_a_run_pays_everybody_once() {
 
 mod long {
     use super::{CHECKER, Killer, MAKER, Moment, assert_paid_once, firm, outcome};
-    use crate::applications::money::payment_runs::german_workbook;
+    use crate::applications::money::payment_runs::{IGNORED, german_workbook};
 
     #[test]
     #[ignore = "slow"]
@@ -115,8 +115,8 @@ mod long {
         let bank = firm(30_000);
         bank.0.user().save("list.xlsx", german_workbook(2_000));
         let mut killer = Killer::new(&bank, |_| true);
-        let run = format!("run list.xlsx --tid may --for-approval {MAKER}");
-        let approve = format!("approve may --file list.xlsx {CHECKER}");
+        let run = format!("run list.xlsx {IGNORED} --tid may --for-approval {MAKER}");
+        let approve = format!("approve may --file list.xlsx {IGNORED} {CHECKER}");
         for (command, repeated) in [(&run, "0 awaiting_approval"), (&approve, "0 already_done")] {
             let points = (0..).flat_map(|nth| [(nth, Moment::Before), (nth, Moment::After)]);
             let kills = points.take_while(|(nth, moment)| killer.kills(command, *nth, *moment)).count();

@@ -1,10 +1,13 @@
 //! Payment runs, as a maker and a checker use them. The ledger's rules for runs are tested in `tests/quick/execution`.
 
 mod checker;
+mod columns;
 mod files;
 mod interruptions;
 mod kills;
 mod library;
+mod reused_ids;
+mod spellings;
 mod wrong_account;
 
 use rust_xlsxwriter::{Format, Formula, Workbook};
@@ -18,6 +21,8 @@ use crate::applications::money::bank::Bank;
 
 const MAKER: &str = "--by firm.pub --key bank1.priv";
 const CHECKER: &str = "--key bank2.priv";
+/// Skips the columns of [`german_workbook`] that a run does not read.
+const IGNORED: &str = "--ignore Pers.-Nr. --ignore Name";
 
 /// A bank with the account `firm`, which has this many coins and needs two of the three banks.
 fn firm(coins: u64) -> Bank {
@@ -62,6 +67,29 @@ fn outcome(bank: &Bank, command: &str) -> (String, Value) {
     let object: Value = serde_json::from_str(&ran.stdout).unwrap_or_else(|error| panic!("{error}: {ran:?}"));
     let words = ["outcome", "code"].map(|field| object[field].as_str().unwrap_or_default()).join(" ");
     (format!("{} {}", ran.code.unwrap(), words.trim()), object)
+}
+
+/// The commands that a refusal prints, in their order.
+fn printed_commands(refusal: &str) -> Vec<&str> {
+    refusal.lines().filter(|line| line.starts_with("  dgt ")).map(str::trim).collect()
+}
+
+/// Runs a printed command in a POSIX shell. It must succeed.
+#[track_caller]
+fn run_printed(bank: &Bank, command: &str) {
+    bank.0.user().with("PRINTED", command).ok(r#"sh -c "$PRINTED""#);
+}
+
+/// The balance of an employee, who may have no account yet.
+fn received(bank: &Bank, number: u64) -> String {
+    let client = dgt_client::Client::builder(bank.0.client(0).url()).no_proxy().build().unwrap();
+    match client.account(&employee(number)) {
+        Ok(account) => account.balance,
+        Err(error) => {
+            assert_eq!(error.status().unwrap(), 404);
+            "0".to_owned()
+        }
+    }
 }
 
 /// A payroll as a German spreadsheet saves it: with a title, amounts in euros that formulas have computed, and a total.
@@ -126,10 +154,14 @@ mod long {
         let bank = firm(30_000);
         bank.0.user().save("Löhne.xlsx", german_workbook(2_000));
         let figures = "run januar from <firm>: 2000 payments, sum 21990\n";
-        let entered = bank.says(&format!("dgt dec run Löhne.xlsx --tid januar --for-approval {MAKER}"));
+        let entered =
+            bank.says(&format!("dgt dec run Löhne.xlsx {IGNORED} --tid januar --for-approval {MAKER}"));
         assert_says_all(&entered, &[figures, "part 4 of 4", "line 2005 is a total, and agrees"]);
         assert_eq!(bank.balance("firm"), "30000");
-        assert_says(&bank.says(&format!("dgt dec approve januar --file Löhne.xlsx {CHECKER}")), figures);
+        assert_says(
+            &bank.says(&format!("dgt dec approve januar --file Löhne.xlsx {IGNORED} {CHECKER}")),
+            figures,
+        );
         assert_eq!(bank.balance("firm"), "8010");
         assert_paid_once(&bank, 2_000);
     }

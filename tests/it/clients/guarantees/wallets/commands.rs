@@ -50,6 +50,7 @@ impl Script {
         }
         let once = if order["once"] == false { "--once=false" } else { "" };
         let send = format!("send {} {} --tid \"$ID\" {once}", order["to"], order["amount"]);
+        // The libraries always leave out the paid lines of a run, which a script requests with `--skip-paid`.
         let words = match op {
             "pay" => format!("{send} --now"),
             "approve" => send,
@@ -59,9 +60,11 @@ impl Script {
             "reject" if order.get("reason").is_some() => "reject \"$ID\" --reason \"$REASON\"".to_owned(),
             "reject" => "reject \"$ID\"".to_owned(),
             "seal" => "reject \"$ID\" --used --yes".to_owned(),
-            "pay_run" => "run run.csv --tid \"$ID\" --now".to_owned(),
-            "plan_run" => "run run.csv --tid \"$ID\" --dry-run".to_owned(),
-            "approve_run" if order.get("lines").is_some() => "run run.csv --tid \"$ID\"".to_owned(),
+            "pay_run" => "run run.csv --tid \"$ID\" --skip-paid --now".to_owned(),
+            "plan_run" => "run run.csv --tid \"$ID\" --skip-paid --dry-run".to_owned(),
+            "approve_run" if order.get("lines").is_some() => {
+                "run run.csv --tid \"$ID\" --skip-paid".to_owned()
+            }
             "approve_run" => "approve \"$ID\"".to_owned(),
             "approve_listed_run" => {
                 let shown = object_of(&self.run("approve \"$ID\" --dry-run", order));

@@ -81,7 +81,7 @@ fn order_words(names: &Names, attempt: &Attempt<'_>, order: &Order) -> String {
             let lines =
                 lines.iter().map(|line| format!("{},{},{}\n", names[&line.to], decimal(line.cents), line.id));
             attempt.user.save("payroll.csv", format!("to,amount,id\n{}", Vec::from_iter(lines).concat()));
-            "run payroll.csv".to_owned()
+            "run payroll.csv --skip-paid".to_owned()
         }
         Order::Offer { buyer, bonds, cents } => {
             format!(
