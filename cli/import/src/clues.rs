@@ -10,7 +10,7 @@ use crate::notation::{Notation, number_value};
 use crate::number::{WrittenNumber, currency_in};
 use crate::options::CsvOptions;
 use crate::records::{CsvCell, CsvRecord};
-use crate::source::quoted;
+use crate::source::{ImportError, quoted};
 use crate::time::TimeOptions;
 
 /// A number as read in each of [`Notation::BOTH`].
@@ -47,6 +47,51 @@ pub(crate) struct Clues {
     /// The dates that a spreadsheet has recognized and may have swapped, or `None` if that cannot have happened.
     swappable: Option<CellTally>,
     has_currency: bool,
+    thousands: ThousandsClues,
+}
+
+/// What speaks for reading the sign in `19,582` as a separator of thousands, if no cell has only one reading.
+#[derive(Clone, Default)]
+struct ThousandsClues {
+    /// Both readings of the first ambiguous number.
+    readings: Option<String>,
+    /// For each notation, whether it takes the sign of some ambiguous number for such a separator.
+    is_grouped_in: [bool; 2],
+    /// A format that writes `845` drops the zeros at the end of decimals, so it cannot write 1.2 as `1,200`.
+    has_hundreds: bool,
+    has_final_zero: bool,
+    has_ungrouped_thousands: bool,
+    /// Whether a number with only one reading has three decimals.
+    has_three_decimals: bool,
+    /// Where `$` or `£` precedes an amount, the comma separates thousands.
+    has_dollars: bool,
+}
+
+impl ThousandsClues {
+    fn add(&mut self, text: &str, readings: &NumberReadings) {
+        match readings {
+            [Some(point), Some(comma)] if point != comma => {
+                self.readings.get_or_insert_with(|| format!("{} or {}", point.plain(), comma.plain()));
+                self.is_grouped_in[usize::from(comma.is_grouped)] = true;
+                self.has_final_zero |= point.fraction.ends_with('0') || comma.fraction.ends_with('0');
+                self.has_dollars |= point.is_grouped && text.starts_with(['$', '£']);
+            }
+            [Some(number), Some(_)] if number.fraction.is_empty() && !number.is_grouped => {
+                let (digits, _) = number.digit_counts();
+                self.has_hundreds |= (1..=3).contains(&digits);
+                self.has_ungrouped_thousands |= digits > 3;
+            }
+            [Some(number), _] | [_, Some(number)] => self.has_three_decimals |= number.fraction.len() == 3,
+            [None, None] => {}
+        }
+    }
+
+    fn speak_for(&self, notation: Notation) -> bool {
+        let has_no_decimals =
+            self.is_grouped_in[notation as usize] && !self.is_grouped_in[1 - notation as usize];
+        let is_proven = self.has_hundreds && self.has_final_zero && !self.has_ungrouped_thousands;
+        has_no_decimals && (is_proven || self.has_dollars)
+    }
 }
 
 impl Clues {
@@ -108,6 +153,7 @@ impl Clues {
     ) {
         let Some(number) = readings.iter().flatten().next() else { return };
         self.has_currency = self.has_currency || number.unit.as_deref().and_then(currency_in).is_some();
+        self.thousands.add(text, readings);
         // A cell that is invalid in both notations must not affect how the valid cells are read.
         let is_invalid = |kind| readings.iter().flatten().all(|number| number_value(kind, number).is_err());
         if readings[0] == readings[1] || kind.is_some_and(is_invalid) {
@@ -141,19 +187,31 @@ impl Clues {
         name: &Identifier,
         file: &[&Self],
         notes: &mut Vec<String>,
-    ) -> Result<Notation, String> {
+    ) -> Result<Notation, ImportError> {
         let (flag, [american, european]) = match self.is_about_dates {
             true => ("--dates", ["mdy", "dmy"]),
             false => ("--decimal", ["point", "comma"]),
         };
         let (notation, reason) = self.decide(file).map_err(|question| {
             let alone = format!("for this column alone, --notation {name}={european} or {name}={american}");
-            format!("column {name}: {question}; add {flag} {european} or {flag} {american} ({alone})")
+            let reason =
+                format!("column {name}: {question}; add {flag} {european} or {flag} {american} ({alone})");
+            ImportError::needs(reason, [[flag, european], [flag, american]])
         })?;
         notes.extend(
             reason.map(|reason| format!("column {name}: reading {}, {reason}", self.describe(notation))),
         );
         Ok(notation)
+    }
+
+    /// The notation of a column of amounts to pay, if some are ambiguous and the others prove it. Nothing is assumed.
+    pub(crate) fn proven_notation(mut self) -> Option<Notation> {
+        self.doubts_point = true;
+        let (notation, _) = self.decide(&[&self]).ok()?;
+        // No format writes both `12.50` and `25.000`, so a person has typed one of them.
+        let has_decimals = self.thousands.is_grouped_in[1 - notation as usize];
+        let is_typed = has_decimals && self.thousands.has_final_zero && !self.thousands.has_three_decimals;
+        (self.ambiguous.count > 0 && !is_typed).then_some(notation)
     }
 
     /// Returns the notation and, unless it goes without saying, the reason.
@@ -179,13 +237,21 @@ impl Clues {
             first.map(|cell| (Notation::BOTH[side], cell))
         });
         let doubtful = self.ambiguous.first.as_deref().unwrap_or_default();
-        let two_ways = format!("{doubtful} can be read in two ways");
+        let readings =
+            self.thousands.readings.as_ref().map(|both| format!(", as {both}")).unwrap_or_default();
+        let two_ways = format!("{doubtful} can be read in two ways{readings}");
         let (notation, cell) = match shown {
             [Some((_, one)), Some((_, other))] => {
                 return Err(format!("{two_ways}, and the columns disagree: {one}, but {other}"));
             }
             [Some(shown), None] | [None, Some(shown)] => shown,
             [None, None] if !is_ambiguous => return Ok((Notation::American, None)),
+            [None, None]
+                if let Some(usual) = self.usual
+                    && self.thousands.speak_for(usual) =>
+            {
+                return Ok((usual, Some(format!("so {doubtful} has a thousands separator"))));
+            }
             [None, None] if self.usual == Some(Notation::American) && !self.doubts_point => {
                 let reason = format!(
                     "as usual in comma-separated files. If the '.' in {doubtful} is a thousands separator, add \

@@ -1,195 +1,66 @@
-//! Detects a file's character encoding and converts the text to UTF-8.
+//! Converts a file's text to UTF-8. A byte order mark decides, else `--encoding`, and else the text must be UTF-8.
 
-use std::fmt;
-use std::io::{self, BufRead, BufReader, Read, Seek};
+use std::io::Read;
 use std::str::FromStr;
 
-use chardetng::{EncodingDetector, Iso2022JpDetection, Utf8Detection};
-use encoding_rs::{
-    Encoding, ISO_2022_JP, MACINTOSH, UTF_8, UTF_16BE, UTF_16LE, WINDOWS_1250, WINDOWS_1252, WINDOWS_1254,
-};
+use encoding_rs::{Encoding, UTF_8, WINDOWS_1252};
 use encoding_rs_io::DecodeReaderBytesBuilder;
 
-use crate::dos::{DOS_PAGES, DosPage};
 use crate::source::ImportError;
-use crate::western::Spelling;
-
-/// How many bytes of lines with other characters than ASCII are used to guess a code page.
-const SAMPLE_BYTES: usize = 256 << 10;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct TextEncoding(Charset);
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Charset {
-    Web(&'static Encoding),
-    Dos(&'static DosPage),
-}
+pub struct TextEncoding(&'static Encoding);
 
 impl TextEncoding {
-    pub(crate) const UTF_8: Self = Self::web(UTF_8);
+    pub(crate) const UTF_8: Self = Self(UTF_8);
 
-    const fn web(encoding: &'static Encoding) -> Self {
-        Self(Charset::Web(encoding))
-    }
-
-    /// Detects the file's encoding. A byte-order mark takes precedence over `given`.
-    pub(crate) fn detect(file: &mut (impl Read + Seek), given: Option<Self>) -> Result<Self, ImportError> {
-        let mut start = Vec::new();
-        file.rewind()?;
-        file.take(4).read_to_end(&mut start)?;
-        file.rewind()?;
-        let known = Encoding::for_bom(&start).map(|(encoding, _)| Self::web(encoding)).or(given);
-        match (&start[..], known) {
-            (_, Some(known)) => Ok(known),
-            ([_, 0, ..], _) => Ok(Self::web(UTF_16LE)),
-            ([0, ..], _) => Ok(Self::web(UTF_16BE)),
-            _ => Ok(ByteSurvey::of(BufReader::new(file))?.encoding()?),
+    /// The encoding of the file that begins with `start`.
+    pub(crate) fn of(start: &[u8], given: Option<Self>) -> Result<Self, ImportError> {
+        let marked = Encoding::for_bom(start).map(|(encoding, _)| Self(encoding));
+        match marked.or(given) {
+            Some(encoding) => Ok(encoding),
+            // Zeros are valid UTF-8, so nothing else would stop such a file.
+            None if start.iter().take(2).any(|byte| *byte == 0) => Err(ImportError::needs(
+                "line 1 is not UTF-8 text. If the file is UTF-16, add --encoding utf-16le or --encoding utf-16be",
+                [["--encoding", "utf-16le"], ["--encoding", "utf-16be"]],
+            )),
+            None => Ok(Self::UTF_8),
         }
     }
 
-    /// Returns a reader that yields the content as UTF-8, without a byte-order mark. UTF-8 input is passed through
-    /// unchecked. In other encodings, invalid bytes are replaced with U+FFFD.
+    /// Returns the content as UTF-8, without a byte order mark. The caller must [check](Self::check) it.
     pub(crate) fn decode<'a>(self, file: impl Read + 'a) -> Box<dyn Read + 'a> {
-        match self.0 {
-            Charset::Dos(page) => Box::new(page.decode(file)),
-            Charset::Web(encoding) => {
-                let mut builder = DecodeReaderBytesBuilder::new();
-                builder.encoding((encoding != UTF_8).then_some(encoding)).utf8_passthru(true).strip_bom(true);
-                Box::new(builder.build(file))
+        let source = Some(self.0).filter(|encoding| *encoding != UTF_8);
+        Box::new(
+            DecodeReaderBytesBuilder::new().encoding(source).utf8_passthru(true).strip_bom(true).build(file),
+        )
+    }
+
+    /// Fails unless `decoded`, a piece of the output of [`Self::decode`] that begins in `line`, came from valid input.
+    pub(crate) fn check(self, decoded: Vec<u8>, line: u64) -> Result<String, ImportError> {
+        match String::from_utf8(decoded) {
+            Err(error) => Err(not_utf8(error.as_bytes(), error.utf8_error().valid_up_to(), line)),
+            Ok(text) if self != Self::UTF_8 && text.contains(char::REPLACEMENT_CHARACTER) => {
+                let name = self.0.name();
+                let reason =
+                    format!("line {line} is not valid {name}; correct it, or name another --encoding");
+                Err(ImportError::NeedsFlags { reason, choices: Vec::new() })
             }
+            Ok(text) => Ok(text),
         }
-    }
-
-    /// The first line with characters beyond ASCII, from which the user can see whether the encoding is right.
-    pub(crate) fn example(self, file: impl Read) -> io::Result<Option<String>> {
-        let mut text = BufReader::new(self.decode(file));
-        let mut part = Vec::new();
-        while read_whole_characters(&mut text, &mut part)? {
-            let part = String::from_utf8_lossy(&part);
-            if let Some(line) = part.split(['\r', '\n']).find(|line| !line.is_ascii()) {
-                return Ok(Some(excerpt(line)));
-            }
-        }
-        Ok(None)
-    }
-
-    pub(crate) fn is_code_page(self) -> bool {
-        !matches!(self.0, Charset::Web(encoding) if !encoding.is_single_byte())
-    }
-
-    fn text(self, bytes: &[u8]) -> String {
-        io::read_to_string(self.decode(bytes)).unwrap_or_default()
-    }
-
-    /// Whether `decoded`, a piece of output from [`Self::decode`], came from input that was valid in this encoding.
-    pub(crate) fn was_valid(self, decoded: &[u8]) -> bool {
-        str::from_utf8(decoded).is_ok_and(|text| self == Self::UTF_8 || !text.contains('\u{fffd}'))
     }
 }
 
-/// What the bytes of a whole file say about its encoding. The first character beyond ASCII may be on the last line.
-#[derive(Default)]
-struct ByteSurvey {
-    /// How many bytes beyond ASCII are valid UTF-8, and how many are not.
-    utf8: usize,
-    other: usize,
-    sample: Vec<u8>,
-}
-
-impl ByteSurvey {
-    fn of(mut file: impl BufRead) -> io::Result<Self> {
-        let mut survey = Self::default();
-        let mut part = Vec::new();
-        while read_whole_characters(&mut file, &mut part)? {
-            for chunk in part.utf8_chunks() {
-                survey.utf8 += chunk.valid().bytes().filter(|byte| !byte.is_ascii()).count();
-                survey.other += chunk.invalid().len();
-            }
-            if survey.sample.len() < SAMPLE_BYTES {
-                let lines = part.split_inclusive(|byte| matches!(byte, b'\r' | b'\n'));
-                survey.sample.extend(lines.filter(|line| !line.is_ascii() || line.contains(&0x1b)).flatten());
-            }
-        }
-        Ok(survey)
-    }
-
-    fn encoding(&self) -> Result<TextEncoding, String> {
-        if self.other == 0 && !self.sample.is_ascii() || self.sample.is_empty() {
-            return Ok(TextEncoding::UTF_8);
-        }
-        let mut detector = EncodingDetector::new(Iso2022JpDetection::Allow);
-        detector.feed(&self.sample, false);
-        let guess = detector.guess(None, Utf8Detection::Deny);
-        if self.other == 0 && guess != ISO_2022_JP {
-            return Ok(TextEncoding::UTF_8);
-        }
-        if self.sample.contains(&0) {
-            return Err("this is not a text file; import reads CSV, .xlsx and JSON".to_owned());
-        }
-        // Asian and Cyrillic text has pairs of bytes that happen to be valid UTF-8.
-        let is_mixed = self.utf8 > 0 && (guess == WINDOWS_1252 || self.utf8 > 2 * self.other);
-        let western = Spelling::of(&TextEncoding::web(WINDOWS_1252).text(&self.sample));
-        if is_mixed {
-            let flags = "--encoding utf-8 to find the damaged lines, or name another encoding, e.g. --encoding windows-1252";
-            Err(format!("only part of this file is valid UTF-8; add {flags}"))
-        } else if self.utf8 == 0 && self.other > 0 && western.is_plausible(guess == WINDOWS_1252) {
-            Ok(TextEncoding::web(WINDOWS_1252))
-        } else {
-            Err(self.question(guess, western.first_odd_line))
-        }
-    }
-
-    /// Shows a line in the likely encodings, the most likely first, so that the user can recognize the right one.
-    fn question(&self, guess: &'static Encoding, line: usize) -> String {
-        let [western_dos, _, eastern_dos] = DOS_PAGES.each_ref().map(|page| TextEncoding(Charset::Dos(page)));
-        // The detector knows neither DOS nor the Mac.
-        let mut likely = vec![western_dos, TextEncoding::web(MACINTOSH)];
-        likely.retain(|encoding| Spelling::of(&encoding.text(&self.sample)).is_plausible(true));
-        likely.extend((guess != WINDOWS_1252).then_some(TextEncoding::web(guess)));
-        if guess.is_single_byte() {
-            likely.extend([TextEncoding::web(WINDOWS_1250), TextEncoding::web(WINDOWS_1254), eastern_dos]);
-        }
-        let line =
-            self.sample.split_inclusive(|byte| matches!(byte, b'\r' | b'\n')).nth(line).unwrap_or_default();
-        let western = TextEncoding::web(WINDOWS_1252);
-        let mut readings = vec![western.text(line)];
-        let mut question =
-            "the file is not UTF-8, and does not look like Western European text; add the flag that shows this line \
-             correctly, or name another encoding:"
-                .to_owned();
-        for encoding in likely.into_iter().chain([western]) {
-            let reading = encoding.text(line);
-            if encoding == western || !readings.contains(&reading) {
-                question += &format!(
-                    "\n  --encoding {:<13} {}",
-                    encoding.to_string().to_lowercase(),
-                    excerpt(&reading)
-                );
-                readings.push(reading);
-            }
-        }
-        question
-    }
-}
-
-/// The part of a line around its first character beyond ASCII, safe to print.
-fn excerpt(line: &str) -> String {
-    let start = line.chars().position(|it| !it.is_ascii()).unwrap_or(0).saturating_sub(20);
-    format!("{:?}", line.trim_end_matches(['\r', '\n']).chars().skip(start).take(60).collect::<String>())
-}
-
-/// Reads the next part of a file without splitting a UTF-8 character. Returns `false` at the end of the file.
-fn read_whole_characters(file: &mut impl BufRead, part: &mut Vec<u8>) -> io::Result<bool> {
-    part.clear();
-    file.take(64 << 10).read_to_end(part)?;
-    for _ in 0..3 {
-        if let Some(&continuation @ 0x80..=0xbf) = file.fill_buf()?.first() {
-            part.push(continuation);
-            file.consume(1);
-        }
-    }
-    Ok(!part.is_empty())
+/// Shows the text around the first invalid byte as Windows-1252, so that the user can see whether that flag is right.
+fn not_utf8(bytes: &[u8], invalid_at: usize, first_line: u64) -> ImportError {
+    let line = first_line + bytes[..invalid_at].iter().filter(|byte| **byte == b'\n').count() as u64;
+    let around = &bytes[invalid_at.saturating_sub(20)..bytes.len().min(invalid_at + 40)];
+    let (western, _) = WINDOWS_1252.decode_without_bom_handling(around);
+    let reason = format!(
+        "line {line} is not UTF-8; save the file as UTF-8, or add --encoding NAME, such as windows-1250 or shift_jis. \
+         Continue with --encoding windows-1252, which is Western European, only if this text is right: {western:?}"
+    );
+    ImportError::needs(reason, [["--encoding", "windows-1252"]])
 }
 
 impl FromStr for TextEncoding {
@@ -204,19 +75,9 @@ impl FromStr for TextEncoding {
             "cp950" => "big5",
             _ => label,
         };
-        let encoding = Encoding::for_label_no_replacement(label.as_bytes());
-        encoding.map(Charset::Web).or_else(|| DosPage::named(label).map(Charset::Dos)).map(Self).ok_or(
-            "expected a name such as utf-8, windows-1250, shift_jis, macintosh, or for DOS cp437, cp850, cp852 or \
-             cp866; convert other encodings to UTF-8 with iconv",
+        Encoding::for_label_no_replacement(label.as_bytes()).map(Self).ok_or(
+            "expected a name such as utf-8, windows-1252, windows-1250, shift_jis or macintosh; convert other \
+             encodings first, as in `iconv -f cp850 -t utf-8`",
         )
-    }
-}
-
-impl fmt::Display for TextEncoding {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self.0 {
-            Charset::Web(encoding) => encoding.name(),
-            Charset::Dos(page) => page.name,
-        })
     }
 }

@@ -1,13 +1,18 @@
 //! Recognizes a file's format by its content, and reads any format as records.
 
-use std::io::{Read, Seek};
+use std::collections::BTreeSet;
+use std::io::{Read, Seek, SeekFrom};
 
 use crate::encoding::TextEncoding;
+use crate::extras::ExtraLines;
+use crate::heading::Heading;
+use crate::limits::FileLimits;
 use crate::options::CsvOptions;
 use crate::records::{CsvRecord, CsvRecords, Dialect};
 use crate::separator::{self, SeparatorChoice};
 use crate::source::ImportError;
 use crate::spool::RecordSpool;
+use crate::xlsx::ReadSheet;
 use crate::{json, xlsx};
 
 pub(crate) type FileRecords<'a> = Box<dyn Iterator<Item = Result<CsvRecord, ImportError>> + 'a>;
@@ -23,6 +28,10 @@ pub struct TableFile<'a> {
     /// `None` while a CSV file may have any of the usual separators.
     choice: Option<SeparatorChoice>,
     has_two_readings: bool,
+    hidden_columns: BTreeSet<usize>,
+    limits: FileLimits,
+    /// The totals and notes, once they have been left out of a new container's types. They must not become its rows.
+    pub(crate) extras: Option<ExtraLines>,
 }
 
 enum TableContent<'a> {
@@ -32,14 +41,37 @@ enum TableContent<'a> {
 }
 
 impl<'a> TableFile<'a> {
-    pub fn open(mut file: impl Read + Seek + 'a, options: &CsvOptions) -> Result<Self, ImportError> {
+    /// Opens the file of an import.
+    pub fn open(file: impl Read + Seek + 'a, options: &CsvOptions) -> Result<Self, ImportError> {
+        Self::open_within(file, options, FileLimits::IMPORT)
+    }
+
+    pub(crate) fn open_within(
+        mut file: impl Read + Seek + 'a,
+        options: &CsvOptions,
+        limits: FileLimits,
+    ) -> Result<Self, ImportError> {
+        limits.check_bytes(file.seek(SeekFrom::End(0))?)?;
+        let opened = |content, notes, separator: Option<u8>| Self {
+            content,
+            notes,
+            choice: separator.map(Into::into),
+            has_two_readings: false,
+            hidden_columns: BTreeSet::new(),
+            limits,
+            extras: None,
+        };
         let mut notes = Vec::new();
         let start = start_of(&mut file)?;
         if start.starts_with(b"PK\x03\x04") {
-            let (sheet, has_two_readings) = xlsx::read(&mut file, &options.workbook, &mut notes)?;
+            let ReadSheet { spool, has_two_readings, hidden_columns } =
+                xlsx::read(&mut file, &options.workbook, limits, &mut notes)?;
             // A sheet suggests no decimal sign.
-            let choice = Some(0.into());
-            return Ok(Self { content: TableContent::Sheet(sheet), notes, choice, has_two_readings });
+            return Ok(Self {
+                has_two_readings,
+                hidden_columns,
+                ..opened(TableContent::Sheet(spool), notes, Some(0))
+            });
         }
         if let Some(what) = unreadable_format(&start) {
             return Err(format!("this is {what}").into());
@@ -47,31 +79,20 @@ impl<'a> TableFile<'a> {
         if options.workbook.sheet.is_some() {
             return Err("--sheet: this file is not a workbook".to_owned().into());
         }
-        let encoding = TextEncoding::detect(&mut file, options.encoding)?;
-        if encoding != TextEncoding::UTF_8 && options.encoding != Some(encoding) {
-            file.rewind()?;
-            let example = if encoding.is_code_page() { encoding.example(&mut file)? } else { None };
-            let check = example.map(|line| format!(": {line}; if that is garbled, add --encoding"));
-            notes.push(format!("reading the file as {encoding}{}", check.unwrap_or_default()));
+        let encoding = TextEncoding::of(&start, options.encoding)?;
+        if !json::is_json(encoding.decode(&start[..]))? {
+            let separator = options.separator.map(|separator| separator.0);
+            return Ok(opened(TableContent::Csv(Box::new(file), encoding), notes, separator));
+        }
+        if !options.headings.is_empty() {
+            let reason =
+                "--columns does not apply to JSON, whose keys name the columns; use --map KEY=COLUMN";
+            return Err(reason.to_owned().into());
         }
         file.rewind()?;
-        let content = match json::is_json(encoding.decode(&start[..]))? {
-            false => TableContent::Csv(Box::new(file), encoding),
-            true if options.headings.is_empty() => {
-                TableContent::Json(json::read(file, encoding, &mut notes)?)
-            }
-            true => {
-                return Err(
-                    "--columns does not apply to JSON, whose keys name the columns; use --map KEY=COLUMN"
-                        .to_owned()
-                        .into(),
-                );
-            }
-        };
+        let spool = json::read(file, encoding, limits, &mut notes)?;
         // JSON counts as separated by commas, which suggests decimal points.
-        let is_json = matches!(content, TableContent::Json(_));
-        let separator = if is_json { Some(b',') } else { options.separator.map(|it| it.0) };
-        Ok(Self { content, notes, choice: separator.map(Into::into), has_two_readings: false })
+        Ok(opened(TableContent::Json(spool), notes, Some(b',')))
     }
 
     /// The assumptions that were made about the file, for display to the user.
@@ -99,12 +120,15 @@ impl<'a> TableFile<'a> {
         self.choice.get_or_insert(choice);
     }
 
-    /// Adds the doubt about the separator to an error, which it may have caused.
-    pub(crate) fn explain(&self, error: ImportError) -> ImportError {
-        match (error, self.choice.as_ref().and_then(|choice| choice.doubt.as_ref())) {
-            (ImportError::Invalid(reason), Some(doubt)) => format!("{reason}\n{doubt}").into(),
-            (error, _) => error,
-        }
+    /// The file's columns, if these texts are their headings.
+    pub(crate) fn headings<'t>(&self, texts: impl IntoIterator<Item = &'t String>) -> Vec<Heading> {
+        let heading = |(at, text): (usize, &String)| Heading {
+            // The start of a long cell is enough to see that it is no name.
+            text: text[..text.floor_char_boundary(1_024)].to_owned(),
+            at,
+            is_hidden: self.hidden_columns.contains(&at),
+        };
+        texts.into_iter().enumerate().map(heading).collect()
     }
 
     /// Whether the first record is known to be the header, and all others to be rows.
@@ -117,10 +141,8 @@ impl<'a> TableFile<'a> {
         Ok(match &mut self.content {
             TableContent::Csv(file, encoding) => {
                 file.rewind()?;
-                Box::new(CsvRecords::new(
-                    file,
-                    Dialect { encoding: *encoding, separator, has_escapes: false },
-                ))
+                let dialect = Dialect { encoding: *encoding, separator, has_escapes: false };
+                Box::new(CsvRecords::new(file, dialect).with_most_lines(self.limits.lines))
             }
             TableContent::Sheet(spool) | TableContent::Json(spool) => Box::new(spool.records()?),
         })

@@ -6,7 +6,6 @@ use std::iter;
 use crate::header::{filled, is_remark};
 use crate::records::{CsvRecord, is_value};
 use crate::source::ImportError;
-use crate::totals::ends_with_total;
 
 /// The most lines that the footnotes are taken to have.
 const FOOTNOTE_LINES: usize = 30;
@@ -41,18 +40,7 @@ pub(crate) fn marked(
     })
 }
 
-/// The line of a record, and what it looks like, if as the last one it would hardly be meant as a row.
-pub(crate) fn remark_in(record: &CsvRecord, width: usize) -> Option<(u64, &'static str)> {
-    let (first, count) = (filled(record).next()?.text.trim(), filled(record).count());
-    match () {
-        () if width < 2 => None,
-        () if ends_with_total(first) => Some((record.line, "a total")),
-        () if count == 1 && is_prose(first) => Some((record.line, "a note below the table")),
-        () => None,
-    }
-}
-
-fn is_prose(text: &str) -> bool {
+pub(crate) fn is_prose(text: &str) -> bool {
     text.starts_with(['*', '©'])
         || text.contains('：')
         || text.split_whitespace().any(|word| word.ends_with(':'))

@@ -3,13 +3,14 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
-use txfamilies::container::limits::COLUMNS;
 use txfamilies::container::{Identifier, TableSchema};
 
 use crate::file::TableFile;
+use crate::heading::Heading;
+use crate::limits::RECORD_BYTES;
 use crate::names::{self, CellUse, gist};
 use crate::options::CsvOptions;
-use crate::records::{CsvCell, CsvRecord, RECORD_BYTES, is_value};
+use crate::records::{CsvCell, CsvRecord, is_value};
 use crate::separator::{RARE, Separator, SeparatorChoice};
 use crate::shape::{FileShape, RecordOutline};
 use crate::source::ImportError;
@@ -17,10 +18,8 @@ use crate::source::ImportError;
 /// How many records at the start of the file are searched for the header. The header need not be the first record,
 /// because a title may precede it.
 const SEARCHED: usize = 20;
-/// How many records show the shape of the file. Beyond [`SEARCHED`], they also end after [`RECORD_BYTES`].
+/// How many records show the shape of the file. They also end after [`RECORD_BYTES`].
 const SAMPLED: usize = 200;
-/// A record with more cells is no header, even if most of them are to be ignored.
-const WIDEST: usize = 5 * COLUMNS;
 /// The most lines that a title is taken to have.
 const TITLE_LINES: usize = 10;
 /// Words that are headings far more often than values.
@@ -31,7 +30,7 @@ pub(crate) struct CsvHeader {
     pub(crate) separator: u8,
     /// `None` if the user has supplied the headings.
     pub(crate) record: Option<CsvRecord>,
-    pub(crate) headings: Vec<String>,
+    pub(crate) headings: Vec<Heading>,
     /// The records that are skipped as a title.
     pub(crate) above: Vec<CsvRecord>,
 }
@@ -57,12 +56,12 @@ impl CsvHeader {
             let fits = |_: &FileStart, record: &CsvRecord| record.cells.len() == options.headings.len();
             let (start, ambiguity) = by_shape(file, starts, |starts| best(starts, fits).0);
             if let Some(ambiguity) = ambiguity {
-                return Err(ambiguity.into());
+                return Err(ambiguity);
             }
             return Ok(Self {
                 separator: start.separator,
                 record: None,
-                headings: options.headings.clone(),
+                headings: file.headings(&options.headings),
                 above: Vec::new(),
             });
         }
@@ -70,7 +69,7 @@ impl CsvHeader {
         let (start, at) = match schema {
             Some(schema) => {
                 starts.iter_mut().filter(|_| is_first).for_each(|start| start.records.truncate(1));
-                let (start, at) = by_names(&starts, schema, options)?;
+                let (start, at) = by_names(file, &starts, schema, options)?;
                 (starts.swap_remove(start), at)
             }
             None => {
@@ -81,16 +80,27 @@ impl CsvHeader {
                 let header = if is_first { Ok(0) } else { start.only_header() };
                 match (header, ambiguity) {
                     (Ok(at), None) => (start, at),
-                    (Err(reason), None) | (Ok(_), Some(reason)) => return Err(reason.into()),
+                    (Err(error), None) | (Ok(_), Some(error)) => return Err(error),
                     // Either may be the cause of the other.
-                    (Err(reason), Some(ambiguity)) => return Err(format!("{reason}\n{ambiguity}").into()),
+                    (Err(error), Some(ambiguity)) => return Err(error.and(ambiguity)),
                 }
             }
         };
-        let FileStart { separator, records: mut above, .. } = start;
+        Ok(Self::among(file, start.separator, start.records, at))
+    }
+
+    /// The header that is at this position among the first records of the file.
+    pub(crate) fn among(file: &TableFile<'_>, separator: u8, mut above: Vec<CsvRecord>, at: usize) -> Self {
         let record = above.drain(at..).next();
-        let headings = record.iter().flat_map(|it| &it.cells).map(|cell| cell.text.clone()).collect();
-        Ok(Self { separator, record, headings, above })
+        let headings = file.headings(record.iter().flat_map(|record| &record.cells).map(|cell| &cell.text));
+        Self { separator, record, headings, above }
+    }
+
+    pub(crate) fn check(&self) -> Result<(), String> {
+        match &self.record {
+            Some(CsvRecord { line, flaw: Some(flaw), .. }) => Err(format!("line {line}: {flaw}")),
+            _ => Ok(()),
+        }
     }
 
     /// The records below the header.
@@ -104,39 +114,54 @@ impl CsvHeader {
     }
 }
 
+/// The records in which a header is searched, and the error that has ended them early. Such an error may be due to a
+/// wrong separator, so it matters only if no other one gives a table.
+pub(crate) fn first_records(
+    file: &mut TableFile<'_>,
+    separator: u8,
+    options: &CsvOptions,
+    most: usize,
+) -> Result<(Vec<CsvRecord>, Option<ImportError>), ImportError> {
+    let (mut records, mut bytes) = (Vec::new(), 0);
+    for record in file.records(separator)? {
+        let record = match record {
+            Ok(record) => record,
+            Err(error @ ImportError::Invalid(_)) => return Ok((records, Some(error))),
+            Err(error) => return Err(error),
+        };
+        if options.header_line.is_some_and(|line| record.line < line) {
+            continue;
+        }
+        bytes += record.text.len();
+        records.push(record);
+        if records.len() == most || bytes > RECORD_BYTES {
+            break;
+        }
+    }
+    Ok((records, None))
+}
+
 impl FileStart {
     fn read_all(file: &mut TableFile<'_>, options: &CsvOptions) -> Result<Vec<Self>, ImportError> {
         let (header_line, width) = (options.header_line, Some(options.headings.len()).filter(|it| *it > 0));
         let mut starts = Vec::new();
         let mut failure = None;
         for separator in file.separators() {
-            let is_above = |record: &CsvRecord| header_line.is_some_and(|line| record.line < line);
-            let (mut records, mut outlines, mut bytes) = (Vec::new(), Vec::new(), 0);
-            for record in
-                file.records(separator)?.skip_while(|it| it.as_ref().is_ok_and(is_above)).take(SAMPLED)
-            {
-                match record {
-                    Ok(record) if record.cells.len() <= WIDEST => {
-                        bytes += record.text.len();
-                        outlines.extend((!record.text.trim().is_empty()).then(|| RecordOutline::of(&record)));
-                        if records.len() < SEARCHED {
-                            records.push(record);
-                        } else if bytes > RECORD_BYTES {
-                            break;
-                        }
-                    }
-                    // The error may be due to a wrong separator. Report it only if no separator gives a record.
-                    other => {
-                        let too_wide =
-                            |it: CsvRecord| format!("line {} has over {WIDEST} cells", it.line).into();
-                        failure = Some(other.map_or_else(|error| error, too_wide));
-                        break;
-                    }
-                }
-            }
+            let (mut records, error) = first_records(file, separator, options, SAMPLED)?;
+            failure = failure.or(error);
+            let outlines: Vec<_> = records
+                .iter()
+                .filter(|record| !record.text.trim().is_empty())
+                .map(RecordOutline::of)
+                .collect();
+            records.truncate(SEARCHED);
             if records.first().is_some_and(|first| header_line.is_none_or(|line| first.line == line)) {
                 starts.push(Self { separator, records, shape: FileShape::new(&outlines, width) });
             }
+        }
+        // Any sign that the file lacks gives one column, so that must not win because the right sign has met a limit.
+        if failure.is_some() {
+            starts.retain(|start| !start.shape.is_single_column);
         }
         let empty =
             header_line.map_or("the file is empty".to_owned(), |line| format!("line {line} is empty"));
@@ -144,15 +169,16 @@ impl FileStart {
     }
 
     /// What the separator makes of the file, and the flags that choose this reading.
-    fn reading(&self) -> (String, String) {
+    fn reading(&self) -> (String, Vec<String>) {
         let separator = Separator(self.separator);
-        let flag = format!("--separator {separator}");
+        let mut flags = vec!["--separator".to_owned(), separator.to_string()];
         match self.shape.first_line().filter(|line| *line > SEARCHED as u64) {
-            _ if self.shape.is_single_column => ("one column".to_owned(), flag),
+            _ if self.shape.is_single_column => ("one column".to_owned(), flags),
             Some(line) => {
-                (format!("{separator}s from line {line} on"), format!("{flag} --header-line {line}"))
+                flags.extend(["--header-line".to_owned(), line.to_string()]);
+                (format!("{separator}s from line {line} on"), flags)
             }
-            None => (format!("{separator}s between its cells"), flag),
+            None => (format!("{separator}s between its cells"), flags),
         }
     }
 
@@ -202,7 +228,7 @@ impl FileStart {
 
     /// Like [`Self::header_by_shape`], but fails if that record may begin a title. Above a table of text, nothing else
     /// would show the mistake.
-    fn only_header(&self) -> Result<usize, String> {
+    fn only_header(&self) -> Result<usize, ImportError> {
         let at = self.header_by_shape()?;
         let lines: Vec<&CsvRecord> = self.records[at..].iter().filter(|it| filled(it).count() > 0).collect();
         let usual = |record: &CsvRecord| {
@@ -225,9 +251,13 @@ impl FileStart {
         match (1..lines.len().min(TITLE_LINES + 1)).find(is_rival) {
             Some(rival) => {
                 let [first, rival] = [lines[0].line, lines[rival].line];
-                Err(format!(
+                let reason = format!(
                     "the header may be line {first} or line {rival}. Choose with --header-line {first} or \
                      --header-line {rival}. The lines above the header are skipped"
+                );
+                Err(ImportError::needs(
+                    reason,
+                    [first, rival].map(|line| ["--header-line".to_owned(), line.to_string()]),
                 ))
             }
             None => Ok(at),
@@ -242,7 +272,7 @@ fn by_shape(
     file: &mut TableFile<'_>,
     mut starts: Vec<FileStart>,
     prefer: impl Fn(&[FileStart]) -> usize,
-) -> (FileStart, Option<String>) {
+) -> (FileStart, Option<ImportError>) {
     let preferred = starts[prefer(&starts)].separator;
     let is_plausible = |it: &&FileStart| {
         (it.shape.is_sound || it.separator == preferred)
@@ -256,26 +286,34 @@ fn by_shape(
     starts.sort_by_key(|it| it.shape.is_single_column);
     starts.dedup_by(|one, other| one.shape.is_single_column && other.shape.is_single_column);
     let rivals = starts.iter().filter(|it| it.shape.rivals(&chosen.shape));
-    let (others, other_flags): (Vec<_>, Vec<_>) = rivals.map(FileStart::reading).unzip();
+    let (others, mut choices): (Vec<_>, Vec<_>) = rivals.map(FileStart::reading).unzip();
     if !others.is_empty() {
-        let (others, other_flags) = (others.join(" or "), other_flags.join(", or "));
-        let ambiguity = format!(
-            "the file seems to have {reading}, but may have {others} instead. To choose, add {flags}, or \
-             {other_flags}"
+        choices.insert(0, flags);
+        let listed: Vec<_> = choices.iter().map(|flags| flags.join(" ")).collect();
+        let reason = format!(
+            "the file seems to have {reading}, but may have {} instead. To choose, add {}",
+            others.join(" or "),
+            listed.join(", or ")
         );
-        return (chosen, Some(ambiguity));
+        return (chosen, Some(ImportError::needs(reason, choices)));
     }
     let is_in_every_line = |sign: &&str| {
         let counts = Vec::from_iter(chosen.records.iter().map(|it| it.text.matches(sign).count()));
         counts.len() > 1 && counts.iter().all(|count| *count > 0 && *count == counts[0])
     };
-    let mut doubt = None;
-    if chosen.shape.is_single_column
+    if file.separator_choice().is_none()
+        && chosen.shape.is_single_column
         && let Some(sign) = RARE.into_iter().find(is_in_every_line)
     {
-        doubt = Some(format!(
-            "the file seems to have one column; if {sign} separates its cells, add --separator '{sign}'"
-        ));
+        let reason = format!(
+            "every line has the sign {sign}. If it separates the cells, add --separator '{sign}'. If the file has one \
+             column, add {}",
+            flags.join(" ")
+        );
+        return (
+            chosen,
+            Some(ImportError::needs(reason, [vec!["--separator".to_owned(), sign.to_owned()], flags])),
+        );
     }
     let note = (chosen.separator != preferred).then(|| {
         format!(
@@ -283,7 +321,7 @@ fn by_shape(
              SIGN"
         )
     });
-    file.settle(SeparatorChoice { separator: chosen.separator, note, doubt });
+    file.settle(SeparatorChoice { separator: chosen.separator, note });
     (chosen, None)
 }
 
@@ -307,19 +345,21 @@ fn best<S: Ord>(starts: &[FileStart], score: impl Fn(&FileStart, &CsvRecord) -> 
 
 /// Chooses the record that names the most columns, unless an earlier one could be the header of rows of its own.
 fn by_names(
+    file: &TableFile<'_>,
     starts: &[FileStart],
     schema: &TableSchema,
     options: &CsvOptions,
 ) -> Result<(usize, usize), String> {
     let columns: Vec<Identifier> = schema.columns().iter().map(|column| column.name.clone()).collect();
     let named = |record: &CsvRecord| -> Vec<usize> {
-        // The start of a long cell is enough to see that it is no name.
-        let start = |cell: &CsvCell| cell.text[..cell.text.floor_char_boundary(1024)].to_owned();
-        let headings: Vec<_> = record.cells.iter().map(start).collect();
+        let mut headings =
+            file.headings(record.cells.iter().take(record.filled_width()).map(|cell| &cell.text));
+        // A hidden column shows where the header is, although it is not read.
+        headings.iter_mut().for_each(|heading| heading.is_hidden = false);
         // Any sign would match a column that was named after its position, so only words count.
         let uses = names::uses(&headings, &columns, options).into_iter().zip(&headings);
         let positions = uses.filter_map(|it| match it {
-            (Some(CellUse::Column(at)), heading) if !gist(heading).is_empty() => Some(at),
+            (CellUse::Column(at), heading) if !gist(&heading.text).is_empty() => Some(at),
             _ => None,
         });
         positions.collect()
@@ -376,7 +416,7 @@ pub(crate) enum LaterHeader {
 
 impl HeaderEcho {
     pub(crate) fn new(header: &CsvHeader, columns: &[Identifier]) -> Self {
-        let headings: Vec<_> = header.headings.iter().map(|heading| gist(heading)).collect();
+        let headings: Vec<_> = header.headings.iter().map(|heading| gist(&heading.text)).collect();
         let names = headings.iter().cloned().chain(columns.iter().map(|column| gist(column.as_str())));
         let names = names.filter(|name| !name.is_empty()).collect();
         Self {

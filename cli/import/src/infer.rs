@@ -1,25 +1,27 @@
 //! Infers a container's columns and key from a whole file.
 
 use std::collections::BTreeSet;
+use std::mem;
 
 use rusqlite::Connection;
 use txfamilies::container::limits::KEY_BYTES;
 use txfamilies::container::{Column, ColumnType, Identifier, TableSchema};
 
 use crate::clues::{Clues, IgnoredNumbers, number_readings};
+use crate::extras::{ExtraLines, ExtraWatch};
 use crate::file::TableFile;
 use crate::header::{CsvHeader, filled};
+use crate::heading::Heading;
 use crate::layout::FileLayout;
-use crate::names::{self, gist, is_heading};
+use crate::names::{self, gist};
 use crate::notation::Notation;
 use crate::options::{ColumnNotation, CsvOptions};
-use crate::profile::ends_like_code;
 use crate::profile::{ColumnProfile, is_serial};
 use crate::records::is_value;
 use crate::source::{ImportError, quoted};
+use crate::sums::LineNumber;
 use crate::table::ROW_NO;
 use crate::time::looks_like_time;
-use crate::totals::total_label;
 
 /// What the user or the network has decided about a new container. Columns are given by heading or by name.
 #[derive(Clone, Debug, Default)]
@@ -32,15 +34,92 @@ pub struct SchemaWishes {
 pub struct InferredSchema {
     pub schema: TableSchema,
     pub notes: Vec<String>,
-    /// The guesses that may lose data.
-    pub doubts: Vec<String>,
+    /// The columns whose types the user has given.
+    pub typed_by_user: Vec<Identifier>,
 }
 
 struct NewColumn {
-    heading: String,
+    /// `None` for a column of `--set`.
+    heading: Option<Heading>,
     name: Identifier,
     options: CsvOptions,
     profile: ColumnProfile,
+}
+
+/// What one pass over the file has found.
+struct FileProfile {
+    columns: Vec<NewColumn>,
+    candidate: Option<KeyCandidate>,
+    ignored: IgnoredNumbers,
+    extras: ExtraWatch,
+    rows: u64,
+    first_flaw: Option<String>,
+    /// The line of the first row, if it has only words, and so may be the real header.
+    wordy: Option<u64>,
+}
+
+impl NewColumn {
+    fn new(
+        heading: Option<&Heading>,
+        name: &Identifier,
+        separator: Option<u8>,
+        options: &CsvOptions,
+    ) -> Self {
+        Self {
+            heading: heading.cloned(),
+            name: name.clone(),
+            options: options.for_column(name),
+            profile: ColumnProfile::new(Clues::of_numbers(separator)),
+        }
+    }
+}
+
+impl FileProfile {
+    fn read(
+        &mut self,
+        file: &mut TableFile<'_>,
+        layout: &FileLayout,
+        options: &CsvOptions,
+        left_out: &ExtraLines,
+    ) -> Result<(), ImportError> {
+        for record in layout.records(file)? {
+            let record = record?;
+            if left_out.contains(record.line) {
+                continue;
+            }
+            if let Some(flaw) = &record.flaw {
+                self.first_flaw.get_or_insert_with(|| format!("line {}: {flaw}", record.line));
+                self.extras.add(layout, &record, Vec::new());
+                continue;
+            }
+            self.rows += 1;
+            if self.rows == 1
+                && filled(&record).count() >= self.columns.len()
+                && !filled(&record).any(is_value)
+            {
+                self.wordy = Some(record.line);
+            }
+            self.ignored.add(layout, &record, options);
+            let (mut key, mut numbers) = ("", Vec::new());
+            for (at, cell, text) in layout.cells(&record, options, |_| false).filter(|it| !it.1.is_invalid())
+            {
+                let name = cell.label().filter(|it| it.is_name).map(|it| it.shown.as_str());
+                let (column, text) = (&mut self.columns[at], name.unwrap_or(text).trim());
+                if !text.is_empty() {
+                    let readings =
+                        if name.is_some() { [None, None] } else { number_readings(cell, &column.options) };
+                    column.profile.add(text, format_args!("line {}", record.line), &readings);
+                    numbers.extend(LineNumber::of(at, &readings));
+                }
+                key = if self.candidate.as_ref().is_some_and(|it| it.at == at) { text } else { key };
+            }
+            self.extras.add(layout, &record, numbers);
+            if let Some(candidate) = &mut self.candidate {
+                candidate.add(key, record.line)?;
+            }
+        }
+        Ok(())
+    }
 }
 
 impl InferredSchema {
@@ -49,69 +128,42 @@ impl InferredSchema {
         options: &CsvOptions,
         wishes: &SchemaWishes,
     ) -> Result<Self, ImportError> {
-        Self::infer(file, options, wishes).map_err(|error| file.explain(error))
-    }
-
-    fn infer(
-        file: &mut TableFile<'_>,
-        options: &CsvOptions,
-        wishes: &SchemaWishes,
-    ) -> Result<Self, ImportError> {
         let header = CsvHeader::find(file, None, options)?;
         let headed = headed_names(&header.headings, options, wishes)?;
         let names: Vec<_> = headed.iter().map(|(_, name)| name.clone()).collect();
-        let layout = FileLayout::new(file, header, &names, options)?;
-        let new = |heading: &str, name: &Identifier, separator| NewColumn {
-            heading: heading.to_owned(),
-            name: name.clone(),
-            options: options.for_column(name),
-            profile: ColumnProfile::new(Clues::of_numbers(separator)),
+        let layout = FileLayout::of_import(file, header, &names, options)?;
+        let mut profile_without = |left_out: &ExtraLines| {
+            let column = |(heading, name): &(Heading, _)| {
+                NewColumn::new(Some(heading), name, layout.separator(), options)
+            };
+            let mut profile = FileProfile {
+                columns: headed.iter().map(column).collect(),
+                candidate: KeyCandidate::among(&names, options, wishes)?,
+                ignored: IgnoredNumbers::new(&layout),
+                extras: ExtraWatch::default(),
+                rows: 0,
+                first_flaw: None,
+                wordy: None,
+            };
+            profile.read(file, &layout, options, left_out)?;
+            Ok::<_, ImportError>(profile)
         };
-        let mut columns: Vec<_> =
-            headed.iter().map(|(heading, name)| new(heading, name, layout.separator())).collect();
-        let mut candidate = KeyCandidate::among(&names, options, wishes)?;
-        let mut ignored = IgnoredNumbers::new(&layout);
-        let (mut rows, mut first_flaw) = (0, None);
-        // A first row of words may be the real header.
-        let mut wordy = None;
-        for record in layout.records(file)? {
-            let record = record?;
-            if let Some(flaw) = &record.flaw {
-                first_flaw.get_or_insert_with(|| format!("line {}: {flaw}", record.line));
-                continue;
-            }
-            rows += 1;
-            if rows == 1 && filled(&record).count() >= names.len() && !filled(&record).any(is_value) {
-                wordy = Some(record.line);
-            }
-            ignored.add(&layout, &record, options);
-            let label = total_label(&record).filter(|_| layout.minds_totals);
-            let is_total = layout.drops_extras && layout.is_total(&record);
-            let mut key = "";
-            for (at, cell, text) in layout.cells(&record, options, |_| false).filter(|it| !it.1.is_invalid())
-            {
-                let name = cell.label().filter(|it| it.is_name).map(|it| it.shown.as_str());
-                let (column, text) = (&mut columns[at], name.unwrap_or(text).trim());
-                if !text.is_empty() && label != Some(text) && !is_total {
-                    let readings =
-                        if name.is_some() { [None, None] } else { number_readings(cell, &column.options) };
-                    column.profile.add(text, format_args!("line {}", record.line), &readings);
-                }
-                key = if candidate.as_ref().is_some_and(|it| it.at == at) { text } else { key };
-            }
-            if let Some(candidate) =
-                candidate.as_mut().filter(|_| (label.is_none() && !is_total) || options.totals.is_none())
-            {
-                candidate.add(key, record.line)?;
-            }
+        let mut profile = profile_without(&ExtraLines::default())?;
+        // Only the end of the file shows which lines are totals, and their labels must not decide a type or the key.
+        let extras = mem::take(&mut profile.extras).conclude(options)?;
+        if !extras.is_empty() {
+            profile = profile_without(&extras)?;
         }
+        file.extras = Some(extras);
+
+        let FileProfile { mut columns, candidate, ignored, rows, first_flaw, wordy, .. } = profile;
         if rows == 0 && wishes.types.len() < columns.len() {
             return Err(first_flaw
                 .unwrap_or("the file has no rows from which to infer the types".to_owned())
                 .into());
         }
         for (name, text) in options.constants.iter().filter(|(name, _)| !names.contains(name)) {
-            let mut column = new(name.as_str(), name, Some(b','));
+            let mut column = NewColumn::new(None, name, Some(b','), options);
             column.profile.add(
                 text,
                 "the command",
@@ -132,35 +184,24 @@ impl InferredSchema {
             wishes.key.iter().map(|it| Ok(columns[position(&columns, "--primary-key", it)?].name.clone()));
         let mut key = key.collect::<Result<Vec<_>, String>>()?;
         key.extend(candidate.and_then(|candidate| candidate.conclude(&typed, &mut notes)));
-        let is_given = |at| wishes.types.iter().any(|(it, _)| position(&columns, "--type", it) == Ok(at));
-        let is_doubtful = |(at, it): &(usize, &Column)| {
-            it.kind == ColumnType::Long && !is_given(*at) && ends_like_code(&columns[*at].heading)
-        };
-        let doubts = typed.iter().enumerate().filter(is_doubtful).map(|(_, Column { name, .. })| {
-            format!("column {name} is a LONG, which drops the leading zeros of codes; add --type {name}=STRING to \
-                 keep leading zeros, or --type {name}=LONG to confirm the type")
-        });
-        Ok(Self { doubts: doubts.collect(), schema: keyed(typed, key, options)?, notes })
+        let given = wishes.types.iter().filter_map(|(column, _)| position(&columns, "--type", column).ok());
+        let typed_by_user = given.map(|at| columns[at].name.clone()).collect();
+        Ok(Self { schema: keyed(typed, key, options)?, notes, typed_by_user })
     }
 }
 
 /// The headings that become columns, each with the column's name.
 fn headed_names(
-    headings: &[String],
+    headings: &[Heading],
     options: &CsvOptions,
     wishes: &SchemaWishes,
-) -> Result<Vec<(String, Identifier)>, String> {
-    // After a typing error in --ignore, a column that was to stay private would be on the ledger for ever.
-    let mut flagged = options.ignored.iter().chain(options.mapped.iter().map(|(heading, _)| heading));
-    if let Some(unknown) = flagged.find(|it| !headings.iter().any(|heading| is_heading(it, heading))) {
-        let headings = headings.iter().map(|heading| quoted(heading)).collect::<Vec<_>>().join(", ");
-        return Err(format!("there is no heading {}; the file has {headings}", quoted(unknown)));
-    }
-    let is_wanted = |(heading, name): &(String, Identifier)| {
+) -> Result<Vec<(Heading, Identifier)>, String> {
+    names::check_named(headings, options.mapped.iter().map(|(heading, _)| heading))?;
+    let is_wanted = |(heading, name): &(Heading, Identifier)| {
         let mut wished = wishes.types.iter().map(|(column, _)| column).chain(&wishes.key);
         !options.ignores_others
-            || names::mapped(heading, options).is_some()
-            || wished.any(|it| name.matches(it) || is_heading(it, heading))
+            || heading.mapped(options).is_some()
+            || wished.any(|it| name.matches(it) || heading.is_named_by(it))
     };
     let named = headings.iter().cloned().zip(names::proposed_names(headings, options));
     let named: Vec<_> =
@@ -176,12 +217,12 @@ fn headed_names(
 
 fn position(columns: &[NewColumn], flag: &str, given: &str) -> Result<usize, String> {
     let by_name = columns.iter().position(|column| column.name.matches(given.trim()));
-    by_name.or_else(|| columns.iter().position(|column| is_heading(given, &column.heading))).ok_or_else(
-        || {
-            let names: Vec<_> = columns.iter().map(|column| column.name.clone()).collect();
-            format!("{flag}: {} is not one of the columns {}", quoted(given), names::listed_names(&names))
-        },
-    )
+    let has_heading =
+        |column: &NewColumn| column.heading.as_ref().is_some_and(|heading| heading.is_named_by(given));
+    by_name.or_else(|| columns.iter().position(has_heading)).ok_or_else(|| {
+        let names: Vec<_> = columns.iter().map(|column| column.name.clone()).collect();
+        format!("{flag}: {} is not one of the columns {}", quoted(given), names::listed_names(&names))
+    })
 }
 
 fn typed_columns(
@@ -190,7 +231,7 @@ fn typed_columns(
     options: &CsvOptions,
     wishes: &SchemaWishes,
     notes: &mut Vec<String>,
-) -> Result<Vec<Column>, String> {
+) -> Result<Vec<Column>, ImportError> {
     let mut given = vec![None; columns.len()];
     for (name, notation) in &options.notations {
         let at = position(columns, "--notation", name.as_str())?;
@@ -206,10 +247,11 @@ fn typed_columns(
     let clues: Vec<_> = numbers.map(|(it, _)| &it.profile.clues).chain(ignored.clues()).collect();
     let (mut typed, mut questions) = (Vec::new(), Vec::new());
     for (NewColumn { heading, name, options, profile }, given) in columns.iter().zip(given) {
+        let heading = heading.as_ref().map_or(name.as_str(), |heading| &heading.text);
         if heading.trim() != name.as_str() {
             notes.push(format!("the heading {} becomes the column {name}", quoted(heading)));
         }
-        let kind = match given.map_or_else(|| profile.infer(name, &clues, options, notes), Ok) {
+        let kind = match given.map_or_else(|| profile.infer(name, heading, &clues, options, notes), Ok) {
             Ok(ColumnType::Double) if given.is_none() => {
                 notes.push(format!(
                     "column {name} is a DOUBLE, because it has too many digits for an exact type"
@@ -224,7 +266,10 @@ fn typed_columns(
         };
         typed.push(Column::new(name.clone(), kind));
     }
-    if questions.is_empty() { Ok(typed) } else { Err(questions.join("\n")) }
+    match questions.into_iter().reduce(ImportError::and) {
+        Some(error) => Err(error),
+        None => Ok(typed),
+    }
 }
 
 /// Adds a column for row numbers if the user wants one, or if there is no other key.
@@ -244,7 +289,7 @@ fn keyed(
 }
 
 /// The one column that may become the key unasked. Being unique in one file is not enough: a later file could repeat a
-/// name or a date, and so replace a row. The column must also be named like a key, or be a first column of times.
+/// name or a date, and could then not be added. The column must also be named like a key, or be a first column of times.
 struct KeyCandidate {
     at: usize,
     is_named: bool,
@@ -298,10 +343,13 @@ impl KeyCandidate {
         let choose = "to choose the key, add --primary-key COLUMNS";
         notes.push(match &self.objection {
             None if is_suited => {
-                format!("the key is {name}. A later import therefore replaces any existing row with the same {name}; \
-                     {choose} or --number-rows")
+                format!(
+                    "the key is {name}, so no later row can have the same {name}; {choose} or --number-rows"
+                )
             }
-            Some(objection) if is_suited => format!("{name} cannot be the key, because {objection}; {choose}"),
+            Some(objection) if is_suited => {
+                format!("{name} cannot be the key, because {objection}; {choose}")
+            }
             _ => format!("no column looks like a key; {choose}"),
         });
         (is_suited && self.objection.is_none()).then(|| name.clone())

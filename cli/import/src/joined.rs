@@ -3,6 +3,7 @@
 
 use crate::layout::FileLayout;
 use crate::records::{CsvCell, CsvRecord, is_value};
+use crate::source::ImportError;
 
 /// Watches the cells of a file that span several lines.
 #[derive(Default)]
@@ -31,13 +32,13 @@ impl JoinWatch {
         }
     }
 
-    pub(crate) fn warning(&self) -> Option<String> {
-        self.first.filter(|_| !self.has_intended).map(|line| {
-            format!(
-                "a quote in line {line} joins several rows into one, so one cell gets their other values, even \
-                 private ones. Remove the stray quotes"
-            )
-        })
+    pub(crate) fn conclude(&self) -> Result<(), ImportError> {
+        let (Some(line), false) = (self.first, self.has_intended) else { return Ok(()) };
+        let reason = format!(
+            "a quote in line {line} joins several rows into one, so one cell would get their other values, even \
+             private ones. Remove the stray quotes. If the cell is meant to have these lines, add --multiline-cells"
+        );
+        Err(ImportError::needs(reason, [["--multiline-cells"]]))
     }
 }
 

@@ -9,9 +9,10 @@ use serde::de::{MapAccess, Visitor};
 use serde_json::value::RawValue;
 
 use crate::encoding::TextEncoding;
-use crate::records::{CellKind, CsvCell, RECORD_BYTES};
+use crate::limits::{FileLimits, RECORD_BYTES, WIDEST};
+use crate::records::{CellKind, CsvCell};
 use crate::source::{ImportError, quoted};
-use crate::spool::{RecordSpool, WIDEST};
+use crate::spool::RecordSpool;
 
 /// Whether text begins like JSON. A bracket alone does not decide, because a title may have one.
 pub(crate) fn is_json(mut start: impl Read) -> io::Result<bool> {
@@ -28,6 +29,7 @@ pub(crate) fn is_json(mut start: impl Read) -> io::Result<bool> {
 pub(crate) fn read(
     file: impl Read,
     encoding: TextEncoding,
+    limits: FileLimits,
     notes: &mut Vec<String>,
 ) -> Result<RecordSpool, ImportError> {
     let mut values = JsonValues::new(BufReader::new(encoding.decode(file)))?;
@@ -35,16 +37,19 @@ pub(crate) fn read(
     let mut positions = HashMap::new();
     let mut first_flaw = None;
     let (mut previous, mut shares_lines) = (0, false);
+    let (mut count, mut wrapping_key) = (0, None);
     while let Some((line, bytes)) = values.next_value()? {
+        count += 1;
+        limits.check_rows(count)?;
+        let text = encoding.check(bytes, line)?;
         // Rows are told apart by their lines, but a list may be written on one.
         shares_lines |= line <= previous;
         let line = line.max(previous + 1);
         previous = line;
-        let text = String::from_utf8_lossy(&bytes);
-        let members = match encoding.was_valid(&bytes) {
-            true => members(&text),
-            false => Err(format!("the text is not valid {encoding}")),
-        };
+        let members = members(&text);
+        if count == 1 && values.layout == JsonLayout::Lines {
+            wrapping_key = members.as_deref().ok().and_then(key_of_rows);
+        }
         let flaw = members.as_ref().err().cloned();
         // Without a cell, a flawed record would pass for an empty line.
         let mut cells = Vec::from_iter(flaw.clone().map(|flaw| (0, CsvCell::invalid(&text, flaw))));
@@ -61,11 +66,30 @@ pub(crate) fn read(
         spool.add(line, Some(&text), &cells, flaw.as_deref())?;
         first_flaw = first_flaw.or_else(|| flaw.map(|flaw| format!("line {line}: {flaw}")));
     }
+    if count == 1
+        && let Some(key) = wrapping_key
+    {
+        return Err(format!(
+            "the file has one object, whose key {} has a list of objects. If these are the rows, extract them with \
+             `jq .KEY`. To store the whole object as one row, put it into a list with `jq -s`",
+            quoted(&key)
+        )
+        .into());
+    }
     notes.extend(shares_lines.then(|| "several objects share a line; each counts as a line".to_owned()));
     match spool.keys.is_empty() {
         true => Err(first_flaw.unwrap_or_else(|| "the file has no rows".to_owned()).into()),
         false => Ok(spool),
     }
+}
+
+/// The key under which an object may wrap the real rows, as the response of a web service does: the object has a list of
+/// several objects, and that list is most of its text.
+fn key_of_rows(members: &[(String, CsvCell)]) -> Option<String> {
+    let (key, cell) = members.iter().max_by_key(|(_, cell)| cell.text.len())?;
+    let all_bytes: usize = members.iter().map(|(_, cell)| cell.text.len()).sum();
+    let is_list = cell.is_quoted && cell.text.starts_with("[{") && cell.text.contains("},{");
+    (is_list && cell.text.len() * 4 >= all_bytes * 3).then(|| key.clone())
 }
 
 /// The keys and values of an object. An error is the flaw of its record.
@@ -89,7 +113,6 @@ fn members(object: &str) -> Result<Vec<(String, CsvCell)>, String> {
 }
 
 fn cell(json: &str) -> serde_json::Result<CsvCell> {
-    let nested = |what| CsvCell::invalid(json, format!("{} is {what}", quoted(json)));
     Ok(match json.as_bytes() {
         b"null" => CsvCell::default(),
         b"true" | b"false" => CsvCell::plain(json),
@@ -97,14 +120,24 @@ fn cell(json: &str) -> serde_json::Result<CsvCell> {
             let text: String = serde_json::from_str(json)?;
             CsvCell { is_quoted: text.is_empty(), text, ..CsvCell::default() }
         }
-        [b'[', ..] if json[1..].trim_start().starts_with('{') => nested(
-            "a list of objects; if these are the rows, extract them with `jq .KEY`, else add --ignore KEY",
-        ),
-        [b'[' | b'{', ..] => {
-            nested("nested, but a column holds single values; flatten it, or add --ignore KEY")
-        }
+        [b'[' | b'{', ..] => CsvCell { text: compact(json), is_quoted: true, ..CsvCell::default() },
         _ => CsvCell { kind: CellKind::Number, ..CsvCell::plain(json) },
     })
+}
+
+/// Removes the spaces between tokens, so that the layout of a file does not change its rows. Parsing the value instead
+/// would round its numbers and sort its keys.
+fn compact(json: &str) -> String {
+    let (mut in_string, mut is_escaped) = (false, false);
+    let mut text = json.to_owned();
+    text.retain(|letter| {
+        if !mem::take(&mut is_escaped) {
+            in_string ^= letter == '"';
+            is_escaped = in_string && letter == '\\';
+        }
+        in_string || !letter.is_ascii_whitespace()
+    });
+    text
 }
 
 /// Unlike `serde_json::Value`, this keeps repeated keys and all digits of numbers.

@@ -4,17 +4,16 @@ use txfamilies::container::Identifier;
 
 use crate::file::TableFile;
 use crate::footnotes;
-use crate::header::{CsvHeader, HeaderEcho, LaterHeader};
-use crate::names::{CellUse, checked_uses};
+use crate::header::{CsvHeader, HeaderEcho, LaterHeader, filled};
+use crate::heading::Heading;
+use crate::names::{CellUse, checked_uses, listed_names};
 use crate::options::CsvOptions;
 use crate::records::{CsvCell, CsvRecord};
 use crate::row_end::RowEnd;
 use crate::separator::Separator;
 use crate::source::{ImportError, quoted};
 use crate::totals::TotalLines;
-
-pub(crate) const FOOTNOTE: &str =
-    "this is a note below the table; add --totals skip, or --totals keep to read it as a row";
+use crate::unread::UnreadColumns;
 
 pub(crate) struct FileLayout {
     pub(crate) header: CsvHeader,
@@ -27,32 +26,47 @@ pub(crate) struct FileLayout {
     echo: Option<HeaderEcho>,
     /// Whether totals and footnotes are told from rows.
     pub(crate) minds_totals: bool,
-    /// Whether footnotes, and totals that only the sheet declares, are left out. If the import would stop at them
-    /// instead, they stay rows with a warning, because released scripts import them.
-    pub(crate) drops_extras: bool,
 }
 
 impl FileLayout {
-    pub(crate) fn new(
+    /// The layout for an import into these columns. Fails if the file has another column that is not ignored.
+    pub(crate) fn of_import(
         file: &mut TableFile<'_>,
         header: CsvHeader,
         columns: &[Identifier],
         options: &CsvOptions,
     ) -> Result<Self, ImportError> {
-        if let Some(CsvRecord { line, flaw: Some(flaw), .. }) = &header.record {
-            return Err(format!("line {line}: {flaw}").into());
-        }
+        header.check()?;
         let uses = checked_uses(&header.headings, columns, options)?;
+        // The values under a heading may be private. With --rejects, a value without a heading spoils only its line.
+        let is_sampled = |found| found == CellUse::Unnamed && !options.rejects_lines;
+        UnreadColumns::find(file, &header, &uses, is_sampled)?.refuse(&format!(
+            "the container has the columns {}. To import a column, add --map HEADING=COLUMN. To skip it, add --ignore \
+             HEADING",
+            listed_names(columns)
+        ))?;
+        Self::new(file, header, uses, columns, options)
+    }
+
+    /// The caller has refused any [`UnreadColumns`].
+    pub(crate) fn new(
+        file: &mut TableFile<'_>,
+        header: CsvHeader,
+        mut uses: Vec<CellUse>,
+        columns: &[Identifier],
+        options: &CsvOptions,
+    ) -> Result<Self, ImportError> {
+        assert!(!uses.contains(&CellUse::Unread));
+        while uses.pop_if(|last| *last == CellUse::Unnamed).is_some() {}
         let is_padded = header.record.is_some()
             && uses.len() > 1
-            && header.headings[1..uses.len()].iter().all(|heading| heading.starts_with(' '));
+            && header.headings[1..uses.len()].iter().all(|heading| heading.text.starts_with(' '));
         let echo = (!file.has_keys()).then(|| HeaderEcho::new(&header, columns));
         let minds_totals = !file.has_keys() && options.totals != Some(TotalLines::Keep);
-        let drops_extras = options.totals == Some(TotalLines::Skip) || options.rejects_lines;
         let row_end = RowEnd::find(header.records(file)?, header.headings.len(), header.separator, is_padded)
             .filter(|_| uses.len() > 1)
             .map(|end| RowEnd { cut_value: end.cut_value.filter(|_| options.separator.is_none()), ..end });
-        Ok(Self { header, uses, is_padded, row_end, echo, minds_totals, drops_extras })
+        Ok(Self { header, uses, is_padded, row_end, echo, minds_totals })
     }
 
     /// The separator between the cells, if there are several.
@@ -64,11 +78,10 @@ impl FileLayout {
         self.header.separator == 0
     }
 
-    /// Whether the sheet says that the record is a total. A sum in a column that is not imported may stand beside a row.
-    pub(crate) fn is_total(&self, record: &CsvRecord) -> bool {
-        let is_imported_total =
-            |(cell, found): (&CsvCell, _)| cell.is_total && matches!(found, &CellUse::Column(_));
-        self.minds_totals && record.cells.iter().zip(&self.uses).any(is_imported_total)
+    /// The cells that are read, even if they are empty.
+    pub(crate) fn imported_cells<'r>(&self, record: &'r CsvRecord) -> impl Iterator<Item = &'r CsvCell> {
+        let cells = record.cells.iter().zip(&self.uses);
+        cells.filter(|(_, found)| matches!(found, CellUse::Column(_))).map(|(cell, _)| cell)
     }
 
     /// Returns the records that follow the header. One that cannot be a row has a `flaw`.
@@ -86,7 +99,6 @@ impl FileLayout {
         let mut other_header = None;
         let mut mark = move |mut record: CsvRecord| {
             let flaw = match (self.echo.as_ref().and_then(|echo| echo.recognize(&record)), other_header) {
-                _ if record.is_footnote && self.drops_extras => Some(FOOTNOTE.to_owned()),
                 (Some(LaterHeader::Same), _) => {
                     other_header = None;
                     Some(self.repeated_header().to_owned())
@@ -101,6 +113,9 @@ impl FileLayout {
                 (None, Some(line)) => {
                     Some(format!("the row belongs to a second table, whose header is in line {line}"))
                 }
+                (None, None) if self.is_sheet() && filled(&record).any(|cell| cell.is_struck) => Some(
+                    "the line has struck-through text; delete the line, or remove that format".to_owned(),
+                ),
                 (None, None) => record.flaw.take().or_else(|| self.misfit(&record)),
             };
             CsvRecord { flaw, ..record }
@@ -138,12 +153,12 @@ impl FileLayout {
             .find(|(index, cell)| is_unnamed(*index) && !cell.text.trim().is_empty())
         {
             Some((index, cell)) => {
-                let flags = match width {
-                    _ if index < width => {
-                        "; add --map =COLUMN or --ignore '', or --header-line NUMBER if another line is the header"
+                let flags = match self.header.headings.get(index).map(Heading::letters) {
+                    Some(letters) => format!("; add --map {letters}=COLUMN or --ignore {letters}"),
+                    None if width == 1 => {
+                        "; add --header-line NUMBER if another line is the header, or --separator SIGN".to_owned()
                     }
-                    1 => "; add --header-line NUMBER if another line is the header, or --separator SIGN",
-                    _ => "",
+                    None => String::new(),
                 };
                 Some(format!("cell {} has no heading, but contains {}{flags}", index + 1, quoted(&cell.text)))
             }

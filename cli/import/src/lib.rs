@@ -4,21 +4,24 @@
 //! Both yield [`SourceRow`]s. [`StagedRows`] stores the rows until the whole input has been checked.
 //! [`InferredSchema`] proposes a container for a file. [`PaymentList`] reads the same formats as a list of payments.
 //!
-//! If a date or a number is ambiguous, the error names the flag of `dgt container import` that resolves it.
+//! Every column and cell is read, or is ignored by name, or causes an error. If a flag resolves an error, the error
+//! [has that flag](ImportError::choices).
 #![forbid(unsafe_code)]
 
 mod clock_change;
 mod clues;
-mod dos;
 mod encoding;
+mod extras;
 mod file;
 mod footnotes;
 mod griddb;
 mod header;
+mod heading;
 mod infer;
 mod joined;
 mod json;
 mod layout;
+mod limits;
 mod names;
 mod notation;
 mod number;
@@ -32,11 +35,12 @@ mod shape;
 mod source;
 mod spool;
 mod staging;
+mod sums;
 mod table;
 mod time;
 mod totals;
 mod units;
-mod western;
+mod unread;
 mod xlsx;
 
 pub use encoding::TextEncoding;
@@ -44,10 +48,11 @@ pub use file::TableFile;
 pub use griddb::{GridDbIndex, GridDbTable};
 pub use header::resembles_header;
 pub use infer::{InferredSchema, SchemaWishes};
+pub use limits::FileLimits;
 pub use names::{column_name, gist};
 pub use number::DecimalSign;
 pub use options::{ColumnNotation, CsvOptions};
-pub use payments::{AmbiguousAmount, LineFault, PaymentList, PaymentOptions, PaymentRow};
+pub use payments::{AmbiguousAmount, LineFault, PaymentList, PaymentOptions, PaymentRow, other_spellings};
 pub use separator::Separator;
 pub use source::{ImportError, SourceRow};
 pub use staging::{StagedRow, StagedRows, Staging};

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use txfamilies::container::limits::NAME_CHARACTERS;
 use txfamilies::container::{Column, ColumnType, Identifier, TableSchema};
 
+use crate::heading::{Heading, folded};
 use crate::options::CsvOptions;
 use crate::source::quoted;
 
@@ -29,6 +30,8 @@ pub(crate) enum CellUse {
     Ignored,
     /// The column has no heading, so its cells must be empty.
     Unnamed,
+    /// It is neither read nor ignored, so the command stops.
+    Unread,
 }
 
 /// The lower-case ASCII words of a heading.
@@ -62,17 +65,18 @@ pub fn column_name(heading: &str) -> Option<Identifier> {
     candidates.iter().filter(|_| !short.is_empty()).filter_map(|name| name.parse().ok()).find(is_allowed)
 }
 
-/// A different name for each heading, or `None` if the heading is empty or ignored.
-pub(crate) fn proposed_names(headings: &[String], options: &CsvOptions) -> Vec<Option<Identifier>> {
+/// A different name for each heading, or `None` if the column has no heading, or is hidden or ignored.
+pub(crate) fn proposed_names(headings: &[Heading], options: &CsvOptions) -> Vec<Option<Identifier>> {
     let mut names = vec![None; headings.len()];
     let mut taken = BTreeSet::new();
     let mut tried = BTreeMap::new();
     // A heading that is a name already keeps it, even if an earlier heading would become the same name.
     for only_exact in [true, false] {
         for (index, heading) in headings.iter().enumerate() {
-            let Some(wanted) = wanted_name(heading, options).filter(|it| !it.is_empty()) else { continue };
-            let derived = || column_name(heading).or_else(|| column_name(&format!("column {}", index + 1)));
-            let Some(name) = mapped(heading, options).cloned().or_else(derived) else { continue };
+            let Ok(wanted) = wanted_name(heading, options) else { continue };
+            let derived =
+                || column_name(&heading.text).or_else(|| column_name(&format!("column {}", index + 1)));
+            let Some(name) = heading.mapped(options).cloned().or_else(derived) else { continue };
             if names[index].is_none() && (!only_exact || (name.matches(&wanted) && !taken.contains(&name))) {
                 names[index] = unused(&name, &taken, tried.entry(name.clone()).or_insert(1));
                 taken.extend(names[index].clone());
@@ -92,82 +96,90 @@ pub(crate) fn unused(name: &Identifier, taken: &BTreeSet<Identifier>, tried: &mu
     Some(candidate)
 }
 
-/// How each heading is used, or `None` for a heading that is not among `columns`.
-pub(crate) fn uses(
-    headings: &[String],
-    columns: &[Identifier],
-    options: &CsvOptions,
-) -> Vec<Option<CellUse>> {
+/// How each heading is used by an import into these columns.
+pub(crate) fn uses(headings: &[Heading], columns: &[Identifier], options: &CsvOptions) -> Vec<CellUse> {
     let mut free = vec![true; columns.len()];
     let mut take = |fits: &dyn Fn(usize) -> bool| {
         let at = (0..columns.len()).find(|at| free[*at] && fits(*at))?;
         free[at] = false;
         Some(CellUse::Column(at))
     };
-    let exact = |heading: &String| match wanted_name(heading, options).as_deref() {
-        None => Some(CellUse::Ignored),
-        Some("") => Some(CellUse::Unnamed),
-        Some(name) => take(&|at| columns[at].matches(name)),
+    let exact = |heading: &Heading| match wanted_name(heading, options) {
+        Ok(name) => take(&|at| columns[at].matches(&name)).unwrap_or(CellUse::Unread),
+        Err(other) => other,
     };
     let mut uses: Vec<_> = headings.iter().map(exact).collect();
     let gists: Vec<_> = columns.iter().map(|column| gist(column.as_str())).collect();
     for (found, name) in uses.iter_mut().zip(proposed_names(headings, options)) {
-        let (None, Some(name)) = (&found, name) else { continue };
+        let (CellUse::Unread, Some(name)) = (*found, name) else { continue };
         let wanted = gist(name.as_str());
-        *found = take(&|at| columns[at] == name).or_else(|| take(&|at| gists[at] == wanted));
+        *found = take(&|at| columns[at] == name)
+            .or_else(|| take(&|at| gists[at] == wanted))
+            .unwrap_or(CellUse::Unread);
     }
     uses
 }
 
-/// Like [`uses`], but fails unless every heading is known or may be ignored.
+/// Like [`uses`], but also checks the flags, and applies `--ignore-others`.
 pub(crate) fn checked_uses(
-    headings: &[String],
+    headings: &[Heading],
     columns: &[Identifier],
     options: &CsvOptions,
 ) -> Result<Vec<CellUse>, String> {
+    // After a typing error in --ignore, a column that was to stay private would be on the ledger for ever.
+    check_named(headings, &options.ignored)?;
     let mut uses = uses(headings, columns, options);
-    while uses.pop_if(|last| *last == Some(CellUse::Unnamed)).is_some() {}
-    let unknown: Vec<_> =
-        headings.iter().zip(&uses).filter(|(_, it)| it.is_none()).map(|(it, _)| it).collect();
-    for wanted in unknown.iter().filter_map(|heading| wanted_name(heading, options)) {
-        if let Some(column) = columns.iter().find(|column| column.matches(&wanted)) {
-            return Err(format!("the header names the column {column} twice"));
+    let named = headings.iter().rposition(|heading| !heading.is_empty()).map_or(0, |last| last + 1);
+    for (at, heading) in headings.iter().enumerate().take(named) {
+        if !matches!(uses[at], CellUse::Unread | CellUse::Unnamed) {
+            continue;
+        }
+        if let Ok(wanted) = wanted_name(heading, options)
+            && let Some(column) = columns.iter().find(|column| column.matches(&wanted))
+        {
+            return Err(format!(
+                "the header names the column {column} twice; skip one by its letters, as in --ignore {}",
+                heading.letters()
+            ));
+        }
+        let is_wanted =
+            heading.is_hidden && columns.iter().any(|column| gist(column.as_str()) == gist(&heading.text));
+        if options.ignores_others && !is_wanted {
+            uses[at] = CellUse::Ignored;
         }
     }
-    if options.ignores_others {
-        let is_column = |it: &CellUse| matches!(it, CellUse::Column(_));
-        return Ok(uses.into_iter().map(|it| it.filter(is_column).unwrap_or(CellUse::Ignored)).collect());
-    }
-    let listed = unknown.iter().map(|heading| quoted(heading)).collect::<Vec<_>>().join(", ");
-    let subject = match unknown.len() {
-        0 => return Ok(uses.into_iter().flatten().collect()),
-        1 => format!("the heading {listed} is not one of"),
-        _ => format!("the headings {listed} are not among"),
+    Ok(uses)
+}
+
+/// Fails if an argument of a flag means no column of the file.
+pub(crate) fn check_named<'a>(
+    headings: &[Heading],
+    arguments: impl IntoIterator<Item = &'a String>,
+) -> Result<(), String> {
+    let is_unknown = |argument: &&String| !headings.iter().any(|heading| heading.is_named_by(argument));
+    let Some(unknown) = arguments.into_iter().filter(|argument| !argument.is_empty()).find(is_unknown) else {
+        return Ok(());
     };
-    let flags = "add --map HEADING=COLUMN, --ignore HEADING or --ignore-others";
-    Err(format!("{subject} the columns {}; {flags}", listed_names(columns)))
+    let known: Vec<_> =
+        headings.iter().filter(|heading| !heading.is_empty()).map(Heading::describe).collect();
+    Err(format!("there is no heading {}; the file has {}", quoted(unknown), known.join(", ")))
 }
 
 pub(crate) fn listed_names(columns: &[Identifier]) -> String {
     columns.iter().map(Identifier::as_str).collect::<Vec<_>>().join(", ")
 }
 
-/// The name that a heading spells out or is mapped to, or `None` if it is ignored.
-fn wanted_name(heading: &str, options: &CsvOptions) -> Option<String> {
-    let is_ignored = options.ignored.iter().any(|ignored| is_heading(ignored, heading));
-    (!is_ignored).then(|| mapped(heading, options).map_or_else(|| folded(heading), Identifier::to_string))
-}
-
-pub(crate) fn mapped<'a>(heading: &str, options: &'a CsvOptions) -> Option<&'a Identifier> {
-    options.mapped.iter().find(|(mapped, _)| is_heading(mapped, heading)).map(|(_, column)| column)
-}
-
-/// Whether the argument of a flag means this heading, as it is written or as its column would be named.
-pub(crate) fn is_heading(argument: &str, heading: &str) -> bool {
-    folded(argument) == folded(heading) || (!argument.is_empty() && words(heading).join("_") == argument)
-}
-
-/// Normalizes a heading, so that `Meter ID` matches `meter_id`.
-fn folded(heading: &str) -> String {
-    heading.trim().to_lowercase().replace(char::is_whitespace, "_")
+/// The name that a heading spells out or is mapped to, or else the use of its column.
+fn wanted_name(heading: &Heading, options: &CsvOptions) -> Result<String, CellUse> {
+    if heading.is_ignored(options) {
+        Err(CellUse::Ignored)
+    } else if let Some(column) = heading.mapped(options) {
+        Ok(column.to_string())
+    } else if heading.is_empty() {
+        Err(CellUse::Unnamed)
+    } else if heading.is_hidden {
+        Err(CellUse::Unread)
+    } else {
+        Ok(folded(&heading.text))
+    }
 }

@@ -2,7 +2,7 @@
 
 use txfamilies::container::{ColumnType, Value};
 
-use crate::number::{DecimalSign, WrittenNumber};
+use crate::number::{DecimalSign, WrittenNumber, has_leading_zero, is_digits};
 use crate::options::CsvOptions;
 use crate::source::quoted;
 use crate::time::{DAY_MS, DateOrder, TWICE};
@@ -26,7 +26,7 @@ pub(crate) enum Notation {
 impl Notation {
     pub(crate) const BOTH: [Self; 2] = [Self::American, Self::European];
 
-    fn decimal(self) -> DecimalSign {
+    pub(crate) fn decimal(self) -> DecimalSign {
         match self {
             Self::American => DecimalSign::Point,
             Self::European => DecimalSign::Comma,
@@ -54,11 +54,7 @@ impl Notation {
                 kind.parse(text.strip_prefix("\\x").or(text.strip_prefix("0x")).unwrap_or(text))
             }
             _ if text.is_empty() => Ok(Value::Null),
-            ColumnType::Bool => kind.parse(match text.to_ascii_lowercase().as_str() {
-                "1" | "t" | "y" => "true",
-                "0" | "f" | "n" => "false",
-                _ => boolean_word(text).unwrap_or(text),
-            }),
+            ColumnType::Bool => kind.parse(boolean(text).unwrap_or(text)),
             ColumnType::Timestamp => match options.times.instants(text, self.order()) {
                 Ok([ms, _]) if is_misread_count(text, ms, options) => Err(format!(
                     "{} would be in 1970 if it is read with the format in --dates, so that format may not fit this \
@@ -68,6 +64,11 @@ impl Notation {
                 Ok([earlier, later]) if earlier == later => Ok(Value::Integer(earlier)),
                 other => Err(format!("{} {}", quoted(text), other.err().unwrap_or(TWICE))),
             },
+            _ if loses_zeros(text, options) => Err(format!(
+                "{} would lose its leading zeros in a {kind}. A code needs a STRING. If it is a number, add \
+                 --drop-zeros COLUMN",
+                quoted(text)
+            )),
             _ => match self.number(text, options) {
                 Some(number) if number.is_abbreviated() && !is_float(kind) => Err(format!(
                     "{} is not exact enough for a {kind}. A spreadsheet may have cut digits off the number. Format \
@@ -83,6 +84,11 @@ impl Notation {
             false => reason,
         })
     }
+}
+
+/// Whether a column of numbers must refuse the cell. `options` are those of the column.
+pub(crate) fn loses_zeros(text: &str, options: &CsvOptions) -> bool {
+    has_leading_zero(text) && is_digits(text) && options.drops_zeros.is_empty()
 }
 
 /// Whether a unit that was given for the whole file turns `20240131`, or seconds taken for milliseconds, into a time.
@@ -120,6 +126,15 @@ pub(crate) fn is_integer(kind: ColumnType) -> bool {
 
 pub(crate) fn is_numeric(kind: ColumnType) -> bool {
     is_float(kind) || is_integer(kind) || matches!(kind, ColumnType::Decimal(_))
+}
+
+/// Like [`boolean_word`], but also for the letters and digits that only a column of booleans explains.
+pub(crate) fn boolean(text: &str) -> Option<&'static str> {
+    match text {
+        "1" | "t" | "T" | "y" | "Y" => Some("true"),
+        "0" | "f" | "F" | "n" | "N" => Some("false"),
+        _ => boolean_word(text),
+    }
 }
 
 /// Translates a word for true or false.

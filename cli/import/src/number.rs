@@ -101,8 +101,28 @@ impl WrittenNumber {
         shift > self.fraction.len() && self.whole.len() + shift >= ABBREVIATED_DIGITS
     }
 
+    /// Close enough to compare sums and ranges. It is computed for every cell, so it builds no text.
     pub(crate) fn approximate(&self) -> f64 {
-        self.plain().parse().unwrap_or(f64::NAN)
+        let digits = self.digits().fold(0.0, |value, digit| value * 10.0 + f64::from(digit - b'0'));
+        let shift = self.exponent.unwrap_or(0).saturating_sub(self.fraction.len() as i32);
+        let size = digits * 10_f64.powi(shift);
+        if self.is_negative { -size } else { size }
+    }
+
+    /// How many digits follow the leading zeros, and how many of these precede the trailing zeros.
+    pub(crate) fn digit_counts(&self) -> (usize, usize) {
+        let (mut all, mut significant) = (0, 0);
+        for digit in self.digits().skip_while(|digit| *digit == b'0') {
+            all += 1;
+            if digit != b'0' {
+                significant = all;
+            }
+        }
+        (all, significant)
+    }
+
+    fn digits(&self) -> impl Iterator<Item = u8> {
+        self.whole.bytes().chain(self.fraction.bytes())
     }
 
     fn join(&self, whole: &str, fraction: &str) -> String {

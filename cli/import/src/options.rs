@@ -29,6 +29,10 @@ pub struct CsvOptions {
     pub rejects_lines: bool,
     /// Strings that are read as NULL, in addition to the empty cell.
     pub nulls: Vec<String>,
+    /// The columns of numbers that may store a cell such as `007`.
+    pub drops_zeros: Vec<Identifier>,
+    /// Whether a quoted cell may have lines that look like rows.
+    pub has_multiline_cells: bool,
     /// The headings to use for a file that has no header.
     pub headings: Vec<String>,
     /// Maps headings to columns, for columns whose name differs from the heading.
@@ -54,7 +58,13 @@ pub enum ColumnNotation {
 impl CsvOptions {
     /// Only the options for parsing the cells of one column.
     pub(crate) fn for_column(&self, name: &Identifier) -> Self {
-        let mut options = Self { decimal: self.decimal, times: self.times.clone(), ..Self::default() };
+        let mut options = Self {
+            decimal: self.decimal,
+            times: self.times.clone(),
+            rejects_lines: self.rejects_lines,
+            drops_zeros: self.drops_zeros.iter().filter(|column| *column == name).cloned().collect(),
+            ..Self::default()
+        };
         for (_, notation) in self.notations.iter().filter(|(column, _)| column == name) {
             options.notations.push((name.clone(), *notation));
             match *notation {

@@ -1,22 +1,24 @@
 //! Infers the type of a column from all its cells and its heading.
 
+use std::collections::BTreeSet;
 use std::fmt::Display;
 
 use txfamilies::container::{ColumnType, DecimalType, Identifier};
 
 use crate::clues::{CellTally, Clues, NumberReadings};
 use crate::names::words;
-use crate::notation::{Notation, boolean_word, means_no_value};
+use crate::notation::{Notation, boolean, boolean_word, means_no_value};
 use crate::number::{DecimalSign, WrittenNumber, has_leading_zero, is_digits};
 use crate::options::CsvOptions;
+use crate::source::ImportError;
 use crate::time::{DateOrder, TimeOptions, looks_like_time};
 use crate::totals::is_among;
 
 // Words in headings.
 const AMOUNTS: &str = "amount price cost costs fee fees salary revenue balance debit credit eur usd gbp chf \
     betrag preis kosten saldo umsatz montant prix importe precio importo prezzo bedrag";
-const CODES: &str = "account acct iban bban card phone telephone tel mobile fax zip zipcode postcode postal code \
-    isbn ean gtin barcode konto kontonummer telefon plz blz";
+const CODES: &str = "account acct iban bban card phone telephone tel mobile fax zip zipcode postcode postal postalcode \
+    code isbn ean gtin barcode konto kontonummer telefon plz blz";
 const OUTLINES: &str = "version release chapter section period pos";
 const SERIALS: &str = "id key no nr num number nummer";
 const TIMES: &str = "date time datetime timestamp ts epoch day when due at on created updated booked valuta datum zeit \
@@ -41,6 +43,8 @@ enum CellSort {
     Measure,
     /// A placeholder, such as `N/A`.
     NoValue,
+    /// Text without a digit.
+    Word,
     Text,
 }
 
@@ -55,7 +59,7 @@ struct NumberExtent {
 }
 
 pub(crate) struct ColumnProfile {
-    sorts: [CellTally; 7],
+    sorts: [CellTally; 8],
     extents: [NumberExtent; 2],
     pub(crate) clues: Clues,
     /// The length of the shortest number or code, or `None` once one of them has more than digits.
@@ -67,6 +71,10 @@ pub(crate) struct ColumnProfile {
     has_only_no: bool,
     /// Numbers such as `4.00638E+12`, which a spreadsheet makes of long codes.
     shortened: CellTally,
+    /// Whether a BOOL could take all cells that have a value.
+    has_only_booleans: bool,
+    /// The placeholders, as they are written.
+    placeholders: BTreeSet<String>,
 }
 
 impl ColumnProfile {
@@ -82,6 +90,8 @@ impl ColumnProfile {
             has_only_compact_dates: true,
             has_only_no: true,
             shortened: CellTally::default(),
+            has_only_booleans: true,
+            placeholders: BTreeSet::new(),
         }
     }
 
@@ -93,12 +103,18 @@ impl ColumnProfile {
             [None, None] if boolean_word(text).is_some() => CellSort::Boolean,
             [None, None] if means_no_value(text) => CellSort::NoValue,
             [None, None] if is_measure(text) => CellSort::Measure,
+            [None, None] if !text.contains(char::is_numeric) => CellSort::Word,
             [None, None] => CellSort::Text,
             _ if is_code(text) => CellSort::Code,
             _ => CellSort::Number,
         };
         self.sorts[sort as usize].add(text, place);
         self.has_only_no &= text == "NO";
+        if sort == CellSort::NoValue {
+            self.placeholders.insert(text.to_owned());
+        } else {
+            self.has_only_booleans = self.has_only_booleans && boolean(text).is_some();
+        }
         if readings.iter().flatten().any(|it| it.is_abbreviated() && it.exponent < Some(20)) {
             self.shortened.add(text, place);
         }
@@ -135,38 +151,40 @@ impl ColumnProfile {
         sorts.into_iter().find(|sort| all > 0 && count(*sort) * 2 >= all).unwrap_or(CellSort::Text)
     }
 
-    /// The column's type. `file` has the clues of all columns of numbers. A stray cell does not change the type: it
-    /// will be reported as a bad line.
+    /// The type that holds all cells of the column. `file` has the clues of all columns of numbers.
     pub(crate) fn infer(
         &self,
         name: &Identifier,
+        heading: &str,
         file: &[&Clues],
         options: &CsvOptions,
         notes: &mut Vec<String>,
-    ) -> Result<ColumnType, String> {
-        use CellSort::{Boolean, Code, Measure, NoValue, Number, Text, Time};
+    ) -> Result<ColumnType, ImportError> {
+        use CellSort::{Boolean, Measure, Number, Text, Time, Word};
         let as_text = format!("--type {name}=STRING");
-        let usual = self.usual_sort();
-        let kind = match usual {
+        let kind = match self.usual_sort() {
             Time => ColumnType::Timestamp,
-            Boolean if self.has_only_no => ColumnType::String,
+            Boolean if self.has_only_no || !self.has_only_booleans => ColumnType::String,
             Boolean => ColumnType::Bool,
-            Number => match self.infer_from_digits(name, options, notes)? {
+            Number => match self.infer_from_digits(name, heading, options, notes)? {
                 Some(kind) => kind,
                 None => self.number_type(name, self.clues.conclude(name, file, &mut Vec::new())?),
             },
             Measure => {
                 let cell = self.first(&[Measure]).unwrap_or_default();
-                return Err(format!(
+                let reason = format!(
                     "column {name}: {cell} has a unit; move the unit to the heading, or add {as_text}"
-                ));
+                );
+                return Err(ImportError::needs(reason, [type_flag(name, ColumnType::String)]));
             }
             _ => {
                 if self.sorts.iter().all(|sort| sort.count == 0) {
                     notes.push(format!(
                         "column {name} is empty, so it is a STRING; for another type, add --type {name}=TYPE"
                     ));
-                } else if let (Some(value), Some(text)) = (self.first(&[Number, Time]), self.first(&[Text])) {
+                } else if let (Some(value), Some(text)) =
+                    (self.first(&[Number, Time]), self.first(&[Word, Text]))
+                {
                     notes.push(format!(
                         "column {name} is a STRING, because most of its cells are text like {text}. The column also \
                          contains {value}, which is imported as text"
@@ -175,32 +193,55 @@ impl ColumnProfile {
                 ColumnType::String
             }
         };
-        let strays: Vec<_> = [Text, Measure, Time, Number, Boolean, Code, NoValue]
-            .into_iter()
-            .filter(|it| *it != usual)
-            .collect();
-        if let Some(stray) = self.first(&strays).filter(|_| kind != ColumnType::String) {
-            notes.push(format!(
-                "column {name} is a {kind}, although it contains {stray}. To import the whole column as text, add \
-                 {as_text}"
-            ));
+        // With --rejects, the user has decided that such cells spoil only their lines.
+        if !options.rejects_lines {
+            self.check_strays(name, kind)?;
         }
         Ok(kind)
+    }
+
+    /// Fails if the type cannot hold some cell. A STRING could, but one typing error must not turn amounts into text.
+    fn check_strays(&self, name: &Identifier, kind: ColumnType) -> Result<(), ImportError> {
+        use CellSort::{Boolean, Measure, NoValue, Text, Time, Word};
+        let strays: &[CellSort] = match kind {
+            ColumnType::String => &[],
+            ColumnType::Bool => &[NoValue],
+            // Text with digits may be a date long ago, such as `0001-01-01`.
+            ColumnType::Timestamp => &[Word, Measure, Boolean, NoValue],
+            _ => &[Word, Text, Measure, Time, Boolean, NoValue],
+        };
+        let Some(first) = self.first(strays) else { return Ok(()) };
+        let count: u64 = strays.iter().map(|sort| self.count(*sort)).sum();
+        let others = if count > 1 { format!(" and {} other cells", count - 1) } else { String::new() };
+        let problem = format!("column {name} looks like a {kind}, except for {first}{others}");
+        let as_text = type_flag(name, ColumnType::String);
+        if count > self.count(NoValue) {
+            let fix =
+                format!("correct the file, or add --type {name}=STRING to store the whole column as text");
+            return Err(ImportError::needs(format!("{problem}; {fix}"), [as_text]));
+        }
+        let nulls = self.placeholders.iter().flat_map(|text| ["--null".to_owned(), text.clone()]).collect();
+        let fix = format!("if that means no value, add --null TEXT; otherwise add --type {name}=STRING");
+        Err(ImportError::needs(format!("{problem}; {fix}"), [nulls, as_text]))
     }
 
     /// The type of a column whose digits are codes or times, or `None` if they are quantities.
     fn infer_from_digits(
         &self,
         name: &Identifier,
+        heading: &str,
         options: &CsvOptions,
         notes: &mut Vec<String>,
-    ) -> Result<Option<ColumnType>, String> {
+    ) -> Result<Option<ColumnType>, ImportError> {
+        use CellSort::{Boolean, Measure, Text, Time, Word};
         if let Some(cell) = &self.shortened.first {
             let flags = format!(
                 "format the column as text, and save the file again. If the column contains measurements, add --type \
                  {name}=DOUBLE instead"
             );
-            return Err(format!("column {name}: a spreadsheet may have cut the digits of {cell}; {flags}"));
+            return Err(
+                format!("column {name}: a spreadsheet may have cut the digits of {cell}; {flags}").into()
+            );
         }
         let words = words(name.as_str());
         let example = self.first(&[CellSort::Code, CellSort::Number]).unwrap_or_default();
@@ -211,7 +252,11 @@ impl ColumnProfile {
             match (words.iter().any(is_time_word), options.times.order) {
                 (true, Some(_)) => return Ok(Some(ColumnType::Timestamp)),
                 (true, None) => {
-                    return Err(format!("column {name}: {question}; otherwise add --type {name}=TYPE"));
+                    let reason = format!("column {name}: {question}; otherwise add --type {name}=TYPE");
+                    return Err(ImportError::needs(
+                        reason,
+                        [["--notation".to_owned(), format!("{name}={notation}")]],
+                    ));
                 }
                 (false, _) if notation == "excel" => {}
                 (false, _) => notes.push(format!("column {name}: {question}")),
@@ -219,14 +264,24 @@ impl ColumnProfile {
         }
         let has_codes = self.count(CellSort::Code) > 0;
         let has_quantities = is_amount(name) || self.extents.iter().any(|extent| extent.decimals > 0);
-        if has_codes && has_quantities && self.count(CellSort::Text) == 0 {
+        let text = self.first(&[Text, Word, Measure, Time, Boolean]);
+        if let Some(text) = text
+            && !has_quantities
+            && self.fewest_digits.is_some()
+        {
+            notes.push(format!("column {name} is a STRING, because it has {text} among its numbers"));
+            return Ok(Some(ColumnType::String));
+        }
+        if has_codes && has_quantities && text.is_none() {
             let flags = format!(
                 "add --type {name}=STRING, or a type for numbers such as --type '{name}=DECIMAL(18,2)'"
             );
-            return Err(format!("column {name}: {example} may be a code or a number; {flags}"));
+            let reason = format!("column {name}: {example} may be a code or a number; {flags}");
+            let as_number = vec!["--type".to_owned(), format!("{name}=DECIMAL(18,2)")];
+            return Err(ImportError::needs(reason, [type_flag(name, ColumnType::String), as_number]));
         }
         let subject = words.iter().rfind(|word| !is_among(word, SERIALS));
-        let is_named_code = subject.is_some_and(|word| is_among(word, CODES));
+        let is_named_code = ends_like_code(name.as_str()) || ends_like_code(heading);
         let is_long = |fewest| fewest >= CODE_DIGITS && !is_amount(name);
         // As numbers, the versions 1.1 and 1.10 would be equal.
         let is_outline = self.fewest_digits.is_none() && subject.is_some_and(|word| is_among(word, OUTLINES));
@@ -284,6 +339,10 @@ impl NumberExtent {
     }
 }
 
+fn type_flag(name: &Identifier, kind: ColumnType) -> Vec<String> {
+    vec!["--type".to_owned(), format!("{name}={kind}")]
+}
+
 /// Whether a column with this name tends to identify its row.
 pub(crate) fn is_serial(name: &Identifier) -> bool {
     words(name.as_str())
@@ -328,9 +387,8 @@ fn is_compact_date(text: &str) -> bool {
     })
 }
 
-/// Whether a name such as `postalCode` or `AccountNumber` speaks of codes. Such a column still gets numbers, because an
-/// import that is repeated must find the types that a released version has given its container.
-pub(crate) fn ends_like_code(name: &str) -> bool {
+/// Whether a heading such as `zip`, `postalCode` or `Account number` is that of codes.
+fn ends_like_code(name: &str) -> bool {
     let mut spaced = String::new();
     for letter in name.chars() {
         if letter.is_uppercase() && spaced.ends_with(char::is_lowercase) {

@@ -10,12 +10,10 @@ use serde::{Deserialize, Serialize};
 use txfamilies::container::ColumnType;
 
 use crate::encoding::TextEncoding;
+use crate::limits::{PADDED_CELLS, RECORD_BYTES, WIDEST};
 use crate::number::{DecimalSign, WrittenNumber};
 use crate::source::ImportError;
 use crate::time::looks_like_time;
-
-/// The size limit of a record. It is several times the size of the largest valid row written as text.
-pub(crate) const RECORD_BYTES: usize = 1 << 20;
 
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Dialect {
@@ -33,9 +31,12 @@ pub(crate) struct CsvCell {
     /// Whether the sheet says that it sums up other rows.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) is_total: bool,
-    /// Whether the sheet shows fewer decimals than the number has.
+    /// Whether the sheet computes it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub(crate) is_shown_rounded: bool,
+    pub(crate) is_formula: bool,
+    /// Whether the sheet shows it rounded, scaled, or not at all.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) is_shown_otherwise: bool,
     /// Whether the sheet shows the cell struck through.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) is_struck: bool,
@@ -142,7 +143,7 @@ pub(crate) fn is_value(cell: &CsvCell) -> bool {
 pub(crate) struct CsvRecord {
     pub(crate) line: u64,
     pub(crate) text: String,
-    /// Never empty.
+    /// Never empty. It lacks the empty cells beyond [`WIDEST`].
     pub(crate) cells: Vec<CsvCell>,
     /// If the record is malformed, the reason.
     pub(crate) flaw: Option<String>,
@@ -164,6 +165,7 @@ pub(crate) struct CsvRecords<'a> {
     line: u64,
     previous: u8,
     has_empty_lines: bool,
+    most_lines: u64,
 }
 
 impl<'a> CsvRecords<'a> {
@@ -174,6 +176,7 @@ impl<'a> CsvRecords<'a> {
             line: 1,
             previous: 0,
             has_empty_lines: false,
+            most_lines: u64::MAX,
         }
     }
 
@@ -182,24 +185,48 @@ impl<'a> CsvRecords<'a> {
         Self { has_empty_lines: true, ..self }
     }
 
+    pub(crate) fn with_most_lines(self, most_lines: u64) -> Self {
+        Self { most_lines, ..self }
+    }
+
     fn read(&mut self) -> Result<Option<CsvRecord>, ImportError> {
-        let line = self.line;
+        let mut line = self.line;
         let mut record = PartialRecord::default();
         while let Some(byte) = self.bytes.next().transpose()? {
             let previous = mem::replace(&mut self.previous, byte);
-            self.line += u64::from(byte == b'\r' || (byte == b'\n' && previous != b'\r'));
-            if matches!(byte, b'\r' | b'\n') && !record.is_in_quotes() {
-                return Ok(Some(record.finish(line, self.dialect.encoding)));
+            if matches!(byte, b'\r' | b'\n') {
+                // The LF of a CR LF ends no further line.
+                let ends_line = byte == b'\r' || previous != b'\r';
+                if ends_line && self.line > self.most_lines {
+                    let limit = self.most_lines;
+                    return Err(
+                        format!("the file has more than {limit} lines, counting the empty ones").into()
+                    );
+                }
+                self.line += u64::from(ends_line);
+                if record.text.is_empty() && !(self.has_empty_lines && ends_line) {
+                    line = self.line;
+                    continue;
+                }
+                if !record.is_in_quotes() {
+                    return record.finish(line, self.dialect.encoding).map(Some);
+                }
             }
             if record.text.len() == RECORD_BYTES {
                 return Err(format!("line {line} is longer than 1 MiB; is a closing quote missing?").into());
             }
             record.push(byte, self.dialect);
+            if record.excess.is_some() {
+                return record.finish(line, self.dialect.encoding).map(Some);
+            }
         }
         if record.is_in_quotes() {
             return Err(format!("line {line} has a quote that is never closed").into());
         }
-        Ok((!record.text.is_empty()).then(|| record.finish(line, self.dialect.encoding)))
+        if record.text.is_empty() {
+            return Ok(None);
+        }
+        record.finish(line, self.dialect.encoding).map(Some)
     }
 }
 
@@ -207,14 +234,7 @@ impl Iterator for CsvRecords<'_> {
     type Item = Result<CsvRecord, ImportError>;
 
     fn next(&mut self) -> Option<Self::Item> {
-        loop {
-            match self.read() {
-                // The LF of a CR LF also ends an empty record, but no line.
-                Ok(Some(record))
-                    if record.text.is_empty() && !(self.has_empty_lines && self.line > record.line) => {}
-                other => return other.transpose(),
-            }
-        }
+        self.read().transpose()
     }
 }
 
@@ -238,6 +258,10 @@ struct PartialRecord {
     cell: Vec<u8>,
     quoting: Quoting,
     has_text_after_quote: bool,
+    /// How many empty cells are not in `cells`.
+    padding: usize,
+    /// The limit on the width that the record exceeds, and what it counts.
+    excess: Option<(usize, &'static str)>,
 }
 
 impl PartialRecord {
@@ -275,22 +299,31 @@ impl PartialRecord {
 
     fn end_cell(&mut self) {
         let is_quoted = matches!(mem::take(&mut self.quoting), Quoting::AfterQuote | Quoting::Closed);
-        self.cells.push(CsvCell { is_quoted, ..CsvCell::plain(&String::from_utf8_lossy(&self.cell)) });
+        if self.cells.len() < WIDEST {
+            self.cells.push(CsvCell { is_quoted, ..CsvCell::plain(&String::from_utf8_lossy(&self.cell)) });
+        } else if !self.cell.trim_ascii().is_empty() {
+            self.excess = Some((WIDEST, "columns"));
+        } else if WIDEST + self.padding == PADDED_CELLS {
+            self.excess = Some((PADDED_CELLS, "cells"));
+        } else {
+            self.padding += 1;
+        }
         self.cell.clear();
     }
 
-    fn finish(mut self, line: u64, encoding: TextEncoding) -> CsvRecord {
-        self.end_cell();
-        let flaw = match encoding.was_valid(&self.text) {
-            true => self.has_text_after_quote.then(|| "a cell continues after its closing quote".to_owned()),
-            false => Some(format!("the text is not valid {encoding}")),
-        };
-        CsvRecord {
-            line,
-            text: String::from_utf8_lossy(&self.text).into_owned(),
-            cells: self.cells,
-            flaw,
-            is_footnote: false,
+    fn finish(mut self, line: u64, encoding: TextEncoding) -> Result<CsvRecord, ImportError> {
+        if self.excess.is_none() {
+            self.end_cell();
         }
+        if let Some((limit, noun)) = self.excess {
+            return Err(format!("line {line} has more than {limit} {noun}").into());
+        }
+        Ok(CsvRecord {
+            line,
+            text: encoding.check(self.text, line)?,
+            cells: self.cells,
+            flaw: self.has_text_after_quote.then(|| "a cell continues after its closing quote".to_owned()),
+            is_footnote: false,
+        })
     }
 }

@@ -17,13 +17,11 @@ pub struct Separator(pub(crate) u8);
 pub(crate) struct SeparatorChoice {
     pub(crate) separator: u8,
     pub(crate) note: Option<String>,
-    /// Names a rare separator that the file may have instead.
-    pub(crate) doubt: Option<String>,
 }
 
 impl From<u8> for SeparatorChoice {
     fn from(separator: u8) -> Self {
-        Self { separator, note: None, doubt: None }
+        Self { separator, note: None }
     }
 }
 

@@ -48,11 +48,38 @@ pub enum ImportError {
     Io(#[from] std::io::Error),
     #[error("{0}")]
     Invalid(String),
+    /// The file can be read once the user has decided something.
+    #[error("{reason}")]
+    NeedsFlags { reason: String, choices: Vec<Vec<String>> },
     #[error(
         "cannot use the temporary file that holds the checked rows: {0}. To choose another folder for that file, set \
          TMPDIR"
     )]
     Staging(#[from] rusqlite::Error),
+}
+
+impl ImportError {
+    pub(crate) fn needs(
+        reason: impl Into<String>,
+        choices: impl IntoIterator<Item = impl IntoIterator<Item = impl Into<String>>>,
+    ) -> Self {
+        let choices = choices.into_iter().map(|words| words.into_iter().map(Into::into).collect()).collect();
+        Self::NeedsFlags { reason: reason.into(), choices }
+    }
+
+    /// The ways to resolve the error. Each is a list of words to add to the command line.
+    pub fn choices(&self) -> &[Vec<String>] {
+        match self {
+            Self::NeedsFlags { choices, .. } => choices,
+            _ => &[],
+        }
+    }
+
+    /// Reports both errors, with the choices of the first that has any.
+    pub(crate) fn and(self, other: Self) -> Self {
+        let choices = if self.choices().is_empty() { other.choices() } else { self.choices() };
+        Self::needs(format!("{self}\n{other}"), choices)
+    }
 }
 
 impl From<String> for ImportError {

@@ -6,9 +6,6 @@ use std::io::{self, BufRead as _, BufReader, BufWriter, Seek as _, Write as _};
 use crate::records::{CellKind, CsvCell, CsvRecord};
 use crate::source::ImportError;
 
-/// How many columns a sheet, and how many keys a JSON file may have. A container has fewer.
-pub(crate) const WIDEST: usize = 1_024;
-
 /// The cells that are not empty, each with its position.
 pub(crate) type SparseCells = Vec<(usize, CsvCell)>;
 

@@ -1,23 +1,24 @@
 //! Reads a file's records as rows of a container.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use txfamilies::container::{Column, ColumnType, Identifier, Row, RowError, TableSchema, Value};
 
 use crate::clock_change::RepeatedHours;
 use crate::clues::{CellTally, Clues, IgnoredNumbers, number_readings};
+use crate::extras::{ExtraLines, ExtraWatch};
 use crate::file::TableFile;
-use crate::footnotes::remark_in;
 use crate::header::{CsvHeader, filled, is_remark};
 use crate::joined::JoinWatch;
-use crate::layout::{FOOTNOTE, FileLayout};
-use crate::names::{CellUse, is_heading};
-use crate::notation::{Notation, advise_rounding, boolean_word, is_integer, is_numeric, number_value};
-use crate::number::has_leading_zero;
+use crate::layout::FileLayout;
+use crate::names::CellUse;
+use crate::notation::{
+    Notation, advise_rounding, boolean_word, is_integer, is_numeric, loses_zeros, number_value,
+};
 use crate::options::CsvOptions;
 use crate::records::{CellKind, CsvCell, CsvRecord};
 use crate::source::{ImportError, SourceRow, key_times, quoted};
-use crate::totals::{TotalLines, TotalWatch};
+use crate::sums::LineNumber;
 use crate::units::UnitWatch;
 
 /// The name of a key that numbers the rows.
@@ -33,10 +34,8 @@ pub struct CsvTable<'a> {
     template: Row,
     /// The position of the column that gets the row numbers.
     numbered: Option<usize>,
-    /// The lines that add up other lines.
-    totals: BTreeSet<u64>,
+    extras: ExtraLines,
     notes: Vec<String>,
-    warnings: Vec<String>,
 }
 
 struct ColumnReader {
@@ -53,20 +52,15 @@ impl<'a> CsvTable<'a> {
         schema: &'a TableSchema,
         options: &'a CsvOptions,
     ) -> Result<Self, ImportError> {
-        Self::scan(file, schema, options).map_err(|error| file.explain(error))
-    }
-
-    fn scan(
-        file: &mut TableFile<'_>,
-        schema: &'a TableSchema,
-        options: &'a CsvOptions,
-    ) -> Result<Self, ImportError> {
         let names: Vec<Identifier> = schema.columns().iter().map(|column| column.name.clone()).collect();
         if let Some((name, _)) = options.notations.iter().find(|(name, _)| !names.contains(name)) {
             return Err(format!("--notation: there is no column {name}").into());
         }
+        if let Some(name) = options.drops_zeros.iter().find(|name| !names.contains(name)) {
+            return Err(format!("--drop-zeros: there is no column {name}").into());
+        }
         let header = CsvHeader::find(file, Some(schema), options)?;
-        let layout = FileLayout::new(file, header, &names, options)?;
+        let layout = FileLayout::of_import(file, header, &names, options)?;
         let reader = |name| ColumnReader {
             notation: Notation::American,
             options: options.for_column(name),
@@ -80,9 +74,8 @@ impl<'a> CsvTable<'a> {
             options,
             layout,
             numbered: None,
-            totals: BTreeSet::new(),
+            extras: ExtraLines::default(),
             notes: Vec::from_iter(choice.and_then(|it| it.note.clone())),
-            warnings: Vec::from_iter(choice.and_then(|it| it.doubt.clone())),
         };
         table.supply_missing_columns()?;
         table.survey_records(file)?;
@@ -100,11 +93,6 @@ impl<'a> CsvTable<'a> {
     /// Describes the assumptions that were made about the file, for display to the user.
     pub fn notes(&self) -> &[String] {
         &self.notes
-    }
-
-    /// Describes what will be imported although it may be misread, or may not be a row.
-    pub fn warnings(&self) -> &[String] {
-        &self.warnings
     }
 
     /// The position of the column that gets the row numbers, if there is one.
@@ -129,9 +117,7 @@ impl<'a> CsvTable<'a> {
         file: &'r mut TableFile<'_>,
     ) -> Result<impl Iterator<Item = Result<SourceRow, ImportError>> + use<'r, 'a>, ImportError> {
         let row = |record: CsvRecord, index| SourceRow {
-            values: self
-                .values(&record, index)
-                .map_err(|error| if record.is_footnote { FOOTNOTE.to_owned().into() } else { error }),
+            values: self.values(&record, index),
             key_times: match self.options.times.truncates {
                 true => key_times(self.schema, self.cells(&record).map(|(at, _, text)| (at, text))),
                 false => String::new(),
@@ -156,9 +142,7 @@ impl<'a> CsvTable<'a> {
         &'r self,
         file: &'r mut TableFile<'_>,
     ) -> Result<impl Iterator<Item = Result<CsvRecord, ImportError>> + use<'r, 'a>, ImportError> {
-        let skips = self.options.totals == Some(TotalLines::Skip);
-        let is_skipped =
-            move |record: &CsvRecord| skips && (record.is_footnote || self.totals.contains(&record.line));
+        let is_skipped = |record: &CsvRecord| self.extras.is_skipped(record.line);
         Ok(self.layout.records(file)?.filter(move |record| !record.as_ref().is_ok_and(is_skipped)))
     }
 
@@ -219,15 +203,15 @@ impl<'a> CsvTable<'a> {
         };
         let mut clues: Vec<_> = columns.iter().map(new_clues).collect();
         let mut ignored = IgnoredNumbers::new(&self.layout);
-        let (mut totals, mut joins) = (TotalWatch::default(), JoinWatch::default());
+        let (mut extras, mut joins) = (ExtraWatch::default(), JoinWatch::default());
         let mut units = vec![UnitWatch::default(); columns.len()];
-        let (mut footnote, mut declared, mut last_remark) = (None, Vec::new(), None);
-        let (mut multiline, mut gap, mut zeros) = (None, None, CellTally::default());
+        let mut zeros = vec![CellTally::default(); columns.len()];
+        let (mut multiline, mut gap) = (None, None);
+        let known_extras = file.extras.clone();
         let mut next_line = self.layout.header.record.as_ref().map_or(1, |header| header.line + 1);
         for record in self.layout.records(file)? {
             let record = record?;
-            footnote = footnote.or(record.is_footnote.then_some(record.line));
-            if record.is_footnote && self.layout.drops_extras {
+            if known_extras.as_ref().is_some_and(|known| known.contains(record.line)) {
                 continue;
             }
             multiline = multiline.or(record.text.contains(['\r', '\n']).then_some(record.line));
@@ -245,83 +229,47 @@ impl<'a> CsvTable<'a> {
                     clues[at].add_number(text, place, &readings, Some(kind));
                     let unit = readings.iter().flatten().find_map(|number| number.unit.as_deref());
                     units[at].add(&record, cell, unit, self.cells(&record).map(|(.., text)| text));
-                    if is_integer(kind) && has_leading_zero(text) {
-                        zeros.add(text, place);
+                    if loses_zeros(text, options) {
+                        zeros[at].add(text, place);
                     }
-                    numbers.extend((!self.schema.key().contains(&at)).then_some((at, readings)));
+                    if known_extras.is_none() && !self.schema.key().contains(&at) {
+                        numbers.extend(LineNumber::of(at, &readings));
+                    }
                 }
             }
             ignored.add(&self.layout, &record, self.options);
-            if self.layout.minds_totals {
-                let is_declared = self.layout.is_total(&record);
-                declared.extend(is_declared.then_some(record.line));
-                totals.add(&record, &numbers, is_declared && self.layout.drops_extras);
-                last_remark =
-                    remark_in(&record, self.layout.uses.len()).filter(|_| !is_declared && footnote.is_none());
+            if known_extras.is_none() {
+                extras.add(&self.layout, &record, numbers);
             }
         }
+        if !self.options.has_multiline_cells {
+            joins.conclude()?;
+        }
+        self.extras = known_extras.map_or_else(|| extras.conclude(self.options), Ok)?;
+        if !self.options.rejects_lines {
+            refuse_lost_zeros(columns, &zeros)?;
+        }
         for (units, column) in units.iter().zip(columns) {
-            units.conclude(&column.name, &mut self.notes, &mut self.warnings)?;
+            units.conclude(&column.name, &mut self.notes)?;
         }
         let all: Vec<_> = clues.iter().chain(ignored.clues()).collect();
         for ((clues, column), reader) in clues.iter().zip(columns).zip(&mut self.readers) {
             reader.notation = clues.conclude(&column.name, &all, &mut self.notes)?;
         }
         self.notes.extend(multiline.map(|line| format!("a quoted cell in line {line} spans several lines")));
-        self.warnings.extend(joins.warning());
-        self.warnings
-            .extend(zeros.first.map(|cell| format!("{cell} is stored as a number, without leading zeros")));
         // Only here could an empty line have been meant as a row of NULL.
         let gap = gap.filter(|_| self.numbered.is_some() && self.layout.uses.len() == 1);
         self.notes.extend(gap.map(|line| format!("empty lines, such as line {line}, do not become rows")));
-        let skips = self.options.totals == Some(TotalLines::Skip);
-        let totals_warned = totals.doubted_last_line();
-        self.totals = totals.conclude(skips, &mut self.warnings);
-        if let Some(line) = self.totals.first().filter(|_| skips) {
-            self.notes.push(format!(
-                "skipping {} with totals, from line {line} on",
-                match self.totals.len() {
-                    1 => "1 line".to_owned(),
-                    count => format!("{count} lines"),
-                }
-            ));
-        }
-        let is_known = |line: &u64| self.totals.contains(line) || totals_warned == Some(*line);
-        self.warnings.extend(last_remark.filter(|(line, _)| !is_known(line)).map(|(line, what)| {
-            format!("line {line} looks like {what}, but is read as a row. Delete the line, or add --totals keep to \
-                 import the line")
-        }));
-        let flags = "add --totals skip, or --totals keep";
-        self.warnings.extend(declared.iter().find(|line| !self.totals.contains(line)).map(|line| {
-            format!("line {line} is a total in the sheet. If that line is imported as a row, sums over the container \
-                 count every amount twice; {flags}")
-        }));
-        match footnote {
-            Some(line) if skips => {
-                self.notes.push(format!("skipping the notes below the table, from line {line} on"));
-            }
-            Some(line) if !self.layout.drops_extras => {
-                self.warnings.push(format!(
-                    "line {line} looks like a note below the table, but is read as a row; {flags}"
-                ));
-            }
-            _ => {}
-        }
+        self.notes.extend(self.extras.notes());
         Ok(())
     }
 
     /// Says which lines and columns are left out. Fails if one of the lines could be a row.
-    fn explain_skipped_text(&mut self) -> Result<(), String> {
+    fn explain_skipped_text(&mut self) -> Result<(), ImportError> {
         let header = &self.layout.header;
-        let unknown = self
-            .options
-            .ignored
-            .iter()
-            .filter(|it| !header.headings.iter().any(|heading| is_heading(it, heading)));
-        self.warnings.extend(unknown.map(|it| format!("--ignore: the file has no heading {}", quoted(it))));
         let headings = header.headings.iter().zip(&self.layout.uses);
         let ignored = headings.filter(|(_, it)| self.options.ignores_others && **it == CellUse::Ignored);
-        let ignored: Vec<_> = ignored.map(|(heading, _)| quoted(heading)).collect();
+        let ignored: Vec<_> = ignored.map(|(heading, _)| heading.describe()).collect();
         self.notes.extend((!ignored.is_empty()).then(|| format!("ignoring {}", ignored.join(", "))));
         let Some(line) = header.record.as_ref().map(|record| record.line).filter(|line| *line > 1) else {
             return Ok(());
@@ -335,11 +283,12 @@ impl<'a> CsvTable<'a> {
                 && self.values(record, 0).is_ok()
         };
         if let Some(row) = header.above.iter().find(is_row) {
-            return Err(format!(
+            let reason = format!(
                 "line {} could be a row, but is above the header. To import that row, move it below the header. To \
                  skip the row, add --header-line {line}",
                 row.line
-            ));
+            );
+            return Err(ImportError::needs(reason, [["--header-line".to_owned(), line.to_string()]]));
         }
         self.notes.push(format!("the header is on line {line}; skipping the text above it"));
         Ok(())
@@ -368,12 +317,8 @@ impl<'a> CsvTable<'a> {
 
     /// `index` counts the records from 0.
     fn values(&self, record: &CsvRecord, index: u64) -> Result<Row, RowError> {
-        if let Some(flaw) = &record.flaw {
-            return Err(flaw.clone().into());
-        }
-        if self.totals.contains(&record.line) {
-            let flags = "add --totals skip, or --totals keep to store it as a row";
-            return Err(format!("this is a total of other lines; {flags}").into());
+        if let Some(problem) = self.extras.problem(record.line).or(record.flaw.as_deref()) {
+            return Err(problem.to_owned().into());
         }
         let mut row = self.template.clone();
         if let Some(at) = self.numbered {
@@ -421,6 +366,20 @@ impl<'a> CsvTable<'a> {
     }
 }
 
+/// `zeros` has, for each column, the cells with leading zeros.
+fn refuse_lost_zeros(columns: &[Column], zeros: &[CellTally]) -> Result<(), ImportError> {
+    let (mut reasons, mut flags) = (Vec::new(), Vec::new());
+    for (Column { name, kind, .. }, cells) in columns.iter().zip(zeros) {
+        let Some(first) = &cells.first else { continue };
+        reasons.push(format!(
+            "column {name} is a {kind}, so {first} would lose its leading zeros. Codes need a container in which the \
+             column is a STRING. If these are numbers, add --drop-zeros {name}"
+        ));
+        flags.extend(["--drop-zeros", name.as_str()]);
+    }
+    if reasons.is_empty() { Ok(()) } else { Err(ImportError::needs(reasons.join("\n"), [flags])) }
+}
+
 fn template(schema: &TableSchema, layout: &FileLayout, options: &CsvOptions) -> Result<Row, String> {
     let mut row = vec![Value::Null; schema.columns().len()];
     for (name, text) in &options.constants {
@@ -451,5 +410,7 @@ fn constant(column: &Column, text: &str, options: &CsvOptions) -> Result<Value, 
         let readings = Notation::BOTH.map(|it| it.number(text.trim(), options));
         clues.add_number(text.trim(), "the command", &readings, Some(column.kind));
     }
-    clues.conclude(&column.name, &[&clues], &mut Vec::new())?.parse(column.kind, text, options)
+    let notation =
+        clues.conclude(&column.name, &[&clues], &mut Vec::new()).map_err(|error| error.to_string())?;
+    notation.parse(column.kind, text, options)
 }

@@ -52,8 +52,8 @@ pub struct LocalZone(TimeZone);
 
 #[derive(Clone, Debug, Default)]
 pub struct TimeOptions {
-    /// Two-digit years and times that are one number are accepted only if this is set, because any part of `10/11/12`
-    /// could be the year.
+    /// Times that are one number, and dates such as `10/11/12`, any part of which could be the year, are accepted only
+    /// if this is set.
     pub order: Option<DateOrder>,
     /// The time zone for times that do not specify one. The default is UTC.
     pub zone: Option<LocalZone>,
@@ -140,10 +140,17 @@ impl TimeOptions {
             DateOrder::Mdy if is_digits(second) => (third, first, second),
             _ => (third, second, first),
         };
+        let has_month_name = !is_digits(month);
         let month = month_number(month).ok_or(INVALID)?;
         let century = match year.len() {
-            2 if self.given_order().is_none() => {
+            2 if self.given_order().is_none() && !has_month_name => {
                 return Err("has a two-digit year; add --dates dmy, mdy or ymd");
+            }
+            // Spreadsheets write `26-May-11`. They and POSIX disagree about the century of these years.
+            2 if self.given_order().is_none() && ("30".."69").contains(&year) => {
+                return Err(
+                    "may be in either century; write its year in full, or add --dates dmy for a year after 2000",
+                );
             }
             // Choose the century as POSIX does: two-digit years stand for 1969 to 2068.
             2 if year < "69" => "20",

@@ -1,12 +1,9 @@
-//! Recognizes lines that add up other lines. As rows, they would double every sum.
+//! The labels of lines that add up other lines.
 
-use std::collections::BTreeSet;
 use std::str::FromStr;
 
-use crate::clues::{CellTally, NumberReadings};
 use crate::header::filled;
 use crate::names::words;
-use crate::number::WrittenNumber;
 use crate::records::{CsvRecord, is_value};
 
 /// As [`words`] spells them.
@@ -47,100 +44,6 @@ pub(crate) fn is_only_total(label: &str) -> bool {
 
 pub(crate) fn is_among(word: &str, list: &str) -> bool {
     list.split(' ').any(|listed| listed == word)
-}
-
-/// Adds up the columns of numbers, to see whether a line holds the sum of those above it.
-#[derive(Default)]
-pub(crate) struct TotalWatch {
-    /// For each column and both notations, the sum of all rows and of those since the last total.
-    sums: Vec<[[f64; 2]; 2]>,
-    rows: u64,
-    /// The lines that have a label and a sum, or that the file calls totals.
-    proven: BTreeSet<u64>,
-    /// The lines that have a plain label, but no sum.
-    doubtful: CellTally,
-    last_line: u64,
-    is_last_doubtful: bool,
-    /// The last line with numbers, if it has no label, but sums and a gap; and whether it has nothing else.
-    last_sum: Option<(u64, bool)>,
-}
-
-impl TotalWatch {
-    /// `numbers` are the record's numbers outside the key, each with the position of its column. `is_declared` tells
-    /// whether the file itself calls the record a total.
-    pub(crate) fn add(&mut self, record: &CsvRecord, numbers: &[(usize, NumberReadings)], is_declared: bool) {
-        self.sums.resize(
-            numbers.iter().fold(self.sums.len(), |most, (at, _)| most.max(at + 1)),
-            Default::default(),
-        );
-        let values = |readings: &NumberReadings| {
-            readings.each_ref().map(|it| it.as_ref().map_or(0.0, WrittenNumber::approximate))
-        };
-        let numbers: Vec<_> = numbers.iter().map(|(at, readings)| (*at, values(readings))).collect();
-        let is_sum = |(at, values): &(usize, [f64; 2])| {
-            let equals =
-                |sum: &f64, value: f64| value != 0.0 && (sum - value).abs() < 0.0051 + value.abs() * 1e-9;
-            self.sums[*at].iter().zip(values).any(|(sums, value)| sums.iter().any(|sum| equals(sum, *value)))
-        };
-        let label = total_label(record);
-        let is_proven = is_declared || (label.is_some() && numbers.iter().any(is_sum));
-        let has_gap = filled(record).count() < record.cells.len();
-        if !numbers.is_empty() {
-            let is_total =
-                !is_proven && label.is_none() && has_gap && self.rows > 1 && numbers.iter().all(is_sum);
-            self.last_sum = is_total.then(|| (record.line, filled(record).count() == numbers.len()));
-        }
-        let doubtful = label.filter(|label| !is_proven && is_only_total(label));
-        (self.last_line, self.is_last_doubtful) = (record.line, doubtful.is_some());
-        if let Some(label) = doubtful {
-            self.doubtful.add(label, format_args!("line {}", record.line));
-        }
-        if is_proven {
-            self.proven.insert(record.line);
-            self.sums.iter_mut().flatten().for_each(|[_, recent]| *recent = 0.0);
-            return;
-        }
-        self.rows += 1;
-        for (at, values) in numbers {
-            self.sums[at]
-                .iter_mut()
-                .zip(values)
-                .for_each(|(sums, value)| *sums = sums.map(|sum| sum + value));
-        }
-    }
-
-    /// The last line, if [`Self::conclude`] has something to say about it.
-    pub(crate) fn doubted_last_line(&self) -> Option<u64> {
-        let has_sums = self.last_sum.is_some_and(|(line, _)| line == self.last_line);
-        (self.is_last_doubtful || has_sums).then_some(self.last_line)
-    }
-
-    /// Returns the lines that are totals, and warns about those that may be. If totals are to be skipped, a label is
-    /// enough for the last line. Elsewhere it could be the name of a company.
-    pub(crate) fn conclude(mut self, skips: bool, warnings: &mut Vec<String>) -> BTreeSet<u64> {
-        if skips && self.is_last_doubtful {
-            self.proven.insert(self.last_line);
-            self.doubtful.count -= 1;
-        }
-        let CellTally { count, first } = self.doubtful;
-        let others = if count > 1 { format!(" and {} more", count - 1) } else { String::new() };
-        let skip = if self.is_last_doubtful && !skips { "add --totals skip" } else { "delete it" };
-        warnings.extend(first.filter(|_| count > 0).map(|cell| {
-            format!("{cell}{others} may be a total. If a total is imported as a row, sums over the container count \
-                 every amount twice. Either {skip}, or add --totals keep to import the line anyway")
-        }));
-        match self.last_sum {
-            Some((line, true)) => drop(self.proven.insert(line)),
-            Some((line, false)) => {
-                warnings.push(format!(
-                    "line {line} may be the total of the lines above; delete it, or add --totals keep to import the \
-                     line"
-                ));
-            }
-            None => {}
-        }
-        self.proven
-    }
 }
 
 impl FromStr for TotalLines {

@@ -20,8 +20,6 @@ struct FirstUnits(Vec<(String, String)>);
 #[derive(Clone, Default)]
 pub(crate) struct UnitWatch {
     all: FirstUnits,
-    /// Those that are part of a cell's text, and not of its format.
-    written: FirstUnits,
     /// Whether some row has no imported cell that names its unit.
     loses_unit: bool,
 }
@@ -45,41 +43,31 @@ impl UnitWatch {
     ) {
         let is_percentage = matches!(cell.kind, CellKind::Percentage);
         let Some(unit) = unit.or(is_percentage.then_some(HUNDREDTHS)) else { return };
-        let described = || describe(cell.text.trim(), unit, record.line);
-        self.all.add(unit, described);
-        if !cell.is_number() {
-            self.written.add(unit, described);
-        }
+        self.all.add(unit, || describe(cell.text.trim(), unit, record.line));
         self.loses_unit = self.loses_unit || is_percentage || !imported.any(|text| names(text.trim(), unit));
     }
 
-    /// Text with different units is refused. Formats with different units get a warning, because released scripts
-    /// import them.
-    pub(crate) fn conclude(
-        &self,
-        name: &Identifier,
-        notes: &mut Vec<String>,
-        warnings: &mut Vec<String>,
-    ) -> Result<(), String> {
+    /// Fails if numbers with different units would end up in one column.
+    pub(crate) fn conclude(&self, name: &Identifier, notes: &mut Vec<String>) -> Result<(), String> {
         let is_money = self.all.0.iter().any(|(unit, _)| currency_in(unit).is_some());
         let (noun, nouns) = if is_money { ("currency", "currencies") } else { ("unit", "units") };
-        let mixed = |units: &FirstUnits| {
-            let [(first, one), (second, other)] = &units.0[..] else { return None };
-            let cure = match [first, second].iter().any(|unit| *unit == HUNDREDTHS) {
-                true => "give all its cells the same format".to_owned(),
-                false => format!("give the {noun} its own column"),
-            };
-            Some(format!(
-                "column {name}: {one} and {other} have different {nouns}. Either {cure}, or keep the values as text. \
-                 To keep them as text in a new container, pass --create with --type {name}=STRING"
-            ))
-        };
         match &self.all.0[..] {
             _ if !self.loses_unit => {}
             [(unit, _)] if unit != HUNDREDTHS => {
                 notes.push(format!("column {name}: the {noun} {} is not stored", unit.escape_debug()));
             }
-            _ => warnings.extend(mixed(&self.written).map_or(Ok(mixed(&self.all)), Err)?),
+            [(first, one), (second, other)] => {
+                let cure = if first == HUNDREDTHS || second == HUNDREDTHS {
+                    "give all its cells the same format".to_owned()
+                } else {
+                    format!("give the {noun} its own column")
+                };
+                return Err(format!(
+                    "column {name}: {one} and {other} have different {nouns}. Either {cure}, or keep the values as \
+                     text. To keep them as text in a new container, pass --create with --type {name}=STRING"
+                ));
+            }
+            _ => {}
         }
         Ok(())
     }

@@ -19,6 +19,9 @@ const PLACEHOLDERS: &str =
 /// What formulas and programs insert into a longer id, as in `2027-01/None`. Case matters, so that names still pass.
 const INSERTED_PLACEHOLDERS: &str = "#N/A #NV None NULL null NaN nan NaT <NA> undefined [object";
 
+/// The longest payee or id that is kept. It has room for the path of a `.pub` file.
+const CELL_BYTES: usize = 1_024;
+
 /// An amount, and what its cell shows about the other amounts of the file.
 pub(super) struct CellAmount {
     pub(super) value: Decimal,
@@ -40,6 +43,10 @@ fn shown<'c>(cell: &'c CsvCell, noun: &str) -> Result<&'c str, String> {
             "the {noun} {text} may have lost digits, because a spreadsheet keeps only 15; enter it as text"
         )),
         _ if text.is_empty() => Err(format!("the {noun} is missing")),
+        _ if text.len() > CELL_BYTES => Err(format!("the {noun} is longer than {CELL_BYTES} bytes")),
+        _ if cell.is_shown_otherwise && !cell.is_number() => {
+            Err(format!("the cell's format hides the {noun} {}; format it as text", quoted(text)))
+        }
         _ => Ok(text),
     }
 }
@@ -70,7 +77,8 @@ pub(super) fn transfer_id(
             "the transfer id {id} is a long number whose digits a spreadsheet has cut off; {fix}"
         ));
     }
-    let doubt = if is_sheet && cell.is_number() && cell.label().is_none() {
+    // A whole number is safe, because the command looks up its other spellings.
+    let doubt = if is_sheet && cell.is_number() && cell.label().is_none() && !is_digits(text) {
         Some(format!("is a number, so the spreadsheet may have dropped zeros; {fix}"))
     } else if is_date(text) {
         Some(format!("looks like a date that a spreadsheet has made of an id; {fix}"))
@@ -143,9 +151,9 @@ pub(super) fn amount(cell: &CsvCell, options: &PaymentOptions) -> Result<CellAmo
         [None, None] => return Err(format!("the amount {text} is not a number")),
     };
     let value = coins(&number, options.decimals).map_err(|problem| format!("the amount {text} {problem}"))?;
-    if cell.is_shown_rounded {
+    if cell.is_shown_otherwise {
         return Err(format!(
-            "the amount {text} has more decimals than the sheet shows; round it with ROUND, or show all decimals"
+            "the amount {text} is not what the sheet shows; round it with ROUND, or give it a format with all its digits"
         ));
     }
     Ok(CellAmount { value, sign, unit: number.unit })

@@ -3,19 +3,23 @@
 use txfamilies::container::Identifier;
 
 use crate::file::TableFile;
-use crate::header::CsvHeader;
+use crate::header::{CsvHeader, first_records};
+use crate::heading::{Heading, folded};
 use crate::layout::FileLayout;
-use crate::names::{is_heading, mapped, words};
+use crate::names::{CellUse, words};
 use crate::number::{currency_in, is_currency};
 use crate::options::CsvOptions;
-use crate::records::{CsvCell, CsvRecord};
-use crate::source::{ImportError, quoted};
+use crate::records::{CsvCell, CsvRecord, is_value};
+use crate::source::ImportError;
 use crate::totals::is_among;
+use crate::unread::UnreadColumns;
 
 /// How many records at the start of the file are searched for the header.
 const SEARCHED: usize = 50;
 /// How many headings a message lists.
 const LISTED: usize = 20;
+/// How many commands a refusal offers. Beyond that, it leaves the heading for the user to fill in.
+const MOST_CHOICES: usize = 4;
 
 /// A column that every list needs.
 struct Role {
@@ -50,10 +54,8 @@ const ROLES: [Role; 3] = [
     },
 ];
 const CURRENCY_HEADINGS: &str = "currency ccy waehrung whg";
-/// Columns that give a line another asset, direction, payer or date than a run has.
-const CONTRARY_HEADINGS: &str = "token tokenid asset assetid debitcredit creditdebit drcr crdr dc cd direction sollhaben \
-    sh payer payeraccount from fromaccount sender senderaccount sourceaccount debitaccount debtor debtoraccount \
-    auftraggeber auftraggeberkonto belastungskonto executiondate requestedexecutiondate ausfuehrungsdatum";
+const UNREAD_ADVICE: &str = "a run pays every line at once and in coins, whatever its other columns contain. Delete the \
+    lines that must not be paid like that, and then skip each of these columns with --ignore HEADING";
 
 /// Where the parts of a payment are in each record.
 pub(super) struct PaymentColumns {
@@ -61,6 +63,8 @@ pub(super) struct PaymentColumns {
     /// The positions of the payee, the amount and the transfer id.
     pub(super) positions: [usize; 3],
     currency: Option<usize>,
+    /// Names the three columns.
+    pub(super) description: String,
 }
 
 impl PaymentColumns {
@@ -74,29 +78,46 @@ impl PaymentColumns {
         } else {
             CsvHeader::find(file, None, options)?
         };
-        if let Some(doubt) = file.separator_choice().and_then(|choice| choice.doubt.clone()) {
-            return Err(doubt.into());
-        }
-        let positions = positions(&header.headings, options)?;
-        let is_contrary = |(at, heading): &(usize, &String)| {
-            !positions.contains(at)
-                && is_among(&gist(heading), CONTRARY_HEADINGS)
-                && !is_ignored(heading, options)
+        header.check()?;
+        // The user has written the names in --columns, and so knows of each column.
+        let first_use = |heading: &Heading| {
+            if heading.is_ignored(options) || header.record.is_none() {
+                CellUse::Ignored
+            } else if heading.is_empty() {
+                CellUse::Unnamed
+            } else {
+                CellUse::Unread
+            }
         };
-        if let Some((_, heading)) = header.headings.iter().enumerate().find(is_contrary) {
-            let heading = quoted(heading.trim());
-            return Err(format!(
-                "a run does not read the column {heading}: every line pays coins from the run's account to the payee, \
-                 at once. If that is right for all lines, add --ignore {heading}"
-            )
-            .into());
+        let mut uses: Vec<_> = header.headings.iter().map(first_use).collect();
+        let is_currency_column = |heading: &Heading| {
+            is_among(&gist(&heading.text), CURRENCY_HEADINGS)
+                && !heading.is_hidden
+                && !heading.is_ignored(options)
+        };
+        let currency = header.headings.iter().position(is_currency_column);
+        let candidates = ROLES.each_ref().map(|role| role.candidates(&header.headings, options));
+        let chosen =
+            candidates.each_ref().map(|found| if let [only] = found[..] { Some(only.at) } else { None });
+        for (role, at) in chosen.into_iter().chain([currency]).enumerate() {
+            if let Some(at) = at {
+                uses[at] = CellUse::Column(role);
+            }
         }
-        let currency = header
-            .headings
-            .iter()
-            .position(|heading| is_among(&gist(heading), CURRENCY_HEADINGS) && !is_ignored(heading, options));
-        let layout = layout(file, header, positions, options)?;
-        Ok(Self { layout, positions, currency })
+        let unread = UnreadColumns::find(file, &header, &uses, |_| true)?;
+        let [Some(payee), Some(amount), Some(id)] = chosen else {
+            return Err(refuse_roles(&header, &candidates, &unread));
+        };
+        let positions = [payee, amount, id];
+        let description = describe_roles(&candidates);
+        unread.refuse(&format!("{description}\n{UNREAD_ADVICE}"))?;
+        let names: Vec<Identifier> = ROLES.iter().filter_map(|role| role.name.parse().ok()).collect();
+        Ok(Self {
+            layout: FileLayout::new(file, header, uses, &names, options)?,
+            positions,
+            currency,
+            description,
+        })
     }
 
     /// The cells of the payee, the amount and the transfer id. A record that is too short has empty ones.
@@ -111,12 +132,7 @@ impl PaymentColumns {
 
     /// The currency in the heading of the amounts, as in `Betrag (EUR)`.
     pub(super) fn heading_currency(&self) -> Option<&'static str> {
-        currency_in(&self.layout.header.headings[self.positions[1]])
-    }
-
-    pub(super) fn describe(&self) -> String {
-        let [payee, amount, id] = self.positions.map(|at| quoted(self.layout.header.headings[at].trim()));
-        format!("the payee is in the column {payee}, the amount in {amount}, and the transfer id in {id}")
+        currency_in(&self.layout.header.headings[self.positions[1]].text)
     }
 }
 
@@ -129,99 +145,110 @@ fn gist(heading: &str) -> String {
     words.concat()
 }
 
-fn is_ignored(heading: &str, options: &CsvOptions) -> bool {
-    options.ignored.iter().any(|ignored| is_heading(ignored, heading))
-}
-
 impl Role {
-    /// The positions of the headings that may be this column. `--map` replaces the usual headings.
-    fn candidates(&self, headings: &[String], options: &CsvOptions) -> Vec<usize> {
+    /// The columns that may have this role. `--map` replaces the usual headings, and is the only way to read a hidden
+    /// column. It also wins over `--ignore`, so that a printed command can ignore all columns that the user may choose.
+    fn candidates<'h>(&self, headings: &'h [Heading], options: &CsvOptions) -> Vec<&'h Heading> {
         let is_mapped = options.mapped.iter().any(|(_, name)| name.matches(self.name));
-        let fits = |heading: &str| match mapped(heading, options) {
+        let fits = |heading: &&Heading| match heading.mapped(options) {
             Some(name) => name.matches(self.name),
-            None => !is_mapped && !is_ignored(heading, options) && is_among(&gist(heading), self.headings),
+            None if is_mapped || heading.is_hidden || heading.is_empty() => false,
+            None => is_among(&gist(&heading.text), self.headings) && !heading.is_ignored(options),
         };
-        (0..headings.len()).filter(|at| fits(&headings[*at])).collect()
+        headings.iter().filter(fits).collect()
     }
 
-    fn position(&self, headings: &[String], options: &CsvOptions) -> Result<usize, String> {
+    /// Why the role has no column, unless it has exactly one candidate.
+    fn problem(&self, candidates: &[&Heading]) -> Option<String> {
         let Self { name, noun, .. } = self;
-        let found = self.candidates(headings, options);
-        let names = Vec::from_iter(found.iter().map(|at| headings[*at].trim()));
-        match (&found[..], &names[..]) {
-            ([only], _) => Ok(*only),
-            ([], _) => Err(format!("found no column with the {noun}; add --map HEADING={name}")),
-            (_, [first, second, ..]) if is_heading(first, second) => {
-                Err(format!("two columns have the heading {}; rename one of them", quoted(first)))
-            }
-            _ => Err(format!(
-                "the {noun} may be in the column {}; choose with --map HEADING={name}",
-                Vec::from_iter(names.into_iter().take(LISTED).map(quoted)).join(" or ")
+        match candidates {
+            [_] => None,
+            [] => Some(format!("found no column with the {noun}; add --map HEADING={name}")),
+            [first, second, ..] if folded(&first.text) == folded(&second.text) => Some(format!(
+                "two columns have the heading {}; choose by the letters, as in --map {}={name}",
+                first.describe(),
+                first.letters()
             )),
+            _ => {
+                let listed: Vec<_> =
+                    candidates.iter().take(LISTED).map(|heading| heading.describe()).collect();
+                Some(format!(
+                    "the {noun} may be in the column {}; choose with --map HEADING={name}",
+                    listed.join(" or ")
+                ))
+            }
         }
     }
+}
+
+/// The candidates of each of [`ROLES`].
+type Candidates<'h> = [Vec<&'h Heading>; 3];
+
+/// Names the column of each role that has one.
+fn describe_roles(candidates: &Candidates<'_>) -> String {
+    let known = ROLES.iter().zip(candidates).filter(|(_, found)| found.len() == 1);
+    let parts: Vec<_> = known
+        .map(|(role, found)| format!("the {} is in the column {}", role.noun, found[0].describe()))
+        .collect();
+    parts.join(", ")
+}
+
+/// Reports all missing and ambiguous columns at once, with the unread ones, so that one further command is enough.
+fn refuse_roles(header: &CsvHeader, candidates: &Candidates<'_>, unread: &UnreadColumns<'_>) -> ImportError {
+    let mut lines = Vec::new();
+    let mut choices = vec![Vec::new()];
+    for (role, found) in ROLES.iter().zip(candidates) {
+        let Some(problem) = role.problem(found) else { continue };
+        lines.push(problem);
+        let mut arguments: Vec<_> = found.iter().map(|heading| heading.argument(&header.headings)).collect();
+        if arguments.is_empty() || arguments.len() * choices.len() > MOST_CHOICES {
+            arguments = vec!["HEADING".to_owned()];
+        }
+        let with_each = |earlier: &Vec<String>| -> Vec<_> {
+            let with = |argument| {
+                [&earlier[..], &["--map".to_owned(), format!("{argument}={}", role.name)]].concat()
+            };
+            arguments.iter().map(with).collect()
+        };
+        choices = choices.iter().flat_map(with_each).collect();
+    }
+    lines.extend(Some(describe_roles(candidates)).filter(|understood| !understood.is_empty()));
+    if !unread.is_empty() {
+        lines.extend([unread.describe(), UNREAD_ADVICE.to_owned()]);
+    }
+    let ignoring = unread.flags();
+    ImportError::needs(
+        lines.join("\n"),
+        choices.into_iter().map(|mapping| [mapping, ignoring.clone()].concat()),
+    )
 }
 
 /// Chooses the first record that names the most columns. These names also prove the separator.
 fn find_header(file: &mut TableFile<'_>, options: &CsvOptions) -> Result<CsvHeader, ImportError> {
     let searched = if file.has_keys() || options.header_line.is_some() { 1 } else { SEARCHED };
-    let texts = |record: &CsvRecord| Vec::from_iter(record.cells.iter().map(|cell| cell.text.clone()));
     let (mut best, mut most_named, mut failure) = (None, 0, None);
     for separator in file.separators() {
-        let is_above = |record: &CsvRecord| options.header_line.is_some_and(|line| record.line < line);
-        let records = file.records(separator)?.skip_while(|record| record.as_ref().is_ok_and(is_above));
-        // An error may be due to a wrong separator, so it matters only if there is no header.
-        let records =
-            records.take(searched).map_while(|record| record.map_err(|error| failure = Some(error)).ok());
-        let mut above = Vec::from_iter(records);
+        let (records, error) = first_records(file, separator, options, searched)?;
+        failure = failure.or(error);
         let named = |record: &CsvRecord| {
-            let headings = texts(record);
-            ROLES.iter().filter(|role| !role.candidates(&headings, options).is_empty()).count()
+            let headings =
+                file.headings(record.cells.iter().take(record.filled_width()).map(|cell| &cell.text));
+            // Any line has the column that `--map` names by its letters.
+            let is_heading = |heading: &&Heading| !heading.is_empty() && !is_value(&record.cells[heading.at]);
+            ROLES.iter().filter(|role| role.candidates(&headings, options).iter().any(is_heading)).count()
         };
-        let ranked = above.iter().map(named).enumerate().rev().max_by_key(|(_, named)| *named);
+        let ranked = records.iter().map(named).enumerate().rev().max_by_key(|(_, named)| *named);
         if let Some((at, named)) = ranked.filter(|(_, named)| *named > most_named) {
-            let (headings, record) = (texts(&above[at]), above.drain(at..).next());
-            (best, most_named) = (Some(CsvHeader { separator, record, headings, above }), named);
+            (best, most_named) = (Some(CsvHeader::among(file, separator, records, at)), named);
         }
     }
     let missing = "found no header that names the payee, the amount and the transfer id. Add a line such as \
         to,amount,id above the payments, or name the columns with --map HEADING=to, --map HEADING=amount and --map \
         HEADING=id. For a file without a header, add --columns to,amount,id in the file's order";
-    best.ok_or_else(|| failure.unwrap_or_else(|| missing.to_owned().into()))
-}
-
-/// Reports all missing and ambiguous columns at once.
-fn positions(headings: &[String], options: &CsvOptions) -> Result<[usize; 3], String> {
-    match ROLES.each_ref().map(|role| role.position(headings, options)) {
-        [Ok(payee), Ok(amount), Ok(id)] => Ok([payee, amount, id]),
-        found => {
-            let problems = Vec::from_iter(found.into_iter().filter_map(Result::err)).join("\n");
-            let named = headings.iter().map(|heading| heading.trim()).filter(|heading| !heading.is_empty());
-            Err(format!(
-                "{problems}\nthe headings are {}",
-                Vec::from_iter(named.take(LISTED).map(quoted)).join(", ")
-            ))
-        }
+    match (best, failure) {
+        (Some(header), _) => Ok(header),
+        (None, Some(failure)) => Err(failure),
+        // The refusal can then list the headings.
+        (None, None) => CsvHeader::find(file, None, options).map_err(|_| missing.to_owned().into()),
     }
-}
-
-fn layout(
-    file: &mut TableFile<'_>,
-    header: CsvHeader,
-    positions: [usize; 3],
-    options: &CsvOptions,
-) -> Result<FileLayout, ImportError> {
-    let names = Vec::from_iter(ROLES.iter().filter_map(|role| role.name.parse::<Identifier>().ok()));
-    // In CSV, a value without a heading may show that a separator has shifted the cells. In a sheet, it is a remark.
-    let is_other = |at: &usize| {
-        !positions.contains(at) && (header.separator == 0 || !header.headings[*at].trim().is_empty())
-    };
-    let others = (0..header.headings.len()).filter(is_other).map(|at| header.headings[at].clone());
-    let chosen = CsvOptions {
-        mapped: positions.iter().map(|at| header.headings[*at].clone()).zip(names.clone()).collect(),
-        ignored: others.chain(options.ignored.iter().cloned()).collect(),
-        ignores_others: true,
-        ..options.clone()
-    };
-    FileLayout::new(file, header, &names, &chosen)
 }

@@ -1,12 +1,13 @@
 //! Reads a list of payments, for `dgt dec run` and for the checker who compares a run with a file.
 //!
-//! A payment cannot be corrected like an imported row. So where an import makes an assumption or prints a warning, this
-//! reader reports a fault that names the option which resolves it. It reads on after a fault, to report all at once.
+//! A payment cannot be corrected like an imported row. So where an import makes an assumption, this reader reports a
+//! fault that names the option which resolves it. It reads on after a fault, to report all at once.
 
 mod ambiguous;
 mod cells;
 mod columns;
 mod shifted;
+mod spellings;
 mod totals;
 
 use std::collections::BTreeMap;
@@ -17,9 +18,14 @@ use txfamilies::dec::Decimal;
 pub use self::ambiguous::AmbiguousAmount;
 use self::cells::CellAmount;
 use self::columns::PaymentColumns;
-use self::totals::{RunningSums, TotalCheck, has_total_word, lacks_payment};
+use self::shifted::CutAmounts;
+pub use self::spellings::other_spellings;
+use self::spellings::without_leading_zeros;
+use self::totals::{RunningSums, TotalCheck, has_total_word, lacks_payment, may_be_label};
+use crate::clues::{Clues, number_readings};
 use crate::file::TableFile;
 use crate::header::filled;
+use crate::limits::FileLimits;
 use crate::number::{DecimalSign, is_currency};
 use crate::options::CsvOptions;
 use crate::records::{CsvCell, CsvRecord, is_value};
@@ -27,6 +33,9 @@ use crate::separator;
 use crate::source::{ImportError, quoted};
 use crate::totals::{TotalLines, total_label};
 use crate::units::may_be_same_currency;
+
+const MAY_BE_TOTAL: &str =
+    "this may be a total of other lines; delete the line, or add --totals keep if it is a payment";
 
 /// How to read a list of payments.
 #[derive(Clone, Debug, Default)]
@@ -72,35 +81,16 @@ pub struct PaymentList {
 impl PaymentList {
     /// Fails only if the file has no readable table of payments.
     pub fn read(source: impl Read + Seek, options: &PaymentOptions) -> Result<Self, ImportError> {
-        let mut file = TableFile::open(source, &options.format)?;
+        let mut file = TableFile::open_within(source, &options.format, FileLimits::PAYMENTS)?;
         let columns = PaymentColumns::find(&mut file, &options.format)?;
-        let notes = file.notes().iter().cloned().chain([columns.describe()]).collect();
-        let mut reader = ListReader {
-            columns: &columns,
-            options,
-            list: Self { notes, ..Self::default() },
-            sums: RunningSums::default(),
-            ids: BTreeMap::new(),
-            first_sign: None,
-            first_currency: None,
-        };
-        columns.layout.header.above.iter().for_each(|record| reader.check_title(record));
-        for record in columns.layout.header.above.iter().chain(&columns.layout.header.record) {
-            reader.has_stray_quote(record);
-        }
-        for (index, record) in columns.layout.records(&mut file)?.enumerate() {
-            reader.add(&record?);
-            // The second bound is for the totals and other lines that do not become rows.
-            if reader.list.rows.len() > options.most_lines || index > options.most_lines.saturating_mul(2) {
-                return Err(
-                    format!("the file has more than {} payments; split it", options.most_lines).into()
-                );
-            }
-        }
-        if reader.list.rows.is_empty() && reader.list.faults.is_empty() {
-            return Err("the file has no payments below its header".to_owned().into());
-        }
-        Ok(reader.list)
+        let (list, amounts) = ListReader::read(&mut file, &columns, options)?;
+        let Some(notation) = amounts.proven_notation() else { return Ok(list) };
+        let mut decided = options.clone();
+        decided.format.decimal = Some(notation.decimal());
+        let (mut list, _) = ListReader::read(&mut file, &columns, &decided)?;
+        let sign = if notation.decimal() == DecimalSign::Point { "point" } else { "comma" };
+        list.notes.push(format!("the amounts have a decimal {sign}, as the whole column shows"));
+        Ok(list)
     }
 }
 
@@ -109,14 +99,63 @@ struct ListReader<'a> {
     options: &'a PaymentOptions,
     list: PaymentList,
     sums: RunningSums,
-    /// The first line of each transfer id.
-    ids: BTreeMap<String, u64>,
+    /// The line of the latest payment, if it would be a total as the last one.
+    last_total: Option<u64>,
+    cut_amounts: CutAmounts,
+    /// What the amounts show about their decimal sign.
+    amounts: Clues,
+    /// The first line of each transfer id, and its spelling there.
+    ids: BTreeMap<String, (u64, String)>,
     /// The first decimal sign that an amount has shown, and its line.
     first_sign: Option<(DecimalSign, u64)>,
     first_currency: Option<(String, u64)>,
 }
 
-impl ListReader<'_> {
+impl<'a> ListReader<'a> {
+    fn read(
+        file: &mut TableFile<'_>,
+        columns: &'a PaymentColumns,
+        options: &'a PaymentOptions,
+    ) -> Result<(PaymentList, Clues), ImportError> {
+        let notes = file.notes().iter().chain([&columns.description]).cloned().collect();
+        let mut reader = Self {
+            columns,
+            options,
+            list: PaymentList { notes, ..PaymentList::default() },
+            sums: RunningSums::default(),
+            last_total: None,
+            cut_amounts: CutAmounts::default(),
+            amounts: Clues::of_numbers(columns.layout.separator()),
+            ids: BTreeMap::new(),
+            first_sign: None,
+            first_currency: None,
+        };
+        let header = &columns.layout.header;
+        header.above.iter().for_each(|record| reader.check_title(record));
+        for record in header.above.iter().chain(&header.record) {
+            reader.has_stray_quote(record);
+        }
+        for (index, record) in columns.layout.records(file)?.enumerate() {
+            reader.add(&record?);
+            // The second bound is for the totals and other lines that do not become rows.
+            if reader.list.rows.len() > options.most_lines || index > options.most_lines.saturating_mul(2) {
+                return Err(
+                    format!("the file has more than {} payments; split it", options.most_lines).into()
+                );
+            }
+        }
+        if let Some(line) = reader.last_total {
+            reader.fault(line, MAY_BE_TOTAL);
+        }
+        let Self { mut list, cut_amounts, amounts, .. } = reader;
+        list.faults.extend(cut_amounts.faults(columns));
+        list.faults.sort_by_key(|fault| fault.line);
+        if list.rows.is_empty() && list.faults.is_empty() {
+            return Err("the file has no payments below its header".to_owned().into());
+        }
+        Ok((list, amounts))
+    }
+
     fn fault(&mut self, line: u64, message: impl Into<String>) {
         self.list.faults.push(LineFault { line, message: message.into() });
     }
@@ -133,6 +172,13 @@ impl ListReader<'_> {
         if has_payment && let Some(header) = &self.columns.layout.header.record {
             let fix = format!("move it below the header, or skip it with --header-line {}", header.line);
             self.fault(record.line, format!("this could be a payment, but is above the header; {fix}"));
+        } else if filled(record).next().is_some() {
+            let texts: Vec<_> = filled(record).map(|cell| cell.text.trim()).collect();
+            self.list.notes.push(format!(
+                "skipping line {}, above the header: {}",
+                record.line,
+                quoted(&texts.join(" "))
+            ));
         }
     }
 
@@ -141,16 +187,6 @@ impl ListReader<'_> {
         self.sums.add(None);
         self.fault(record.line, message);
         true
-    }
-
-    /// Why the cells of a well-formed line may not be the payment that its author means.
-    fn doubt(&self, record: &CsvRecord) -> Option<String> {
-        if filled(record).any(|cell| cell.is_struck) {
-            return Some(
-                "the line has struck-through text; delete the line, or remove that format".to_owned(),
-            );
-        }
-        shifted::cut_amount(record, self.columns).filter(|_| self.options.format.separator.is_none())
     }
 
     fn add(&mut self, record: &CsvRecord) {
@@ -167,21 +203,31 @@ impl ListReader<'_> {
             return self.add_remark(record);
         }
         let is_named_total = amount_cell.is_total || total_label(record).is_some();
-        let is_bare_total = filled(record).all(is_value) && self.sums.is_sum(units);
+        let is_long_sum = may_be_label(&payee) && self.sums.is_long_sum(units);
+        let is_bare_total = is_long_sum || (filled(record).all(is_value) && self.sums.is_sum(units));
         if lacks_payment(record, &payee, &id) && (is_named_total || is_bare_total) {
             return self.add_total(line, &amount_cell, units);
         }
-        if let Some(flaw) = record.flaw.clone().or_else(|| self.doubt(record)) {
+        if is_long_sum && id.text.trim().is_empty() {
+            return self.add_unknown_total(line, &amount_cell, units);
+        }
+        if let Some(flaw) = &record.flaw {
             self.sums.add(None);
             return self.fault(line, flaw);
         }
         self.sums.add(units);
-        if self.options.format.totals != Some(TotalLines::Keep)
-            && (amount_cell.is_total || has_total_word(record, &payee, &id))
-        {
-            let fix = "delete the line, or add --totals keep if it is a payment";
-            return self.fault(line, format!("this may be a total of other lines; {fix}"));
+        if self.options.format.totals != Some(TotalLines::Keep) {
+            self.last_total = None;
+            if amount_cell.is_total || has_total_word(record, &payee, &id) {
+                return self.fault(line, MAY_BE_TOTAL);
+            }
+            self.last_total = is_long_sum.then_some(line);
         }
+        if self.columns.layout.header.separator == b',' && self.options.format.separator.is_none() {
+            self.cut_amounts.add(record, self.columns);
+        }
+        let readings = number_readings(&amount_cell, &self.options.format);
+        self.amounts.add_number(amount_cell.text.trim(), format_args!("line {line}"), &readings, None);
         let payee = self.unless_faulty(line, cells::payee(&payee));
         let amount = amount.and_then(|amount| self.compared(record, &amount_cell, &amount));
         let amount = self.unless_faulty(line, amount);
@@ -213,6 +259,17 @@ impl ListReader<'_> {
                 format!("{text} is not a payment; delete the line, or add --totals skip"),
             );
         }
+    }
+
+    /// A sum beside an unknown word may also be a payment to an alias, whose transfer id was forgotten.
+    fn add_unknown_total(&mut self, line: u64, amount: &CsvCell, units: Option<u64>) {
+        if self.options.format.totals == Some(TotalLines::Skip) {
+            return self.add_total(line, amount, units);
+        }
+        self.fault(
+            line,
+            "this looks like the total of the lines above; add --totals skip, or give it a transfer id",
+        );
     }
 
     fn add_total(&mut self, line: u64, amount: &CsvCell, units: Option<u64>) {
@@ -298,10 +355,19 @@ impl ListReader<'_> {
     }
 
     fn unique(&mut self, line: u64, id: String) -> Result<String, String> {
-        let first = *self.ids.entry(id.clone()).or_insert(line);
-        if first != line {
+        let key = if self.options.takes_ids_as_read { &id } else { without_leading_zeros(&id) };
+        let (first_line, first_id) = self.ids.entry(key.to_owned()).or_insert_with(|| (line, id.clone()));
+        if *first_id != id {
             return Err(format!(
-                "the transfer id {} is also in line {first}; each payment needs its own",
+                "the transfer id {} is the same number as {} in line {first_line}. If these are different payments, \
+                 add --ids-as-read",
+                quoted(&id),
+                quoted(first_id)
+            ));
+        }
+        if *first_line != line {
+            return Err(format!(
+                "the transfer id {} is also in line {first_line}; each payment needs its own",
                 quoted(&id)
             ));
         }

@@ -1,5 +1,6 @@
 //! Finds the two mistakes of a hand-edited file that leave it valid CSV, but change its payments.
 
+use super::LineFault;
 use super::columns::PaymentColumns;
 use crate::number::DecimalSign;
 use crate::records::{CsvCell, CsvRecord, is_value};
@@ -38,27 +39,61 @@ fn has_payment<'t>(cells: &(impl Iterator<Item = &'t str> + Clone), columns: &Pa
 }
 
 /// Without quotes, `1,234.50` and `12,50` are two cells. The number of cells still fits if the line omits an empty one.
-pub(super) fn cut_amount(record: &CsvRecord, columns: &PaymentColumns) -> Option<String> {
-    let [_, at, id_at] = columns.positions;
-    let [amount, next] = record.cells.get(at..at + 2)? else { return None };
-    if columns.layout.header.separator != b',' || amount.is_quoted || next.is_quoted {
+/// But `750,125` may as well be an amount and its tax, so the other lines decide.
+#[derive(Default)]
+pub(super) struct CutAmounts {
+    /// Each with whether its second part would be a transfer id with decimals.
+    suspects: Vec<(LineFault, bool)>,
+    /// Whether a line that is not suspect has a number after its amount, and whether one has text there.
+    has_number_next: bool,
+    has_text_next: bool,
+    has_empty_last_cell: bool,
+}
+
+impl CutAmounts {
+    pub(super) fn add(&mut self, record: &CsvRecord, columns: &PaymentColumns) {
+        let [_, at, id_at] = columns.positions;
+        let Some([amount, next]) = record.cells.get(at..at + 2) else { return };
+        self.has_empty_last_cell |= record.filled_width() < columns.layout.uses.len();
+        let Some(joined) = joined_number(amount, next) else {
+            if !next.text.trim().is_empty() && !(self.has_number_next && self.has_text_next) {
+                let is_number = is_value(next);
+                self.has_number_next |= is_number;
+                self.has_text_next |= !is_number;
+            }
+            return;
+        };
+        let message = format!(
+            "the amount is {}, but may be {} without quotes; put the amount in quotes. If these are two values, add \
+             --separator comma",
+            quoted(amount.text.trim()),
+            quoted(&joined)
+        );
+        self.suspects
+            .push((LineFault { line: record.line, message }, id_at == at + 1 && next.text.contains('.')));
+    }
+
+    pub(super) fn faults(self, columns: &PaymentColumns) -> Vec<LineFault> {
+        if self.has_number_next {
+            return Vec::new();
+        }
+        let is_last_needed = columns.positions.contains(&(columns.layout.uses.len() - 1));
+        let may_omit_cell = !is_last_needed && (self.has_empty_last_cell || self.has_text_next);
+        let cut = self.suspects.into_iter().filter(|(_, is_odd_id)| may_omit_cell || *is_odd_id);
+        cut.map(|(fault, _)| fault).collect()
+    }
+}
+
+/// The two cells with the comma between them, if that is a number.
+fn joined_number(amount: &CsvCell, next: &CsvCell) -> Option<String> {
+    if amount.is_quoted || next.is_quoted {
         return None;
     }
-    let is_digit = |letter: char| letter.is_ascii_digit();
-    // As part of the amount, such a number would leave the line without a transfer id.
-    let is_last_id = id_at == at + 1 && record.filled_width() == id_at + 1 && next.text.chars().all(is_digit);
-    let sign = match next.text.chars().take_while(|letter| is_digit(*letter)).count() {
+    let sign = match next.text.bytes().take_while(u8::is_ascii_digit).count() {
         2 => DecimalSign::Comma,
         3 => DecimalSign::Point,
         _ => return None,
     };
     let joined = format!("{},{}", amount.text.trim_start(), next.text.trim_end());
-    (!is_last_id && sign.read(&joined).is_some()).then(|| {
-        format!(
-            "the amount is {}, but may be {} without quotes; put the amount in quotes. If these are two values, add \
-             --separator comma",
-            quoted(amount.text.trim()),
-            quoted(&joined)
-        )
-    })
+    sign.read(&joined).map(|_| joined)
 }

@@ -10,6 +10,7 @@ use crate::totals::{is_only_total, total_label};
 pub(super) struct RunningSums {
     all: u64,
     since_last_total: u64,
+    payments: u64,
     /// Whether an amount was unreadable, so that no total can be checked.
     has_gap: bool,
 }
@@ -24,12 +25,18 @@ pub(super) enum TotalCheck {
 impl RunningSums {
     pub(super) fn add(&mut self, units: Option<u64>) {
         self.has_gap |= units.is_none();
+        self.payments += 1;
         self.all = self.all.saturating_add(units.unwrap_or(0));
         self.since_last_total = self.since_last_total.saturating_add(units.unwrap_or(0));
     }
 
     pub(super) fn is_sum(&self, units: Option<u64>) -> bool {
         units.is_some_and(|units| [self.all, self.since_last_total].contains(&units))
+    }
+
+    /// Whether the amount is the sum of so many payments that chance hardly explains it.
+    pub(super) fn is_long_sum(&self, units: Option<u64>) -> bool {
+        self.payments >= 3 && units == Some(self.all)
     }
 
     /// Compares a total or a subtotal with the payments above it.
@@ -51,6 +58,15 @@ pub(super) fn lacks_payment(record: &CsvRecord, payee: &CsvCell, id: &CsvCell) -
     let label = total_label(record);
     [payee, id].map(|cell| cell.text.trim()).iter().all(|text| text.is_empty() || Some(*text) == label)
         && [payee, id].iter().any(|cell| cell.text.trim().is_empty())
+}
+
+/// Whether the cell could hold the label of a total in any language. Accounts, keys and roles have digits or punctuation.
+pub(super) fn may_be_label(payee: &CsvCell) -> bool {
+    !payee
+        .text
+        .trim()
+        .trim_end_matches(':')
+        .contains(|letter: char| letter.is_ascii_digit() || ".:@".contains(letter))
 }
 
 /// Whether a payee or a transfer id is nothing but a word such as `Total`.

@@ -12,6 +12,6 @@ mod sums;
 mod writer;
 
 pub use cells::CellReading;
-pub(crate) use sheet::{ReadSheet, read};
 pub use sheet::{HiddenRows, MergedCells, WorkbookOptions};
+pub(crate) use sheet::{ReadSheet, read};
 pub use writer::WorkbookWriter;

@@ -101,16 +101,17 @@ pub(crate) fn read(
     let (mut percentage, mut has_two_readings) = (None, false);
     while let Some((found, style)) = cells.next_cell_with_style_id().map_err(damaged)? {
         let (position, value) = (found.get_position(), found.get_value());
-        let mut cell =
-            match formulas.next() == Some(true) && is_uncalculated(value, package.wants_calculation) {
-                true => CsvCell::invalid("#FORMULA", UNCALCULATED.to_owned()),
-                false => styles.cell(value, style, options.cells.unwrap_or_default()),
-            };
+        let is_formula = formulas.next() == Some(true);
+        let mut cell = match is_formula && is_uncalculated(value, package.wants_calculation) {
+            true => CsvCell::invalid("#FORMULA", UNCALCULATED.to_owned()),
+            false => styles.cell(value, style, options.cells.unwrap_or_default()),
+        };
         if options.cells.is_none() && !has_two_readings {
             let plain = styles.cell(value, style, CellReading::Plain);
             has_two_readings =
                 cell.label().is_some() || cell.text != plain.text || cell.is_number() != plain.is_number();
         }
+        cell.is_formula = is_formula;
         cell.is_total = sums.next() == Some(true) || total_rows.contains(position);
         cell.is_struck = styles.is_struck(style);
         if cell.is_null() {
