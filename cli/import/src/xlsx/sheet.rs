@@ -13,8 +13,8 @@ use super::cells::{CellReading, CellStyles};
 use super::layout::SheetLayout;
 use super::package::{WorkbookPackage, WorksheetPart, damaged};
 use super::sums;
-use crate::limits::{FileLimits, WIDEST};
-use crate::records::{CsvCell, RECORD_BYTES};
+use crate::limits::{FileLimits, RECORD_BYTES, WIDEST};
+use crate::records::CsvCell;
 use crate::source::{ImportError, quoted};
 use crate::spool::RecordSpool;
 
