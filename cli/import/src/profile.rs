@@ -262,8 +262,10 @@ impl ColumnProfile {
                 (false, _) => notes.push(format!("column {name}: {question}")),
             }
         }
-        let has_codes = self.count(CellSort::Code) > 0;
-        let has_quantities = is_amount(name) || self.extents.iter().any(|extent| extent.decimals > 0);
+        let has_decimals = self.extents.iter().any(|extent| extent.decimals > 0);
+        let has_quantities = is_amount(name) || has_decimals;
+        // Some systems pad their amounts with zeros, as in `0010.50`.
+        let has_codes = self.count(CellSort::Code) > 0 && !(is_amount(name) && has_decimals);
         let text = self.first(&[Text, Word, Measure, Time, Boolean]);
         if let Some(text) = text
             && !has_quantities
