@@ -247,6 +247,9 @@ fn month_number(month: &str) -> Option<usize> {
     if month.len() < 3 {
         return month.parse().ok();
     }
+    if month.starts_with(|letter: char| letter.is_ascii_digit()) {
+        return None;
+    }
     let mut numbers =
         (1..).zip(MONTHS).filter(|(_, names)| abbreviates(month, names)).map(|(number, _)| number);
     numbers.next().filter(|_| numbers.next().is_none())

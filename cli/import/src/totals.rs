@@ -43,7 +43,8 @@ pub(crate) fn is_only_total(label: &str) -> bool {
 }
 
 pub(crate) fn is_among(word: &str, list: &str) -> bool {
-    list.split(' ').any(|listed| listed == word)
+    // This runs for each line, and a search is much faster than splitting the list.
+    list.contains(word) && list.split(' ').any(|listed| listed == word)
 }
 
 impl FromStr for TotalLines {

@@ -63,6 +63,8 @@ pub(super) struct PaymentColumns {
     /// The positions of the payee, the amount and the transfer id.
     pub(super) positions: [usize; 3],
     currency: Option<usize>,
+    /// The currency in the heading of the amounts, as in `Betrag (EUR)`.
+    pub(super) heading_currency: Option<&'static str>,
     /// Names the three columns.
     pub(super) description: String,
 }
@@ -111,11 +113,13 @@ impl PaymentColumns {
         let positions = [payee, amount, id];
         let description = describe_roles(&candidates);
         unread.refuse(&format!("{description}\n{UNREAD_ADVICE}"))?;
+        let heading_currency = currency_in(&header.headings[amount].text);
         let names: Vec<Identifier> = ROLES.iter().filter_map(|role| role.name.parse().ok()).collect();
         Ok(Self {
             layout: FileLayout::new(file, header, uses, &names, options)?,
             positions,
             currency,
+            heading_currency,
             description,
         })
     }
@@ -128,11 +132,6 @@ impl PaymentColumns {
     /// The text in the record's column of currencies, if it has one.
     pub(super) fn currency<'r>(&self, record: &'r CsvRecord) -> Option<&'r str> {
         Some(record.cells.get(self.currency?)?.text.trim()).filter(|text| !text.is_empty())
-    }
-
-    /// The currency in the heading of the amounts, as in `Betrag (EUR)`.
-    pub(super) fn heading_currency(&self) -> Option<&'static str> {
-        currency_in(&self.layout.header.headings[self.positions[1]].text)
     }
 }
 

@@ -202,10 +202,11 @@ impl<'a> ListReader<'a> {
         if record.is_footnote || (filled(record).count() == 1 && !filled(record).any(is_value)) {
             return self.add_remark(record);
         }
-        let is_named_total = amount_cell.is_total || total_label(record).is_some();
+        let label = total_label(record);
+        let is_named_total = amount_cell.is_total || label.is_some();
         let is_long_sum = may_be_label(&payee) && self.sums.is_long_sum(units);
         let is_bare_total = is_long_sum || (filled(record).all(is_value) && self.sums.is_sum(units));
-        if lacks_payment(record, &payee, &id) && (is_named_total || is_bare_total) {
+        if lacks_payment(label, &payee, &id) && (is_named_total || is_bare_total) {
             return self.add_total(line, &amount_cell, units);
         }
         if is_long_sum && id.text.trim().is_empty() {
@@ -218,7 +219,7 @@ impl<'a> ListReader<'a> {
         self.sums.add(units);
         if self.options.format.totals != Some(TotalLines::Keep) {
             self.last_total = None;
-            if amount_cell.is_total || has_total_word(record, &payee, &id) {
+            if amount_cell.is_total || has_total_word(label, &payee, &id) {
                 return self.fault(line, MAY_BE_TOTAL);
             }
             self.last_total = is_long_sum.then_some(line);
@@ -317,7 +318,7 @@ impl<'a> ListReader<'a> {
             ));
         }
         let currencies =
-            [self.columns.heading_currency(), amount.unit.as_deref(), self.columns.currency(record)];
+            [self.columns.heading_currency, amount.unit.as_deref(), self.columns.currency(record)];
         for currency in currencies.into_iter().flatten() {
             let coin = &self.options.coin;
             if is_currency(coin) && !may_be_same_currency(coin, currency) {

@@ -2,8 +2,8 @@
 
 use txfamilies::dec::Decimal;
 
-use crate::records::{CsvCell, CsvRecord};
-use crate::totals::{is_only_total, total_label};
+use crate::records::CsvCell;
+use crate::totals::is_only_total;
 
 /// The sums of the payments so far, in the coin's smallest unit.
 #[derive(Default)]
@@ -53,9 +53,8 @@ impl RunningSums {
     }
 }
 
-/// Whether the record has no payee and no transfer id, except for a label such as `Summe Januar` in their place.
-pub(super) fn lacks_payment(record: &CsvRecord, payee: &CsvCell, id: &CsvCell) -> bool {
-    let label = total_label(record);
+/// Whether a line has no payee and no transfer id, except for a label such as `Summe Januar` in their place.
+pub(super) fn lacks_payment(label: Option<&str>, payee: &CsvCell, id: &CsvCell) -> bool {
     [payee, id].map(|cell| cell.text.trim()).iter().all(|text| text.is_empty() || Some(*text) == label)
         && [payee, id].iter().any(|cell| cell.text.trim().is_empty())
 }
@@ -70,7 +69,7 @@ pub(super) fn may_be_label(payee: &CsvCell) -> bool {
 }
 
 /// Whether a payee or a transfer id is nothing but a word such as `Total`.
-pub(super) fn has_total_word(record: &CsvRecord, payee: &CsvCell, id: &CsvCell) -> bool {
-    total_label(record)
+pub(super) fn has_total_word(label: Option<&str>, payee: &CsvCell, id: &CsvCell) -> bool {
+    label
         .is_some_and(|label| is_only_total(label) && [payee, id].iter().any(|cell| cell.text.trim() == label))
 }
