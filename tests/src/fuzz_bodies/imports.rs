@@ -4,6 +4,7 @@ use std::io::{Cursor, Write as _};
 
 use import::{
     CsvOptions, CsvTable, GridDbIndex, GridDbTable, InferredSchema, SchemaWishes, TableFile, TimeOptions,
+    TotalLines,
 };
 use txfamilies::container::{Column, ColumnType, Row, TableSchema, Value};
 
@@ -13,7 +14,9 @@ pub fn csv_file(input: &[u8]) -> bool {
     let columns = ColumnType::ALL.map(|kind| Column::new(kind.name().parse().expect("invalid name"), kind));
     let schema =
         TableSchema::new(columns.into(), &["long".parse().expect("invalid name")]).expect("invalid schema");
-    let Some(rows) = good_rows(input, &schema).filter(|rows| !rows.is_empty()) else { return false };
+    let Some(rows) = good_rows(input, &schema, CsvOptions::default()).filter(|rows| !rows.is_empty()) else {
+        return false;
+    };
     let mut written = ColumnType::ALL.map(ColumnType::name).join(",");
     for row in &rows {
         let mut values = row.iter();
@@ -22,19 +25,23 @@ pub fn csv_file(input: &[u8]) -> bool {
             .map(|text| text.map_or_else(String::new, |text| format!("\"{}\"", text.replace('"', "\"\""))));
         written.extend(["\n", &cells.join(",")]);
     }
-    assert_eq!(good_rows(written.as_bytes(), &schema), Some(rows));
+    // Without the bad lines, or outside JSON, a row may look like a total or like several rows.
+    let all_are_rows =
+        CsvOptions { totals: Some(TotalLines::Keep), has_multiline_cells: true, ..CsvOptions::default() };
+    assert_eq!(good_rows(written.as_bytes(), &schema, all_are_rows), Some(rows));
     true
 }
 
 fn read_as_inferred(input: &[u8]) -> Option<Vec<Row>> {
     let options = CsvOptions::default();
     let mut file = TableFile::open(Cursor::new(input), &options).ok()?;
-    good_rows(input, &InferredSchema::of(&mut file, &options, &SchemaWishes::default()).ok()?.schema)
+    let schema = InferredSchema::of(&mut file, &options, &SchemaWishes::default()).ok()?.schema;
+    good_rows(input, &schema, CsvOptions::default())
 }
 
-fn good_rows(input: &[u8], schema: &TableSchema) -> Option<Vec<Row>> {
+fn good_rows(input: &[u8], schema: &TableSchema, options: CsvOptions) -> Option<Vec<Row>> {
     let times = TimeOptions { zone: "Europe/Berlin".parse().ok(), ..TimeOptions::default() };
-    let options = CsvOptions { times, times_in_order: true, ..CsvOptions::default() };
+    let options = CsvOptions { times, times_in_order: true, ..options };
     let mut file = TableFile::open(Cursor::new(input), &options).ok()?;
     let table = CsvTable::survey(&mut file, schema, &options).ok()?;
     let rows = table.rows(&mut file).ok()?.map(|row| row.expect("rereading a surveyed record"));
@@ -44,7 +51,8 @@ fn good_rows(input: &[u8], schema: &TableSchema) -> Option<Vec<Row>> {
 pub(super) fn valid_csv_files() -> Vec<Vec<u8>> {
     let american = "\u{feff}Long,Timestamp,Float,Blob\n1,12/31/2024 2:05:06.5 PM,\"1,234.5\",0x00ff\n2,2-Jan-2024,1e-3,\n";
     vec![
-        b"Title\r\nlong;timestamp;double;string;bool\r\n1;27.10.2024 03:30;-1.234,5;\"K\xf6ln\n\"\"\";WAHR\r\n".into(),
+        "Title\r\nlong;timestamp;double;string;bool\r\n1;27.10.2024 03:30;-1.234,5;\"Köln\n\"\"\";WAHR\r\n"
+            .into(),
         b"byte\t long\ttimestamp\r7\t 1 000\t2024-01-01T00:00:00.000+0900".into(),
         american.into(),
         american.encode_utf16().flat_map(u16::to_le_bytes).collect(),

@@ -1,100 +1,113 @@
-//! Code pages: Western text is read without a flag, and all other text needs one.
+//! A byte order mark decides the encoding, else `--encoding`, and else the text must be UTF-8.
 
 use encoding_rs::Encoding;
-use import::CsvOptions;
-use txfamilies::container::ColumnType;
+use import::TextEncoding;
 
-use crate::{assert_says, read};
+use crate::assert_says;
+use crate::command::Target;
 
-fn file(bytes: &[u8]) -> Vec<u8> {
-    [b"id;the_value\r\n1;", bytes, b"\r\n"].concat()
-}
+const TABLE: Target<'static> = Target::Container("id LONG; city STRING");
+const WESTERN: [&str; 1] = ["--encoding windows-1252"];
 
-fn encoded(encoding: &str, text: &str) -> Vec<u8> {
-    let (bytes, _, has_gaps) = Encoding::for_label(encoding.as_bytes()).unwrap().encode(text);
-    assert!(!has_gaps, "{text} in {encoding}");
-    file(&bytes)
-}
-
-fn strings(file: &[u8], encoding: Option<&str>) -> String {
-    let encoding = encoding.map(|name| name.parse().unwrap());
-    read(ColumnType::String, file, &CsvOptions { encoding, ..CsvOptions::default() })
+/// The text in little-endian and in big-endian order.
+pub(crate) fn utf_16(text: &str) -> [Vec<u8>; 2] {
+    [u16::to_le_bytes, u16::to_be_bytes].map(|unit| text.encode_utf16().flat_map(unit).collect())
 }
 
 #[test]
-fn one_western_word_is_enough() {
-    let texts = "Müller|Größe|Straße|ÄRZTE|GRÖSSE|Öl|„Süd“|5 m³|20 °C|§ 12|Köln–Bonn|12,50 €|£5|Genève|à Noël|cœur|\
-        créée|l’été|« août »|Besançon|fête|Muñoz|Ñandú|¿Qué?|Nº 5|1ª|Ibáñez|São João|informações|maçã|você|città|caffè|\
-        così|però|Tromsø|Ærø|Færøerne|Åre|Malmö|Hämeenlinna|pääkäyttäjä|Škoda|Acme™|it—and|“ok”|5 µg|½|äöüß|ÆØÅ|\
-        pyöreä|pieniä|Diät|Umeå|Llorenç|lunedì|æble|üppig";
-    for text in texts.split('|') {
-        assert_eq!(strings(&encoded("windows-1252", text), None), format!("1|{text}"));
-    }
-}
-
-#[test]
-fn other_code_pages_stop_and_show_the_right_reading() {
-    for (encoding, texts) in [
-        ("shift_jis", "東京都|株式会社やまだ|テスト"),
-        ("euc-jp", "東京都の会社です"),
-        ("iso-2022-jp", "東京都"),
-        ("gbk", "北京市朝阳区"),
-        ("big5", "臺北市信義區"),
-        ("euc-kr", "서울특별시"),
-        ("windows-1251", "Москва|Иванов Пётр"),
-        ("koi8-u", "Москва столица"),
-        ("ibm866", "Москва столица"),
-        ("windows-1253", "Θεσσαλονίκη"),
-        (
-            "windows-1250",
-            "Łódź|Gdańsk|Wałęsa|Częstochowa|Dvořák|Plzeň|Kučera|Němec|Győr|Petrović|Bacău|Poreč|100 Kč",
-        ),
-        ("windows-1254", "İstanbul|Şafak|Şişli|Yılmaz Çağrı"),
-        ("macintosh", "Müller|Köln|Genève|España"),
+fn a_byte_order_mark_wins_over_the_flag() {
+    for (target, text, expected) in [
+        (TABLE, "\u{feff}id;city\r\n1;Köln 😀\r\n", "1|Köln 😀"),
+        (TABLE, "\u{feff}{\"id\":1,\"city\":\"Köln 😀\"}", "1|Köln 😀"),
+        (Target::Payments, "\u{feff}Empfänger\tBetrag\tBeleg\r\na\t5 €\tMärz\r\n", "a 5 März"),
     ] {
-        for text in texts.split('|') {
-            let file = encoded(encoding, text);
-            assert_says(&strings(&file, None), &format!("--encoding {encoding:<13} \"1;{text}\""));
-            assert_eq!(strings(&file, Some(encoding)), format!("1|{text}"));
+        let [little, big] = utf_16(text);
+        for file in [text.as_bytes().to_vec(), little, big] {
+            assert_eq!(target.read(&file, &[]).unwrap(), expected);
+            assert_eq!(target.read(&file, &["--encoding", "windows-1252"]).unwrap(), expected);
         }
     }
 }
 
 #[test]
-fn the_code_pages_of_dos_can_be_named() {
-    for (encoding, bytes, text) in [
-        ("cp850", &b"K\x94ln"[..], "Köln"),
-        ("cp850", b"M\x81ller", "Müller"),
-        ("cp850", b"Stra\xe1e", "Straße"),
-        ("cp850", b"Soci\x82t\x82", "Société"),
-        ("cp850", b"S\xc6o Paulo", "São Paulo"),
-        ("cp852", b"\x9d\xa2d\xab", "Łódź"),
-        ("cp852", b"Lubo\xe4", "Luboń"),
-        ("cp852", b"Kami\xe4ski", "Kamiński"),
-        ("cp850", b"Nov\xa0k", "Novák"),
-        ("cp850", b"Svobodov\xa0", "Svobodová"),
-        ("cp852", b"Chud\xec", "Chudý"),
-        ("cp852", b"\xe6vec", "Švec"),
-        ("cp850", b"\xe0scar", "Óscar"),
-        ("cp850", b"Citt\x85", "Città"),
-        ("cp850", b"Niccol\x95", "Niccolò"),
-        ("cp850", b"Sim\xe4es", "Simões"),
-        ("cp852", b"Plze\xe5", "Plzeň"),
-        ("cp852", b"Milo\xe7", "Miloš"),
-        ("cp852", b"Novotn\xec", "Novotný"),
-        ("cp852", b"\xe6koda", "Škoda"),
+fn a_code_page_is_never_guessed_but_can_be_named() {
+    for (encoding, text) in [
+        ("windows-1252", "Müller & Söhne für 12,50 €"),
+        ("windows-1252", "São João"),
+        ("windows-1250", "Łódź"),
+        ("windows-1251", "Москва"),
+        ("windows-1254", "İstanbul"),
+        ("macintosh", "Genève"),
+        ("ibm866", "Москва"),
+        ("shift_jis", "株式会社やまだ"),
+        ("gbk", "北京市朝阳区"),
+        ("euc-kr", "서울특별시"),
     ] {
-        assert_says(&strings(&file(bytes), None), &format!("--encoding {encoding:<13} \"1;{text}\""));
-        assert_eq!(strings(&file(bytes), Some(encoding)), format!("1|{text}"));
+        let content = format!("id;city\r\n1;{text}\r\n");
+        let (file, _, has_gaps) = Encoding::for_label(encoding.as_bytes()).unwrap().encode(&content);
+        assert!(!has_gaps, "{text} in {encoding}");
+        assert_says(&TABLE.refusal(&file, &[]).reason, "line 2 is not UTF-8");
+        assert_eq!(TABLE.read(&file, &["--encoding", encoding]).unwrap(), format!("1|{text}"));
     }
-    assert_eq!(strings(&file(b"\x9b\xe0\xff"), Some("IBM437")), "1|¢α\u{a0}");
+    assert_eq!("cp932".parse::<TextEncoding>(), "shift_jis".parse());
+    assert_says("cp850".parse::<TextEncoding>().unwrap_err(), "iconv -f cp850");
 }
 
 #[test]
-fn a_guessed_code_page_shows_a_line() {
-    let file = [b"id;city\n", &b"1;Bonn\n".repeat(20_000)[..], b"2;K\xf6ln\n"].concat();
-    let file = import::TableFile::open(std::io::Cursor::new(file), &CsvOptions::default()).unwrap();
-    assert_says(&file.notes().join("\n"), "as windows-1252: \"2;Köln\"; if that is garbled, add --encoding");
+fn the_refusal_names_the_line_and_shows_its_text() {
+    for (file, line, expected) in [
+        (&b"id;city\n1;K\xf6ln\n2;Bonn\n"[..], 2, "1|Köln\n2|Bonn"),
+        (b"id;city\r\n1;Bonn\r\n\r\n2;K\xf6ln", 4, "1|Bonn\n2|Köln"),
+        (b"id;city\n1;\"Bonn\nK\xf6ln\"\n", 3, "1|Bonn\nKöln"),
+        (b"K\xf6ln\nid;city\n1;Bonn\n", 1, "1|Bonn"),
+        (b"{\"id\":1,\"city\":\"Bonn\"}\n{\"id\":2,\"city\":\"K\xf6ln\"}", 2, "1|Bonn\n2|Köln"),
+        (b"[\n {\n  \"id\": 1,\n  \"city\": \"K\xf6ln\"\n }\n]", 4, "1|Köln"),
+    ] {
+        TABLE.assert_resolved(file, &format!("line {line} is not UTF-8"), &WESTERN, expected);
+        assert_says(&TABLE.refusal(file, &[]).reason, "Köln");
+    }
+    let list = b"to;amount;id\na;5;R-1\nb;7;M\xe4rz";
+    Target::Payments.assert_resolved(list, "line 3 is not UTF-8", &WESTERN, "a 5 R-1\nb 7 März");
+}
+
+#[test]
+fn the_last_byte_of_a_long_file_is_checked_too() {
+    let file = [b"id;city\n", &b"1;Bonn\n".repeat(2_000)[..], b"2;Gen\xe8"].concat();
+    for target in [TABLE, Target::Create] {
+        for flags in [&[][..], &["--rejects"]] {
+            let refusal = target.refusal(&file, flags);
+            assert_says(&refusal.reason, "line 2002 is not UTF-8");
+            assert_eq!(refusal.choices, [["--encoding", "windows-1252"]]);
+        }
+    }
+}
+
+#[test]
+fn utf_16_without_a_mark_needs_the_flag() {
+    for text in ["id;city\r\n1;Bonn\r\n", "{\"id\":1,\"city\":\"Bonn\"}"] {
+        for (file, name) in utf_16(text).iter().zip(["utf-16le", "utf-16be"]) {
+            let refusal = TABLE.refusal(file, &[]);
+            assert_says(&refusal.reason, "line 1 is not UTF-8");
+            assert_eq!(refusal.choices, [["--encoding", "utf-16le"], ["--encoding", "utf-16be"]]);
+            assert_eq!(TABLE.read(file, &["--encoding", name]).unwrap(), "1|Bonn");
+        }
+    }
+}
+
+#[test]
+fn text_that_is_invalid_in_its_stated_encoding_is_refused_without_a_choice() {
+    let [mut half_a_pair, _] = utf_16("\u{feff}id;city\n1;😀");
+    half_a_pair.truncate(half_a_pair.len() - 2);
+    for (file, flags) in [
+        (&half_a_pair[..], &[][..]),
+        (&b"id;city\n1;\x81\n"[..], &["--encoding", "shift_jis"][..]),
+        // The mark wins, so the same command with --encoding would be refused again.
+        (&b"\xef\xbb\xbfid;city\n1;K\xf6ln\n"[..], &[][..]),
+    ] {
+        let refusal = TABLE.refusal(file, flags);
+        assert_says(&refusal.reason, "line 2 is not");
+        assert!(refusal.choices.is_empty(), "{refusal:?}");
+    }
 }
 
 #[test]
@@ -105,8 +118,9 @@ fn other_formats_are_named_with_the_next_step() {
         (b"\x1f\x8b\x08", "gunzip"),
         (b"%PDF-1.7", "a PDF document"),
         (b"\n<HTML><table>", "HTML or XML"),
-        (b"\x89PNG\r\n\x1a\n\0\0\xff", "not a text file"),
+        (b"\xff\xfe\0\0i\0\0\0", "text in UTF-32; save it as UTF-8"),
+        (b"\x89PNG\r\n\x1a\n\0\0\xff", "line 1 is not UTF-8"),
     ] {
-        assert_says(&strings(start, None), words);
+        assert_says(&TABLE.refusal(start, &[]).reason, words);
     }
 }

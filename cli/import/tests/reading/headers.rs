@@ -15,8 +15,8 @@ fn rows_under_an_earlier_header_are_never_skipped() {
     let file = "code,name,remark\na,Leeds,old\nb,York,old\n\ncode,name\nc,Bath";
     let rows = into(TOWNS, file, &CsvOptions { ignored: vec!["remark".into()], ..CsvOptions::default() });
     assert_says(&rows, "a|Leeds\nb|York\nline 5: the header is repeated");
-    assert_says(&plain(TOWNS, file), "the heading \"remark\" is not one of");
-    assert_says(&plain(TOWNS, "code,remark\na,old\ncode,name\nc,Bath"), "the heading \"remark\"");
+    assert_says(&plain(TOWNS, file), "1 column is not read:\n  \"remark\"");
+    assert_says(&plain(TOWNS, "code,remark\na,old\ncode,name\nc,Bath"), "not read:\n  \"remark\"");
 
     let sorted = "a,Leeds\ncode,name\nd,York";
     assert_says(&plain(TOWNS, sorted), "line 1 could be a row, but is above the header");
@@ -54,7 +54,7 @@ fn a_line_of_column_names_is_no_row() {
 
 #[test]
 fn a_total_is_noticed() {
-    assert_says(&plain(TOWNS, "code,name\na,1\nb,2\nTotal,3"), "warning: \"Total\" in line 4 may be a total");
+    assert_says(&plain(TOWNS, "code,name\na,1\nb,2\nTotal,3"), "line 4: this is a total");
     let sales = "code STRING; qty DOUBLE";
     let file = |last| format!("code;qty\na;1,5\nb;2\n{last}");
     for last in ["Total;3,5", "Summe:;3,50", "Grand total 2024;3,5", "合計;3,5", "Итого;3,5"] {
@@ -69,8 +69,8 @@ fn a_total_is_noticed() {
         &plain("row_no LONG; code STRING; qty DOUBLE", &file(";3,5\nPrinted by Anna;")),
         "line 4: this is a total",
     );
-    let with_gap = "code,qty,note\na,1,\nb,2,\nall,3,";
-    assert_says(&plain("code STRING; qty LONG; note STRING", with_gap), "warning: line 4 may be the total");
+    let with_gap = "code,qty,note\na,1,x\nb,2,y\nall,3,";
+    assert_says(&plain("code STRING; qty LONG; note STRING", with_gap), "line 4: this is a total");
     for last in ["c;3,5", "Total SA;4", "TotalEnergies;3,5"] {
         assert!(!plain(sales, &file(last)).contains("total"), "{last}");
     }
@@ -78,11 +78,15 @@ fn a_total_is_noticed() {
 
 #[test]
 fn subtotals_are_skipped_but_a_company_named_total_is_not() {
-    let file = "payee,amount\nNorth,10\nTotal,20\nNorth Total,30\nSouth,5\nSouth Total,5\nGrand Total,35";
+    let columns = "row_no LONG; payee STRING; amount LONG";
+    let file = "payee,amount\nNorth,10\nTotal SA,20\nNorth Total,30\nSouth,5\nSouth Total,5\nGrand Total,35";
     let options = CsvOptions { totals: Some(TotalLines::Skip), ..CsvOptions::default() };
-    let rows = into("row_no LONG; payee STRING; amount LONG", file, &options);
-    assert_says(&rows, "warning: \"Total\" in line 3 may be a total");
-    assert!(rows.ends_with("\n1|North|10\n2|Total|20\n3|South|5"), "{rows}");
+    let rows = into(columns, file, &options);
+    assert!(rows.ends_with("\n1|North|10\n2|Total SA|20\n3|South|5"), "{rows}");
+    assert_says(
+        &into(columns, &file.replace(" SA", ""), &options),
+        "line 3: this is labelled as a total, but is not the sum",
+    );
 }
 
 #[test]
@@ -90,7 +94,7 @@ fn other_headings_are_named_at_once_or_ignored() {
     let file = "a,Name*,code,b,name\n1,2,x,3,Leeds";
     assert_says(
         &plain(TOWNS, file),
-        "the headings \"a\", \"Name*\", \"b\" are not among the columns code, name",
+        "3 columns are not read:\n  \"a\"\n  \"Name*\"\n  \"b\"\nthe container has the columns code, name",
     );
     let ignoring = CsvOptions { ignores_others: true, ..CsvOptions::default() };
     assert_eq!(into(TOWNS, file, &ignoring), "note: ignoring \"a\", \"Name*\", \"b\"\nx|Leeds");
@@ -100,10 +104,7 @@ fn other_headings_are_named_at_once_or_ignored() {
 #[test]
 fn slips_in_flags_are_noticed() {
     let mistyped = CsvOptions { ignored: vec!["nme".into()], ..CsvOptions::default() };
-    assert_says(
-        &into(TOWNS, "code,name\na,b", &mistyped),
-        "warning: --ignore: the file has no heading \"nme\"",
-    );
+    assert_says(&into(TOWNS, "code,name\na,b", &mistyped), "there is no heading \"nme\"");
     let constants = ["a", "b"].map(|value| ("name".parse().unwrap(), value.into())).into();
     assert_says(
         &into(TOWNS, "code\na", &CsvOptions { constants, ..CsvOptions::default() }),

@@ -12,8 +12,7 @@ use crate::{assert_says, explained};
 fn created(file: &str, options: &CsvOptions, wishes: &SchemaWishes) -> String {
     let opened = TableFile::open(Cursor::new(file), options);
     match opened.and_then(|mut file| InferredSchema::of(&mut file, options, wishes)) {
-        Ok(InferredSchema { schema, notes, doubts }) => {
-            let notes = [notes, doubts].concat();
+        Ok(InferredSchema { schema, notes, .. }) => {
             let columns = schema.columns().iter();
             let columns: Vec<_> = columns
                 .map(|it| format!("{} {}{}", it.name, it.kind, if it.not_null { "*" } else { "" }))
@@ -95,9 +94,12 @@ fn all_cells_and_the_heading_decide_the_type() {
 #[test]
 fn a_doubtful_column_is_not_made_text() {
     for (cells, words) in [
-        ("v&1&2&about 3", "line 4, v: \"about 3\" is not a valid LONG"),
-        ("v&1&2&about 3", "add --type v=STRING"),
-        ("v&1,5&N/A&N/A&N/A", "add --null 'N/A'"),
+        ("price&1&2&about 3", "looks like a DECIMAL(18,2), except for \"about 3\" in line 4"),
+        ("v&1,5&2&about 3", "add --type v=STRING"),
+        (
+            "v&1,5&N/A&N/A&N/A",
+            "except for \"N/A\" in line 3 and 2 other cells; if that means no value, add --null",
+        ),
         ("v&2024-01-31&2024-02-30", "line 3, v: \"2024-02-30\" is not a TIMESTAMP"),
         ("v&31.12.24", "two-digit year; add --dates"),
         ("v&01.02.2024", "add --dates dmy"),

@@ -3,6 +3,8 @@
 use import::{CsvOptions, DecimalSign};
 use txfamilies::container::ColumnType;
 
+use crate::command::Target;
+use crate::encodings::utf_16;
 use crate::{assert_says, read};
 
 fn strings(file: impl AsRef<[u8]>) -> String {
@@ -18,7 +20,9 @@ fn all_layouts_give_the_same_rows() {
         "{\n  \"id\": 1\n}\n{\n  \"id\": 2,\n  \"the_value\": \"Köln \\\"}],\"\n}\n{\"id\":3,\n\"the_value\":\"\"}\n",
     ] {
         assert_eq!(strings(text), "1\n2|Köln \"}],\n3|", "{text}");
-        assert_eq!(strings(Vec::from_iter(text.encode_utf16().flat_map(u16::to_le_bytes))), strings(text));
+        for bytes in utf_16(&format!("\u{feff}{}", text.trim_start_matches('\u{feff}'))) {
+            assert_eq!(strings(bytes), strings(text));
+        }
     }
     assert_eq!(strings("[Report]\nid,the_value\n1,a"), "1|a");
 }
@@ -34,14 +38,39 @@ fn numbers_keep_their_digits_in_any_notation() {
 }
 
 #[test]
+fn a_list_or_an_object_is_stored_as_json_text() {
+    let compact = r#"{"z":[1.10,9007199254740993],"a":{"text":"b \" ]"}}"#;
+    let spaced = "{\n  \"z\": [1.10, 9007199254740993],\n  \"a\": {\"text\": \"b \\\" ]\"}\n  }";
+    for value in [compact, spaced] {
+        let file = format!("[{{\"id\":1,\"the_value\":{value}}},\n{{\"id\":2,\"the_value\":[]}}]");
+        let rows = format!("1|{compact}\n2|[]");
+        assert_eq!(strings(&file), rows);
+        assert_eq!(
+            Target::Create.read(&file, &[]).unwrap(),
+            format!("id LONG key; the_value STRING\n{rows}")
+        );
+    }
+    assert_says(
+        &read(ColumnType::Long, r#"{"id":1,"the_value":[5]}"#, &CsvOptions::default()),
+        "not a valid LONG",
+    );
+}
+
+#[test]
+fn an_object_that_wraps_the_rows_is_not_taken_for_one() {
+    let list = r#"[{"id":1,"name":"Bolt"},{"id":2,"name":"Nut"}]"#;
+    let wrapper = format!(r#"{{"id":7,"the_value":{list}}}"#);
+    assert_says(&strings(&wrapper), "extract them with `jq .KEY`");
+    assert_eq!(strings(format!("[{wrapper}]")), format!("7|{list}"));
+}
+
+#[test]
 fn a_bad_line_spoils_only_its_row() {
     for (line, words) in [
         (r#"{"id":2,"the_value":"cut"#, "line 2: not valid JSON"),
         (r#"{"id":2,"the_value":NaN}"#, "line 2: not valid JSON"),
         (r#"{"id":2} {"id":4}"#, "line 2: not valid JSON: trailing characters"),
         (r#"{"id":2,"id":4}"#, r#"line 2: the key "id" occurs twice"#),
-        (r#"{"id":2,"the_value":{"a":1}}"#, "is nested"),
-        (r#"{"id":2,"the_value":[{"a":1}]}"#, "extract them with `jq .KEY`"),
         ("[2]", "line 2: expected an object"),
     ] {
         let rows = strings(format!("{{\"id\":1}}\n{line}\n{{\"id\":3}}\n"));

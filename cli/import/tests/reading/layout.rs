@@ -4,6 +4,7 @@ use import::CsvOptions;
 use proptest::prelude::{prop, proptest};
 use txfamilies::container::ColumnType;
 
+use crate::encodings::utf_16;
 use crate::{assert_says, read};
 
 fn strings(file: impl AsRef<[u8]>) -> String {
@@ -20,25 +21,14 @@ fn all_layouts_and_encodings_give_the_same_rows() {
         "Report, by id;\n\n\"id\";\"the_value\"\n\"1\";\"Köln €\"\n2;\n",
         "id, the_value\n1, \"Köln €\" \n2, \n",
     ] {
-        assert_eq!(strings(encoding_rs::WINDOWS_1252.encode(text).0), "1|Köln €\n2", "{text:?}");
-        for text in [text.to_owned(), format!("\u{feff}{text}")] {
-            let [little, big] =
-                [u16::to_le_bytes, u16::to_be_bytes].map(|unit| text.encode_utf16().flat_map(unit).collect());
-            for bytes in [text.clone().into_bytes(), little, big] {
-                assert_eq!(strings(bytes), "1|Köln €\n2", "{text:?}");
-            }
+        let marked = format!("\u{feff}{text}");
+        let [little, big] = utf_16(&marked);
+        for bytes in [text.as_bytes().to_vec(), marked.into_bytes(), little, big] {
+            assert_eq!(strings(bytes), "1|Köln €\n2", "{text:?}");
         }
-    }
-}
-
-#[test]
-#[ignore = "slow"]
-fn the_whole_file_decides_the_encoding() {
-    for gap in 65_516..65_523 {
-        let start = format!("id,the_value{}1,", "\n".repeat(gap));
-        for euro in ["€".as_bytes(), b"\x80"] {
-            assert_eq!(strings([start.as_bytes(), euro].concat()), "1|€");
-        }
+        let western = CsvOptions { encoding: "windows-1252".parse().ok(), ..CsvOptions::default() };
+        let (bytes, ..) = encoding_rs::WINDOWS_1252.encode(text);
+        assert_eq!(read(ColumnType::String, bytes, &western), "1|Köln €\n2", "{text:?}");
     }
 }
 
@@ -48,13 +38,13 @@ fn errors_name_their_cause() {
         (&b""[..], "the file is empty"),
         (b"PK\x03\x04", "the workbook is damaged"),
         (b"1,a\n", "--columns"),
-        (b"id,\x1b[2J\n", r#"the heading "\u{1b}[2J" is not one of the columns id, the_value; add --map"#),
+        (b"id,\x1b[2J\n", "not read:\n  \"\\u{1b}[2J\"\nthe container has the columns id, the_value"),
         (b"id,the_value\nid,the_value\n", "line 2: the header is repeated"),
         (b"id,the_value\n1,a\nid,the_value,id\n", "1|a\nline 3"),
         (b"id,ID\n", "the column id twice"),
         (b"the_value\na\n", "add --set id=VALUE"),
         (b"id,the_value\n1,\xc3\xa4\n2,\xe4\n", "--encoding"),
-        (b"\xef\xbb\xbfid,the_value\n2,\xe4\n", "line 2: the text is not valid UTF-8"),
+        (b"\xef\xbb\xbfid,the_value\n2,\xe4\n", "line 2 is not"),
         (b"id,the_value\n1,\"a\n2,b\n", "line 2 has a quote that is never closed"),
         (b"id,the_value\n1,\"a\"b\n", "line 2: a cell continues after its closing quote"),
         (b"id,the_value\r\n1,\"a\r\nb\"\r\n\r\n2", "line 5: expected 2 cells, found 1"),
@@ -97,6 +87,9 @@ proptest! {
         let mut writer = csv::WriterBuilder::new().delimiter(separator).from_writer(Vec::new());
         writer.write_record(["the_value", "id"]).unwrap();
         texts.iter().for_each(|text| writer.write_record([text, "1"]).unwrap());
-        assert_eq!(strings(writer.into_inner().unwrap()), format!("1|{}", texts.join("\n1|")));
+        // Some of these cells look like rows that stray quotes have joined.
+        let options = CsvOptions { has_multiline_cells: true, ..CsvOptions::default() };
+        let rows = read(ColumnType::String, writer.into_inner().unwrap(), &options);
+        assert_eq!(rows, format!("1|{}", texts.join("\n1|")));
     }
 }

@@ -13,7 +13,7 @@ use txfamilies::container::timestamp;
 
 use crate::dice::{Dice, variable};
 use crate::workbooks::saved;
-use crate::{created, into, read};
+use crate::{created, read};
 use samples::SampleSheet;
 
 mod samples;
@@ -27,7 +27,7 @@ fn a_sheet_and_what_it_shows_import_alike() {
     let mut dice = Dice::seeded();
     let samples: Vec<_> =
         (0..variable("DGT_SHEETS").unwrap_or(200)).map(|_| SampleSheet::new(&mut dice)).collect();
-    let manual = include_str!("../../../../docs/reference/import-and-sql.md");
+    let manual = include_str!("../../../../docs/reference/files.md");
     let folder = tempfile::tempdir().unwrap();
     let (mut outcomes, mut faults) = (BTreeMap::new(), Vec::new());
     for samples in samples.chunks(FILES_PER_CALL) {
@@ -39,11 +39,7 @@ fn a_sheet_and_what_it_shows_import_alike() {
                 Ok(outcome) => *outcomes.entry(outcome).or_insert(0) += 1,
                 Err(fault) => faults.push(format!("{fault}\n  {:?}\n  {csv:?}", sample.cells)),
             }
-            assert!(
-                sample.reason.is_none_or(|it| manual.contains(it)),
-                "import-and-sql.md lacks {:?}",
-                sample.reason
-            );
+            assert!(sample.reason.is_none_or(|it| manual.contains(it)), "files.md lacks {:?}", sample.reason);
         }
     }
     println!("{outcomes:#?}");
@@ -126,14 +122,10 @@ fn compare(sample: &SampleSheet, workbook: &[u8], csv: &str) -> Result<&'static 
     }
 }
 
-/// Whether the column of values becomes a STRING, and the values; or the first error or warning.
+/// Whether the column of values becomes a STRING, and the values; or the first error.
 fn values(file: &[u8], options: &CsvOptions) -> Result<(bool, Vec<String>), String> {
     let columns = created(file, options)?;
     let kind = columns.rsplit(' ').next().unwrap();
-    let remarks = into(&columns, file, options);
-    if let Some(warning) = remarks.lines().find_map(|line| line.strip_prefix("warning: ")) {
-        return Err(warning.to_owned());
-    }
     let rows = read(kind.parse().unwrap(), file, options);
     let value = |row: &str| match row.split_once('|').unwrap_or((row, "")) {
         (id, value) if id.parse::<u32>().is_ok() => Ok(value.to_owned()),

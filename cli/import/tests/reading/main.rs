@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 mod cell_formats;
+mod command;
 mod dice;
 mod encodings;
 mod griddb;
@@ -51,23 +52,27 @@ fn read(kind: ColumnType, file: impl AsRef<[u8]>, options: &CsvOptions) -> Strin
     lines.map_or_else(|error| error.to_string(), |lines| lines.join("\n"))
 }
 
-/// Like [`read`], for columns such as `ts TIMESTAMP key; meter STRING key; n LONG`. The first is always in the key.
-fn into(columns: &str, file: &(impl AsRef<[u8]> + ?Sized), options: &CsvOptions) -> String {
+/// The schema with columns such as `ts TIMESTAMP key; meter STRING key; n LONG`. The first is always in the key.
+fn schema_of(columns: &str) -> TableSchema {
     let words: Vec<Vec<_>> = columns.split("; ").map(|column| column.split(' ').collect()).collect();
     let columns = words.iter().map(|it| Column::new(it[0].parse().unwrap(), it[1].parse().unwrap()));
     let key = words.iter().enumerate().filter(|(at, it)| *at == 0 || it.len() > 2);
     let key: Vec<_> = key.map(|(_, it)| it[0].parse().unwrap()).collect();
-    explained(&TableSchema::new(columns.collect(), &key).unwrap(), file, options)
+    TableSchema::new(columns.collect(), &key).unwrap()
 }
 
-/// The notes, the warnings and the rows, or the error that aborted the import.
+/// Like [`explained`], for the columns that [`schema_of`] takes.
+fn into(columns: &str, file: &(impl AsRef<[u8]> + ?Sized), options: &CsvOptions) -> String {
+    explained(&schema_of(columns), file, options)
+}
+
+/// The notes and the rows, or the error that aborted the import.
 fn explained(schema: &TableSchema, file: &(impl AsRef<[u8]> + ?Sized), options: &CsvOptions) -> String {
     let lines = TableFile::open(Cursor::new(file), options).and_then(|mut file| {
         let table = CsvTable::survey(&mut file, schema, options)?;
         let notes = table.notes().iter().map(|note| Ok(format!("note: {note}")));
-        let warnings = table.warnings().iter().map(|warning| Ok(format!("warning: {warning}")));
         let rows = table.rows(&mut file)?.map(|row| Ok(describe(schema, row?)));
-        notes.chain(warnings).chain(rows).collect::<Result<Vec<_>, ImportError>>()
+        notes.chain(rows).collect::<Result<Vec<_>, ImportError>>()
     });
     lines.map_or_else(|error| error.to_string(), |lines| lines.join("\n"))
 }

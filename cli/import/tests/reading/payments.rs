@@ -1,38 +1,24 @@
 //! Lists of payments are read correctly, or refused.
 
-use std::io::Cursor;
-
-use import::{CsvOptions, DecimalSign, HiddenRows, PaymentList, PaymentOptions, TotalLines, WorkbookOptions};
+use import::{CsvOptions, DecimalSign, HiddenRows, PaymentOptions, TotalLines, WorkbookOptions};
 use rust_xlsxwriter::{Format, Formula, Worksheet};
 
 use crate::assert_says;
+use crate::command::{parsed, payment_options as options, payments};
 use crate::workbooks::saved;
-
-fn options(format: CsvOptions) -> PaymentOptions {
-    PaymentOptions { format, coin: "DEC".into(), decimals: 7, most_lines: 100, ..PaymentOptions::default() }
-}
 
 /// The faults if there are any, or else the payments.
 fn read_with(file: impl AsRef<[u8]>, options: &PaymentOptions) -> String {
-    let list = match PaymentList::read(Cursor::new(file), options) {
-        Ok(list) => list,
-        Err(error) => return error.to_string(),
-    };
-    if !list.faults.is_empty() {
-        return Vec::from_iter(
-            list.faults.iter().map(|fault| format!("line {}: {}", fault.line, fault.message)),
-        )
-        .join("\n");
-    }
-    let rows = list.rows.into_iter();
-    Vec::from_iter(
-        rows.map(|row| format!("{} {} {}", row.payee.unwrap(), row.amount.unwrap(), row.id.unwrap())),
-    )
-    .join("|")
+    payments(file.as_ref(), options).map_or_else(|refusal| refusal.reason, |lines| lines.replace('\n', "|"))
+}
+
+/// Ignores the columns that the files of these tests have beside their payments.
+fn ignoring() -> CsvOptions {
+    parsed(&["--ignore", "name", "--ignore", "note", "--ignore", "tax"]).0
 }
 
 fn read(file: impl AsRef<[u8]>) -> String {
-    read_with(file, &options(CsvOptions::default()))
+    read_with(file, &options(ignoring()))
 }
 
 /// A German sheet with a title, and the header in line 3. Its first payment lacks only what `fill` writes.
@@ -55,7 +41,7 @@ fn the_same_payments_are_read_from_files_as_people_save_them() {
     for file in [
         &b"to,amount,id\na,1234.56,R-1\nb,7,R-2"[..],
         b"Invoice No.,Name,Payee,Amount (USD)\r\nR-1,\"Doe, J\",a,\"$1,234.56\"\r\n R-2 ,x, b ,$7.00\r\n,Total,,\"$1,241.56\"\r\n",
-        b"sep=;\nGeh\xe4lter;;\n\nEmpf\xe4nger;Betrag in \x80;Referenz\na;1.234,56 \x80;R-1\n;;\nb;7,- EUR;R-2\nSumme;1.241,56;\n",
+        "sep=;\nGehälter;;\n\nEmpfänger;Betrag in €;Referenz\na;1.234,56 €;R-1\n;;\nb;7,- EUR;R-2\nSumme;1.241,56;\n".as_bytes(),
         b"Konto:\t0x1\nReferenz:\tJanuar\n\nKonto\tBetrag\tBeleg\na\t1'234.56\tR-1\nb\t7\tR-2\n\t1241.56\t\n",
         b"to;amount;id\na;1234,56;R-1\nZwischensumme;1234,56;\nb;7;R-2\nZwischensumme;7;\nGesamt;1241,56;\n",
         br#"[{"to": "a", "amount": 1234.56, "id": "R-1"}, {"to": "b", "amount": 7, "id": "R-2"}]"#,
@@ -75,7 +61,7 @@ fn a_column_that_changes_what_a_line_pays_is_skipped_only_on_request() {
         ("Execution date", "2099-01-01"),
     ] {
         let file = format!("to,amount,id,{heading}\na,10,#1042,{value}\n");
-        assert_says(&read(&file), &format!("add --ignore \"{heading}\""));
+        assert_says(&read(&file), &format!("not read:\n  \"{heading}\": \"{value}\" in line 2"));
         let ignoring = options(CsvOptions { ignored: vec![heading.to_owned()], ..CsvOptions::default() });
         assert_eq!(read_with(&file, &ignoring), "a 10 #1042");
     }
@@ -91,12 +77,6 @@ fn a_token_in_the_column_of_currencies_is_not_paid_in_coins() {
 #[test]
 fn a_doubtful_line_is_refused_with_its_value_and_the_fix() {
     for (line, words) in [
-        (
-            "b;1.234;R-2",
-            "\"1.234\" can be read in two ways; add --decimal point for 1.234, or --decimal comma for 1234",
-        ),
-        ("b;25.000;R-2", "or write 25 or 25000"),
-        ("b;1,234 €;R-2", "or write 1,2340 or 1234"),
         ("b;2.50;R-2", "\"2.50\" has another decimal sign than the amount in line 2"),
         ("b;0,00;R-2", "is zero"),
         ("b;(5);R-2", "is negative"),
@@ -132,6 +112,16 @@ fn a_doubtful_line_is_refused_with_its_value_and_the_fix() {
         assert!(faults.starts_with("line 3: ") && !faults.contains('\n'), "{line}: {faults}");
         assert_says(&faults, words);
     }
+    for (amount, words) in [
+        (
+            "1.234",
+            "\"1.234\" can be read in two ways; add --decimal point for 1.234, or --decimal comma for 1234",
+        ),
+        ("25.000", "or write 25 or 25000"),
+        ("1,234 €", "or write 1,2340 or 1234"),
+    ] {
+        assert_says(&read(format!("to;amount;id\nb;{amount};R-2\n")), words);
+    }
     assert_says(&read("a,1,R-1\nto,amount,id\nb,2,R-2"), "line 1: this could be a payment");
     assert_says(
         &read("to,amount,Währung,id\na,1,EUR,R-1\nb,2,CHF,R-2"),
@@ -165,7 +155,8 @@ fn options_resolve_what_is_ambiguous() {
     assert_says(&refusal, "found no column with the amount; add --map HEADING=amount");
     let mapped = [("Konto", "to"), ("netto", "amount"), ("Lohn", "id")];
     let mapped = mapped.map(|(heading, name)| (heading.to_owned(), name.parse().unwrap())).into();
-    assert_eq!(with(file, CsvOptions { mapped, ..CsvOptions::default() }), "a 10 R-1");
+    let ignored = ["ID", "Empfänger", "Brutto"].map(String::from).into();
+    assert_eq!(with(file, CsvOptions { mapped, ignored, ..CsvOptions::default() }), "a 10 R-1");
     assert_says(&read("to,amount,amount,id\na,1,2,R-1"), "two columns have the heading \"amount\"");
     assert_says(&read("R-1,Anna,a,5"), "--columns");
     let headings = ["id", "name", "to", "amount"].map(String::from).into();
@@ -179,12 +170,13 @@ fn a_sheet_pays_what_it_shows() {
     assert_eq!(read(with_cell(2, 100.1 - 100.0, EURO)), "a 0.1 L-1");
     assert_eq!(read(with_cell(2, 1.234, "0.###")), "a 1.234 L-1");
     assert_eq!(read(with_cell(3, 17.0, "\"L-\"0000")), "a 10 L-0017");
+    assert_eq!(read(with_cell(3, 17.0, "General")), "a 10 17");
     for (column, number, format, words) in [
-        (2, 1234.565, EURO, "more decimals than the sheet shows"),
+        (2, 1234.565, EURO, "is not what the sheet shows"),
         (2, 0.19, "0%", "percentage"),
         (2, 5.0, "0 \"k€\"", "the unit \"k€\""),
         (2, 46_000.0, "dd.mm.yyyy", "is not a number"),
-        (3, 17.0, "General", "\"17\" is a number"),
+        (3, 17.1, "General", "\"17.1\" is a number"),
         (3, 46_000.0, "mmm-yy", "looks like a date"),
         (3, 1.234_567_890_123_456e17, "0", "may have lost digits"),
         (1, 17.0, "General", "the payee 17 is a number"),
@@ -193,8 +185,8 @@ fn a_sheet_pays_what_it_shows() {
         assert!(fault.starts_with("line 4: "), "{fault}");
         assert_says(&fault, words);
     }
-    let as_read = PaymentOptions { takes_ids_as_read: true, ..options(CsvOptions::default()) };
-    assert_eq!(read_with(with_cell(3, 17.0, "General"), &as_read), "a 10 17");
+    let as_read = PaymentOptions { takes_ids_as_read: true, ..options(ignoring()) };
+    assert_eq!(read_with(with_cell(3, 17.1, "General"), &as_read), "a 10 17.1");
 }
 
 #[test]
@@ -207,7 +199,8 @@ fn hidden_rows_and_other_sheets_need_a_decision_and_the_total_must_agree_with_it
     })]);
     let hidden = |rows| {
         let workbook = WorkbookOptions { hidden_rows: Some(rows), ..WorkbookOptions::default() };
-        read_with(&file, &options(CsvOptions { workbook, ..CsvOptions::default() }))
+        let ignored = vec!["Name".to_owned(), "E:E".to_owned()];
+        read_with(&file, &options(CsvOptions { workbook, ignored, ..CsvOptions::default() }))
     };
     assert_says(&read(&file), "line 5 is hidden or filtered out; add --hidden-rows");
     assert_eq!(hidden(HiddenRows::Include), "a 10 L-1|b 5 L-2");
@@ -235,10 +228,11 @@ fn a_stray_quote_swallows_no_payment() {
         ("to;amount;id;note\r\nb;5;z0;pens\r\nb;10,50;z1;\"\r\nb;20,50;z2;\"\r\n", 3),
         ("name,to,amount,id,note\n\"Doe, J\",b,10,z1,\"\nRoe,b,20,z2,\"\n", 2),
         ("note,to,amount,id\n\"5 inch,b,10,z1\n7\",b,20,z2\n", 2),
-        ("to,amount,id,\"note\nb,10,z1,7\"\nb,20,z2,x\n", 1),
     ] {
         assert_says(&read(file), &format!("line {line}: a quote in cell"));
     }
+    let in_header = "to,amount,id,\"note\nb,10,z1,7\"\nb,20,z2,x\n";
+    assert_says(&read_with(in_header, &options(parsed(&["--ignore", "D:D"]).0)), "line 1: a quote in cell");
     for file in [
         "to,amount,id,note\nb,10,z1,\"Doe, J\nMain Street 5, Springfield, USA\"\n",
         "note,to,amount,id\n\"two\nlines\",b,10,z1\n",
@@ -265,8 +259,8 @@ fn an_amount_is_not_cut_at_its_comma() {
     assert_says(&read("to,amount,id,note\nb,1,234.50,z1\n"), "without quotes");
     assert_eq!(read("to,amount,id\nb,950,101\nb,5,17\n"), "b 950 101|b 5 17");
     assert_eq!(read("id,to,amount,tax\nz1,b,\"100\",19\nz2,b,100.00,19\n"), "b 100 z1|b 100 z2");
-    let stated = options(CsvOptions { separator: "comma".parse().ok(), ..CsvOptions::default() });
-    assert_eq!(read_with("id,to,amount,tax\nz1,b,100,19\n", &stated), "b 100 z1");
+    let stated = options(CsvOptions { separator: "comma".parse().ok(), ..ignoring() });
+    assert_eq!(read_with("id,to,amount,tax\nz1,b,100,19\nz2,b,5,\n", &stated), "b 100 z1|b 5 z2");
 }
 
 #[test]

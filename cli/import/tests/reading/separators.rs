@@ -4,7 +4,7 @@
 
 use std::io::Cursor;
 
-use import::{CsvOptions, CsvTable, ImportError, InferredSchema, SchemaWishes, TableFile};
+use import::{CsvOptions, CsvTable, ImportError, InferredSchema, SchemaWishes, TableFile, TotalLines};
 use txfamilies::container::{Column, ColumnType, TableSchema};
 
 use crate::dice::{Dice, variable};
@@ -16,21 +16,15 @@ const HEADINGS: [&str; 5] = ["alpha", "beta", "gamma", "delta", "omega"];
 /// What an import tells the user, and what it stores.
 #[derive(Debug, Default)]
 struct Outcome {
-    warnings: String,
     errors: String,
     columns: Vec<String>,
     rows: Vec<String>,
 }
 
-impl Outcome {
-    fn names(&self, flag: &str) -> bool {
-        self.errors.contains(flag) || self.warnings.contains(flag)
-    }
-}
-
 /// Imports into a container with these columns, or else with `--create`. Keeps each cell as the text that it is.
 fn import(file: &str, columns: Option<&[&str]>, options: &CsvOptions) -> Outcome {
-    let options = CsvOptions { numbers_rows: true, ..options.clone() };
+    // A random number can be the sum of those above it.
+    let options = CsvOptions { numbers_rows: true, totals: Some(TotalLines::Keep), ..options.clone() };
     let mut outcome = Outcome::default();
     let result = TableFile::open(Cursor::new(file), &options).and_then(|mut file| {
         outcome.columns = match columns {
@@ -44,7 +38,6 @@ fn import(file: &str, columns: Option<&[&str]>, options: &CsvOptions) -> Outcome
         let texts = outcome.columns.iter().map(|name| Column::new(name.parse().unwrap(), ColumnType::String));
         let schema = TableSchema::new([key.clone()].into_iter().chain(texts).collect(), &[key.name]).unwrap();
         let table = CsvTable::survey(&mut file, &schema, &options)?;
-        outcome.warnings = table.warnings().join("\n");
         for row in table.rows(&mut file)? {
             match row? {
                 row if row.values.is_ok() => outcome.rows.push(describe(&schema, row)),
@@ -144,22 +137,22 @@ fn a_random_table_imports_as_written_or_names_the_flag_that_helps() {
         let mut options = CsvOptions::default();
         if !table.has_header {
             let outcome = create(file);
-            assert!(outcome.errors.contains("--columns") || outcome.names(&flag), "{file:?}: {outcome:?}");
+            assert!(
+                outcome.errors.contains("--columns") || outcome.errors.contains(&flag),
+                "{file:?}: {outcome:?}"
+            );
             options.headings = columns.iter().map(ToString::to_string).collect();
         }
         let container = dice.pick(&[None, None, Some(columns)]);
         let outcome = import(file, container, &options);
-        if table.is_read_in(&outcome) && outcome.warnings.is_empty() {
+        if table.is_read_in(&outcome) {
             unaided += 1;
             continue;
         }
-        assert!(outcome.names(&flag), "{file:?}: {outcome:?}");
+        assert!(outcome.errors.contains(&flag), "{file:?}: {outcome:?}");
         options.separator = table.separator.parse().ok();
         let outcome = import(file, container, &options);
-        assert!(
-            table.is_read_in(&outcome) && outcome.warnings.is_empty(),
-            "{file:?} with {flag}: {outcome:?}"
-        );
+        assert!(table.is_read_in(&outcome), "{file:?} with {flag}: {outcome:?}");
     }
     assert!(unaided * 10 >= count * 8, "only {unaided} of {count} tables need no --separator");
 }
@@ -169,9 +162,9 @@ fn a_file_of_one_column_is_not_split() {
     for cells in [["1,5", "2,5"], ["\"a;b\"", "\"c;d\""], ["Bonn", "Rom"]] {
         let outcome = create(&format!("alpha\n{}\n", cells.join("\n")));
         assert_eq!((outcome.columns, outcome.rows.len()), (vec!["alpha".to_owned()], 2));
-        assert_eq!(outcome.warnings + &outcome.errors, "");
+        assert_eq!(outcome.errors, "");
     }
-    assert_says(&create("alpha~beta\nRent~850.00\nPay~10.00\n").warnings, "add --separator '~'");
+    assert_says(&create("alpha~beta\nRent~850.00\nPay~10.00\n").errors, "add --separator '~'");
     let names = "alpha\nSmith, John\nDoe, Jane\n";
     assert_says(
         &create(names).errors,
@@ -205,7 +198,7 @@ fn a_long_title_is_not_imported_and_names_its_flag() {
             let file = format!("Statement\n{}{table}", "of our bank\n".repeat(23));
             for columns in [None, Some(&HEADINGS[..2])] {
                 let outcome = import(&file, columns, &CsvOptions::default());
-                assert_says(&(outcome.errors + &outcome.warnings), "--header-line");
+                assert_says(&outcome.errors, "--header-line");
                 let options = CsvOptions { header_line: Some(25), ..CsvOptions::default() };
                 assert_eq!(import(&file, columns, &options).rows[1], "2|Bolt|3");
             }
@@ -233,18 +226,18 @@ fn rows_may_end_with_a_separator_unless_it_can_come_from_a_value() {
 }
 
 #[test]
-fn stray_quotes_that_join_rows_cause_a_warning() {
-    let warnings = |file| import(file, None, &CsvOptions::default()).warnings;
+fn stray_quotes_that_join_rows_are_refused() {
+    let errors = |file| create(file).errors;
     for file in [
         "id,note,who\na,new,me\nb,\",me\nc,\",you\n",
         "id,note,price\r\n1,new,4\r\n2,\"Big one,5\r\n3,old,6\r\n4,Pipe 3\",7\r\n",
     ] {
-        assert_says(&warnings(file), "a quote in line 3 joins several rows");
+        assert_says(&errors(file), "a quote in line 3 joins several rows");
     }
     for file in [
         "id,address\n1,Bonn\n2,\"Meier\nMain Street, Bonn\"\n",
         "id,address\n1,\"Huber\nBonn\"\n2,\"Meier\n12, Main Street\"\n",
     ] {
-        assert_eq!(warnings(file), "", "{file}");
+        assert_eq!(errors(file), "", "{file}");
     }
 }

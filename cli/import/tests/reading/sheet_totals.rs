@@ -8,8 +8,7 @@ use crate::{assert_says, created, into};
 
 const PARTS: &str = "code STRING; price LONG";
 const ROWS: &str = "\nbolt|10\nnut|20\npin|60";
-const QUESTION: &str = "line 5: this is a total of other lines; add --totals skip";
-const WARNING: &str = "warning: line 5 is a total in the sheet";
+const SKIPPED: &str = "note: skipping 1 line with totals, from line 5 on";
 
 fn parts() -> Worksheet {
     let mut sheet = Worksheet::new();
@@ -18,9 +17,10 @@ fn parts() -> Worksheet {
     sheet
 }
 
+/// Its result is not the sum, so that only the formula can mark the line as a total.
 fn with_formula(formula: &str) -> Worksheet {
     let mut sheet = parts();
-    sheet.write(4, 0, "Yhteensä").unwrap().write(4, 1, Formula::new(formula).set_result("90")).unwrap();
+    sheet.write(4, 0, "Yhteensä").unwrap().write(4, 1, Formula::new(formula).set_result("75")).unwrap();
     sheet
 }
 
@@ -34,11 +34,10 @@ fn rejecting() -> CsvOptions {
 
 #[track_caller]
 fn assert_is_total(file: &[u8]) {
-    let rows = into(PARTS, file, &CsvOptions::default());
-    assert!(rows.contains(WARNING) && rows.ends_with("\nYhteensä|90"), "{rows}");
-    assert_says(&into(PARTS, file, &rejecting()), QUESTION);
-    assert!(into(PARTS, file, &totals(TotalLines::Skip)).ends_with(ROWS));
-    assert!(into(PARTS, file, &totals(TotalLines::Keep)).ends_with("\nYhteensä|90"));
+    for options in [CsvOptions::default(), rejecting(), totals(TotalLines::Skip)] {
+        assert_eq!(into(PARTS, file, &options), format!("{SKIPPED}{ROWS}"));
+    }
+    assert!(into(PARTS, file, &totals(TotalLines::Keep)).ends_with("\nYhteensä|75"));
 }
 
 #[test]
@@ -50,7 +49,7 @@ fn the_total_row_of_a_table_is_a_total_in_any_language() {
         .unwrap()
         .write(4, 0, "Yhteensä")
         .unwrap()
-        .write(4, 1, 90)
+        .write(4, 1, 75)
         .unwrap();
     let file = saved([sheet]);
     assert_is_total(&file);
@@ -58,7 +57,7 @@ fn the_total_row_of_a_table_is_a_total_in_any_language() {
     for (from, to) in
         [(r#"totalsRowCount="1""#, r#"totalsRowCount="0""#), ("A1:B5", "D1:E5"), ("../tables", "gone")]
     {
-        assert_says(&into(PARTS, &edited(&file, from, to), &rejecting()), "\nYhteensä|90");
+        assert_says(&into(PARTS, &edited(&file, from, to), &CsvOptions::default()), "\nYhteensä|75");
     }
 }
 
@@ -72,8 +71,8 @@ fn a_formula_that_sums_up_the_cells_above_is_a_total() {
     let others =
         ["B4", "B4+30", "MAX(B$1:B4)+30", "-SUM(B2:B4)", "SUM(A2:A4)", "SUM(B6:B9)", "SUM(May!B2:B4)"];
     for formula in others.into_iter().chain(["SUBTOTAL(3,B$1:B4)", "B3*B4", "MAX(B4,90)"]) {
-        let rows = into(PARTS, &saved([with_formula(formula)]), &rejecting());
-        assert!(rows.ends_with("\nYhteensä|90"), "{formula}: {rows}");
+        let rows = into(PARTS, &saved([with_formula(formula)]), &CsvOptions::default());
+        assert!(rows.ends_with("\nYhteensä|75"), "{formula}: {rows}");
     }
 }
 
@@ -83,8 +82,9 @@ fn only_the_sums_in_imported_columns_count() {
     sheet.write(0, 2, "qty").unwrap().write(4, 2, Formula::new("SUM(C2:C4)").set_result("3")).unwrap();
     let shared = edited(&saved([sheet]), "<f>SUM(B2", r#"<f t="shared" si="0" ref="B5:C5">SUM(B2"#);
     let shared = edited(&shared, "<f>SUM(C2:C4)</f>", r#"<f t="shared" si="0"/>"#);
-    let options = CsvOptions { ignores_others: true, ..rejecting() };
-    assert_says(&into("code STRING; qty LONG", &shared, &options), QUESTION);
+    let options = CsvOptions { ignores_others: true, ..CsvOptions::default() };
+    let rows = into("code STRING; qty LONG", &shared, &options);
+    assert!(rows.contains(SKIPPED) && rows.ends_with("\npin"), "{rows}");
     assert!(into("code STRING", &shared, &options).ends_with("\nYhteensä"));
 }
 
@@ -92,10 +92,7 @@ fn only_the_sums_in_imported_columns_count() {
 fn a_total_has_no_say_in_the_new_columns() {
     let mut sheet = parts();
     sheet.write(4, 1, Formula::new("AVERAGE(B2:B4)").set_result("30.125")).unwrap();
-    assert_eq!(
-        created(&saved([sheet]), &totals(TotalLines::Skip)).unwrap(),
-        "code STRING; price DECIMAL(18,2)"
-    );
+    assert_eq!(created(&saved([sheet]), &CsvOptions::default()).unwrap(), "code STRING; price DECIMAL(18,2)");
 }
 
 #[test]
@@ -104,26 +101,24 @@ fn a_note_below_the_table_is_no_row() {
     sheet.write_column(5, 0, ["Source: the annual report", "Provisional"]).unwrap();
     let csv = |end: &str| format!("code,price\nbolt,10\nnut,20\npin,60\n{end}").into_bytes();
     for file in [saved([sheet]), csv(",\nQuelle:,Destatis"), csv("\n* without tax")] {
-        assert_says(&into(PARTS, &file, &rejecting()), "line 6: this is a note below the table; add");
+        for options in [CsvOptions::default(), rejecting()] {
+            assert_says(&into(PARTS, &file, &options), "line 6: this is a note below the table; add");
+        }
         let rows = into(PARTS, &file, &totals(TotalLines::Skip));
         assert!(
             rows.ends_with(&format!("skipping the notes below the table, from line 6 on{ROWS}")),
             "{rows}"
         );
     }
-    let rows = into(PARTS, &csv("\nSource: us,"), &CsvOptions::default());
-    assert!(rows.contains("warning: line 6 looks like a note") && rows.ends_with("\nSource: us"), "{rows}");
-    assert_says(
-        &into(PARTS, &csv("\n* without tax"), &CsvOptions::default()),
-        "line 6: this is a note below",
-    );
+    assert_says(&into(PARTS, &csv("\nSource: us,"), &CsvOptions::default()), "line 6: this is a note below");
     assert!(into(PARTS, &csv("\nSource: us,"), &totals(TotalLines::Keep)).ends_with("\nSource: us"));
     for end in ["\nwasher,", "\nKit: small,\nwasher,1"] {
         assert!(!into(PARTS, &csv(end), &CsvOptions::default()).contains("below the table"), "{end}");
     }
-    // Without an empty line above it, it is too uncertain to be left out.
-    for end in ["Kit: small,", "\"a\nb\",1\nKit: small,"] {
-        let rows = into(PARTS, &csv(end), &totals(TotalLines::Skip));
-        assert!(rows.contains("looks like a note") && rows.ends_with("\nKit: small"), "{rows}");
+    // Without an empty line above it, it may as well be a row.
+    for (end, line) in [("Kit: small,", 5), ("\"a\nb\",1\nKit: small,", 7)] {
+        let refusal = into(PARTS, &csv(end), &CsvOptions::default());
+        assert!(refusal.starts_with(&format!("line {line}: this is a note below")), "{refusal}");
+        assert!(into(PARTS, &csv(end), &totals(TotalLines::Keep)).ends_with("\nKit: small"));
     }
 }

@@ -43,7 +43,7 @@ fn the_column_decides_how_a_cell_is_read() {
 #[test]
 fn nothing_is_guessed_or_rounded() {
     for (kind, cells, words) in [
-        (Double, "1.234&5", "\"1.234\" in line 2 can be read in two ways; add --decimal"),
+        (Double, "1.234&5", "\"1.234\" in line 2 can be read in two ways, as 1.234 or 1234; add --decimal"),
         (Long, "1,000", "--decimal"),
         (Long, "1.000&2.5", "two ways"),
         (Double, "9007199254740993", "lose digits"),

@@ -4,7 +4,7 @@ use import::DateOrder::{self, Dmy, Mdy, Ymd};
 
 use crate::dice::Dice;
 
-// The words with which import-and-sql.md explains why a sheet gives something else than its CSV file.
+// The words with which files.md explains why a sheet gives something else than its CSV file.
 const PERCENTAGE: &str = "a percentage, a fraction";
 const SCALED: &str = "a number in thousands";
 const UNIT: &str = "a currency or a unit";
