@@ -73,7 +73,7 @@ fn the_examples_print_what_the_page_shows() {
     tools::require("curl");
     let home = Home::new();
     let node = filled(&home);
-    let pages = ["docs/build/sql.md", "docs/reference/import-and-sql.md"];
+    let pages = ["docs/build/sql.md", "docs/reference/sql.md"];
     let transcript = pages.map(|path| Page::read(path).all("console")).concat();
     let examples = node.user().follow(&transcript.replace("http://127.0.0.1:8108", node.client().url()));
     assert!(examples.len() >= 5);

@@ -32,7 +32,7 @@ fn findings(node: &Connection, shares: Vec<(UsedShare, u32)>) -> Vec<Finding> {
         Finding::warning(
             format!("{waiting} {containers} no SQL: {}", UsedShare { member, ..share }),
             "find unneeded containers with `dgt container list --sizes`, and drop them; see \
-             docs/reference/import-and-sql.md, Shares of the SQL file",
+             docs/reference/sql.md, Shares of the SQL file",
         )
     };
     shares.into_iter().map(finding).collect()

@@ -69,7 +69,7 @@ pub(super) fn create(
             Some(_) => match UsedShare::of_container(db, name.as_str())? {
                 Some(share) => format!(
                     "{name} is waiting for a table in the SQL file: {share}. Drop containers that are no longer \
-                     needed; see docs/reference/import-and-sql.md, Shares of the SQL file"
+                     needed; see docs/reference/sql.md, Shares of the SQL file"
                 ),
                 None => {
                     format!("{name} is waiting for a table in the SQL file; older containers have priority")

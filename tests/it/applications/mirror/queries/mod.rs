@@ -1,7 +1,7 @@
 //! Generated queries must give the same answers on a node as in its mirror, a real PostgreSQL.
 //!
 //! [`grammar`] has the expressions in both dialects, [`statements`] combines them, and [`samples`] has the rows and the
-//! constants. The dialects differ in the text only where docs/reference/import-and-sql.md says so.
+//! constants. The dialects differ in the text only where docs/reference/sql.md says so.
 
 mod grammar;
 mod samples;
