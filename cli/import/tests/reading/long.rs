@@ -17,9 +17,12 @@ use crate::{created, read};
 use samples::SampleSheet;
 
 mod samples;
+mod saved_files;
 
 /// Starting LibreOffice takes far longer than converting a file.
 const FILES_PER_CALL: usize = 200;
+/// LibreOffice's number for this encoding.
+const UTF_8: u16 = 76;
 
 #[test]
 #[ignore = "needs LibreOffice"]
@@ -61,24 +64,32 @@ fn workbook(sample: &SampleSheet) -> Vec<u8> {
 }
 
 fn as_shown(workbooks: &[Vec<u8>], folder: &Path) -> Vec<String> {
-    let files = tempfile::tempdir_in(folder).unwrap();
-    let path = |index: usize, extension| files.path().join(format!("{index}.{extension}"));
+    let files = converted(workbooks, "xlsx", &csv_filter(b',', UTF_8), folder);
+    files.into_iter().map(|file| String::from_utf8(file).unwrap()).collect()
+}
+
+/// CSV with quotes, in American English, and with the cells as shown.
+fn csv_filter(separator: u8, encoding: u16) -> String {
+    format!("csv:Text - txt - csv (StarCalc):{separator},34,{encoding},1,,1033,false,true,true")
+}
+
+/// Has LibreOffice open the files, which are of the type `extension`, and save them with the filter.
+fn converted(files: &[Vec<u8>], extension: &str, filter: &str, folder: &Path) -> Vec<Vec<u8>> {
+    let [inputs, outputs] = [(); 2].map(|()| tempfile::tempdir_in(folder).unwrap());
     let mut office = Command::new("soffice");
     office.env("LC_ALL", "C.UTF-8").arg(format!("-env:UserInstallation=file://{}/profile", folder.display()));
-    // Commas, quotes, UTF-8, American English, and the cells as shown.
-    office.args([
-        "--headless",
-        "--convert-to",
-        "csv:Text - txt - csv (StarCalc):44,34,76,1,,1033,false,true,true",
-    ]);
-    office.arg("--outdir").arg(files.path());
-    for (index, workbook) in workbooks.iter().enumerate() {
-        fs::write(path(index, "xlsx"), workbook).unwrap();
-        office.arg(path(index, "xlsx"));
+    office.args(["--headless", "--convert-to", filter, "--outdir"]).arg(outputs.path());
+    for (index, file) in files.iter().enumerate() {
+        let path = inputs.path().join(format!("{index}.{extension}"));
+        fs::write(&path, file).unwrap();
+        office.arg(path);
     }
     let output = office.output().expect("cannot run soffice; `.ci/setup long` installs it");
     assert!(output.status.success(), "{output:?}");
-    (0..workbooks.len()).map(|index| fs::read_to_string(path(index, "csv")).unwrap()).collect()
+    let new_extension = filter.split(':').next().unwrap();
+    let read_output =
+        |index: usize| fs::read(outputs.path().join(format!("{index}.{new_extension}"))).unwrap();
+    (0..files.len()).map(read_output).collect()
 }
 
 const MIXED: &str = "different currencies";

@@ -1,7 +1,10 @@
 //! Each test reads a file and checks the resulting values or errors.
-#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
+#![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 mod cell_formats;
+mod changed_files;
+mod choices;
+mod codes;
 mod command;
 mod dice;
 mod encodings;
@@ -15,6 +18,8 @@ mod payments;
 mod separators;
 mod sheet_totals;
 mod spellings;
+mod totals;
+mod unread_columns;
 mod values;
 mod workbooks;
 

@@ -51,23 +51,6 @@ fn the_same_payments_are_read_from_files_as_people_save_them() {
 }
 
 #[test]
-fn a_column_that_changes_what_a_line_pays_is_skipped_only_on_request() {
-    for (heading, value) in [
-        ("Token", "BOND"),
-        ("Soll/Haben", "H"),
-        ("D/C", "C"),
-        ("Payer", "c"),
-        ("From", "c"),
-        ("Execution date", "2099-01-01"),
-    ] {
-        let file = format!("to,amount,id,{heading}\na,10,#1042,{value}\n");
-        assert_says(&read(&file), &format!("not read:\n  \"{heading}\": \"{value}\" in line 2"));
-        let ignoring = options(CsvOptions { ignored: vec![heading.to_owned()], ..CsvOptions::default() });
-        assert_eq!(read_with(&file, &ignoring), "a 10 #1042");
-    }
-}
-
-#[test]
 fn a_token_in_the_column_of_currencies_is_not_paid_in_coins() {
     let with = |currency| read(format!("to,amount,id,Currency\na,10,Nan-nullify,{currency}\n"));
     assert_says(&with("GOLD"), "may be a token");
@@ -268,4 +251,38 @@ fn a_struck_through_line_is_refused() {
     let struck = Format::new().set_font_strikethrough();
     let file = saved([payroll(|sheet| _ = sheet.write_with_format(3, 0, "Anna", &struck).unwrap())]);
     assert_says(&read(file), "line 4: the line has struck-through text");
+}
+
+#[test]
+fn an_amount_beside_its_tax_is_not_taken_for_a_cut_one() {
+    let skipping = options(parsed(&["--ignore", "VAT", "--ignore", "Net"]).0);
+    for (lines, expected) in [
+        ("a,R-1,750,125,625", "a 750 R-1"),
+        ("a,R-1,750,125,625\nb,R-2,120,20,100", "a 750 R-1|b 120 R-2"),
+        ("a,R-1,750,125,625\nb,R-2,12.60,2.10,", "a 750 R-1|b 12.6 R-2"),
+    ] {
+        assert_eq!(read_with(format!("to,id,Amount,VAT,Net\n{lines}\n"), &skipping), expected);
+    }
+}
+
+#[test]
+fn the_whole_column_decides_the_decimal_sign() {
+    for (file, expected) in [
+        ("to,amount,id\na,\"19,582\",R-1\nb,12.50,R-2", "a 19582 R-1|b 12.5 R-2"),
+        ("to,amount,id\na,\"19,580\",R-1\nb,845,R-2", "a 19580 R-1|b 845 R-2"),
+        ("to;amount;id\na;1.234;R-1\nb;10,50;R-2", "a 1234 R-1|b 10.5 R-2"),
+    ] {
+        assert_eq!(read(file), expected);
+    }
+    for file in [
+        "to,amount,id\na,\"19,582\",R-1\nb,845,R-2",
+        "to,amount,id\na,25.000,R-1\nb,12.50,R-2",
+        "to;amount;id\na;1.234;R-1\nb;2.5;R-2",
+    ] {
+        let fault = read(file);
+        assert!(
+            fault.starts_with("line 2: ") && fault.contains("can be read in two ways"),
+            "{file}: {fault}"
+        );
+    }
 }

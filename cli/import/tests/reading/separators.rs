@@ -7,6 +7,7 @@ use std::io::Cursor;
 use import::{CsvOptions, CsvTable, ImportError, InferredSchema, SchemaWishes, TableFile, TotalLines};
 use txfamilies::container::{Column, ColumnType, TableSchema};
 
+use crate::command::Target;
 use crate::dice::{Dice, variable};
 use crate::{assert_says, describe, into};
 
@@ -239,5 +240,23 @@ fn stray_quotes_that_join_rows_are_refused() {
         "id,address\n1,\"Huber\nBonn\"\n2,\"Meier\n12, Main Street\"\n",
     ] {
         assert_eq!(errors(file), "", "{file}");
+    }
+}
+
+#[test]
+fn empty_cells_at_the_end_of_each_line_change_nothing() {
+    let padded = |sign: &str, width: usize| {
+        let end = sign.repeat(width - 3);
+        format!("id,to,amount{end}\nR-1,a,5.50{end}\n").replace(',', sign)
+    };
+    for target in [Target::Create, Target::Container("id STRING; to STRING; amount DOUBLE"), Target::Payments]
+    {
+        let clean = target.read(padded(",", 3), &[]).unwrap();
+        for (sign, width) in [(",", 1_025), (",", 16_384), (";", 16_384), ("\t", 16_384)] {
+            assert_eq!(target.read(padded(sign, width), &[]).as_ref(), Ok(&clean), "{width} times {sign:?}");
+        }
+        assert_says(&target.refusal(padded(",", 16_385), &[]).reason, "line 1 has more than 16384 cells");
+        let far_value = padded(",", 1_025).replace(",\n", ",x\n");
+        assert_says(&target.refusal(far_value, &[]).reason, "line 1 has more than 1024 columns");
     }
 }

@@ -168,3 +168,24 @@ fn the_order_of_lines_decides_the_repeated_hour() {
     assert_eq!(utc("02:00;a 02:00;a 02:30;a 02:30;a"), "? ? ? ?");
     assert_says(&first(Timestamp, "27.10.2024 02:00", &with_dates("dmy")), "add --times-in-order");
 }
+
+#[test]
+fn the_other_cells_show_that_a_comma_separates_thousands() {
+    for (cells, values) in [
+        (["\"19,582\"", "845", "\"1,200\""], ["19582.0", "845.0", "1200.0"]),
+        (["\"19,582\"", "12.50", "7"], ["19582.0", "12.5", "7.0"]),
+        (["\"19,582\"", "\"1,234,567\"", "7"], ["19582.0", "1234567.0", "7.0"]),
+        (["\"$19,582\"", "$7", "$8"], ["19582.0", "7.0", "8.0"]),
+    ] {
+        let file = format!("id,the_value\n1,{}", cells.join("\n1,"));
+        assert_eq!(read(Double, file, &CsvOptions::default()), format!("1|{}", values.join("\n1|")));
+    }
+}
+
+#[test]
+fn a_short_year_beside_the_name_of_a_month_needs_no_flag_unless_its_century_is_open() {
+    let day = |cell| first(Timestamp, cell, &CsvOptions::default());
+    assert_eq!(day("26-May-11"), "2011-05-26T00:00:00.000Z");
+    assert_eq!(day("3-Dec-99"), "1999-12-03T00:00:00.000Z");
+    assert_says(&day("26-May-45"), "may be in either century");
+}
