@@ -119,8 +119,11 @@ fn the_script_start_is_kept() {
 
 #[test]
 #[ignore = "needs root"]
-fn a_script_that_follows_the_five_rules_runs_unchanged() {
-    assert!(steps_in(&path_of("five-rules")).iter().all(|step| step.listed_break.is_none()));
+fn a_script_that_follows_the_five_rules_keeps_its_exit_codes() {
+    // This refusal keeps its exit code and its outcome. Only its code in the JSON object differs.
+    let breaks = steps_in(&path_of("five-rules")).into_iter().filter_map(|step| step.listed_break);
+    let messages: Vec<_> = breaks.map(|listed| listed.message).collect();
+    assert_eq!(messages, ["this is a total of other lines"]);
     assert_kept("five-rules");
 }
 
