@@ -9,14 +9,22 @@ use encoding_rs_io::DecodeReaderBytesBuilder;
 use crate::source::ImportError;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct TextEncoding(&'static Encoding);
+pub struct TextEncoding {
+    encoding: &'static Encoding,
+    /// Whether neither the file nor the user has stated it.
+    is_default: bool,
+}
 
 impl TextEncoding {
-    pub(crate) const UTF_8: Self = Self(UTF_8);
+    pub(crate) const UTF_8: Self = Self::stated(UTF_8);
+
+    const fn stated(encoding: &'static Encoding) -> Self {
+        Self { encoding, is_default: false }
+    }
 
     /// The encoding of the file that begins with `start`.
     pub(crate) fn of(start: &[u8], given: Option<Self>) -> Result<Self, ImportError> {
-        let marked = Encoding::for_bom(start).map(|(encoding, _)| Self(encoding));
+        let marked = Encoding::for_bom(start).map(|(encoding, _)| Self::stated(encoding));
         match marked.or(given) {
             Some(encoding) => Ok(encoding),
             // Zeros are valid UTF-8, so nothing else would stop such a file.
@@ -24,13 +32,13 @@ impl TextEncoding {
                 "line 1 is not UTF-8 text. If the file is UTF-16, add --encoding utf-16le or --encoding utf-16be",
                 [["--encoding", "utf-16le"], ["--encoding", "utf-16be"]],
             )),
-            None => Ok(Self::UTF_8),
+            None => Ok(Self { encoding: UTF_8, is_default: true }),
         }
     }
 
     /// Returns the content as UTF-8, without a byte order mark. The caller must [check](Self::check) it.
     pub(crate) fn decode<'a>(self, file: impl Read + 'a) -> Box<dyn Read + 'a> {
-        let source = Some(self.0).filter(|encoding| *encoding != UTF_8);
+        let source = Some(self.encoding).filter(|encoding| *encoding != UTF_8);
         Box::new(
             DecodeReaderBytesBuilder::new().encoding(source).utf8_passthru(true).strip_bom(true).build(file),
         )
@@ -39,14 +47,18 @@ impl TextEncoding {
     /// Fails unless `decoded`, a piece of the output of [`Self::decode`] that begins in `line`, came from valid input.
     pub(crate) fn check(self, decoded: Vec<u8>, line: u64) -> Result<String, ImportError> {
         match String::from_utf8(decoded) {
-            Err(error) => Err(not_utf8(error.as_bytes(), error.utf8_error().valid_up_to(), line)),
-            Ok(text) if self != Self::UTF_8 && text.contains(char::REPLACEMENT_CHARACTER) => {
-                let name = self.0.name();
-                let reason =
-                    format!("line {line} is not valid {name}; correct it, or name another --encoding");
+            Ok(text) if self.encoding == UTF_8 || !text.contains(char::REPLACEMENT_CHARACTER) => Ok(text),
+            Err(error) if self.is_default => {
+                Err(not_utf8(error.as_bytes(), error.utf8_error().valid_up_to(), line))
+            }
+            _ => {
+                let name = self.encoding.name();
+                let reason = format!(
+                    "line {line} is not valid {name}, the encoding that a byte order mark or --encoding states; correct \
+                     the line, or the flag"
+                );
                 Err(ImportError::NeedsFlags { reason, choices: Vec::new() })
             }
-            Ok(text) => Ok(text),
         }
     }
 }
@@ -75,7 +87,7 @@ impl FromStr for TextEncoding {
             "cp950" => "big5",
             _ => label,
         };
-        Encoding::for_label_no_replacement(label.as_bytes()).map(Self).ok_or(
+        Encoding::for_label_no_replacement(label.as_bytes()).map(Self::stated).ok_or(
             "expected a name such as utf-8, windows-1252, windows-1250, shift_jis or macintosh; convert other \
              encodings first, as in `iconv -f cp850 -t utf-8`",
         )

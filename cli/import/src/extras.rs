@@ -71,8 +71,10 @@ impl ExtraWatch {
             self.found.insert(record.line, Extra::Labelled);
         }
         if !numbers.is_empty() || label.is_some() {
-            let needed =
-                if filled_cells < self.last_filled { SumEvidence::Fair } else { SumEvidence::Strong };
+            // Beside a text, a short number may only count the lines: 1, 2, 3.
+            let is_odd = filled_cells == numbers.len() || numbers.iter().any(LineNumber::is_long);
+            let has_gap = filled_cells < self.last_filled;
+            let needed = if is_odd && has_gap { SumEvidence::Fair } else { SumEvidence::Strong };
             let is_total = is_labelled || evidence >= needed || label.is_some_and(ends_with_total);
             self.last_total = is_total.then_some(record.line);
         }

@@ -42,6 +42,8 @@ struct NewColumn {
     /// `None` for a column of `--set`.
     heading: Option<Heading>,
     name: Identifier,
+    /// Whether it is named like a key. The id 6 is no total of the ids 1, 2 and 3.
+    is_serial: bool,
     options: CsvOptions,
     profile: ColumnProfile,
 }
@@ -68,6 +70,7 @@ impl NewColumn {
         Self {
             heading: heading.cloned(),
             name: name.clone(),
+            is_serial: is_serial(name),
             options: options.for_column(name),
             profile: ColumnProfile::new(Clues::of_numbers(separator)),
         }
@@ -109,7 +112,9 @@ impl FileProfile {
                     let readings =
                         if name.is_some() { [None, None] } else { number_readings(cell, &column.options) };
                     column.profile.add(text, format_args!("line {}", record.line), &readings);
-                    numbers.extend(LineNumber::of(at, &readings));
+                    if !column.is_serial {
+                        numbers.extend(LineNumber::of(at, &readings));
+                    }
                 }
                 key = if self.candidate.as_ref().is_some_and(|it| it.at == at) { text } else { key };
             }
@@ -246,7 +251,7 @@ fn typed_columns(
         .filter(|(it, kind)| it.profile.has_numbers() && **kind != Some(ColumnType::String));
     let clues: Vec<_> = numbers.map(|(it, _)| &it.profile.clues).chain(ignored.clues()).collect();
     let (mut typed, mut questions) = (Vec::new(), Vec::new());
-    for (NewColumn { heading, name, options, profile }, given) in columns.iter().zip(given) {
+    for (NewColumn { heading, name, options, profile, .. }, given) in columns.iter().zip(given) {
         let heading = heading.as_ref().map_or(name.as_str(), |heading| &heading.text);
         if heading.trim() != name.as_str() {
             notes.push(format!("the heading {} becomes the column {name}", quoted(heading)));

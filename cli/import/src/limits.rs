@@ -15,7 +15,7 @@ pub struct FileLimits {
     pub bytes: u64,
     /// The lines of a CSV file, including the empty ones.
     pub lines: u64,
-    /// The rows of a sheet that have values, or the objects of a JSON file.
+    /// The lines that have values, or the objects of a JSON file.
     pub rows: u64,
 }
 

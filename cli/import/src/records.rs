@@ -3,7 +3,7 @@
 //! The `csv` crate is unsuitable here. It cannot distinguish an empty string (`""`) from NULL (an empty cell), and
 //! after an unclosed quote it silently reads the rest of the file into one cell.
 
-use std::io::{BufReader, Bytes, Read};
+use std::io::{BufRead as _, BufReader, Read};
 use std::mem;
 
 use serde::{Deserialize, Serialize};
@@ -160,7 +160,7 @@ impl CsvRecord {
 
 /// An iterator over the records of a file. It skips empty lines. Lines may end with LF, CR LF or CR.
 pub(crate) struct CsvRecords<'a> {
-    bytes: Bytes<BufReader<Box<dyn Read + 'a>>>,
+    bytes: BufReader<Box<dyn Read + 'a>>,
     dialect: Dialect,
     line: u64,
     previous: u8,
@@ -171,7 +171,7 @@ pub(crate) struct CsvRecords<'a> {
 impl<'a> CsvRecords<'a> {
     pub(crate) fn new(file: impl Read + 'a, dialect: Dialect) -> Self {
         Self {
-            bytes: BufReader::new(dialect.encoding.decode(file)).bytes(),
+            bytes: BufReader::new(dialect.encoding.decode(file)),
             dialect,
             line: 1,
             previous: 0,
@@ -192,7 +192,14 @@ impl<'a> CsvRecords<'a> {
     fn read(&mut self) -> Result<Option<CsvRecord>, ImportError> {
         let mut line = self.line;
         let mut record = PartialRecord::default();
-        while let Some(byte) = self.bytes.next().transpose()? {
+        while let buffered @ &[byte, ..] = self.bytes.fill_buf()? {
+            let taken = record.push_text(buffered, self.dialect);
+            if taken > 0 {
+                self.previous = buffered[taken - 1];
+                self.bytes.consume(taken);
+                continue;
+            }
+            self.bytes.consume(1);
             let previous = mem::replace(&mut self.previous, byte);
             if matches!(byte, b'\r' | b'\n') {
                 // The LF of a CR LF ends no further line.
@@ -267,6 +274,27 @@ struct PartialRecord {
 impl PartialRecord {
     fn is_in_quotes(&self) -> bool {
         matches!(self.quoting, Quoting::Open | Quoting::AfterBackslash)
+    }
+
+    /// Takes the first bytes if they only continue the cell, as most bytes do. Returns their number.
+    fn push_text(&mut self, bytes: &[u8], dialect: Dialect) -> usize {
+        let (end, other_end) = match self.quoting {
+            Quoting::Unquoted => (dialect.separator, dialect.separator),
+            Quoting::Open => (b'"', b'\\'),
+            _ => return 0,
+        };
+        let bytes = &bytes[..bytes.len().min(RECORD_BYTES - self.text.len())];
+        let mut length = 0;
+        while length < bytes.len() {
+            let byte = bytes[length];
+            if byte == end || byte == other_end || byte == b'\r' || byte == b'\n' {
+                break;
+            }
+            length += 1;
+        }
+        self.text.extend_from_slice(&bytes[..length]);
+        self.cell.extend_from_slice(&bytes[..length]);
+        length
     }
 
     fn push(&mut self, byte: u8, dialect: Dialect) {

@@ -52,6 +52,11 @@ impl LineNumber {
         let is_nonzero = readings.iter().flatten().any(|reading| reading.value != 0.0);
         is_nonzero.then_some(Self { column, readings })
     }
+
+    /// Whether it has enough digits not to equal a sum by mere chance.
+    pub(crate) fn is_long(&self) -> bool {
+        self.readings.iter().flatten().any(|reading| reading.digits >= 3)
+    }
 }
 
 impl Reading {
@@ -112,7 +117,7 @@ impl ColumnSums {
                 let Some(reading) = reading else { continue };
                 for sum in sums.iter().filter(|sum| sum.matches(reading, is_labelled)) {
                     lines = lines.max(sum.lines);
-                    has_long_sum |= sum.lines >= 3 && reading.digits >= 3;
+                    has_long_sum |= sum.lines >= 3 && number.is_long();
                     has_unmistakable_sum |= sum.is_unmistakable(reading);
                 }
             }

@@ -34,7 +34,7 @@ fn save_files(user: &User, payee: &str) {
     user.save("batch-start", b"\x0a\x80\x80\x80\x80\x02");
     user.save("proof.json", r#"{"data": {}}"#);
 
-    user.save("cells.csv", format!("id,text\n1,a\n2{}\n", ",a".repeat(16_384)));
+    user.save("cells.csv", format!("id,text\n1,a\n2{}\n", ",".repeat(16_384)));
     user.save("line.csv", format!("id,text\n1,{}\n", "a".repeat(1 << 20)));
     let keys: Vec<String> = (0..1_025).map(|number| format!("\"k{number}\": 1")).collect();
     user.save("keys.json", format!("{{{}}}\n", keys.join(", ")));

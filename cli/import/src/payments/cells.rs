@@ -45,7 +45,7 @@ fn shown<'c>(cell: &'c CsvCell, noun: &str) -> Result<&'c str, String> {
         _ if text.is_empty() => Err(format!("the {noun} is missing")),
         _ if text.len() > CELL_BYTES => Err(format!("the {noun} is longer than {CELL_BYTES} bytes")),
         _ if cell.is_shown_otherwise && !cell.is_number() => {
-            Err(format!("the cell's format hides the {noun} {}; format it as text", quoted(text)))
+            Err(format!("the sheet does not show the {noun} {}; give the cell another format", quoted(text)))
         }
         _ => Ok(text),
     }

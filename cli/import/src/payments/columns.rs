@@ -6,6 +6,7 @@ use crate::file::TableFile;
 use crate::header::{CsvHeader, first_records};
 use crate::heading::{Heading, folded};
 use crate::layout::FileLayout;
+use crate::limits::FileLimits;
 use crate::names::{CellUse, words};
 use crate::number::{currency_in, is_currency};
 use crate::options::CsvOptions;
@@ -70,7 +71,11 @@ pub(super) struct PaymentColumns {
 }
 
 impl PaymentColumns {
-    pub(super) fn find(file: &mut TableFile<'_>, options: &CsvOptions) -> Result<Self, ImportError> {
+    pub(super) fn find(
+        file: &mut TableFile<'_>,
+        options: &CsvOptions,
+        most_payments: usize,
+    ) -> Result<Self, ImportError> {
         let is_role = |name: &Identifier| ROLES.iter().any(|role| name.matches(role.name));
         if let Some((_, name)) = options.mapped.iter().find(|(_, name)| !is_role(name)) {
             return Err(format!("--map: there is no column {name}; expected to, amount or id").into());
@@ -106,6 +111,7 @@ impl PaymentColumns {
                 uses[at] = CellUse::Column(role);
             }
         }
+        check_length(file, &header, &chosen, most_payments)?;
         let unread = UnreadColumns::find(file, &header, &uses, |_| true)?;
         let [Some(payee), Some(amount), Some(id)] = chosen else {
             return Err(refuse_roles(&header, &candidates, &unread));
@@ -220,6 +226,29 @@ fn refuse_roles(header: &CsvHeader, candidates: &Candidates<'_>, unread: &Unread
         lines.join("\n"),
         choices.into_iter().map(|mapping| [mapping, ignoring.clone()].concat()),
     )
+}
+
+/// Only counts the lines, so that a list that is too long is refused at once.
+fn check_length(
+    file: &mut TableFile<'_>,
+    header: &CsvHeader,
+    positions: &[Option<usize>],
+    most_payments: usize,
+) -> Result<(), ImportError> {
+    let (mut rows, mut payments) = (0, 0);
+    for record in header.records(file)? {
+        let record = record?;
+        let is_filled = |at: &usize| record.cells.get(*at).is_some_and(|cell| !cell.text.is_empty());
+        if positions.iter().flatten().all(is_filled) {
+            payments += 1;
+        }
+        if payments > most_payments {
+            return Err(format!("the file has more than {most_payments} payments; split it").into());
+        }
+        rows += u64::from(!record.cells.iter().all(CsvCell::is_null));
+        FileLimits::PAYMENTS.check_rows(rows)?;
+    }
+    Ok(())
 }
 
 /// Chooses the first record that names the most columns. These names also prove the separator.

@@ -82,7 +82,7 @@ impl PaymentList {
     /// Fails only if the file has no readable table of payments.
     pub fn read(source: impl Read + Seek, options: &PaymentOptions) -> Result<Self, ImportError> {
         let mut file = TableFile::open_within(source, &options.format, FileLimits::PAYMENTS)?;
-        let columns = PaymentColumns::find(&mut file, &options.format)?;
+        let columns = PaymentColumns::find(&mut file, &options.format, options.most_lines)?;
         let (list, amounts) = ListReader::read(&mut file, &columns, options)?;
         let Some(notation) = amounts.proven_notation() else { return Ok(list) };
         let mut decided = options.clone();
@@ -135,14 +135,8 @@ impl<'a> ListReader<'a> {
         for record in header.above.iter().chain(&header.record) {
             reader.has_stray_quote(record);
         }
-        for (index, record) in columns.layout.records(file)?.enumerate() {
+        for record in columns.layout.records(file)? {
             reader.add(&record?);
-            // The second bound is for the totals and other lines that do not become rows.
-            if reader.list.rows.len() > options.most_lines || index > options.most_lines.saturating_mul(2) {
-                return Err(
-                    format!("the file has more than {} payments; split it", options.most_lines).into()
-                );
-            }
         }
         if let Some(line) = reader.last_total {
             reader.fault(line, MAY_BE_TOTAL);
@@ -202,6 +196,10 @@ impl<'a> ListReader<'a> {
         if record.is_footnote || (filled(record).count() == 1 && !filled(record).any(is_value)) {
             return self.add_remark(record);
         }
+        if record.flaw.is_none() {
+            let readings = number_readings(&amount_cell, &self.options.format);
+            self.amounts.add_number(amount_cell.text.trim(), format_args!("line {line}"), &readings, None);
+        }
         let label = total_label(record);
         let is_named_total = amount_cell.is_total || label.is_some();
         let is_long_sum = may_be_label(&payee) && self.sums.is_long_sum(units);
@@ -209,7 +207,7 @@ impl<'a> ListReader<'a> {
         if lacks_payment(label, &payee, &id) && (is_named_total || is_bare_total) {
             return self.add_total(line, &amount_cell, units);
         }
-        if is_long_sum && id.text.trim().is_empty() {
+        if is_long_sum && [&payee, &id].iter().any(|cell| cell.text.trim().is_empty()) {
             return self.add_unknown_total(line, &amount_cell, units);
         }
         if let Some(flaw) = &record.flaw {
@@ -227,8 +225,6 @@ impl<'a> ListReader<'a> {
         if self.columns.layout.header.separator == b',' && self.options.format.separator.is_none() {
             self.cut_amounts.add(record, self.columns);
         }
-        let readings = number_readings(&amount_cell, &self.options.format);
-        self.amounts.add_number(amount_cell.text.trim(), format_args!("line {line}"), &readings, None);
         let payee = self.unless_faulty(line, cells::payee(&payee));
         let amount = amount.and_then(|amount| self.compared(record, &amount_cell, &amount));
         let amount = self.unless_faulty(line, amount);
@@ -262,14 +258,14 @@ impl<'a> ListReader<'a> {
         }
     }
 
-    /// A sum beside an unknown word may also be a payment to an alias, whose transfer id was forgotten.
+    /// A sum beside an unknown word may also be a payment whose payee or transfer id was forgotten.
     fn add_unknown_total(&mut self, line: u64, amount: &CsvCell, units: Option<u64>) {
         if self.options.format.totals == Some(TotalLines::Skip) {
             return self.add_total(line, amount, units);
         }
         self.fault(
             line,
-            "this looks like the total of the lines above; add --totals skip, or give it a transfer id",
+            "this looks like the total of the lines above; add --totals skip, or complete the payment",
         );
     }
 

@@ -69,7 +69,7 @@ fn a_total_is_noticed() {
         &plain("row_no LONG; code STRING; qty DOUBLE", &file(";3,5\nPrinted by Anna;")),
         "line 4: this is a total",
     );
-    let with_gap = "code,qty,note\na,1,x\nb,2,y\nall,3,";
+    let with_gap = "code,qty,note\na,100,x\nb,250,y\nall,350,";
     assert_says(&plain("code STRING; qty LONG; note STRING", with_gap), "line 4: this is a total");
     for last in ["c;3,5", "Total SA;4", "TotalEnergies;3,5"] {
         assert!(!plain(sales, &file(last)).contains("total"), "{last}");

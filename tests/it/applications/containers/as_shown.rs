@@ -107,6 +107,6 @@ fn a_hidden_column_an_encoding_and_bad_lines_each_need_their_flag() {
     let refusal = user.fails("dgt container import t bad.csv");
     let incomplete = run_printed(&user, &refusal, "--rejects rejects-2.csv").failed(5);
     assert_says(&incomplete, "left out 1 row with errors. Correct rejects-2.csv");
-    assert_eq!(user.read("rejects-2.csv"), "id,town,amount\n3,Kiel,many\n");
+    assert_eq!(user.read("rejects-2.csv"), "id,town,amount\n3,Kiel,many");
     assert_eq!(user.ok("dgt container export t"), "id,town,amount\n1,Bonn,1000\n2,Köln,5\n4,Ulm,7\n");
 }

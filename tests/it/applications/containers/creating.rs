@@ -10,12 +10,15 @@ fn a_file_without_a_key_becomes_a_table_once() {
     let march =
         "Kontoauszug\n\nDatum;From;Größe;Betrag\n31.03.2024;007;3;1.234,50 €\n31.03.2024;007;3;1.234,50 €\n";
     user.save("march.csv", march);
-    user.save("bad.csv", format!("{march}01.04.2024;008;drei;5,00-\n"));
+    user.save("bad.csv", format!("{march}01.04.2024;008;3;fünf\n"));
     user.save("april.csv", "Datum;From;Größe;Betrag\n30.04.2024;008;4;5,00-\n");
     let columns = "row_no LONG, datum TIMESTAMP, from STRING, groesse LONG, betrag DECIMAL(18,2), PRIMARY KEY (row_no)\n";
     let head = node.client().head();
     assert_eq!(user.ok("dgt container import t march.csv --create --dry-run"), columns);
-    user.refused("dgt container import t bad.csv --create", "line 6, groesse: \"drei\" is not a valid LONG");
+    user.refused(
+        "dgt container import t bad.csv --create",
+        "betrag looks like a DECIMAL(18,2), except for \"fünf\" in line 6",
+    );
     user.refused("dgt container import t march.csv", "--create");
     assert_eq!(node.client().head(), head);
 
@@ -54,7 +57,7 @@ fn a_doubtful_number_or_date_writes_nothing() {
         ("id;price\n1;1,200\n2;3,400\n3;15,000\n4;2.5\n", "--decimal comma"),
         ("id;ts\n1;01.02.2024\n2;01.03.2024\n3;01.04.2024\n4;01.13.2024\n", "--dates dmy"),
         ("id,qty\n1,N/A\n", "--null 'N/A'"),
-        ("id,Größe,Farbe\n1,2,3\n", "\"Größe\", \"Farbe\""),
+        ("id,Größe,Farbe\n1,2,3\n", "--ignore 'Größe' --ignore Farbe"),
         ("id,qty,price\n1,1.200,\"3,50\"\n", "--decimal comma"),
     ] {
         user.save("t.csv", file);

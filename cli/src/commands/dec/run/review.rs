@@ -14,13 +14,23 @@ use super::file::RunList;
 use super::left_out;
 use super::progress::Progress;
 use super::reused_ids::ReusedIds;
-use super::spellings::{self, SpellingFault};
+use super::spellings;
 use super::wording::{NAMED, counted, refusal};
 use crate::ask::{NoDoubt, tell, warn};
 use crate::commands::dec::wallet::Wallet;
 use crate::outcome::{RefusalCode, Report};
 use crate::output::{command_with, printable};
 use crate::parties::names::with_names;
+
+/// The flags that the message of a bad line can offer.
+const LINE_FLAGS: [&str; 6] = [
+    "--decimal point",
+    "--decimal comma",
+    "--totals skip",
+    "--totals keep",
+    "--separator comma",
+    "--ids-as-read",
+];
 
 /// A payable run, whose figures the user has been shown.
 pub(super) struct Review<'a> {
@@ -161,13 +171,27 @@ pub(super) fn refuse_lines(faults: Vec<LineFault>) -> Error {
     refuse_with(faults, &[], Vec::new())
 }
 
+/// The whole command for each flag that resolves all bad lines.
+fn commands_for(faults: &[LineFault]) -> Vec<String> {
+    let is_named =
+        |flag: &&str| !faults.is_empty() && faults.iter().all(|fault| fault.message.contains(flag));
+    let command = |flag: &str| format!("  {}", command_with(&flag.split(' ').collect::<Vec<_>>()));
+    let mut lines: Vec<String> = LINE_FLAGS.into_iter().filter(is_named).map(command).collect();
+    match lines.len() {
+        0 => {}
+        1 => lines.insert(0, "if the file is right as it is, run:".to_owned()),
+        _ => lines.insert(0, "if the file is right as it is, run one of:".to_owned()),
+    }
+    lines
+}
+
 fn refuse(
     wallet: &Wallet<'_>,
     library: &Library,
     id: &Label,
     list: &RunList,
     plan: &RunPlan,
-    respelled: &[SpellingFault],
+    respelled: &[LineFault],
     reused: &ReusedIds,
 ) -> Error {
     // Without its bad lines, the list is not the one that the user means.
@@ -215,12 +239,7 @@ fn refuse(
     }
     hints.extend(reused.next_steps());
     let mut faults: Vec<LineFault> = list.faults.iter().cloned().chain(faults_in(list, plan)).collect();
-    let has_only_spellings = plan.payable && faults.is_empty() && reused.paid == 0;
-    if has_only_spellings && respelled.iter().all(|spelling| !spelling.is_paid) {
-        hints.push("if these ids are right as they are, run:".to_owned());
-        hints.push(format!("  {}", command_with(&["--ids-as-read"])));
-    }
-    faults.extend(respelled.iter().map(|spelling| spelling.fault.clone()));
+    faults.extend_from_slice(respelled);
     report.failing(refuse_with(faults, &problems, hints))
 }
 
@@ -250,6 +269,7 @@ fn refuse_with(mut faults: Vec<LineFault>, problems: &[RunProblem], hints: Vec<S
     let report = Report::default().with("bad_lines", Value::from_iter(bad_lines)).with("problems", problems);
     let reasons = faults.iter().map(|fault| format!("line {}: {}", fault.line, fault.message));
     let reasons = reasons.chain(problems.iter().map(|problem| problem.message.clone())).chain(hints);
+    let reasons = reasons.chain(commands_for(&faults));
     let mut reasons = reasons.map(|reason| printable(&reason));
     report.failing(match faults.chunk_by(|one, other| one.line == other.line).count() {
         0 => refusal(

@@ -14,15 +14,8 @@ use txfamilies::dec::{Label, RunLine};
 
 use super::file::{MOST_LINES, RunList};
 
-/// A line whose id is used in another spelling.
-pub(super) struct SpellingFault {
-    pub(super) fault: LineFault,
-    /// Whether the other spelling has paid this very payment. Otherwise `--ids-as-read` accepts the line.
-    pub(super) is_paid: bool,
-}
-
 /// At most one fault for each unpaid line. `plan` is the node's plan for `list`.
-pub(super) fn find(library: &Library, list: &RunList, plan: &RunPlan) -> Result<Vec<SpellingFault>> {
+pub(super) fn find(library: &Library, list: &RunList, plan: &RunPlan) -> Result<Vec<LineFault>> {
     let Some(rules) = &list.rules else { return Ok(Vec::new()) };
     let is_finished = plan.payable && plan.parts.iter().all(|part| !part.to_sign);
     if is_finished {
@@ -41,8 +34,7 @@ pub(super) fn find(library: &Library, list: &RunList, plan: &RunPlan) -> Result<
             let is_doubtful = is_used && !rules.takes_as_read && !faults.contains_key(&at);
             if is_paid || is_doubtful {
                 let message = describe(&list.lines[at].tid, &lines[note.index].tid, &note);
-                faults
-                    .insert(at, SpellingFault { fault: LineFault { line: list.rows[at], message }, is_paid });
+                faults.insert(at, LineFault { line: list.rows[at], message });
             }
         }
     }

@@ -15,7 +15,7 @@ fn the_faults_of_the_file_and_of_the_ledger_are_reported_together_with_or_withou
         "Oktober;;",
         "",
         "Konto;Betrag;Beleg",
-        "bob.pub;1,50;good",
+        "bob.pub;2;good",
         "bob.pub;1.234;two ways",
         "bob.pub;6;old",
         "alice.pub;1;to the payer",
