@@ -63,14 +63,18 @@ impl TextEncoding {
     }
 }
 
-/// Shows the text around the first invalid byte as Windows-1252, so that the user can see whether that flag is right.
+/// Shows the word with the first invalid byte as Windows-1252, so that the user can see whether that flag is right.
 fn not_utf8(bytes: &[u8], invalid_at: usize, first_line: u64) -> ImportError {
     let line = first_line + bytes[..invalid_at].iter().filter(|byte| **byte == b'\n').count() as u64;
-    let around = &bytes[invalid_at.saturating_sub(20)..bytes.len().min(invalid_at + 40)];
+    // The rest of the line may have private values.
+    let ends_word = |byte: &u8| byte.is_ascii() && !byte.is_ascii_alphabetic();
+    let start = bytes[..invalid_at].iter().rposition(ends_word).map_or(0, |at| at + 1);
+    let end = bytes[invalid_at..].iter().position(ends_word).map_or(bytes.len(), |at| invalid_at + at);
+    let around = &bytes[start.max(invalid_at.saturating_sub(20))..end.min(invalid_at + 40)];
     let (western, _) = WINDOWS_1252.decode_without_bom_handling(around);
     let reason = format!(
         "line {line} is not UTF-8; save the file as UTF-8, or add --encoding NAME, such as windows-1250 or shift_jis. \
-         Continue with --encoding windows-1252, which is Western European, only if this text is right: {western:?}"
+         Continue with --encoding windows-1252, which is Western European, only if this word is right: {western:?}"
     );
     ImportError::needs(reason, [["--encoding", "windows-1252"]])
 }

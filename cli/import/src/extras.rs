@@ -21,6 +21,10 @@ enum Extra {
     Total,
     /// It has the label of a total, but no sum. The label could also be a company's name.
     Labelled,
+    /// It has the sums of the lines above, but no label.
+    Sums,
+    /// Like `Sums`, but a later total contradicts that.
+    Doubtful,
     Note,
 }
 
@@ -34,6 +38,10 @@ pub(crate) struct ExtraWatch {
     sums_below_first: ColumnSums,
     /// The latest line with numbers, if it would be a total as the last one.
     last_total: Option<u64>,
+    /// The latest line, if its label is like `Transactions Total`.
+    last_label: Option<u64>,
+    /// The lines that are [`Extra::Sums`].
+    unlabelled: Vec<u64>,
     /// The latest line, if it would be a note as the last one.
     last_note: Option<u64>,
     /// The number of filled cells in the latest row, and the fewest in any.
@@ -59,23 +67,33 @@ impl ExtraWatch {
         if let Some(extra) = certain_extra(layout, record, label, evidence) {
             self.found.insert(record.line, extra);
             self.sums.begin_group();
+            if extra == Extra::Sums {
+                self.unlabelled.push(record.line);
+            }
             self.last_note = None;
             if extra != Extra::Note {
-                self.last_total = None;
+                (self.last_total, self.last_label) = (None, None);
             }
             return;
         }
         let filled_cells = filled(record).count();
         let is_labelled = label.is_some_and(is_only_total);
-        if is_labelled {
+        if is_labelled || (label.is_some() && evidence == SumEvidence::Faint) {
             self.found.insert(record.line, Extra::Labelled);
         }
+        if is_labelled {
+            // This total may fail to add up only because those lines are rows.
+            for line in self.unlabelled.drain(..) {
+                self.found.insert(line, Extra::Doubtful);
+            }
+        }
+        self.last_label = label.is_some_and(ends_with_total).then_some(record.line);
         if !numbers.is_empty() || label.is_some() {
             // Beside a text, a short number may only count the lines: 1, 2, 3.
             let is_odd = filled_cells == numbers.len() || numbers.iter().any(LineNumber::is_long);
             let has_gap = filled_cells < self.last_filled;
             let needed = if is_odd && has_gap { SumEvidence::Fair } else { SumEvidence::Strong };
-            let is_total = is_labelled || evidence >= needed || label.is_some_and(ends_with_total);
+            let is_total = is_labelled || evidence >= needed;
             self.last_total = is_total.then_some(record.line);
         }
         let is_alone = filled_cells == 1 && self.fewest_filled.is_some_and(|fewest| fewest > 1);
@@ -102,6 +120,7 @@ impl ExtraWatch {
                 self.found.insert(*line, Extra::Total);
             }
         }
+        self.found.extend(self.last_label.map(|line| (line, Extra::Labelled)));
         self.found.extend(self.last_total.map(|line| (line, Extra::Total)));
         self.found.extend(self.last_note.map(|line| (line, Extra::Note)));
         let extras = ExtraLines { lines: self.found, skips: options.totals == Some(TotalLines::Skip) };
@@ -118,7 +137,7 @@ impl ExtraWatch {
             reasons.push(format!("and {} more such lines", bad.len() - NAMED_LINES));
         }
         let mut choices = vec![["--totals", "skip"], ["--totals", "keep"]];
-        if bad.iter().any(|(_, extra)| **extra == Extra::Labelled) {
+        if bad.iter().any(|(_, extra)| matches!(extra, Extra::Labelled | Extra::Doubtful)) {
             choices.remove(0);
         }
         Err(ImportError::needs(reasons.join("\n"), choices))
@@ -142,8 +161,13 @@ fn certain_extra(
             layout.imported_cells(record).any(|cell| !cell.is_total && !cell.is_formula && is_value(cell));
         return Some(if has_own_value { Extra::Total } else { Extra::Declared });
     }
-    let needed = if label.is_some() { SumEvidence::Weak } else { SumEvidence::Certain };
-    (evidence >= needed).then_some(Extra::Total)
+    let is_plain = |text: &str| is_only_total(text) || ends_with_total(text);
+    let is_total = match label {
+        Some(label) => evidence >= if is_plain(label) { SumEvidence::Faint } else { SumEvidence::Weak },
+        // A pivot table has the label in a later column.
+        None => evidence >= SumEvidence::Weak && filled(record).any(|cell| ends_with_total(cell.text.trim())),
+    };
+    if is_total { Some(Extra::Total) } else { (evidence == SumEvidence::Certain).then_some(Extra::Sums) }
 }
 
 impl ExtraLines {
@@ -158,8 +182,8 @@ impl ExtraLines {
     pub(crate) fn is_skipped(&self, line: u64) -> bool {
         match self.lines.get(&line) {
             Some(Extra::Declared) => true,
-            Some(Extra::Total | Extra::Note) => self.skips,
-            Some(Extra::Labelled) | None => false,
+            Some(Extra::Total | Extra::Sums | Extra::Note) => self.skips,
+            Some(Extra::Labelled | Extra::Doubtful) | None => false,
         }
     }
 
@@ -188,12 +212,16 @@ impl ExtraLines {
 impl Extra {
     fn problem(self) -> &'static str {
         match self {
-            Self::Declared | Self::Total => {
+            Self::Declared | Self::Total | Self::Sums => {
                 "this is a total of other lines; add --totals skip, or --totals keep to store it as a row"
             }
             Self::Labelled => {
                 "this is labelled as a total, but is not the sum of the lines above; delete the line, or add --totals \
                  keep to store it as a row"
+            }
+            Self::Doubtful => {
+                "this is the sum of the lines above, but may be a row; delete the totals, or add --totals keep to store \
+                 them as rows"
             }
             Self::Note => {
                 "this is a note below the table; add --totals skip, or --totals keep to read it as a row"

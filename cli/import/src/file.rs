@@ -122,12 +122,8 @@ impl<'a> TableFile<'a> {
 
     /// The file's columns, if these texts are their headings.
     pub(crate) fn headings<'t>(&self, texts: impl IntoIterator<Item = &'t String>) -> Vec<Heading> {
-        let heading = |(at, text): (usize, &String)| Heading {
-            // The start of a long cell is enough to see that it is no name.
-            text: text[..text.floor_char_boundary(1_024)].to_owned(),
-            at,
-            is_hidden: self.hidden_columns.contains(&at),
-        };
+        let heading =
+            |(at, text): (usize, &String)| Heading::new(text, at, self.hidden_columns.contains(&at));
         texts.into_iter().enumerate().map(heading).collect()
     }
 

@@ -13,7 +13,7 @@ const FOOTNOTE_LINES: usize = 30;
 const SENTENCE_WORDS: usize = 5;
 
 /// Marks the last records if they follow an empty line, have nothing but a text each, and one of them reads like a
-/// remark. `width` is that of the table, or `None` to mark nothing. `end` gives the last line of a record.
+/// remark, or is a phrase unlike any earlier row. `width` is that of the table, or `None` to mark nothing. `end` gives the last line of a record.
 pub(crate) fn marked(
     records: impl Iterator<Item = Result<CsvRecord, ImportError>>,
     width: Option<usize>,
@@ -21,6 +21,7 @@ pub(crate) fn marked(
 ) -> impl Iterator<Item = Result<CsvRecord, ImportError>> {
     let mut records = records.peekable();
     let mut ahead = VecDeque::new();
+    let mut has_lone_text = false;
     iter::from_fn(move || {
         if let Some(record) = ahead.pop_front() {
             return Some(Ok(record));
@@ -29,10 +30,15 @@ pub(crate) fn marked(
         let (Ok(row), Some(width)) = (&record, width) else { return Some(record) };
         let is_text =
             |it: &CsvRecord| is_remark(it, width) || (filled(it).count() == 1 && !filled(it).any(is_value));
+        has_lone_text = has_lone_text || (filled(row).count() == 1 && is_text(row));
         if matches!(records.peek(), Some(Ok(next)) if next.line > row.line + 1 && next.line > end(row) + 1) {
             let texts = iter::from_fn(|| records.next_if(|it| it.as_ref().is_ok_and(is_text))?.ok());
             ahead.extend(texts.take(FOOTNOTE_LINES));
-            if records.peek().is_none() && ahead.iter().flat_map(filled).any(|it| is_prose(it.text.trim())) {
+            let has_prose = ahead.iter().flat_map(filled).any(|cell| is_prose(cell.text.trim()));
+            let has_phrase =
+                ahead.iter().flat_map(filled).any(|cell| cell.text.split_whitespace().count() >= 3);
+            has_lone_text |= records.peek().is_some() && !ahead.is_empty();
+            if records.peek().is_none() && (has_prose || (has_phrase && !has_lone_text)) {
                 ahead.iter_mut().for_each(|it| it.is_footnote = true);
             }
         }

@@ -82,7 +82,7 @@ impl CsvHeader {
                     (Ok(at), None) => (start, at),
                     (Err(error), None) | (Ok(_), Some(error)) => return Err(error),
                     // Either may be the cause of the other.
-                    (Err(error), Some(ambiguity)) => return Err(error.and(ambiguity)),
+                    (Err(error), Some(ambiguity)) => return Err(error.and(&ambiguity)),
                 }
             }
         };
@@ -250,14 +250,16 @@ impl FileStart {
         };
         match (1..lines.len().min(TITLE_LINES + 1)).find(is_rival) {
             Some(rival) => {
+                let is_wider = lines[rival].filled_width() > lines[0].filled_width();
                 let [first, rival] = [lines[0].line, lines[rival].line];
+                let likelier_first = if is_wider { [rival, first] } else { [first, rival] };
                 let reason = format!(
                     "the header may be line {first} or line {rival}. Choose with --header-line {first} or \
                      --header-line {rival}. The lines above the header are skipped"
                 );
                 Err(ImportError::needs(
                     reason,
-                    [first, rival].map(|line| ["--header-line".to_owned(), line.to_string()]),
+                    likelier_first.map(|line| ["--header-line".to_owned(), line.to_string()]),
                 ))
             }
             None => Ok(at),

@@ -16,9 +16,18 @@ pub(crate) struct Heading {
     pub(crate) at: usize,
     /// Whether the sheet hides the column.
     pub(crate) is_hidden: bool,
+    /// The other spellings that a flag may use.
+    folded: String,
+    as_name: String,
 }
 
 impl Heading {
+    pub(crate) fn new(text: &str, at: usize, is_hidden: bool) -> Self {
+        // The start of a long cell is enough to see that it is no name.
+        let text = &text[..text.floor_char_boundary(1_024)];
+        Self { text: text.to_owned(), at, is_hidden, folded: folded(text), as_name: words(text).join("_") }
+    }
+
     pub(crate) fn is_empty(&self) -> bool {
         self.text.trim().is_empty()
     }
@@ -32,9 +41,13 @@ impl Heading {
     /// Whether the argument of a flag means this column: by its heading, by the name that a container's column would get,
     /// or by its letters.
     pub(crate) fn is_named_by(&self, argument: &str) -> bool {
-        folded(argument) == folded(&self.text)
-            || (!argument.is_empty() && words(&self.text).join("_") == argument)
-            || (argument.contains(':') && argument.eq_ignore_ascii_case(&self.letters()))
+        (!argument.is_empty() && self.as_name == argument)
+            || self.has_letters(argument)
+            || folded(argument) == self.folded
+    }
+
+    pub(crate) fn has_letters(&self, argument: &str) -> bool {
+        argument.contains(':') && argument.eq_ignore_ascii_case(&self.letters())
     }
 
     pub(crate) fn is_ignored(&self, options: &CsvOptions) -> bool {
@@ -49,7 +62,7 @@ impl Heading {
     /// An argument that means this column, and none of `others`.
     pub(crate) fn argument<'a>(&self, others: impl IntoIterator<Item = &'a Self>) -> String {
         let text = self.text.trim();
-        let is_handy = !text.is_empty() && text.len() <= ARGUMENT_BYTES && !text.contains(char::is_control);
+        let is_handy = !text.is_empty() && text.len() <= ARGUMENT_BYTES && text.chars().all(is_printable);
         let is_shared = others.into_iter().any(|other| other.at != self.at && other.is_named_by(text));
         if is_handy && !is_shared { text.to_owned() } else { self.letters() }
     }
@@ -63,6 +76,11 @@ impl Heading {
         };
         if self.is_hidden { format!("{name} (hidden)") } else { name }
     }
+}
+
+/// A printed command has an escape in place of any other character.
+fn is_printable(letter: char) -> bool {
+    letter.is_ascii_graphic() || letter.escape_debug().len() == 1
 }
 
 /// Normalizes a heading, so that `Meter ID` matches `meter_id`.

@@ -271,7 +271,7 @@ fn typed_columns(
         };
         typed.push(Column::new(name.clone(), kind));
     }
-    match questions.into_iter().reduce(ImportError::and) {
+    match questions.into_iter().reduce(|all, next| all.and(&next)) {
         Some(error) => Err(error),
         None => Ok(typed),
     }

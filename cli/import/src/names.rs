@@ -134,6 +134,11 @@ pub(crate) fn checked_uses(
         if !matches!(uses[at], CellUse::Unread | CellUse::Unnamed) {
             continue;
         }
+        if let Some(mapped) = heading.mapped(options)
+            && !columns.iter().any(|column| column.matches(mapped.as_str()))
+        {
+            return Err(format!("--map: {mapped} is not one of the columns {}", listed_names(columns)));
+        }
         if let Ok(wanted) = wanted_name(heading, options)
             && let Some(column) = columns.iter().find(|column| column.matches(&wanted))
         {

@@ -199,6 +199,11 @@ pub(crate) fn narrowed(text: &str) -> Cow<'_, str> {
     if text.is_ascii() { text.into() } else { text.chars().map(narrow).collect() }
 }
 
+/// Whether the text is a number with either decimal sign.
+pub(crate) fn is_number(text: &str) -> bool {
+    DecimalSign::Point.read(text).is_some() || DecimalSign::Comma.read(text).is_some()
+}
+
 pub(crate) fn has_leading_zero(text: &str) -> bool {
     matches!(text.as_bytes(), [b'0', b'0'..=b'9', ..])
 }

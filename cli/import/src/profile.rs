@@ -8,7 +8,7 @@ use txfamilies::container::{ColumnType, DecimalType, Identifier};
 use crate::clues::{CellTally, Clues, NumberReadings};
 use crate::names::words;
 use crate::notation::{Notation, boolean, boolean_word, means_no_value};
-use crate::number::{DecimalSign, WrittenNumber, has_leading_zero, is_digits};
+use crate::number::{WrittenNumber, has_leading_zero, is_digits, is_number};
 use crate::options::CsvOptions;
 use crate::source::ImportError;
 use crate::time::{DateOrder, TimeOptions, looks_like_time};
@@ -358,10 +358,6 @@ fn is_amount(name: &Identifier) -> bool {
     words.iter().any(|word| is_among(word, AMOUNTS))
         && !is_serial(name)
         && !words.last().is_some_and(is_other)
-}
-
-fn is_number(text: &str) -> bool {
-    DecimalSign::Point.read(text).or_else(|| DecimalSign::Comma.read(text)).is_some()
 }
 
 /// `007`, a card number, a telephone number such as `+4930123456`, or `12E4`.

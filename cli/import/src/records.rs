@@ -11,7 +11,7 @@ use txfamilies::container::ColumnType;
 
 use crate::encoding::TextEncoding;
 use crate::limits::{PADDED_CELLS, RECORD_BYTES, WIDEST};
-use crate::number::{DecimalSign, WrittenNumber};
+use crate::number::{DecimalSign, WrittenNumber, is_number};
 use crate::source::ImportError;
 use crate::time::looks_like_time;
 
@@ -133,10 +133,7 @@ impl CsvCell {
 /// Whether the cell is a number or a time, which a heading hardly is.
 pub(crate) fn is_value(cell: &CsvCell) -> bool {
     let text = cell.text.trim();
-    text.len() < 100
-        && (DecimalSign::Point.read(text).is_some()
-            || DecimalSign::Comma.read(text).is_some()
-            || looks_like_time(text))
+    text.len() < 100 && (is_number(text) || looks_like_time(text))
 }
 
 #[derive(Debug)]

@@ -76,7 +76,7 @@ impl ImportError {
     }
 
     /// Reports both errors, with the choices of the first that has any.
-    pub(crate) fn and(self, other: Self) -> Self {
+    pub(crate) fn and(&self, other: &Self) -> Self {
         let choices = if self.choices().is_empty() { other.choices() } else { self.choices() };
         Self::needs(format!("{self}\n{other}"), choices)
     }

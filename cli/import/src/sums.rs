@@ -35,11 +35,13 @@ pub(crate) struct ColumnSums(Vec<[[Sum; 2]; 2]>);
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum SumEvidence {
     None,
-    /// Enough for a line with the label of a total: one number is a sum.
+    /// Enough beside a label such as `Total`: one number is a sum, if only of one line.
+    Faint,
+    /// Enough beside a label that may also be a name, such as `Total Leeds`: one number is a sum of two lines or more.
     Weak,
     /// Enough for a last line with empty cells: all numbers are sums of two lines or more.
     Fair,
-    /// Enough for any last line: all numbers are sums of three lines or more, or one of several digits is.
+    /// Enough for any last line: one number is a sum of three lines or more. If it has only one digit, all must be sums.
     Strong,
     /// Enough anywhere: all numbers are such sums, and chance hardly gives so many equal digits.
     Certain,
@@ -117,7 +119,8 @@ impl ColumnSums {
                 let Some(reading) = reading else { continue };
                 for sum in sums.iter().filter(|sum| sum.matches(reading, is_labelled)) {
                     lines = lines.max(sum.lines);
-                    has_long_sum |= sum.lines >= 3 && number.is_long();
+                    has_long_sum |= (sum.lines >= 3 && reading.digits >= 2)
+                        || (sum.lines == 2 && reading.significant_digits >= 4);
                     has_unmistakable_sum |= sum.is_unmistakable(reading);
                 }
             }
@@ -131,8 +134,10 @@ impl ColumnSums {
             SumEvidence::Strong
         } else if are_all_sums && most_lines >= 2 {
             SumEvidence::Fair
-        } else if most_lines > 0 {
+        } else if most_lines > 1 {
             SumEvidence::Weak
+        } else if most_lines > 0 {
+            SumEvidence::Faint
         } else {
             SumEvidence::None
         }

@@ -24,9 +24,12 @@ pub(crate) fn total_label(record: &CsvRecord) -> Option<&str> {
     let is_text =
         |text: &&str| text.trim_start_matches(['*', '=', '-', ' ']).starts_with(char::is_alphabetic);
     let label = filled(record).map(|cell| cell.text.trim()).find(is_text).filter(|text| text.len() < 80)?;
-    let has_word = IDEOGRAPHIC_TOTALS.iter().any(|word| label.contains(word))
-        || words(label).iter().any(|word| is_among(word, TOTALS));
-    (has_word && filled(record).any(is_value)).then_some(label)
+    (has_total_word(label) && filled(record).any(is_value)).then_some(label)
+}
+
+pub(crate) fn has_total_word(text: &str) -> bool {
+    let has_ideographs = !text.is_ascii() && IDEOGRAPHIC_TOTALS.iter().any(|word| text.contains(word));
+    has_ideographs || words(text).iter().any(|word| is_among(word, TOTALS))
 }
 
 /// Whether a text is like `Transactions Total`. A company's name may begin with such a word, but hardly ends with it.

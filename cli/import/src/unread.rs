@@ -77,9 +77,19 @@ impl<'h> UnreadColumns<'h> {
         text
     }
 
-    /// The flags that ignore these columns, and no other.
-    pub(crate) fn flags(&self) -> Vec<String> {
-        let is_unread = |heading: &Heading| self.columns.iter().any(|column| column.heading.at == heading.at);
+    /// The visible columns whose first value passes the test.
+    pub(crate) fn beginning_with(&self, fits: impl Fn(&str) -> bool) -> Vec<&'h Heading> {
+        let visible = self.columns.iter().filter(|column| !column.heading.is_hidden);
+        let fitting = visible.filter(|column| column.values.first().is_some_and(|(text, _)| fits(text)));
+        fitting.map(|column| column.heading).collect()
+    }
+
+    /// The flags that ignore these columns, except for those in `read`.
+    pub(crate) fn flags(&self, read: &[&Heading]) -> Vec<String> {
+        let is_read = |heading: &Heading| read.iter().any(|other| other.at == heading.at);
+        let ignored: Vec<_> =
+            self.columns.iter().map(|column| column.heading).filter(|heading| !is_read(heading)).collect();
+        let is_unread = |heading: &Heading| ignored.iter().any(|other| other.at == heading.at);
         let others: Vec<_> = self
             .header
             .headings
@@ -87,7 +97,7 @@ impl<'h> UnreadColumns<'h> {
             .filter(|heading| !heading.is_empty() && !is_unread(heading))
             .collect();
         let mut arguments: Vec<_> =
-            self.columns.iter().map(|column| column.heading.argument(others.iter().copied())).collect();
+            ignored.iter().map(|heading| heading.argument(others.iter().copied())).collect();
         arguments.dedup();
         arguments.into_iter().flat_map(|argument| ["--ignore".to_owned(), argument]).collect()
     }
@@ -97,7 +107,7 @@ impl<'h> UnreadColumns<'h> {
         if self.is_empty() {
             return Ok(());
         }
-        Err(ImportError::needs(format!("{}\n{explanation}", self.describe()), [self.flags()]))
+        Err(ImportError::needs(format!("{}\n{explanation}", self.describe()), [self.flags(&[])]))
     }
 }
 

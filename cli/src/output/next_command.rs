@@ -81,6 +81,7 @@ fn without_secrets(arguments: &[String]) -> Vec<String> {
 fn public_value(flag: &str, value: &str) -> String {
     match flag {
         "--url" => without_password(value),
+        "--fallback" => value.split(',').map(without_password).collect::<Vec<_>>().join(","),
         // The value may be the key itself, given in place of its path.
         "--key" if !Path::new(value).exists() => "KEY_FILE".to_owned(),
         _ => value.to_owned(),
@@ -122,6 +123,7 @@ mod tests {
             extended("run --url https://ann:se=cret@node --key 0123abcd", &flags),
             r"dgt run --url https://node --key KEY_FILE --ignore '\u{1b}[2J'"
         );
+        assert_eq!(extended("run --fallback a:secret@one,b:secret@two", &[]), "dgt run --fallback 'one,two'");
         assert_eq!(extended("run --url=ann:secret@node", &[]), "dgt run '--url=node'");
     }
 }

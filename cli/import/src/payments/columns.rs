@@ -7,8 +7,8 @@ use crate::header::{CsvHeader, first_records};
 use crate::heading::{Heading, folded};
 use crate::layout::FileLayout;
 use crate::limits::FileLimits;
-use crate::names::{CellUse, words};
-use crate::number::{currency_in, is_currency};
+use crate::names::{CellUse, check_named, words};
+use crate::number::{currency_in, is_currency, is_number};
 use crate::options::CsvOptions;
 use crate::records::{CsvCell, CsvRecord, is_value};
 use crate::source::ImportError;
@@ -86,6 +86,7 @@ impl PaymentColumns {
             CsvHeader::find(file, None, options)?
         };
         header.check()?;
+        check_named(&header.headings, options.mapped.iter().map(|(heading, _)| heading))?;
         // The user has written the names in --columns, and so knows of each column.
         let first_use = |heading: &Heading| {
             if heading.is_ignored(options) || header.record.is_none() {
@@ -135,6 +136,10 @@ impl PaymentColumns {
         self.positions.map(|at| record.cells.get(at).cloned().unwrap_or_default())
     }
 
+    pub(super) fn has_currencies(&self) -> bool {
+        self.currency.is_some()
+    }
+
     /// The text in the record's column of currencies, if it has one.
     pub(super) fn currency<'r>(&self, record: &'r CsvRecord) -> Option<&'r str> {
         Some(record.cells.get(self.currency?)?.text.trim()).filter(|text| !text.is_empty())
@@ -160,7 +165,13 @@ impl Role {
             None if is_mapped || heading.is_hidden || heading.is_empty() => false,
             None => is_among(&gist(&heading.text), self.headings) && !heading.is_ignored(options),
         };
-        headings.iter().filter(fits).collect()
+        let mut found: Vec<_> = headings.iter().filter(fits).collect();
+        let is_lettered =
+            |heading: &&Heading| options.mapped.iter().any(|(argument, _)| heading.has_letters(argument));
+        if found.iter().any(is_lettered) {
+            found.retain(is_lettered);
+        }
+        found
     }
 
     /// Why the role has no column, unless it has exactly one candidate.
@@ -201,31 +212,34 @@ fn describe_roles(candidates: &Candidates<'_>) -> String {
 /// Reports all missing and ambiguous columns at once, with the unread ones, so that one further command is enough.
 fn refuse_roles(header: &CsvHeader, candidates: &Candidates<'_>, unread: &UnreadColumns<'_>) -> ImportError {
     let mut lines = Vec::new();
-    let mut choices = vec![Vec::new()];
+    // Each choice has the flags so far, and the columns that they name.
+    let mut choices: Vec<(Vec<String>, Vec<&Heading>)> = vec![Default::default()];
     for (role, found) in ROLES.iter().zip(candidates) {
         let Some(problem) = role.problem(found) else { continue };
         lines.push(problem);
-        let mut arguments: Vec<_> = found.iter().map(|heading| heading.argument(&header.headings)).collect();
-        if arguments.is_empty() || arguments.len() * choices.len() > MOST_CHOICES {
-            arguments = vec!["HEADING".to_owned()];
+        let fits = |text: &str| role.name != "amount" || is_number(text);
+        let possible = if found.is_empty() { unread.beginning_with(fits) } else { found.clone() };
+        let mut longer = Vec::new();
+        for (flags, read) in &choices {
+            for heading in possible.iter().filter(|heading| read.iter().all(|other| other.at != heading.at)) {
+                let mapping =
+                    ["--map".to_owned(), format!("{}={}", heading.argument(&header.headings), role.name)];
+                longer.push(([flags, &mapping[..]].concat(), [read, &[*heading][..]].concat()));
+            }
         }
-        let with_each = |earlier: &Vec<String>| -> Vec<_> {
-            let with = |argument| {
-                [&earlier[..], &["--map".to_owned(), format!("{argument}={}", role.name)]].concat()
-            };
-            arguments.iter().map(with).collect()
-        };
-        choices = choices.iter().flat_map(with_each).collect();
+        if (1..=MOST_CHOICES).contains(&longer.len()) {
+            choices = longer;
+        } else {
+            let placeholder = ["--map".to_owned(), format!("HEADING={}", role.name)];
+            choices.iter_mut().for_each(|(flags, _)| flags.extend(placeholder.clone()));
+        }
     }
     lines.extend(Some(describe_roles(candidates)).filter(|understood| !understood.is_empty()));
     if !unread.is_empty() {
         lines.extend([unread.describe(), UNREAD_ADVICE.to_owned()]);
     }
-    let ignoring = unread.flags();
-    ImportError::needs(
-        lines.join("\n"),
-        choices.into_iter().map(|mapping| [mapping, ignoring.clone()].concat()),
-    )
+    let choices = choices.into_iter().map(|(flags, read)| [flags, unread.flags(&read)].concat());
+    ImportError::needs(lines.join("\n"), choices)
 }
 
 /// Only counts the lines, so that a list that is too long is refused at once.

@@ -12,6 +12,7 @@ mod totals;
 
 use std::collections::BTreeMap;
 use std::io::{Read, Seek};
+use std::mem;
 
 use txfamilies::dec::Decimal;
 
@@ -20,18 +21,18 @@ use self::cells::CellAmount;
 use self::columns::PaymentColumns;
 use self::shifted::CutAmounts;
 pub use self::spellings::other_spellings;
-use self::spellings::without_leading_zeros;
-use self::totals::{RunningSums, TotalCheck, has_total_word, lacks_payment, may_be_label};
+use self::spellings::{rounded_ids, without_leading_zeros};
+use self::totals::{RunningSums, TotalCheck, is_total_word, lacks_payment, may_be_label};
 use crate::clues::{Clues, number_readings};
 use crate::file::TableFile;
 use crate::header::filled;
 use crate::limits::FileLimits;
-use crate::number::{DecimalSign, is_currency};
+use crate::number::{DecimalSign, is_currency, is_number};
 use crate::options::CsvOptions;
 use crate::records::{CsvCell, CsvRecord, is_value};
 use crate::separator;
 use crate::source::{ImportError, quoted};
-use crate::totals::{TotalLines, total_label};
+use crate::totals::{TotalLines, ends_with_total, is_only_total, total_label};
 use crate::units::may_be_same_currency;
 
 const MAY_BE_TOTAL: &str =
@@ -109,6 +110,8 @@ struct ListReader<'a> {
     /// The first decimal sign that an amount has shown, and its line.
     first_sign: Option<(DecimalSign, u64)>,
     first_currency: Option<(String, u64)>,
+    /// The lines whose cell in the column of currencies is empty.
+    without_currency: Vec<u64>,
 }
 
 impl<'a> ListReader<'a> {
@@ -129,6 +132,7 @@ impl<'a> ListReader<'a> {
             ids: BTreeMap::new(),
             first_sign: None,
             first_currency: None,
+            without_currency: Vec::new(),
         };
         let header = &columns.layout.header;
         header.above.iter().for_each(|record| reader.check_title(record));
@@ -138,16 +142,32 @@ impl<'a> ListReader<'a> {
         for record in columns.layout.records(file)? {
             reader.add(&record?);
         }
-        if let Some(line) = reader.last_total {
-            reader.fault(line, MAY_BE_TOTAL);
-        }
-        let Self { mut list, cut_amounts, amounts, .. } = reader;
-        list.faults.extend(cut_amounts.faults(columns));
-        list.faults.sort_by_key(|fault| fault.line);
+        let (list, amounts) = reader.finish();
         if list.rows.is_empty() && list.faults.is_empty() {
             return Err("the file has no payments below its header".to_owned().into());
         }
         Ok((list, amounts))
+    }
+
+    /// Adds the faults that only the whole file shows.
+    fn finish(mut self) -> (PaymentList, Clues) {
+        if let Some(line) = self.last_total {
+            self.fault(line, MAY_BE_TOTAL);
+        }
+        if let Some((currency, first)) = self.first_currency.take() {
+            for line in mem::take(&mut self.without_currency) {
+                self.fault(
+                    line,
+                    format!("the currency is missing, but line {first} has {}", quoted(&currency)),
+                );
+            }
+        }
+        self.list.faults.extend(self.cut_amounts.faults(self.columns));
+        if !self.options.takes_ids_as_read {
+            self.list.faults.extend(rounded_ids(&self.list.rows));
+        }
+        self.list.faults.sort_by_key(|fault| fault.line);
+        (self.list, self.amounts)
     }
 
     fn fault(&mut self, line: u64, message: impl Into<String>) {
@@ -161,8 +181,8 @@ impl<'a> ListReader<'a> {
     /// A payment above the header would be skipped as a title.
     fn check_title(&mut self, record: &CsvRecord) {
         let [payee, amount, id] = self.columns.cells(record);
-        let has_payment = [payee, id].iter().all(|cell| !cell.text.trim().is_empty())
-            && cells::amount(&amount, self.options).is_ok();
+        let has_both = [&payee, &id].iter().all(|cell| !cell.text.trim().is_empty());
+        let has_payment = is_number(amount.text.trim()) && (has_both || !may_be_label(&payee));
         if has_payment && let Some(header) = &self.columns.layout.header.record {
             let fix = format!("move it below the header, or skip it with --header-line {}", header.line);
             self.fault(record.line, format!("this could be a payment, but is above the header; {fix}"));
@@ -201,14 +221,23 @@ impl<'a> ListReader<'a> {
             self.amounts.add_number(amount_cell.text.trim(), format_args!("line {line}"), &readings, None);
         }
         let label = total_label(record);
-        let is_named_total = amount_cell.is_total || label.is_some();
-        let is_long_sum = may_be_label(&payee) && self.sums.is_long_sum(units);
-        let is_bare_total = is_long_sum || (filled(record).all(is_value) && self.sums.is_sum(units));
-        if lacks_payment(label, &payee, &id) && (is_named_total || is_bare_total) {
+        let summed = self.sums.summed_payments(units);
+        // Elsewhere, a word for a total may be part of a name whose payee and id were forgotten.
+        let is_clear = |label: &str| {
+            is_only_total(label)
+                || ends_with_total(label)
+                || [&payee, &id].iter().any(|cell| cell.text.trim() == label)
+        };
+        let is_sum = summed >= 3 || (summed == 2 && (label.is_some() || filled(record).all(is_value)));
+        if lacks_payment(label, &payee, &id) && (is_sum || label.is_some_and(is_clear)) {
             return self.add_total(line, &amount_cell, units);
         }
-        if is_long_sum && [&payee, &id].iter().any(|cell| cell.text.trim().is_empty()) {
-            return self.add_unknown_total(line, &amount_cell, units);
+        if may_be_label(&payee) && [&payee, &id].iter().any(|cell| cell.text.trim().is_empty()) {
+            if amount_cell.is_total {
+                return self.add_total(line, &amount_cell, units);
+            } else if summed >= 2 {
+                return self.add_unknown_total(line, &amount_cell, units);
+            }
         }
         if let Some(flaw) = &record.flaw {
             self.sums.add(None);
@@ -217,10 +246,12 @@ impl<'a> ListReader<'a> {
         self.sums.add(units);
         if self.options.format.totals != Some(TotalLines::Keep) {
             self.last_total = None;
-            if amount_cell.is_total || has_total_word(label, &payee, &id) {
+            if amount_cell.is_total || is_total_word(&payee) || is_total_word(&id) {
                 return self.fault(line, MAY_BE_TOTAL);
             }
-            self.last_total = is_long_sum.then_some(line);
+            if summed >= 3 && (may_be_label(&payee) || may_be_label(&id)) {
+                self.last_total = Some(line);
+            }
         }
         if self.columns.layout.header.separator == b',' && self.options.format.separator.is_none() {
             self.cut_amounts.add(record, self.columns);
@@ -315,6 +346,9 @@ impl<'a> ListReader<'a> {
         }
         let currencies =
             [self.columns.heading_currency, amount.unit.as_deref(), self.columns.currency(record)];
+        if self.columns.has_currencies() && currencies == [None; 3] {
+            self.without_currency.push(record.line);
+        }
         for currency in currencies.into_iter().flatten() {
             let coin = &self.options.coin;
             if is_currency(coin) && !may_be_same_currency(coin, currency) {

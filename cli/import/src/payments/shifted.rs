@@ -42,21 +42,24 @@ fn has_payment<'t>(cells: &(impl Iterator<Item = &'t str> + Clone), columns: &Pa
 /// But `750,125` may as well be an amount and its tax, so the other lines decide.
 #[derive(Default)]
 pub(super) struct CutAmounts {
-    /// Each with whether its second part would be a transfer id with decimals.
+    /// Each with whether its second part has decimals, as in `1,234.50`.
     suspects: Vec<(LineFault, bool)>,
     /// Whether a line that is not suspect has a number after its amount, and whether one has text there.
     has_number_next: bool,
     has_text_next: bool,
+    has_empty_next: bool,
     has_empty_last_cell: bool,
 }
 
 impl CutAmounts {
     pub(super) fn add(&mut self, record: &CsvRecord, columns: &PaymentColumns) {
-        let [_, at, id_at] = columns.positions;
+        let [_, at, _] = columns.positions;
         let Some([amount, next]) = record.cells.get(at..at + 2) else { return };
         self.has_empty_last_cell |= record.filled_width() < columns.layout.uses.len();
         let Some(joined) = joined_number(amount, next) else {
-            if !next.text.trim().is_empty() && !(self.has_number_next && self.has_text_next) {
+            if next.text.trim().is_empty() {
+                self.has_empty_next = true;
+            } else if !(self.has_number_next && self.has_text_next) {
                 let is_number = is_value(next);
                 self.has_number_next |= is_number;
                 self.has_text_next |= !is_number;
@@ -69,17 +72,20 @@ impl CutAmounts {
             quoted(amount.text.trim()),
             quoted(&joined)
         );
-        self.suspects
-            .push((LineFault { line: record.line, message }, id_at == at + 1 && next.text.contains('.')));
+        self.suspects.push((LineFault { line: record.line, message }, next.text.contains('.')));
     }
 
     pub(super) fn faults(self, columns: &PaymentColumns) -> Vec<LineFault> {
-        if self.has_number_next {
+        let is_next_for_numbers =
+            self.has_number_next && !self.has_text_next && !(self.has_empty_next && self.has_empty_last_cell);
+        let [_, at, id_at] = columns.positions;
+        // A line cannot omit its payee or its amount unnoticed, but the rest of an amount can pass for an id.
+        let is_last_needed = columns.positions.contains(&(columns.layout.uses.len() - 1));
+        if is_next_for_numbers || (is_last_needed && id_at != at + 1) {
             return Vec::new();
         }
-        let is_last_needed = columns.positions.contains(&(columns.layout.uses.len() - 1));
         let may_omit_cell = !is_last_needed && (self.has_empty_last_cell || self.has_text_next);
-        let cut = self.suspects.into_iter().filter(|(_, is_odd_id)| may_omit_cell || *is_odd_id);
+        let cut = self.suspects.into_iter().filter(|(_, has_decimals)| may_omit_cell || *has_decimals);
         cut.map(|(fault, _)| fault).collect()
     }
 }

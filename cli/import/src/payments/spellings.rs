@@ -1,30 +1,59 @@
 //! The spellings of a transfer id that is a number. Saving a list in a spreadsheet turns `000123` into `123`, which the
 //! ledger takes for another id.
 
-use crate::number::is_digits;
+use super::{LineFault, PaymentRow};
+use crate::number::{DecimalSign, is_digits};
 
 /// Systems pad their numbers to at most this many digits.
 const PADDED_DIGITS: usize = 20;
-/// The most zeros after the decimals, as in `2027.10`. Programs also write a whole number as `123.0`.
-const TRAILING_ZEROS: usize = 2;
+
+/// A spreadsheet replaces any further digits with zeros.
+const KEPT_DIGITS: usize = 15;
 
 /// The other ways to write the number in `id`. It is empty if the id is no number.
 pub fn other_spellings(id: &str) -> Vec<String> {
-    let (whole, fraction) = id.split_once('.').unwrap_or((id, "0"));
-    let is_number = [whole, fraction].iter().all(|digits| !digits.is_empty() && is_digits(digits));
-    if !is_number || id.len() > PADDED_DIGITS {
-        return Vec::new();
+    let mut spellings = Vec::new();
+    let unsigned = id.strip_prefix('+').unwrap_or(id);
+    let has_only_number = unsigned.bytes().all(|byte| byte.is_ascii_digit() || b".,".contains(&byte));
+    let has_digits_at_ends = !unsigned.starts_with(['.', ',']) && !unsigned.ends_with(['.', ',']);
+    if !has_only_number || !has_digits_at_ends || unsigned.len() > PADDED_DIGITS {
+        return spellings;
     }
-    let (whole, fraction) = (without_leading_zeros(whole), fraction.trim_end_matches('0'));
-    let mut spellings: Vec<_> =
-        (1..=TRAILING_ZEROS).map(|zeros| format!("{whole}.{fraction}{}", "0".repeat(zeros))).collect();
-    if fraction.is_empty() {
-        spellings.extend((whole.len()..=PADDED_DIGITS).map(|width| format!("{whole:0>width$}")));
-    } else {
-        spellings.push(format!("{whole}.{fraction}"));
+    for (sign, mark) in [(DecimalSign::Point, "."), (DecimalSign::Comma, ",")] {
+        let Some(number) = sign.read(unsigned) else { continue };
+        let plain = number.plain();
+        let (whole, fraction) = plain.split_once('.').unwrap_or((&plain, ""));
+        if fraction.is_empty() {
+            spellings.extend((whole.len()..=PADDED_DIGITS).map(|width| format!("{whole:0>width$}")));
+            spellings.extend([format!("+{whole}"), format!("{whole}.0"), format!("{whole}.00")]);
+        } else {
+            spellings.extend(["", "0", "00"].map(|zeros| format!("{whole}{mark}{fraction}{zeros}")));
+        }
     }
+    spellings.sort_unstable();
+    spellings.dedup();
     spellings.retain(|spelling| spelling != id);
     spellings
+}
+
+/// The faults of the ids with more digits than a spreadsheet keeps, if all of them have only zeros beyond those. The
+/// original ids cannot be looked up.
+pub(super) fn rounded_ids(rows: &[PaymentRow]) -> Vec<LineFault> {
+    let mut faults = Vec::new();
+    for PaymentRow { line, id, .. } in rows {
+        let Some(digits) = id.as_deref().filter(|id| id.len() > KEPT_DIGITS && is_digits(id)) else {
+            continue;
+        };
+        if digits.starts_with('0') || digits.trim_end_matches('0').len() > KEPT_DIGITS {
+            return Vec::new();
+        }
+        let message = format!(
+            "the transfer id \"{digits}\" may have lost digits, because a spreadsheet keeps only {KEPT_DIGITS}. If the id \
+             is right as it is, add --ids-as-read"
+        );
+        faults.push(LineFault { line: *line, message });
+    }
+    faults
 }
 
 /// What a spreadsheet leaves of an id of digits. Any other id stays as it is.

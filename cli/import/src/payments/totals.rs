@@ -3,7 +3,7 @@
 use txfamilies::dec::Decimal;
 
 use crate::records::CsvCell;
-use crate::totals::is_only_total;
+use crate::totals::{has_total_word, is_only_total};
 
 /// The sums of the payments so far, in the coin's smallest unit.
 #[derive(Default)]
@@ -11,6 +11,7 @@ pub(super) struct RunningSums {
     all: u64,
     since_last_total: u64,
     payments: u64,
+    payments_since_last_total: u64,
     /// Whether an amount was unreadable, so that no total can be checked.
     has_gap: bool,
 }
@@ -26,23 +27,24 @@ impl RunningSums {
     pub(super) fn add(&mut self, units: Option<u64>) {
         self.has_gap |= units.is_none();
         self.payments += 1;
+        self.payments_since_last_total += 1;
         self.all = self.all.saturating_add(units.unwrap_or(0));
         self.since_last_total = self.since_last_total.saturating_add(units.unwrap_or(0));
     }
 
-    pub(super) fn is_sum(&self, units: Option<u64>) -> bool {
-        units.is_some_and(|units| [self.all, self.since_last_total].contains(&units))
-    }
-
-    /// Whether the amount is the sum of so many payments that chance hardly explains it.
-    pub(super) fn is_long_sum(&self, units: Option<u64>) -> bool {
-        self.payments >= 3 && units == Some(self.all)
+    /// Of how many payments the amount is the sum: of all, of those since the last total, or of none.
+    pub(super) fn summed_payments(&self, units: Option<u64>) -> u64 {
+        match units {
+            Some(units) if units == self.all => self.payments,
+            Some(units) if units == self.since_last_total => self.payments_since_last_total,
+            _ => 0,
+        }
     }
 
     /// Compares a total or a subtotal with the payments above it.
     pub(super) fn check(&mut self, units: Option<u64>, decimals: u8) -> TotalCheck {
-        let is_sum = self.is_sum(units);
-        self.since_last_total = 0;
+        let is_sum = self.summed_payments(units) > 0;
+        (self.since_last_total, self.payments_since_last_total) = (0, 0);
         if is_sum {
             TotalCheck::Matches
         } else if self.has_gap {
@@ -59,9 +61,9 @@ pub(super) fn lacks_payment(label: Option<&str>, payee: &CsvCell, id: &CsvCell) 
         && [payee, id].iter().any(|cell| cell.text.trim().is_empty())
 }
 
-/// Whether the cell could hold the label of a total in any language. Accounts, keys and roles have digits or punctuation.
-pub(super) fn may_be_label(payee: &CsvCell) -> bool {
-    !payee
+/// Whether the cell could hold the label of a total in any language. Accounts, keys, roles and ids have digits or punctuation.
+pub(super) fn may_be_label(cell: &CsvCell) -> bool {
+    !cell
         .text
         .trim()
         .trim_end_matches(':')
@@ -69,7 +71,7 @@ pub(super) fn may_be_label(payee: &CsvCell) -> bool {
 }
 
 /// Whether a payee or a transfer id is nothing but a word such as `Total`.
-pub(super) fn has_total_word(label: Option<&str>, payee: &CsvCell, id: &CsvCell) -> bool {
-    label
-        .is_some_and(|label| is_only_total(label) && [payee, id].iter().any(|cell| cell.text.trim() == label))
+pub(super) fn is_total_word(cell: &CsvCell) -> bool {
+    let text = cell.text.trim();
+    text.starts_with(char::is_alphabetic) && text.len() < 80 && is_only_total(text) && has_total_word(text)
 }

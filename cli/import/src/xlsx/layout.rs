@@ -88,8 +88,8 @@ impl SheetLayout {
     }
 }
 
-/// `size` names the attribute with the height of a row or the width of a column.
+/// `size` names the attribute with the height of a row or the width of a column. Below 0.5, neither shows a character.
 fn is_hidden(element: &BytesStart<'_>, size: &str) -> bool {
     let size = attribute(element, size).and_then(|size| size.parse::<f64>().ok());
-    is_set(element, "hidden") || size == Some(0.0)
+    is_set(element, "hidden") || size.is_some_and(|size| size < 0.5)
 }

@@ -183,14 +183,7 @@ fn choose(
 }
 
 fn needs_sheet(problem: &str, sheets: &[WorksheetPart]) -> ImportError {
-    let choices = sheets.iter().take(MOST_CHOICES).map(|WorksheetPart { name, .. }| {
-        // As a word of its own, such a name would be taken for a flag.
-        if name.starts_with('-') {
-            vec![format!("--sheet={name}")]
-        } else {
-            vec!["--sheet".to_owned(), name.clone()]
-        }
-    });
+    let choices = sheets.iter().take(MOST_CHOICES).map(|sheet| ["--sheet", sheet.name.as_str()]);
     ImportError::needs(format!("{problem}: {}; add --sheet NAME", names(sheets)), choices)
 }
 

@@ -122,8 +122,8 @@ fn the_choices_for_the_columns_of_payments() {
         "Payee,Account,Amount,Invoice,Note\nanna,a,5,R-1,x\n",
         "the payee may be in the column \"Payee\" or \"Account\"",
         &[
-            ("--map Payee=to --ignore Payee --ignore Account --ignore Note", "anna 5 R-1"),
-            ("--map Account=to --ignore Payee --ignore Account --ignore Note", "a 5 R-1"),
+            ("--map Payee=to --ignore Account --ignore Note", "anna 5 R-1"),
+            ("--map Account=to --ignore Payee --ignore Note", "a 5 R-1"),
         ],
     );
     assert_offers(

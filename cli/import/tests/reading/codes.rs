@@ -54,7 +54,7 @@ fn one_code_with_a_letter_makes_the_whole_column_a_string() {
 #[test]
 fn the_spellings_of_a_number_include_each_other() {
     for spellings in [
-        &["123", "0123", "000123", "00000000000000000123", "123.0", "123.00"][..],
+        &["123", "0123", "000123", "00000000000000000123", "123.0", "123.00", "+123"][..],
         &["0", "00", "000000"],
         &["2027.1", "2027.10", "2027.100"],
     ] {
@@ -71,9 +71,25 @@ fn the_spellings_of_a_number_include_each_other() {
             assert!(others.iter().all(|other| other.parse::<f64>() == Ok(number)), "{id}: {others:?}");
         }
     }
+    for (id, earlier) in [("2027,1", "2027,10"), ("4,500", "4500"), ("4.500", "4500")] {
+        assert!(other_spellings(id).contains(&earlier.to_owned()), "{id}");
+    }
     for id in ["", "R-0123", "0123a", "-5", "1 000", "1.2.3", "12.", ".5", "１２３"] {
         assert!(other_spellings(id).is_empty(), "{id}");
     }
+}
+
+#[test]
+fn long_ids_that_a_spreadsheet_has_rounded_are_refused() {
+    let list = |second: &str| format!("to;amount;id\na;5;1234567890123450\nb;7;{second}\n");
+    assert_says(
+        &Payments.refusal(list("1234567890123460"), &[]).reason,
+        "line 2: the transfer id \"1234567890123450\" may",
+    );
+    assert_eq!(
+        Payments.read(list("1234567890123451"), &[]).unwrap(),
+        "a 5 1234567890123450\nb 7 1234567890123451"
+    );
 }
 
 #[test]

@@ -35,7 +35,7 @@ fn a_line_of_sums_is_refused_below_and_above_its_lines() {
 #[test]
 fn a_total_need_not_be_exact() {
     for total in
-        ["Total,,350.36", "Total sales,,350.34", "Toplam,49,350.36", "Total,50,999.00", "Sales total,,1.00"]
+        ["Total,,350.36", "Total sales,,350.34", "Toplam,49,350.36", "Total,50,999.00", "Toplam,49,116.78"]
     {
         SALES.assert_resolved(
             format!("{HEADER}\n{LINES}\n{total}\n"),
@@ -70,6 +70,49 @@ fn a_row_that_is_only_labelled_as_a_total_cannot_be_skipped() {
     let file = format!("{HEADER}\nWest,1,5.00\nTotal,3,20.00\n{LINES}\n");
     let rows = format!("West|1|5.00\nTotal|3|20.00\n{ROWS}");
     SALES.assert_resolved(file, "line 3: this is labelled as a total", &["--totals keep"], &rows);
+}
+
+#[test]
+fn a_row_that_may_be_no_total_is_never_skipped() {
+    for lines in [
+        "Shell,500\nTotal Energies,500\nBP,20\nTotal,1020",
+        "Shell,500\nBP,20\nAir Total,77",
+        "a,10.25\nb,20.50\nc,30.10\nd,60.85\ne,5\nf,7\nTotal,133.70",
+    ] {
+        let file = format!("supplier,amount\n{lines}");
+        let refusal = Container("supplier STRING; amount DOUBLE").refusal(file, &["--totals", "skip"]);
+        assert_eq!(refusal.choices, [["--totals", "keep"]], "{refusal:?}");
+    }
+}
+
+#[test]
+fn subtotals_short_lists_and_notes_are_found_too() {
+    let costs = Container("row_no LONG; team STRING; name STRING; cost DOUBLE");
+    for (extra, words) in [
+        (",All staff,30.75", "line 4: this is a total"),
+        ("North,Total,30.75", "line 4: this is a total"),
+        ("\nPrepared by Jo,,", "line 5: this is a note"),
+        ("\nPrepared by Jo", "line 5: this is a note"),
+    ] {
+        let file = format!("team,name,cost\nNorth,a,10.50\nNorth,b,20.25\n{extra}\n");
+        costs.assert_resolved(file, words, &CHOICES, "1|North|a|10.5\n2|North|b|20.25");
+    }
+}
+
+#[test]
+fn a_list_of_payments_neither_pays_a_total_nor_drops_a_payment() {
+    for (lines, words) in [
+        ("a.pub,10,x1\na.pub,20,x2\na.pub,30,Subtotal\nb.pub,4,x3", "line 4: this may be a total"),
+        ("a.pub,10,x1\na.pub,20,x2\na.pub,5,x3\na.pub,35,Toplam", "line 5: this may be a total"),
+        ("a.pub,10,x1\n,10,\nb.pub,5,x2", "line 3: the payee is missing"),
+        ("a.pub,10,x1\nb.pub,20,x2\nAll,30,", "line 4: this looks like the total"),
+    ] {
+        assert_says(&Payments.refusal(format!("to,amount,id\n{lines}"), &[]).reason, words);
+    }
+    for above in ["a.pub,\"1,000\",x0", "a.pub,5,"] {
+        let refusal = Payments.refusal(format!("{above}\nto,amount,id\na.pub,10,x1"), &[]);
+        assert_says(&refusal.reason, "line 1: this could be a payment");
+    }
 }
 
 #[test]

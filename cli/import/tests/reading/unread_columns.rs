@@ -75,7 +75,7 @@ fn a_hidden_amount_is_paid_only_on_request() {
     let refusal = Payments.refusal(&file, &[]);
     assert_says(&refusal.reason, "found no column with the amount");
     assert_says(&refusal.reason, "\"Amount\" (hidden): \"1000\" in line 2");
-    assert_eq!(refusal.choices, [["--map", "HEADING=amount", "--ignore", "Amount", "--ignore", "To pay"]]);
+    assert_eq!(refusal.choices, [["--map", "To pay=amount", "--ignore", "Amount"]]);
     for (mapping, payment) in [("To pay=amount", "a 600 R-1"), ("Amount=amount", "a 1000 R-1")] {
         let flags = ["--map", mapping, "--ignore", "Amount", "--ignore", "To pay"];
         assert_eq!(Payments.read(&file, &flags).unwrap(), payment);
@@ -119,4 +119,33 @@ fn an_import_does_not_print_the_values_under_a_heading() {
     let refusal = Container("id LONG").refusal("id,Salary\n1,98765\n", &[]);
     assert!(!refusal.reason.contains("98765"), "{refusal:?}");
     assert_eq!(refusal.choices, [["--ignore", "Salary"]]);
+}
+
+#[test]
+fn an_ignored_column_hides_neither_a_cut_amount_nor_a_missing_currency() {
+    for lines in ["a,k1,1,234.50\nb,k2,2,500.00", "a,k1,1,234\nb,k2,7.50,4711\nc,k3,8,"] {
+        let refusal = Payments.refusal(format!("to,id,amount,note\n{lines}"), &["--ignore", "note"]);
+        assert_says(&refusal.reason, "line 2: the amount is \"1\", but may be");
+    }
+    let refusal = Payments.refusal("to,amount,id,Currency\na,10,k1,USD\nb,15000,k2,\n", &[]);
+    assert_says(&refusal.reason, "line 3: the currency is missing");
+}
+
+#[test]
+fn a_mistyped_map_is_named_instead_of_ignoring_its_column() {
+    let refusal =
+        Container("name STRING; amount DOUBLE").refusal("name,Betrag\nZ,1.5", &["--map", "Betrag=amont"]);
+    assert_says(&refusal.reason, "--map: amont is not one of the columns");
+    let refusal = Payments.refusal("to,amount,id\na,5,k1", &["--map", "Netto=amount"]);
+    assert_says(&refusal.reason, "there is no heading \"Netto\"");
+}
+
+#[test]
+fn each_column_that_may_be_the_amount_is_offered() {
+    let file = "to,Name,Brutto,Netto,id\na,Ann,12.50,10.25,k1";
+    let choices = [
+        "--map Brutto=amount --ignore Name --ignore Netto",
+        "--map Netto=amount --ignore Name --ignore Brutto",
+    ];
+    Payments.assert_resolved(file, "found no column with the amount", &choices, "a 12.5 k1");
 }

@@ -182,7 +182,7 @@ fn the_user_chooses_among_sheets() {
     hidden.set_name("-old-").unwrap().set_hidden(true);
     let file = saved([Worksheet::new(), hidden]);
     assert_eq!(read_as("LONG", &file), r#"only hidden sheets have data: "-old-"; add --sheet NAME"#);
-    assert_eq!(choices(&file), ["--sheet=-old-"]);
+    assert_eq!(choices(&file), ["--sheet -old-"]);
 }
 
 #[test]

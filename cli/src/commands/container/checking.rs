@@ -73,7 +73,8 @@ impl<'a> RowChecker<'a> {
         rejects: Option<&'a mut RejectsFile>,
     ) -> Result<Self> {
         let (skipped, progress, conflicts) = Default::default();
-        let protection = definition.options.insert_only.then(|| "is insert-only".to_owned());
+        let protection =
+            definition.options.insert_only.then(|| "is insert-only; nothing was imported".to_owned());
         let omission = Omission::new(definition, OmissionFlags::default(), Vec::new());
         let staged = StagedRows::new()?;
         Ok(Self {
@@ -281,7 +282,7 @@ impl<'a> RowChecker<'a> {
                  that writer has finished, then run the import again"
             );
         } else if let Some(reason) = &self.protection {
-            bail!("line {line} would change a row, but {name} {reason}; nothing was imported");
+            bail!("line {line} would change a row, but {name} {reason}");
         } else {
             self.conflicts.add(Conflict { line, new: new.values, old });
         }

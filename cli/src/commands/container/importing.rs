@@ -27,7 +27,7 @@ use super::writer::{ContainerWriter, Needs};
 use crate::ask::tell;
 use crate::local::files::open_input;
 use crate::outcome::{Outcome, Report, WithReport as _, interruption};
-use crate::output::{file_error, printable, rows_text};
+use crate::output::{command_with, file_error, printable, rows_text};
 
 #[derive(Debug, Args)]
 #[command(
@@ -223,7 +223,7 @@ impl ImportRows {
     ) -> Result<Option<String>> {
         let Some(at) = numbered.filter(|_| target.exists) else {
             return Ok(self.creation.create.then(|| {
-                "exists already; to change its rows, omit --create and pass --merge or --replace".to_owned()
+                "exists already, so nothing was imported; to change its rows, omit --create and pass --merge or --replace".to_owned()
             }));
         };
         let mut next = None;
@@ -236,8 +236,9 @@ impl ImportRows {
         }
         let next = next.map_or("NUMBER".to_owned(), |next| next.to_string());
         Ok(Some(format!(
-            "already contains other rows with these numbers. For a new file, add --first-row {next}. To import a \
-             file again, pass the same --first-row as in the file's first import. See docs/build/import.md"
+            "already contains other rows with these numbers, so nothing was imported. To import a file again, pass the \
+             same --first-row as in its first import. For a new file, run:\n  {}",
+            command_with(&["--first-row", next.as_str()])
         )))
     }
 }

@@ -123,7 +123,7 @@ fn a_script_that_follows_the_five_rules_keeps_its_exit_codes() {
     // This refusal keeps its exit code and its outcome. Only its code in the JSON object differs.
     let breaks = steps_in(&path_of("five-rules")).into_iter().filter_map(|step| step.listed_break);
     let messages: Vec<_> = breaks.map(|listed| listed.message).collect();
-    assert_eq!(messages, ["this is a total of other lines"]);
+    assert_eq!(messages, ["this is labelled as a total"]);
     assert_kept("five-rules");
 }
 

@@ -15,6 +15,7 @@ use txfamilies::container::Identifier;
 use txfamilies::dec::{Label, Run, RunLine};
 
 use super::payees::{PayeeFault, Payees};
+use super::reused_ids::id_prefix;
 use crate::ask::tell;
 use crate::commands::dec::lookup::Lookup;
 use crate::local::files::open_input;
@@ -43,7 +44,7 @@ pub(super) struct FileFlags {
     #[arg(long, value_name = "NUMBER", conflicts_with = "columns")]
     header_line: Option<u64>,
     /// Put this text before the transfer id of each line, such as 2027-01/ before an employee's number.
-    #[arg(long, value_name = "TEXT")]
+    #[arg(long, value_name = "TEXT", value_parser = id_prefix)]
     id_prefix: Option<String>,
     /// Leave out the lines that other orders have paid, because the file overlaps earlier ones [default: stop].
     #[arg(long)]

@@ -13,6 +13,17 @@ use crate::output::command_with;
 pub(super) const LASTING: [RunProblemKind; 4] =
     [RunProblemKind::Void, RunProblemKind::Used, RunProblemKind::Changed, RunProblemKind::Rejected];
 
+/// Stands in a printed command for the prefix that only the user knows.
+const PREFIX_PLACEHOLDER: &str = "PERIOD/";
+
+/// Parses `--id-prefix`. A command that was copied unread would pay every line again.
+pub(super) fn id_prefix(text: &str) -> Result<String, &'static str> {
+    if text == PREFIX_PLACEHOLDER {
+        return Err("replace it with a prefix that names the period of these payments, such as 2027-02/");
+    }
+    Ok(text.to_owned())
+}
+
 #[derive(Default)]
 pub(super) struct ReusedIds {
     /// How many paid lines stop the command, because `--skip-paid` is missing.
@@ -61,7 +72,7 @@ impl ReusedIds {
                  Replace PERIOD/ with a prefix that names the period, such as 2027-02/:"
                     .to_owned(),
             );
-            lines.push(format!("  {}", command_with(&["--id-prefix", "PERIOD/"])));
+            lines.push(format!("  {}", command_with(&["--id-prefix", PREFIX_PLACEHOLDER])));
         }
         lines
     }

@@ -56,6 +56,7 @@ fn a_payroll_with_the_same_employee_numbers_pays_everybody_once_in_each_month() 
         let commands =
             ["--skip-paid", "--id-prefix PERIOD/"].map(|flags| format!("dgt dec {}", run("feb", flags)));
         assert_eq!(printed_commands(&refusal), commands);
+        assert_says_all(&bank.run(&commands[1]).failed(2), &["names the period"]);
         run_printed(&bank, &commands[1].replace("PERIOD", "2027-02"));
         assert_repeated(&run("feb", "--id-prefix 2027-02/"));
         assert_eq!(balances(), ["20", "40", "5"]);
