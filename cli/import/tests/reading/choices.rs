@@ -130,6 +130,6 @@ fn the_choices_for_the_columns_of_payments() {
         Payments,
         "to;amount;amount;id\na;5;7;R-1\n",
         "two columns have the heading \"amount\"",
-        &[("--map B:B=amount --ignore amount", "a 5 R-1"), ("--map C:C=amount --ignore amount", "a 7 R-1")],
+        &[("--map B:B=amount --ignore C:C", "a 5 R-1"), ("--map C:C=amount --ignore B:B", "a 7 R-1")],
     );
 }
