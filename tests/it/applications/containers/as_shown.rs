@@ -14,7 +14,7 @@ fn totals_and_notes_do_not_become_rows() {
     user.save("sales.csv", format!("Region,Sales\n{sales}Total,600.51\n"));
     let fees = "item,currency,amount\nA,EUR,100.00\nB,EUR,250.00\nC,EUR,75.00\n";
     user.save("sum.csv", format!("{fees}All fees,,425\n"));
-    user.save("label.csv", format!("{fees}Transactions Total,,7\n"));
+    user.save("label.csv", format!("{fees}Total,,7\n"));
     user.save("note.csv", format!("{fees}All of these amounts are given before any tax.,,\n"));
 
     let head = node.client().head();

@@ -15,7 +15,6 @@ use txfamilies::container::Identifier;
 use txfamilies::dec::{Label, Run, RunLine};
 
 use super::payees::{PayeeFault, Payees};
-use super::reused_ids::id_prefix;
 use crate::ask::tell;
 use crate::commands::dec::lookup::Lookup;
 use crate::local::files::open_input;
@@ -23,6 +22,9 @@ use crate::output::{file_error, printable};
 
 /// The most lines of a run, and of one request for a plan.
 pub(super) const MOST_LINES: usize = Run::LINES * Run::PARTS as usize;
+
+/// Stands in a printed command for the prefix that only the user knows.
+pub(super) const PREFIX_PLACEHOLDER: &str = "PERIOD/";
 
 /// The flags that say how to read a file of payments. Most are those of `dgt container import`.
 #[derive(Debug, Args)]
@@ -216,6 +218,14 @@ impl RunList {
     fn unless_faulty<T>(&mut self, line: u64, value: Result<T, String>) -> Option<T> {
         value.map_err(|message| self.faults.push(LineFault { line, message })).ok()
     }
+}
+
+/// Parses `--id-prefix`. A command that was copied unread would pay every line again.
+fn id_prefix(text: &str) -> Result<String, &'static str> {
+    if text == PREFIX_PLACEHOLDER {
+        return Err("replace it with a prefix that names the period of these payments, such as 2027-02/");
+    }
+    Ok(text.to_owned())
 }
 
 fn mapping(text: &str) -> Result<(String, Identifier), &'static str> {

@@ -6,23 +6,12 @@
 use dgt_client::RunPurpose;
 use dgt_client::api::{LineEffect, LineNoteKind, PartState, RunPlan, RunProblemKind};
 
-use super::file::RunList;
+use super::file::{PREFIX_PLACEHOLDER, RunList};
 use crate::output::command_with;
 
 /// After these problems, the run's own id is useless, and the same command fails again.
 pub(super) const LASTING: [RunProblemKind; 4] =
     [RunProblemKind::Void, RunProblemKind::Used, RunProblemKind::Changed, RunProblemKind::Rejected];
-
-/// Stands in a printed command for the prefix that only the user knows.
-const PREFIX_PLACEHOLDER: &str = "PERIOD/";
-
-/// Parses `--id-prefix`. A command that was copied unread would pay every line again.
-pub(super) fn id_prefix(text: &str) -> Result<String, &'static str> {
-    if text == PREFIX_PLACEHOLDER {
-        return Err("replace it with a prefix that names the period of these payments, such as 2027-02/");
-    }
-    Ok(text.to_owned())
-}
 
 #[derive(Default)]
 pub(super) struct ReusedIds {
