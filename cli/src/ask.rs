@@ -16,9 +16,29 @@ use crate::outcome::{RefusalCode, refusal};
 const ANSWER_BYTES: u64 = 1_024;
 
 static IS_STRICT: AtomicBool = AtomicBool::new(false);
+static ACCEPTS_INCOMPLETE: AtomicBool = AtomicBool::new(false);
 
-pub(super) fn set_strict(is_strict: bool) {
-    IS_STRICT.store(is_strict, Ordering::Relaxed);
+/// `strict` is the value of `--strict`, if the user has given one.
+pub(super) fn set_strict(strict: Option<bool>) {
+    IS_STRICT.store(strict == Some(true), Ordering::Relaxed);
+    ACCEPTS_INCOMPLETE.store(strict == Some(false), Ordering::Relaxed);
+}
+
+/// Whether the user has accepted a stale or incomplete read or backup, with `--strict=false`.
+pub(super) fn accepts_incomplete() -> bool {
+    ACCEPTS_INCOMPLETE.load(Ordering::Relaxed)
+}
+
+/// Fails because a read or a backup is stale or incomplete. If the user has accepted that, it prints a warning instead.
+pub(super) fn refuse_incomplete(problem: impl Display) -> Result<()> {
+    if !accepts_incomplete() {
+        return Err(refusal(
+            RefusalCode::Strict,
+            format_args!("{problem}. To accept that, add --strict=false"),
+        ));
+    }
+    tell(format_args!("warning: {problem}"));
+    Ok(())
 }
 
 pub(super) fn is_strict() -> bool {

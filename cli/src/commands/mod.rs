@@ -258,7 +258,7 @@ fn parse() -> Result<(Command, Invocation), clap::Error> {
     }
     let Cli { command, strict } =
         Cli::from_arg_matches_mut(&mut matches).map_err(|error| error.format(&mut program))?;
-    ask::set_strict(strict.unwrap_or(false));
+    ask::set_strict(strict);
     Ok((command, invocation))
 }
 
