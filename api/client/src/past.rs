@@ -68,8 +68,8 @@ impl StatementRequest {
         Self { request: self.request.query("from", first), ..self }
     }
 
-    /// Ends with this day, instant or block. An instant at 23:59 or 23:59:59 omits the day's last payments, so a
-    /// [strict](Client::strict) client refuses it.
+    /// Ends with this day, instant or block. `23:59:59` includes that whole second. `23:59:59.000` omits the day's last
+    /// payments, so a [strict](Client::strict) client refuses it.
     pub fn to(self, last: impl Display) -> Self {
         Self { request: self.request.query("to", last), ..self }
     }

@@ -18,10 +18,10 @@ test('a statement must not end just before midnight', async context => {
   const { url } = await serve(context, response => response.writeHead(403).end('Forbidden'));
   const wallet = new dgt.Wallet(new dgt.Client(url, { strict: true }), undefined, { account });
   const dates = [new Date(2026, 11, 31, 23, 59, 59), new Date(Date.UTC(2026, 11, 31, 23, 59))];
-  for (const to of [...dates, '2026-12-31T23:59:59+01:00', '2026-12-31T23:59[Europe/Berlin]']) {
+  for (const to of [...dates, '2026-12-31T23:59:59.000+01:00']) {
     await assert.rejects(wallet.statement({ to }), /omits the rest of that day/);
   }
-  for (const to of ['2026-12-31', '2026-12-31T23:59:59.999Z', 7n, undefined]) {
+  for (const to of ['2026-12-31', '2026-12-31T23:59:59.999Z', '2026-12-31T23:59:59Z', 7n, undefined]) {
     await assert.rejects(wallet.statement({ to }), { status: 403 });
   }
 });

@@ -1,7 +1,8 @@
 //! Finds the block that a client means by an id, a height, a day or an instant.
 //!
-//! Block times rise strictly, so the ledger as of an instant is the state after the last block at or before it. A day
-//! stands for all its instants: its end closes a period, and its beginning opens one. Without a zone, both are in UTC.
+//! Block times rise strictly, so the ledger as of an instant is the state after the last block at or before it. A time
+//! stands for the whole unit in which it is written, such as a day or a second: its end closes a period, and its
+//! beginning opens one. Without a zone, it is in UTC.
 
 use std::ops::RangeInclusive;
 use std::pin::Pin;
@@ -28,7 +29,7 @@ const UNKNOWN_ZONE: &str = "unknown time zone; expected a name such as Europe/Be
 pub enum Moment {
     Id(BlockId),
     Height(u64),
-    /// The first and the last millisecond of a day. For an instant, both are the same.
+    /// The first and the last millisecond of the day, hour, minute, second or fraction that was written.
     Time(RangeInclusive<i64>),
 }
 
@@ -41,6 +42,11 @@ impl Moment {
     /// Whether a text is a well-formed day or instant. Its zone may still be unknown, or its time ambiguous.
     pub fn has_syntax_of_time(text: &str) -> bool {
         Pieces::parse(text).is_ok()
+    }
+
+    /// Whether a text is a day without a time.
+    pub fn is_day(text: &str) -> bool {
+        Pieces::parse(text).is_ok_and(|pieces| pieces.time().is_none())
     }
 
     /// Whether both are times, and this one begins after the other has ended.
@@ -124,7 +130,21 @@ fn milliseconds(text: &str) -> Result<RangeInclusive<i64>, String> {
     if !is_utc && offset.zip(zone).is_some_and(|(offset, zone)| zone.to_offset(instant) != offset) {
         return Err("the zone has another offset at that time; give only one of them".to_owned());
     }
-    Ok(instant.as_millisecond()..=instant.as_millisecond())
+    Ok(instant.as_millisecond()..=instant.as_millisecond() + unit_ms(text) - 1)
+}
+
+/// The unit of the last digit in a well-formed time of day.
+fn unit_ms(text: &str) -> i64 {
+    let (_, clock) = text.split_once(['T', 't']).unwrap_or_default();
+    let digits = clock.bytes().filter(|byte| !b":.,".contains(byte)).take_while(u8::is_ascii_digit);
+    match digits.count() {
+        2 => 3_600_000,
+        4 => 60_000,
+        6 => 1_000,
+        7 => 100,
+        8 => 10,
+        _ => 1,
+    }
 }
 
 /// Finds the height of the last block that the chain will ever have at or before an instant, also on an idle network.
@@ -218,14 +238,18 @@ mod tests {
     }
 
     #[test]
-    fn a_day_spans_its_instants_in_its_zone() {
+    fn a_time_spans_the_unit_in_which_it_is_written() {
         for (text, first, last) in [
             ("2026-12-31", "2026-12-31T00:00:00.000Z", "2026-12-31T23:59:59.999Z"),
             ("2026-12-31[Europe/Berlin]", "2026-12-30T23:00:00.000Z", "2026-12-31T22:59:59.999Z"),
             ("2026-10-25[Europe/Berlin]", "2026-10-24T22:00:00.000Z", "2026-10-25T22:59:59.999Z"),
-            ("2026-12-31T18:00", "2026-12-31T18:00:00.000Z", "2026-12-31T18:00:00.000Z"),
+            ("2026-12-31T18:00", "2026-12-31T18:00:00.000Z", "2026-12-31T18:00:59.999Z"),
+            ("2026-12-31t18-01", "2026-12-31T19:00:00.000Z", "2026-12-31T19:59:59.999Z"),
+            ("2026-12-31T235959Z", "2026-12-31T23:59:59.000Z", "2026-12-31T23:59:59.999Z"),
+            ("2026-12-31T23:59:59,5", "2026-12-31T23:59:59.500Z", "2026-12-31T23:59:59.599Z"),
+            ("2026-12-31T23:59:59.000Z", "2026-12-31T23:59:59.000Z", "2026-12-31T23:59:59.000Z"),
             ("2026-12-31T18:00:00.1239+01:00", "2026-12-31T17:00:00.123Z", "2026-12-31T17:00:00.123Z"),
-            ("2026-07-01T18:00[Europe/Berlin]", "2026-07-01T16:00:00.000Z", "2026-07-01T16:00:00.000Z"),
+            ("2026-07-01T18:00[Europe/Berlin]", "2026-07-01T16:00:00.000Z", "2026-07-01T16:00:59.999Z"),
         ] {
             assert_eq!(span(text).unwrap(), [first, last], "{text}");
         }

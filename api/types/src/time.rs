@@ -14,14 +14,15 @@ pub fn time_ahead_ms(clock_ms: u64, chain_ms: u64) -> Option<u64> {
     chain_ms.checked_sub(clock_ms).filter(|ahead_ms| *ahead_ms >= TOLERANCE_MS)
 }
 
-/// Whether a text is an instant at 23:59 or 23:59:59. As the end of a period it is probably meant as the end of the day,
-/// but blocks have milliseconds, so it omits the day's last ones.
+/// Whether a text is exactly 23:59:00.000 or 23:59:59.000. As the end of a period it is probably meant as the end of the
+/// day, but omits the day's last blocks. Without the milliseconds, a time includes its whole minute or second.
 pub fn omits_end_of_day(moment: &str) -> bool {
     let without_zone = moment.split('[').next().unwrap_or_default();
     let Some((_, time)) = without_zone.trim().split_once(['T', 't', ' ']) else { return false };
     let time = time.split(['Z', 'z', '+', '-']).next().unwrap_or_default().replace(':', "");
     let (seconds, fraction) = time.split_once(['.', ',']).unwrap_or((&time, ""));
-    ["2359", "235900", "235959", "235960"].contains(&seconds) && fraction.bytes().all(|digit| digit == b'0')
+    let is_zero = !fraction.is_empty() && fraction.bytes().all(|digit| digit == b'0');
+    ["235900", "235959", "235960"].contains(&seconds) && is_zero
 }
 
 #[cfg(test)]
@@ -29,11 +30,11 @@ mod tests {
     use super::omits_end_of_day;
 
     #[test]
-    fn only_the_last_whole_minute_and_second_omit_the_end_of_a_day() {
-        for time in ["T23:59", " 23:59:59", "T23:59:00Z", "T23:59:59.000-05:00", "T235959[Asia/Tokyo]"] {
+    fn only_the_first_millisecond_of_the_last_minute_or_second_omits_the_end_of_a_day() {
+        for time in [" 23:59:00.000Z", "T23:59:59.000-05:00", "T235959.000[Asia/Tokyo]"] {
             assert!(omits_end_of_day(&format!("2026-12-31{time}")), "{time}");
         }
-        for time in ["", "[Asia/Tokyo]", "T23:59:59.999Z", "T23:59:58", "T22:59:59", "T00:00+23:59"] {
+        for time in ["", "[Asia/Tokyo]", "T23:59:59.999Z", "T23:59", "T23:59:59", "T22:59:59.000"] {
             assert!(!omits_end_of_day(&format!("2026-12-31{time}")), "{time}");
         }
     }

@@ -63,6 +63,12 @@ BEGIN
     RETURN timezone(':' || zone, utc AT TIME ZONE interval '0') - utc;
 END $$;
 
+-- The unit of the last digit in a time of day such as 18:30 or 18:30:00.5.
+CREATE OR REPLACE FUNCTION ledger.clock_unit(clock text) RETURNS interval LANGUAGE sql IMMUTABLE AS $$
+    SELECT interval '1 millisecond'
+        * CASE length(clock) WHEN 2 THEN 3600000 WHEN 5 THEN 60000 WHEN 8 THEN 1000 WHEN 10 THEN 100 WHEN 11 THEN 10 ELSE 1 END
+$$;
+
 -- A text as `dgt --at` takes it; api/src/reading/moment.rs is the original. No setting of the session plays a part.
 CREATE OR REPLACE FUNCTION ledger.height_at(moment text) RETURNS bigint LANGUAGE plpgsql STABLE AS $$
 DECLARE
@@ -123,6 +129,10 @@ BEGIN
         ELSIF earlier_offset <> later_offset AND fits_earlier = fits_later THEN
             RAISE invalid_datetime_format USING MESSAGE = format('the clocks of %s skip or repeat %s; give its offset instead', zone, wall);
         END IF;
+    END IF;
+    -- A time includes the whole unit of its last digit. 24:00 is already the end of a day.
+    IF clock <> '' AND clock NOT LIKE '24%' THEN
+        utc := utc + ledger.clock_unit(clock) - interval '1 millisecond';
     END IF;
     RETURN ledger.height_at(utc AT TIME ZONE interval '0');
 END $$;
@@ -302,4 +312,4 @@ BEGIN
     ORDER BY 1, 2;
 END $$;
 
-GRANT EXECUTE ON FUNCTION ledger.zone_offset, ledger.fields_at, ledger.decode_holding TO PUBLIC;
+GRANT EXECUTE ON FUNCTION ledger.zone_offset, ledger.clock_unit, ledger.fields_at, ledger.decode_holding TO PUBLIC;

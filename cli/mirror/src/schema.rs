@@ -35,7 +35,7 @@ const REPLICA_IDENTITY: &str = include_str!("../sql/replica_identity.sql");
 const PAST: &str = include_str!("../sql/past.sql");
 const GRANT_PAST: &str = include_str!("../sql/grant_past.sql");
 /// A function of [`PAST`] that no earlier version of that file has.
-const NEWEST_OF_PAST: &str = "ledger.decode_holding";
+const NEWEST_OF_PAST: &str = "ledger.clock_unit";
 /// What `ledger.version()` returns. A feed stops at a version that it does not know.
 const VERSION: i32 = 2;
 /// Two feeds may start at once.
@@ -129,7 +129,7 @@ pub(crate) async fn update(database: &Transaction<'_>) -> Result<Vec<SchemaRemar
         remarks.push(SchemaRemark::Missing(text.to_owned()));
     } else if !add_functions(database, NEWEST_OF_PAST, PAST).await? {
         let text = "the feed's role may not replace ledger.balances_at and the related functions, whose old versions \
-                    can leave out holders and misread time zones; run the feed once as the schema's owner";
+                    can leave out holders and misread times; run the feed once as the schema's owner";
         remarks.push(SchemaRemark::Outdated(text.to_owned()));
     }
     Ok(remarks)

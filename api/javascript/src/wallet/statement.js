@@ -40,10 +40,11 @@ export async function statementOf(client, account, { from, to, token }) {
 
 /**
  * Such a time is meant as the day's end, but payments can follow it. A `Date` may be meant in UTC or in local time.
+ * A text without milliseconds includes its whole minute or second.
  * @param {Dgt.Moment | undefined} end
  */
 function isJustBeforeMidnight(end) {
   const ends = end instanceof Date ? [end, new Date(end.getTime() - 60_000 * end.getTimezoneOffset())] : [end];
   const texts = ends.map(time => (time instanceof Date ? time.toISOString() : `${time}`));
-  return texts.some(text => /T23:59(:59|:00)?([.,]0+)?($|[Z+[-])/i.test(text));
+  return texts.some(text => /T23:59:(59|00)[.,]0+($|[Z+[-])/i.test(text));
 }

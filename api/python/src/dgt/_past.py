@@ -60,9 +60,9 @@ def moment_text(moment: Moment) -> str:
 
 
 def is_just_before_midnight(end: Moment | None) -> bool:
-    """Whether it is 23:59 or 23:59:59 in its own zone. That is meant as the day's end, but payments can follow it."""
-    text = end.isoformat() if isinstance(end, datetime) else str(end)
-    return re.search(r"[Tt]23:59(:59|:00)?([.,]0+)?($|[Zz+\[-])", text) is not None
+    """Whether it is exactly 23:59:00.000 or 23:59:59.000 in its own zone. Payments can follow that on the same day."""
+    text = end.isoformat(timespec="milliseconds") if isinstance(end, datetime) else str(end)
+    return re.search(r"[Tt]23:59:(59|00)[.,]0+($|[Zz+\[-])", text) is not None
 
 
 def moments(**given: Moment | None) -> dict[str, str]:

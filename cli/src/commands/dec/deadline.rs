@@ -19,7 +19,8 @@ pub(crate) enum Deadline {
 }
 
 impl Deadline {
-    /// Parses a duration from now, or a day or an instant as `--at` does. A day means its end.
+    /// Parses a duration from now, or a day or an instant in the forms of `--at`. A day means its end, and a time of
+    /// day its first millisecond.
     pub(super) fn parse(text: &str) -> Result<Self, String> {
         let millis = |span: Duration| u64::try_from(span.as_millis()).ok();
         let deadline = if let Ok(duration) = humantime::parse_duration(text) {
@@ -30,7 +31,10 @@ impl Deadline {
         } else {
             let text = spelt(text)?;
             match text.parse() {
-                Ok(Moment::Time(span)) => u64::try_from(*span.end()).ok().map(Self::At),
+                Ok(Moment::Time(span)) => {
+                    let time_ms = if Moment::is_day(&text) { *span.end() } else { *span.start() };
+                    u64::try_from(time_ms).ok().map(Self::At)
+                }
                 // Such as an unknown zone.
                 Err(problem) if Moment::has_syntax_of_time(&text) => return Err(problem),
                 _ => None,

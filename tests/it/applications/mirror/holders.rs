@@ -61,7 +61,7 @@ fn an_older_mirror_gets_the_holders_who_have_not_moved_tokens_since_the_vote() {
     };
     run(&mut feed_as("feed")).ok();
     // A feed recognizes the old functions by the lack of this one.
-    postgres.psql(MIRROR, "DROP FUNCTION ledger.decode_holding");
+    postgres.psql(MIRROR, "DROP FUNCTION ledger.clock_unit");
     postgres.psql(
         MIRROR,
         "GRANT USAGE ON SCHEMA ledger TO analyst, guest;

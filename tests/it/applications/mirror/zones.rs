@@ -123,6 +123,6 @@ fn every_zone_gives_the_same_instants_at_month_ends_and_clock_changes() {
         assert_mirror_finds(&postgres, SUPERUSER, session, &cases);
     }
     // Only the mirror takes this spelling of midnight.
-    let (_, midnight) = with_instant_at_node("2026-07-01T00:00[CET]");
+    let (_, midnight) = with_instant_at_node("2026-07-01T00:00:00.000[CET]");
     assert_mirror_finds(&postgres, SUPERUSER, "", &[("2026-06-30T24:00[CET]", midnight)]);
 }

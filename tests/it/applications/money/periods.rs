@@ -1,7 +1,7 @@
 //! The days and instants that begin and end statements, reads and holds, and histories that begin late.
 
 use serde_json::{Value, json};
-use tests::user::{assert_says, assert_says_all};
+use tests::user::assert_says;
 use tests::wait::until;
 use txfamilies::container::timestamp::format as instant;
 use txfamilies::dec::{Order, Quantity, TokenId, TokenKind};
@@ -20,37 +20,28 @@ fn time_of(block: &Value) -> i64 {
 }
 
 #[test]
-fn an_end_in_the_last_second_of_a_day_is_a_doubt() {
+fn a_time_includes_the_whole_second_in_which_it_is_printed() {
     let bank = Bank::new();
-    for command in ["dec statement alice.pub --to", "dec balance alice.pub --at", "export blocks --to"] {
-        for (end, day) in
-            [("T23:59:59", "2099-12-31 in UTC"), (" 23:59[Asia/Tokyo]", "2099-12-31[Asia/Tokyo]")]
-        {
-            let error = bank.refuses(&format!("dgt {command} '2099-12-31{end}' --strict"));
-            assert_says_all(&error, &["--strict refuses this", &format!("write {day}")]);
-        }
-    }
-    // A script goes on to the node, for which the time keeps its meaning.
-    let error = bank.fails("dgt dec statement alice.pub --to 2099-12-31T23:59:59");
-    assert_says_all(&error, &["warning: 2099-12-31T23:59:59 omits", "may still get blocks"]);
+    let user = bank.0.user();
+    let paid_ms = until("a payment is within a second", || pay(&bank), |time_ms| time_ms % 1_000 > 0);
+    let newest = user.json("dgt dec history bob.pub")[0].take();
+    let printed = newest["time"].as_str().unwrap();
+    // A second can be read once a later block exists.
+    let next_second_ms = (paid_ms / 1_000 + 1) * 1_000;
+    let write = || {
+        user.ok("dgt dec send bank1.pub 0.01 --tid $(date +%s%N) --key alice.priv");
+        time_of(&bank.0.client(0).get("/dag?limit=1")["data"][0])
+    };
+    until("a block is in a later second", write, |time_ms| *time_ms >= next_second_ms);
 
-    let client = dgt_client::Client::builder(bank.0.client(0).url()).no_proxy().build().unwrap();
-    let read = client.strict().statement(&bank.account("alice")).to("2099-12-31T23:59:59Z").read();
-    assert_says(&read.unwrap_err().to_string(), "omits the rest of the day");
-}
+    assert_eq!(user.json(&format!("dgt dec balance bob.pub --at {printed}"))["balance"], newest["balance"]);
+    let before = user.json(&format!("dgt dec statement bob.pub --to {printed}"));
+    let after = user.json(&format!("dgt dec statement bob.pub --from {}Z", &instant(next_second_ms)[..19]));
+    assert_eq!([&before["closing_balance"], &after["opening_balance"]], [&newest["balance"]; 2]);
 
-#[test]
-fn a_read_at_the_printed_time_of_a_payment_notes_the_later_block() {
-    let bank = Bank::new();
-    let begun_ms = time_of(&bank.0.client(0).get("/dag/0")["data"]);
-    let is_suitable = |time_ms: &i64| time_ms % 1_000 > 0 && time_ms / 1_000 > begun_ms / 1_000 + 1;
-    let paid_ms = until("a payment is within a later second", || pay(&bank), is_suitable);
-    let printed = bank.0.user().json("dgt dec history bob.pub")[0]["time"].as_str().unwrap().to_owned();
-    for command in ["balance bob.pub --at", "statement bob.pub --to"] {
-        assert_says(&bank.run(&format!("dgt dec {command} {printed}")).stderr, "later in the same second");
-    }
-    let exact = bank.says(&format!("dgt dec balance bob.pub --strict --at {}", instant(paid_ms)));
-    assert!(!exact.contains("same second"), "{exact}");
+    // The day is not over, and nothing else is wrong with this end.
+    let error = bank.fails("dgt dec statement bob.pub --to 2099-12-31T23:59:59");
+    assert!(error.contains("may still get blocks") && !error.contains("omits"), "{error}");
 }
 
 #[test]
