@@ -5,7 +5,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use anyhow::Result;
+use anyhow::{Context as _, Result};
+use clap::Args;
 use dgt_client::api::KeyKind;
 use ledger_types::PublicKey;
 use ledger_types::acting::role_key;
@@ -15,12 +16,19 @@ use txfamilies::dec::{AccountId, Coin, DecRecord, Payer, RecordName, Signers};
 use super::names::{self, Names};
 use super::record_lists::accounts_of_owners;
 use super::users;
-use crate::ask::{NoDoubt, confirm, doubt, warn};
+use crate::ask::{confirm_or_refuse, refuse_incomplete};
 use crate::connection::client::Connection;
 
-/// How many payers or users a warning names. Anybody can open accounts that have a member's roles as owners.
+/// How many payers or users a message names. Anybody can open accounts that have a member's roles as owners.
 const NAMED: usize = 5;
-pub(crate) const QUESTION: &str = "Let one key approve alone?";
+
+/// The flag of the commands that can let one key give all approvals.
+#[derive(Clone, Copy, Debug, Args)]
+pub(crate) struct SoleApproval {
+    /// Allow one key to give all the approvals that a payment needs, for example as both maker and checker.
+    #[arg(long = "allow-sole-approval")]
+    pub(crate) is_allowed: bool,
+}
 
 /// For each such user's key, the payers whose orders it can approve alone.
 #[derive(Default)]
@@ -66,38 +74,40 @@ impl SoleControl {
     }
 }
 
-/// Asks before a command sets signers whose approvals one existing user could give alone. Each group of signers comes
-/// with its name in the warning, such as "owners".
-pub(crate) fn check_new_signers(node: &Connection, groups: &[(&str, Option<&Signers>)]) -> Result<()> {
-    let mut has_warned = false;
-    for (noun, signers) in groups {
-        if let Some(signers) = signers {
-            has_warned |= warn_of_signers(node, noun, signers)?;
+impl SoleApproval {
+    /// Refuses signers whose approvals one existing user could give alone. Each group of signers comes with its name in
+    /// the message, such as "owners".
+    pub(crate) fn check_signers(self, node: &Connection, groups: &[(&str, Option<&Signers>)]) -> Result<()> {
+        if self.is_allowed {
+            return Ok(());
         }
+        let mut dangers = Vec::new();
+        for (noun, signers) in groups {
+            let Some(signers) = signers else { continue };
+            let keys = controlling_keys(node, signers)
+                .with_context(|| format!("cannot check whether one key can act as several {noun}"))?;
+            if !keys.is_empty() {
+                let keys = named(node, &keys);
+                dangers.push(format!("one key can give all the approvals of these {noun}: {keys}"));
+            }
+        }
+        refuse(&dangers).context("nothing was sent")
     }
-    if has_warned { confirm(QUESTION) } else { Ok(()) }
 }
 
-/// The warning of [`check_new_signers`], for a caller that has its own prompt. Returns whether there was one.
-pub(crate) fn warn_of_signers(node: &Connection, noun: &str, signers: &Signers) -> Result<bool> {
-    let keys = match controlling_keys(node, signers) {
-        Ok(keys) => keys,
-        Err(error) => {
-            doubt(format_args!("dgt could not check whether one key can act as several {noun}: {error:#}"))?;
-            return Ok(false);
-        }
-    };
-    if !keys.is_empty() {
-        warn(
-            NoDoubt::Asked,
-            format_args!(
-                "one key can give all the approvals of these {noun}: {}. To keep four-eyes approval, give the roles to \
-                 different users",
-                named(node, &keys)
-            ),
-        );
+/// Stops a change that has any of these dangers, unless a person confirms it.
+pub(crate) fn refuse(dangers: &[String]) -> Result<()> {
+    if dangers.is_empty() {
+        return Ok(());
     }
-    Ok(!keys.is_empty())
+    let dangers = dangers.join("; ");
+    confirm_or_refuse(
+        &format!("{dangers}.\nLet one key approve alone?"),
+        format_args!(
+            "{dangers}. To keep four-eyes approval, give the roles to different users. If one key should approve \
+             alone, add --allow-sole-approval"
+        ),
+    )
 }
 
 /// The keys of the active users who can sign for enough of the `signers`.
@@ -147,7 +157,9 @@ fn shared_payers(node: &Connection, roles: &BTreeSet<AccountId>) -> Result<Vec<S
     let coin: Coin = DecRecord::decode_as(&coin)?;
     let (accounts, gap) = accounts_of_owners(node, roles)?;
     if let Some(gap) = gap {
-        doubt(format_args!("dgt could not check whether one key can act as both maker and checker: {gap}"))?;
+        refuse_incomplete(format_args!(
+            "cannot check whether one key can act as both maker and checker: {gap}"
+        ))?;
     }
     let charter = &coin.charter;
     let mut shared = vec![

@@ -19,7 +19,8 @@ use crate::connection::client::Connection;
 use crate::families::TypedAmount;
 use crate::outcome::Report;
 use crate::output::{Cell, Column, DocumentStyle, Row, print_document};
-use crate::parties::{sole_control, users};
+use crate::parties::sole_control::SoleApproval;
+use crate::parties::users;
 
 const COLUMNS: &[Column] = &[
     Column { key: "account", heading: "ACCOUNT" },
@@ -37,6 +38,8 @@ pub(crate) enum Accounts {
         owners: Vec<String>,
         #[command(flatten)]
         options: Options,
+        #[command(flatten)]
+        sole_approval: SoleApproval,
         #[command(flatten)]
         key: AsKey,
     },
@@ -130,7 +133,7 @@ impl Options {
 impl Accounts {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<Report> {
         match self {
-            Self::Open { owners, options, key } => {
+            Self::Open { owners, options, sole_approval, key } => {
                 let mut wallet = key.wallet()?;
                 let (owners, options) = (wallet.node.signers(&owners)?, options.checked(wallet.node)?);
                 if options == AccountOptions::default() && is_open_with(&wallet, owners.as_ref())? {
@@ -143,7 +146,7 @@ impl Accounts {
                 {
                     confirm("Open it anyway?")?;
                 }
-                sole_control::check_new_signers(wallet.node.0, &[("owners", owners.as_ref())])?;
+                sole_approval.check_signers(wallet.node.0, &[("owners", owners.as_ref())])?;
                 wallet.send(out, Command::Open { options, owners })
             }
             Self::Claim(claim) => claim.run(out),

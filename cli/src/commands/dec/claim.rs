@@ -22,7 +22,8 @@ use crate::outcome::{Outcome, Report};
 use crate::output::printable;
 use crate::parties::belongings;
 use crate::parties::names::{self, Names, with_names};
-use crate::parties::{sole_control, users};
+use crate::parties::sole_control::SoleApproval;
+use crate::parties::users;
 use crate::writing::commit::{Sent, commit};
 use crate::writing::governance;
 use crate::writing::signing::Signing;
@@ -40,6 +41,8 @@ pub(crate) struct Claim {
     /// Withdraw your own member's claim, or your vote for another member's claim.
     #[arg(long, conflicts_with = "owners")]
     withdraw: bool,
+    #[command(flatten)]
+    sole_approval: SoleApproval,
     #[command(flatten)]
     signing: Signing,
 }
@@ -75,6 +78,10 @@ impl Claim {
                 if before.claim.is_none() && are_same(&wanted, &typed(&before.owners)?) {
                     writeln!(out, "the account {} already has these owners", claimable.account())?;
                     return Ok(Report::default());
+                }
+                // A voter only confirms the owners that the account's member has chosen.
+                if is_claimant {
+                    self.sole_approval.check_signers(node.0, &[("owners", owners.as_ref())])?;
                 }
                 ClaimVerb::Claim(claimable.review(node, &before, owners, is_claimant)?)
             }
@@ -187,7 +194,6 @@ impl Claimable {
         tell(with_names(node.0, &summary));
         if owners != itself {
             warn_of_plain_keys(node, &owners)?;
-            sole_control::warn_of_signers(node.0, "owners", &owners)?;
         }
         if !is_claimant {
             warn(

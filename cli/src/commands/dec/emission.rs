@@ -19,7 +19,7 @@ use crate::outcome::{Outcome, Report};
 use crate::output::shell_word;
 use crate::parties::acting::Signer;
 use crate::parties::admin_key::AdminKey;
-use crate::parties::sole_control;
+use crate::parties::sole_control::SoleApproval;
 use crate::reading::voters::Voters;
 use crate::writing::commit::{BatchRejected, Sent};
 
@@ -46,6 +46,8 @@ pub(crate) struct Emission {
     #[arg(long)]
     yes: bool,
     #[command(flatten)]
+    sole_approval: SoleApproval,
+    #[command(flatten)]
     key: AsKey,
 }
 
@@ -65,13 +67,13 @@ impl Emission {
             [&[charter.admin, charter.consortium], &charter.issuers.members[..], &charter.signers.members]
                 .concat();
         roles.into_iter().try_for_each(|id| wallet.node.check_owned(id))?;
-        let groups = [("issuers", Some(&charter.issuers)), ("signers", Some(&charter.signers))];
-        sole_control::check_new_signers(wallet.node.0, &groups)?;
         if let Some(coin) = wallet.node.record::<Coin>(&RecordName::Coin)?
             && coin.charter == charter
         {
             return self.already_issued(out, &coin, &charter);
         }
+        let groups = [("issuers", Some(&charter.issuers)), ("signers", Some(&charter.signers))];
+        self.sole_approval.check_signers(wallet.node.0, &groups)?;
         let report = wallet.send(out, Command::Emission(Box::new(charter.clone())))?;
         Ok(with_state_of_vote(report, wallet.node, &charter))
     }

@@ -13,7 +13,8 @@ use super::wallet::{AsKey, AsSigner, Gift};
 use crate::ask::tell;
 use crate::families::TypedAmount;
 use crate::outcome::Report;
-use crate::parties::{contract_keys, sole_control};
+use crate::parties::contract_keys;
+use crate::parties::sole_control::SoleApproval;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Governance {
@@ -77,6 +78,8 @@ pub(crate) struct Appoint {
     /// The number of signatures that the consortium's account requires, followed by the full list of its signers.
     #[arg(long, group = "change", num_args = 2.., value_names = ["M", "ACCOUNT"])]
     signers: Vec<String>,
+    #[command(flatten)]
+    sole_approval: SoleApproval,
     #[command(flatten)]
     key: AsKey,
 }
@@ -158,7 +161,7 @@ impl Appoint {
             signers: wallet.node.signers(&self.signers)?,
         };
         let groups = [("issuers", appointment.issuers.as_ref()), ("signers", appointment.signers.as_ref())];
-        sole_control::check_new_signers(wallet.node.0, &groups)?;
+        self.sole_approval.check_signers(wallet.node.0, &groups)?;
         wallet.send(out, Command::Appoint(appointment))
     }
 }

@@ -10,7 +10,7 @@ use ledger_types::user::{ROLES, UserRecord, check_role};
 use ledger_types::{Protocol, PublicKey, Rule};
 use txfamilies::user::{self, Payload, Terms, Verb};
 
-use crate::ask::{NoDoubt, confirm, tell, warn};
+use crate::ask::{confirm, tell};
 use crate::connection::client::{Connection, UrlFlag};
 use crate::connection::settings::require_rule;
 use crate::families::unpermitted;
@@ -19,7 +19,7 @@ use crate::parties::admin_key::AdminKey;
 use crate::parties::expiry::expiry;
 use crate::parties::member_ids::id_of;
 use crate::parties::names::Names;
-use crate::parties::sole_control::{self, SoleControl};
+use crate::parties::sole_control::{self, SoleApproval, SoleControl};
 use crate::parties::users;
 use crate::writing::commit::commit;
 use crate::writing::governance;
@@ -52,6 +52,8 @@ pub(super) struct TermFlags {
     /// A different label for the user. Only for a single user.
     #[arg(long, value_parser = label)]
     pub(super) label: Option<String>,
+    #[command(flatten)]
+    pub(super) sole_approval: SoleApproval,
 }
 
 impl TermFlags {
@@ -126,29 +128,30 @@ impl Admin {
         self.plan.check_labels(&present).map_err(|error| self.in_words(error))
     }
 
-    /// Warns if a planned change lets one key be both maker and checker. A key that already can is no reason to hold up
-    /// a change, which may shorten its term or take other roles away.
-    pub(super) fn check_four_eyes(&self) -> Result<()> {
-        let planned = Vec::from_iter(self.plan.changes.iter().map(|(_, record)| record));
-        let control = SoleControl::find(&self.node, planned.iter().copied())?;
-        let mut is_new = false;
-        for record in planned.into_iter().filter(|record| !control.payers(&record.key).is_empty()) {
-            let old = users::record(&self.node, &record.key)?;
-            let is_active = |old: &UserRecord| self.plan.members.lapse(old, self.plan.now_ms).is_none();
-            if old.is_some_and(|old| is_active(&old) && old.roles.is_superset(&record.roles)) {
-                continue;
-            }
-            is_new = true;
-            let power = control.in_words(&self.node, &record.key).unwrap_or_default();
-            warn(
-                NoDoubt::Asked,
-                format_args!(
-                    "with these roles, {}/{} {power}. To keep four-eyes approval, give the roles to different users",
-                    self.name, record.label
-                ),
-            );
+    /// Refuses a planned change that lets one key be both maker and checker. A change that only shortens a term or takes
+    /// roles away is never held up.
+    pub(super) fn check_four_eyes(&self, sole_approval: SoleApproval) -> Result<()> {
+        if sole_approval.is_allowed {
+            return Ok(());
         }
-        if is_new { confirm(sole_control::QUESTION) } else { Ok(()) }
+        let mut gaining = Vec::new();
+        for (payload, record) in &self.plan.changes {
+            let is_change = matches!(payload.verb, Verb::Change(_));
+            let old = if is_change { users::record(&self.node, &record.key)? } else { None };
+            let is_active = |old: &UserRecord| self.plan.members.lapse(old, self.plan.now_ms).is_none();
+            let had_roles = old.is_some_and(|old| is_active(&old) && old.roles.is_superset(&record.roles));
+            if !had_roles {
+                gaining.push(record);
+            }
+        }
+        let control = SoleControl::find(&self.node, gaining.iter().copied())?;
+        let mut dangers = Vec::new();
+        for record in gaining {
+            if let Some(power) = control.in_words(&self.node, &record.key) {
+                dangers.push(format!("with these roles, {}/{} {power}", self.name, record.label));
+            }
+        }
+        sole_control::refuse(&dangers)
     }
 
     /// The library's reason, with the names of members and the flags that help.

@@ -31,7 +31,7 @@ pub(crate) struct ChangeUsers {
 
 impl ChangeUsers {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
-        let TermFlags { roles, expires, label } = &self.terms;
+        let TermFlags { roles, expires, label, sole_approval } = &self.terms;
         let is_given = self.no_roles || !roles.is_empty() || expires.is_some() || label.is_some();
         ensure!(is_given, "nothing to change; give --role, --no-roles, --expires or --label");
         self.terms.check(self.users.len())?;
@@ -56,7 +56,7 @@ impl ChangeUsers {
         if label.is_some() {
             admin.check_labels()?;
         }
-        admin.check_four_eyes().context("nothing was sent")?;
+        admin.check_four_eyes(*sole_approval).context("nothing was sent")?;
         admin.commit(out)?;
         belongings::review_departure(
             &admin.node,

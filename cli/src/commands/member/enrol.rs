@@ -64,7 +64,7 @@ impl EnrolUsers {
                 .with_context(|| format!("nothing was sent: {} in {}", applicant.label(), file.display()))?;
         }
         admin.check_labels().context("nothing was sent")?;
-        admin.check_four_eyes().context("nothing was sent")?;
+        admin.check_four_eyes(self.terms.sole_approval).context("nothing was sent")?;
         if from.is_some() {
             // Whoever had the old key last has chosen these terms.
             admin.confirm("Enrol them like this?")?;

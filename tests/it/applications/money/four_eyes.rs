@@ -37,23 +37,21 @@ fn signers(order: &Value) -> Vec<&str> {
 
 #[test]
 #[ignore = "slow"]
-fn o4_a_key_that_is_maker_and_checker_is_doubted_listed_and_named() {
+fn o4_a_key_that_is_maker_and_checker_is_refused_listed_and_named() {
     let (network, user) = company();
     let enrol = format!("dgt member enrol spare.priv --role maker,checker {ADMIN}");
-    let refusal = user.fails(&format!("{enrol} --strict"));
+    let refusal = user.run(&enrol).failed(2);
     assert_says_all(
         &refusal,
-        &["alpha/spare can give all the approvals", "member:alpha:treasury", "nothing was sent"],
+        &["alpha/spare can give all the approvals", "member:alpha:treasury", "add --allow-sole-approval"],
     );
-    user.refused(
-        &format!("dgt member change maker-1 --role maker,checker {ADMIN} --strict"),
-        "alpha/maker-1 can give all",
-    );
+    let change = user.run(&format!("dgt member change maker-1 --role maker,checker {ADMIN}"));
+    assert_says(&change.failed(2), "alpha/maker-1 can give all");
     user.ok(&format!("dgt member change maker-1 --role maker,treasury {ADMIN} --strict"));
     assert_eq!(user.run("dgt member users alpha --strict").stderr, "");
 
-    // A released script goes on, and a key that already has the roles can still be limited.
-    assert_says(&user.ok(&format!("{enrol} 2>&1")), "warning: with these roles");
+    // A key that already has the roles can still be limited.
+    user.ok(&format!("{enrol} --allow-sole-approval"));
     user.ok(&format!("dgt member change spare --expires 1d {ADMIN} --strict"));
     let review = user.run("dgt member users alpha --strict -F csv");
     assert!(review.stdout.starts_with("NAME,STATUS,ROLES,EXPIRES,KEY\n"), "{}", review.stdout);
@@ -80,7 +78,7 @@ mod long {
 
     #[test]
     #[ignore = "slow"]
-    fn o4_new_signers_that_one_key_controls_are_doubted() {
+    fn o4_new_signers_that_one_key_controls_are_refused() {
         let network = Testnet::start_closed();
         let user = network.user();
         user.follow(&Page::read("docs/build/money.md").block("users"));
@@ -89,7 +87,7 @@ mod long {
         ));
         let warning = |noun: &str| format!("one key can give all the approvals of these {noun}");
         let refused = |command: &str, noun: &str| {
-            assert_says_all(&user.fails(&format!("{command} --strict")), &[&warning(noun), "(alpha/spare)"]);
+            assert_says_all(&user.run(command).failed(2), &[&warning(noun), "(alpha/spare)"]);
         };
         let roles = r#"{ needed = 2, members = ["member:alpha:maker", "member:alpha:checker"] }"#;
         let terms = format!(
@@ -108,10 +106,9 @@ mod long {
         }
         user.ok(&format!("dgt dec appoint --issuers 3 {both} member:alpha {ADMIN} --strict"));
 
-        // A released script goes on.
         let open = format!("dgt dec account open --owners 2 {both} --as treasury --key treasury-1.priv");
         refused(&open, "owners");
-        assert_says(&user.ok(&format!("{open} 2>&1")), &warning("owners"));
+        user.ok(&format!("{open} --allow-sole-approval"));
         refused(
             &format!(
                 "dgt dec account claim member:alpha:treasury --owners 2 spare.pub member:alpha:maker {ADMIN}"
@@ -158,9 +155,7 @@ mod long {
         user.ok(
             "dgt dec account open --owners 2 alice.pub member:alpha:checker --as checker --key checker-1.priv",
         );
-        user.refused(
-            &format!("dgt member change alice --role checker {ADMIN} --strict"),
-            "alpha/alice can give all",
-        );
+        let change = user.run(&format!("dgt member change alice --role checker {ADMIN}"));
+        assert_says(&change.failed(2), "alpha/alice can give all");
     }
 }
