@@ -1,6 +1,6 @@
 //! The ids behind members' later admin keys.
 
-use crate::ask::{doubt, tell};
+use crate::ask::tell;
 use anyhow::Result;
 use dgt::home::signing_key::SigningKey;
 use ledger_types::admin_keys::AdminKeys;
@@ -31,17 +31,17 @@ pub(crate) fn as_id_among(admin_keys: &AdminKeys, key: PublicKey) -> PublicKey {
     id
 }
 
-/// Like [`as_id`], for a command that also works without a node.
+/// Like [`as_id`], for a command that also works without a node. A member can still reach what its later key is given.
 pub(crate) fn as_id_if_known(node: &Connection, key: PublicKey) -> Result<PublicKey> {
     as_id(node, key).or_else(|error| {
         let cause = match error.downcast_ref::<dgt_client::Error>() {
             Some(dgt_client::Error::Refused(_)) => format!("the node refused the lookup ({error})"),
             _ => "no node was reached".to_owned(),
         };
-        doubt(format_args!(
-            "{cause}, so dgt cannot check whether this key has replaced an earlier admin key. \
-             If it has, give the member's first key instead"
-        ))?;
+        tell(format_args!(
+            "note: {cause}, so the key is used as it is. If it has replaced an earlier admin key, give the member's \
+             first key instead"
+        ));
         Ok(key)
     })
 }

@@ -12,7 +12,7 @@ use ledger_types::{PublicKey, Rule, UnknownProtocol};
 use serde_json::Value;
 use txfamilies::dec::AccountId;
 
-use crate::ask::{NoDoubt, tell, warn};
+use crate::ask::tell;
 use crate::connection::client::Connection;
 use crate::connection::settings::require_rule;
 use crate::families::suggestion;
@@ -221,13 +221,7 @@ pub(crate) fn new_group(node: &Connection, text: &str) -> Result<Option<Group>> 
     group.member.iter().try_for_each(|key| voting_member(node, &key.to_string()).map(drop))?;
     tell_meaning(text, &group);
     if !has_users(node, &group)? {
-        warn(
-            NoDoubt::Certain,
-            format_args!(
-                "{text} has no user yet. Check the spelling with `dgt member users`, \
-             which lists the roles"
-            ),
-        );
+        tell(format_args!("note: {text} has no user yet; `dgt member users` lists the roles"));
     }
     Ok(Some(group))
 }

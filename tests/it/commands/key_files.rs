@@ -286,7 +286,8 @@ fn standard_files_name_payees_writers_and_users() {
 
     // Anyone can register an alias that looks like a payer's file.
     user.ok(&format!("dgt dec alias gone.pem sec1.pem.pub {ADMIN}"));
-    user.refused("dgt dec send gone.pem 1 --key ssh --strict", "is not a file, but an alias");
+    let refusal = user.run("dgt dec send gone.pem 1 --key ssh").failed(2);
+    assert!(refusal.contains("is not a file, but an alias"), "{refusal}");
     user.save("list.csv", "payee,amount,id\ngone.pem,1,L-1\n");
     user.refused("dgt dec run list.csv --tid P-1 --key ssh --dry-run", "is not a file, but an alias");
 }

@@ -4,7 +4,7 @@ use std::io::Write;
 use std::path::Path;
 use std::time::Duration;
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Context as _, Result, bail, ensure};
 use dgt_client::api::{BatchState, BatchStatus, RejectionCode};
 use dgt_client::{ListStep, ListSubmission};
 use ledger_types::Batch;
@@ -12,7 +12,6 @@ use ledger_types::proto::client as proto;
 use prost::Message as _;
 
 use super::list_file::read_batch_list;
-use crate::ask::doubt;
 use crate::connection::client::Connection;
 use crate::connection::slowdown;
 use crate::outcome::{Report, interruption};
@@ -61,11 +60,11 @@ fn complete(node: &Connection, mut submission: ListSubmission<'_>, count: usize)
         match step {
             Ok(ListStep::Continued) => {}
             Ok(ListStep::OverBudget(refusal)) => slowdown::remind(&refusal),
-            Ok(ListStep::Unordered(waited)) => doubt(format_args!(
-                "batches are still undecided after {} s, so later batches may be committed before them",
+            Ok(ListStep::Unordered(waited)) => bail!(
+                "{state}, but some are still undecided after {} s, and the others could overtake them. To post the \
+                 rest, run the same command again",
                 waited.as_secs()
-            ))
-            .context(state)?,
+            ),
             Ok(ListStep::Done(statuses)) => return Ok(statuses),
             Err(error) => return Err(error.context(format!("{state} before this error"))),
         }

@@ -5,7 +5,6 @@ use std::io::Write;
 use anyhow::{Result, ensure};
 use clap::{Args, Subcommand};
 use dgt_client::api::AccountSummary;
-use ledger_types::acting::Actor;
 use serde_json::Value;
 use txfamilies::dec::{Account, AccountOptions, Command, Order, Owners, RecordName, Signers};
 
@@ -14,13 +13,12 @@ use super::lookup::Lookup;
 use super::possessions::{self, WantedItems};
 use super::reports::{Listing, Source, Whose};
 use super::wallet::{AsKey, AsOwner, Wallet};
-use crate::ask::{confirm, doubt};
+use crate::ask::refuse_incomplete;
 use crate::connection::client::Connection;
 use crate::families::TypedAmount;
 use crate::outcome::Report;
 use crate::output::{Cell, Column, DocumentStyle, Row, print_document};
 use crate::parties::sole_control::SoleApproval;
-use crate::parties::users;
 
 const COLUMNS: &[Column] = &[
     Column { key: "account", heading: "ACCOUNT" },
@@ -140,12 +138,6 @@ impl Accounts {
                     writeln!(out, "the account {} is already open with these owners", wallet.account())?;
                     return Ok(Report::default());
                 }
-                if let Some(owners) = &owners
-                    && is_of_company(&wallet)?
-                    && claim::warn_of_plain_keys(wallet.node, owners)?
-                {
-                    confirm("Open it anyway?")?;
-                }
                 sole_approval.check_signers(wallet.node.0, &[("owners", owners.as_ref())])?;
                 wallet.send(out, Command::Open { options, owners })
             }
@@ -170,7 +162,7 @@ impl Reads {
                     block.pin(&whose.connection)?.data(&format!("/dec/accounts/{account}"), &[])?;
                 print_document(out, style.format, &answer)?;
                 if answer["truncated"] == true {
-                    doubt(
+                    refuse_incomplete(
                         "the account has more holds or tokens than are shown. To list all, use `dgt dec account holds` \
                          and `dgt dec account tokens`",
                     )?;
@@ -206,12 +198,6 @@ fn is_open_with(wallet: &Wallet<'_>, owners: Option<&Signers>) -> Result<bool> {
         (Owners::Several(present), Some(wanted)) => claim::are_same(present, wanted),
         _ => false,
     })
-}
-
-/// Whether the signer's own account is that of a role or a member.
-fn is_of_company(wallet: &Wallet<'_>) -> Result<bool> {
-    Ok(matches!(wallet.key.actor(), Some(Actor::Role { .. }))
-        || users::members(wallet.node.0)?.0.contains(&wallet.key.seen))
 }
 
 fn row(account: &AccountSummary) -> Row {

@@ -70,7 +70,7 @@ impl ShowApprovals {
             coin: node.coin()?,
             now_ms: node.0.now_ms()?,
             tid: self.tid,
-            account: node.listed_account(self.by.as_deref())?,
+            account: node.optional_account(self.by.as_deref())?,
             owner: (self.mine || self.owner.is_given()).then(|| self.owner.id()).transpose()?,
             outliving: self.outliving,
         };

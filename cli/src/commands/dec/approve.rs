@@ -20,7 +20,7 @@ use super::run::{Checking, payer_of_run};
 use super::standing::{awaiting, command_line, explain_use, payer_flag, rejection_lines};
 use super::status_fields::signer_name;
 use super::wallet::{AsKey, Wallet};
-use crate::ask::{NoDoubt, has_person, tell, warn};
+use crate::ask::{has_person, tell};
 use crate::connection::pages::Window;
 use crate::outcome::{self, Outcome, RefusalCode, Report, WithReport as _};
 use crate::output::shell_word;
@@ -321,7 +321,7 @@ fn pin(node: Lookup<'_>, coin: &Coin, instruction: &mut Instruction) -> Result<O
 fn check_payee(node: Lookup<'_>, payee: AccountId) -> Result<()> {
     node.check_owned(payee)?;
     if !node.has_account(payee)? {
-        warn(NoDoubt::Certain, format_args!("the payee {payee} has no account yet"));
+        tell(format_args!("note: the payee {payee} has no account yet"));
     }
     Ok(())
 }

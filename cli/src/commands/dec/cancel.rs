@@ -10,7 +10,7 @@ use txfamilies::dec::{Label, Payer, Transfer, TransferStatus};
 use super::namesakes::PendingNames;
 use super::reject::{Owner, RejectIds};
 use super::standing::{self, can_reject, command_line, report_of};
-use super::wallet::{Wallet, check_spelling, transfer_id};
+use super::wallet::{Wallet, transfer_id};
 use crate::outcome::{Outcome, Report};
 use crate::writing::commit::print_if_pending;
 use dgt::clock::utc;
@@ -33,7 +33,6 @@ impl Cancel {
         if !self.withdraw {
             return RejectIds::one(self.tid, self.owner).run(out);
         }
-        check_spelling(&self.tid)?;
         let wallet =
             self.owner.choose_payer(self.owner.key.wallet_to_withdraw()?, std::slice::from_ref(&self.tid))?;
         let wallet = Wallet { tid: Some(self.tid.clone()), ..wallet };

@@ -1,30 +1,34 @@
-//! What a signer should know before it gives or approves a command that the ledger would take. An order that would lose
-//! coins is refused. For the others, a script gets a warning, and a person is prompted as well.
+//! Checks of a command that the ledger would take. An order that would lose coins is refused.
 
 use anyhow::{Result, bail};
 use txfamilies::dec::{
-    Account, AccountId, Command, Hold, Holding, Instruction, Label, Order, Owners, Payer, Quantity,
-    RecordName, Settlement, TokenItem, Trade, TradeTerms, TransferStatus, is_hold_name,
+    Account, AccountId, Command, Hold, Instruction, Label, Order, Owners, Payer, RecordName, Settlement,
+    Trade, TradeTerms, TransferStatus, is_hold_name,
 };
 
 use super::claim;
 use super::lookup::Lookup;
 use super::wallet::Wallet;
-use crate::ask::{NoDoubt, confirm, confirm_or_refuse, doubt, tell, warn};
+use crate::ask::{NoDoubt, confirm_or_refuse, has_person, tell, warn};
+use crate::outcome::{RefusalCode, refusal};
 use crate::output::printable;
 use crate::parties::contract_keys;
 use crate::parties::names::Names;
 
 const GO_ON: &str = "Go on anyway?";
-/// How many of an account's pending orders and offers a warning names.
+/// How many of an account's pending orders and offers a prompt names.
 const NAMED: usize = 10;
 /// The ends of the refusal about what a contract gets without a call.
 const COINS: &str = "coins. To pay as part of a call, use `dgt contract call --pay`";
 const TOKENS: &str = "tokens, and keeps them unless its code transfers them";
 const HELD_COINS: &str = "coins. To take them back, use `dgt dec refund` once the hold has ended";
 
-/// Warns of an order's risks. Returns the prompt for a person, if there is one.
-pub(super) fn of_order(wallet: &Wallet<'_>, instruction: &Instruction) -> Result<Option<&'static str>> {
+/// Prompts a person. A script has consented by giving the command.
+pub(super) fn confirm_at_terminal(question: &str) -> Result<()> {
+    if has_person() { confirm_or_refuse(question, "cancelled") } else { Ok(()) }
+}
+
+pub(super) fn check_order(wallet: &Wallet<'_>, instruction: &Instruction) -> Result<()> {
     let (node, account) = (wallet.node, wallet.account());
     if let Some((payee, what)) = gift_in(node, instruction)?
         && !wallet.without_call
@@ -32,38 +36,28 @@ pub(super) fn of_order(wallet: &Wallet<'_>, instruction: &Instruction) -> Result
         refuse_contract(node, payee, what)?;
     }
     if !instruction.is_order() {
-        return Ok(None);
+        return Ok(());
     }
     claim::warn_of(node, account)?;
-    let warning = match (instruction, instruction.order()) {
-        (Instruction::Trade(Trade::Accept { terms, .. }), _) => {
-            return confirm_issuer(wallet, terms).map(|()| None);
-        }
-        (Instruction::Trade(Trade::Offer { terms, .. }), _) => {
-            of_offer(node, account, wallet.tid.as_ref(), terms)?
-        }
+    match (instruction, instruction.order()) {
+        (Instruction::Trade(Trade::Accept { terms, .. }), _) => confirm_issuer(wallet, terms),
         (_, Some(Order::Hold { name, .. })) if is_hold_name(name) && wallet.approved_call().is_none() => {
             bail!(
                 "nothing was sent: the hold {name} pays for one specific contract call, which this command cannot show \
              you. To see the call before you approve it, use `dgt dec approve`"
             )
         }
-        (_, Some(Order::Hold { name, .. })) if is_hold_name(name) => None,
-        (_, Some(Order::Hold { payee, arbiter, .. })) => of_hold(node, account, *payee, *arbiter)?,
+        (_, Some(Order::Hold { name, payee, arbiter, .. })) if !is_hold_name(name) => {
+            check_hold(wallet, *payee, *arbiter)
+        }
         (_, Some(Order::TokenTransfer { price: Some(price), .. })) => {
             bail!("nothing was sent: {}", unpaid_price(price))
         }
         (_, Some(Order::Pay { to, .. } | Order::TokenTransfer { to, .. })) if *to == account => {
             bail!("nothing was sent: {account} is both payer and payee, so this would move nothing")
         }
-        _ => None,
-    };
-    Ok(warning.map(caution))
-}
-
-fn caution(warning: impl std::fmt::Display) -> &'static str {
-    warn(NoDoubt::Asked, warning);
-    GO_ON
+        _ => Ok(()),
+    }
 }
 
 /// Anybody can issue a token under an unused id, so a buyer must have seen who has issued this one.
@@ -113,25 +107,22 @@ fn refuse_contract(node: Lookup<'_>, payee: AccountId, what: &str) -> Result<()>
 }
 
 /// A rejection succeeds with any id, so a mistyped one would pass for the end of an order or a trade.
-/// Returns the question for a person, if there is one.
-pub(super) fn of_mistyped_id(node: Lookup<'_>, payer: Payer, tid: &Label) -> Result<Option<&'static str>> {
-    let Payer::Account(account) = payer else { return Ok(None) };
-    let mut live = match other_open_ids(node, account, tid) {
-        Ok(live) if live.is_empty() => return Ok(None),
-        Ok(live) => live,
-        // Without --strict, no lookup may keep anybody from stopping a payment.
-        Err(error) => {
-            return doubt(format_args!("cannot check whether {tid} is mistyped: {error:#}")).map(|()| None);
-        }
-    };
+/// Returns the prompt for a person, if the id is free while others are open.
+pub(super) fn of_mistyped_id(node: Lookup<'_>, payer: Payer, tid: &Label) -> Option<String> {
+    let Payer::Account(account) = payer else { return None };
+    // No lookup may keep anybody from stopping a payment.
+    let mut live = other_open_ids(node, account, tid).ok()?;
+    if live.is_empty() {
+        return None;
+    }
     if live.len() > NAMED {
         live[NAMED] = "and more".to_owned();
     }
-    Ok(Some(caution(format_args!(
+    Some(format!(
         "{account} has no pending order and no open offer under {tid}, so this rejection stops no order or offer. \
-         These transfer ids are pending or open: {}",
+         These transfer ids are pending or open: {}\n{GO_ON}",
         printable(&live.join(", "))
-    ))))
+    ))
 }
 
 /// If `tid` is free, the ids of the account's pending orders and offers: all, or one more than are named.
@@ -155,51 +146,31 @@ pub(super) fn unpaid_price(price: &impl std::fmt::Display) -> String {
     )
 }
 
-fn of_offer(
-    node: Lookup<'_>,
-    seller: AccountId,
-    tid: Option<&Label>,
-    TradeTerms { token, quantity, .. }: &TradeTerms,
-) -> Result<Option<String>> {
-    let decimals = node.token(token)?.kind.decimals();
-    let has_tokens = match quantity {
-        Quantity::Amount(amount) => {
-            let holding = node.record::<Holding>(&RecordName::Holding(seller, token.clone()))?;
-            amount.units(decimals)? <= holding.map_or(0, |holding| holding.units)
-        }
-        Quantity::Item(item) => node
-            .record::<TokenItem>(&RecordName::TokenItem(token.clone(), item.clone()))?
-            .is_some_and(|item| item.holder == Some(seller)),
-    };
-    // The repeat of an offer that has sold them opens nothing.
-    let is_repeat = |tid| anyhow::Ok(node.transfer(seller.into(), tid)?.offer.is_some());
-    if has_tokens || tid.map_or(Ok(false), is_repeat)? {
-        return Ok(None);
-    }
-    Ok(Some(format!(
-        "{seller} does not have {quantity} of {token}, so the buyer cannot accept the offer yet. If another \
-         account is the seller, check --by and --as"
-    )))
-}
-
-fn of_hold(
-    node: Lookup<'_>,
-    payer: AccountId,
-    payee: AccountId,
-    arbiter: Option<AccountId>,
-) -> Result<Option<String>> {
+fn check_hold(wallet: &Wallet<'_>, payee: AccountId, arbiter: Option<AccountId>) -> Result<()> {
+    let (node, payer) = (wallet.node, wallet.account());
     let account = node.record::<Account>(&RecordName::Account(payer))?;
     if account.is_none_or(|account| account.owners == Owners::Key) {
-        return Ok(None);
+        return Ok(());
     }
-    Ok(contract_among(node, payee, arbiter)?.map(|contract| {
-        format!(
-            "this holds a shared account's coins for the contract {contract}. The owners approve only the hold. \
-             Someone who is not an owner could then call the contract and choose the terms. To have the owners \
-             approve the call too, use:\n  dgt contract call {contract} JSON --pay AMOUNT --by {payer} --tid ID{}",
-            node.0.flag()
-        )
-    }))
+    let Some(contract) = contract_among(node, payee, arbiter)? else { return Ok(()) };
+    let danger = format!(
+        "this holds a shared account's coins for the contract {contract}. The owners approve only the hold. \
+         Someone who is not an owner could then call the contract and choose the terms. To have the owners \
+         approve the call too, use:\n  dgt contract call {contract} JSON --pay AMOUNT --by {payer} --tid ID{}",
+        node.0.flag()
+    );
+    // A checker has named the very order, and --call names the call. Neither goes with --without-call.
+    if wallet.approves.is_some() || wallet.delivery.is_some() {
+        warn(NoDoubt::Certain, danger);
+        return Ok(());
+    }
+    if wallet.without_call {
+        return Ok(());
+    }
+    confirm_or_refuse(
+        &format!("{danger}\n{GO_ON}"),
+        format_args!("nothing was sent: {danger}\nTo make only the hold, add --without-call"),
+    )
 }
 
 fn contract_among(node: Lookup<'_>, payee: AccountId, arbiter: Option<AccountId>) -> Result<Option<String>> {
@@ -208,24 +179,18 @@ fn contract_among(node: Lookup<'_>, payee: AccountId, arbiter: Option<AccountId>
 
 /// An exchange by files has one signature of each side.
 pub(super) fn check_exchange(node: Lookup<'_>, parties: [AccountId; 2]) -> Result<()> {
-    let mut has_warned = false;
     for party in parties {
         let Some(account) = node.record::<Account>(&RecordName::Account(party))? else { continue };
         let needed = account.signers(|| node.coin())?.needed;
         if needed > 1 {
-            warn(
-                NoDoubt::Asked,
+            return Err(refusal(
+                RefusalCode::Usage,
                 format_args!(
-                    "{party} needs {needed} approvals, but `dgt dec exchange` cannot collect approvals. Never \
-                     approve one side separately: that side would pay or deliver, and receive nothing in return"
+                    "{party} needs {needed} approvals, but `dgt dec exchange` cannot collect approvals. For \
+                     accounts with several signers, use `dgt dec trade`"
                 ),
-            );
-            has_warned = true;
+            ));
         }
-    }
-    if has_warned {
-        tell("note: for accounts with several signers, use `dgt dec trade`");
-        confirm(GO_ON)?;
     }
     Ok(())
 }

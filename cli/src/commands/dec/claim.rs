@@ -13,15 +13,16 @@ use ledger_types::user::Group;
 use ledger_types::{PublicKey, Rule};
 use txfamilies::dec::{AccountId, ClaimPayload, ClaimVerb, PendingClaim, SideRecord, Signers, Tally};
 
+use super::cautions::confirm_at_terminal;
 use super::lookup::Lookup;
 use super::standing::awaiting;
-use crate::ask::{NoDoubt, confirm_routine, tell, warn};
+use crate::ask::{NoDoubt, tell, warn};
 use crate::connection::pages::{Window, read_values};
 use crate::connection::settings::require_rule;
 use crate::outcome::{Outcome, Report};
 use crate::output::printable;
 use crate::parties::belongings;
-use crate::parties::names::{self, Names, with_names};
+use crate::parties::names::{self, with_names};
 use crate::parties::sole_control::SoleApproval;
 use crate::parties::users;
 use crate::writing::commit::{Sent, commit};
@@ -164,10 +165,7 @@ impl Claimable {
             // The ledger takes another order of the same owners for another claim.
             Some(claim) if are_same(&owners, &typed(&claim.owners)?) => owners = typed(&claim.owners)?,
             Some(_) if is_claimant => {
-                warn(
-                    NoDoubt::Asked,
-                    "this replaces the pending claim, whose votes and waiting time are lost",
-                );
+                tell("note: this replaces the pending claim, with its votes and its waiting time");
             }
             Some(claim) => bail!(
                 "nothing was sent: the pending claim is for other owners, {}. To vote for those owners, run:\n  {}",
@@ -192,18 +190,12 @@ impl Claimable {
             words(&new)
         );
         tell(with_names(node.0, &summary));
-        if owners != itself {
-            warn_of_plain_keys(node, &owners)?;
-        }
-        if !is_claimant {
-            warn(
-                NoDoubt::Asked,
-                "the new owners get the account's coins and tokens, without the consent of the present \
-                 owners. Confirm the claim with the account's member in person, or by a channel that you \
-                 trust",
-            );
-        }
-        confirm_routine(if is_claimant { "Claim it?" } else { "Vote for this claim?" })?;
+        confirm_at_terminal(if is_claimant {
+            "Claim it?"
+        } else {
+            "The new owners get the account's coins and tokens, without the consent of the present owners. Confirm \
+             the claim with the account's member in person, or by a channel that you trust.\nVote for this claim?"
+        })?;
         Ok(Some(owners).filter(|owners| *owners != itself))
     }
 
@@ -312,28 +304,4 @@ pub(super) fn claimed_accounts(node: Lookup<'_>) -> Result<Vec<AccountId>> {
     })?
     .whole("claims")?;
     Ok(accounts)
-}
-
-/// Warns of the owners of a company's account that are no role, member or contract. Returns whether there are any.
-pub(super) fn warn_of_plain_keys(node: Lookup<'_>, owners: &Signers) -> Result<bool> {
-    let members = Vec::from_iter(users::members(node.0)?.0.iter().map(AccountId::of_key));
-    let known = names::of_accounts(node.0, &owners.members)?;
-    let is_lasting = |owner: &AccountId| {
-        let kind = known.iter().find(|it| it.key == owner.to_string()).map(|it| it.kind);
-        members.contains(owner) || matches!(kind, Some(KeyKind::Role | KeyKind::Contract))
-    };
-    let plain = Vec::from_iter(owners.members.iter().filter(|it| !is_lasting(it)).map(AccountId::to_string));
-    if !plain.is_empty() {
-        let names = Names::of(node.0, &plain);
-        warn(
-            NoDoubt::Asked,
-            format_args!(
-                "these owners are plain keys: {}. If such a key is lost, or the person who has the key leaves, the \
-                 company may need the other members' votes to regain its account. Name roles instead, as in \
-                 member:NAME:ROLE",
-                Vec::from_iter(plain.iter().map(|owner| names.beside(owner))).join(", ")
-            ),
-        );
-    }
-    Ok(!plain.is_empty())
 }

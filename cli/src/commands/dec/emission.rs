@@ -14,7 +14,7 @@ use super::charter;
 use super::lookup::Lookup;
 use super::outcome::SignedCommand;
 use super::wallet::{AsKey, Wallet};
-use crate::ask::{NoDoubt, require_yes, tell, warn};
+use crate::ask::{NoDoubt, confirm_or_refuse, tell, warn};
 use crate::outcome::{Outcome, Report};
 use crate::output::shell_word;
 use crate::parties::acting::Signer;
@@ -144,19 +144,21 @@ impl Emission {
     }
 
     fn confirm_for_members(&self, charter: &Charter, voters: &Voters) -> Result<()> {
-        warn(
-            if self.yes { NoDoubt::Certain } else { NoDoubt::Asked },
-            format_args!(
-                "this network has {} members, and can issue a coin only once. The coin's name, total and decimals \
-                 can never be changed afterwards. With these terms, the account {} alone can pay out all {} \
-                 coins and freeze any account. To share that control, use a terms file: see `dgt dec emission \
-                 --help`",
-                voters.keys.len(),
-                charter.admin,
-                charter.total
-            ),
+        if self.yes {
+            return Ok(());
+        }
+        let terms = format!(
+            "this network has {} members, and can issue a coin only once. The coin's name, total and decimals can \
+             never be changed afterwards. With these terms, the account {} alone can pay out all {} coins and freeze \
+             any account. To share that control, use a terms file: see `dgt dec emission --help`",
+            voters.keys.len(),
+            charter.admin,
+            charter.total
         );
-        if self.yes { Ok(()) } else { require_yes("Vote to issue this coin for ever?") }
+        confirm_or_refuse(
+            &format!("{terms}.\nVote to issue this coin for ever?"),
+            format_args!("nothing was sent: {terms}. To vote for these terms, add --yes"),
+        )
     }
 
     /// A retry succeeds without posting anything, but only if the network's coin has exactly the requested terms.

@@ -9,13 +9,15 @@ use ledger_types::receipt::Event;
 use ledger_types::user::Group;
 use ledger_types::{AddressPrefix, PublicKey, Rule, UnknownProtocol};
 use txfamilies::dec::{
-    Account, AccountId, Alias, Coin, DecRecord, Label, Payer, RecordGroup, RecordKind, RecordName, Signers,
-    Target, Token, TokenId, Transfer, Violation,
+    AccountId, Alias, Coin, DecRecord, Label, Payer, RecordGroup, RecordKind, RecordName, Signers, Target,
+    Token, TokenId, Transfer, Violation,
 };
 
-use crate::ask::{NoDoubt, confirm, doubt, tell, warn};
+use super::cautions::confirm_at_terminal;
+use crate::ask::{has_person, tell};
 use crate::connection::client::Connection;
 use crate::connection::pages::{End, Window, read_values};
+use crate::outcome::{RefusalCode, refusal};
 use crate::parties::contract_keys;
 use crate::parties::member_ids::{admin_keys, as_id, as_id_among};
 use crate::parties::{acting, departed, names, record_lists};
@@ -158,15 +160,10 @@ impl Lookup<'_> {
         if let Some(name) = self.contract(name)? {
             let defined = ContractSetting::find(&name, |address| self.0.state(address))?;
             if !defined.is_some_and(|it| it.calls.contains(&Callee::Dec)) {
-                warn(
-                    NoDoubt::Asked,
-                    format_args!(
-                        "the contract {name} cannot use coins or tokens that it receives, because the contract is \
-                         not permitted to make payments. To permit payments, the members must deploy the \
-                         contract with --calls dec"
-                    ),
-                );
-                confirm("Go on anyway?")?;
+                tell(format_args!(
+                    "note: the contract {name} cannot use coins or tokens that it receives until the members deploy \
+                     it with --calls dec"
+                ));
             }
             return Ok(AccountId::of_key(&contract::signer(&name)));
         }
@@ -176,34 +173,28 @@ impl Lookup<'_> {
         let kind =
             name.split_once(':').map(|(kind, _)| kind).filter(|kind| ["contract", "member"].contains(kind));
         let is_missing_file = has_standard_extension(name) && direct_account(name, Path::new("")).is_none();
-        if is_missing_file {
-            // Fails unless it is an alias.
-            self.account(name)?;
-        }
         if let Some(kind) = kind.or(is_missing_file.then_some("file")) {
-            warn(
-                NoDoubt::Asked,
+            // Fails unless it is an alias.
+            let account = self.account(name)?;
+            return Err(refusal(
+                RefusalCode::Usage,
                 format_args!(
-                    "{name:?} is not a {kind}, but an alias. Anyone can register an alias, so the account \
-                     may belong to someone else"
+                    "{name:?} is not a {kind}, but an alias. Anyone can register an alias, so the account may belong \
+                     to someone else. If you mean that account, write its id, {account}"
                 ),
-            );
-            confirm("Go on anyway?")?;
+            ));
         }
         let bare_key = name.to_ascii_lowercase().parse::<PublicKey>().ok();
         let id = self.receiving_account(name, bare_key)?;
         self.check_owned(id)?;
         if let Some(key) = bare_key {
             account_of(&key)?;
-            if !self.has_account(id)? {
-                warn(
-                    NoDoubt::Asked,
-                    format_args!(
-                        "the key {key} has no account yet; it would be {id}. A key has no checksum, so dgt cannot \
-                         detect a typing error. If the key is mistyped, nobody owns that account"
-                    ),
-                );
-                confirm("Is the key right?")?;
+            // A script copies a key, and only a person mistypes one.
+            if has_person() && !self.has_account(id)? {
+                confirm_at_terminal(&format!(
+                    "The key {key} has no account yet; it would be {id}. A key has no checksum, and if it is \
+                     mistyped, nobody owns that account.\nIs the key right?"
+                ))?;
             }
         }
         Ok(id)
@@ -267,28 +258,6 @@ impl Lookup<'_> {
             self.record::<Alias>(&RecordName::Alias(id))?.is_none(),
             "{id} is the id of an alias, not an account; use the alias's name"
         );
-        Ok(())
-    }
-
-    /// The account by which a list is filtered.
-    pub(super) fn listed_account(self, name: Option<&str>) -> Result<Option<AccountId>> {
-        let Some(name) = name else { return Ok(None) };
-        let id = self.account(name)?;
-        self.doubt_mistyped_role(name, id)?;
-        Ok(Some(id))
-    }
-
-    /// Every spelling of a role has an account, so a mistyped one would show a balance of 0 or an empty list.
-    pub(super) fn doubt_mistyped_role(self, name: &str, id: AccountId) -> Result<()> {
-        if name.starts_with(Group::PREFIX)
-            && self.record::<Account>(&RecordName::Account(id))?.is_none()
-            && let Some(group) = names::group(self.0, name)?
-            && !names::has_users(self.0, &group)?
-        {
-            doubt(format_args!(
-                "{name} has no user and no account, so the name may be mistyped. `dgt member users` lists the roles"
-            ))?;
-        }
         Ok(())
     }
 

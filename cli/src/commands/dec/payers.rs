@@ -12,8 +12,8 @@ use txfamilies::dec::{
 use super::lookup::Lookup;
 use super::outcome::{Hidden, Request, SignedCommand};
 use super::standing;
-use crate::ask::doubt;
 use crate::connection::pages::{End, Window, read_list};
+use crate::outcome::{RefusalCode, refusal};
 use crate::parties::record_lists;
 
 /// How many payers with the same id are examined. Anyone can open accounts that name a key as an owner.
@@ -212,15 +212,19 @@ impl KnownId {
             }
             Ok(())
         })?;
-        if to_ask.len() > ASKED {
-            doubt(format_args!(
-                "only {ASKED} of this key's {} accounts were checked for the transfer id {tid}. Name the paying \
-                 account with --by",
-                to_ask.len()
-            ))?;
-        }
+        let accounts = to_ask.len();
         for payer in to_ask.into_iter().take(ASKED) {
             found.extend(Self::unlisted(node, payer, tid, now_ms)?);
+        }
+        // Anybody can add accounts that name the key, so their number must not stop an order that was found.
+        if found.is_empty() && accounts > ASKED {
+            return Err(refusal(
+                RefusalCode::Usage,
+                format_args!(
+                    "only {ASKED} of this key's {accounts} accounts were checked for the transfer id {tid}. Name the \
+                     payer with --by or --payout"
+                ),
+            ));
         }
         Ok((found, end))
     }

@@ -45,6 +45,8 @@ pub(crate) enum Payments {
         #[arg(long, value_name = "JSON", requires = "arbiter")]
         call: Option<String>,
         #[command(flatten)]
+        gift: Gift,
+        #[command(flatten)]
         owner: AsOwner,
     },
     /// As the payer or arbiter, release a hold's coins to the payee.
@@ -88,8 +90,8 @@ impl Payments {
                 let (to, amount) = (wallet.payee(&to)?, amount.coins(wallet.node.0)?);
                 Ok(Order::Pay { to, amount, purchase: None })
             }),
-            Self::Hold { name, payee, amount, until, arbiter, call, owner } => {
-                owner.wallet()?.order(out, |wallet| {
+            Self::Hold { name, payee, amount, until, arbiter, call, gift, owner } => {
+                owner.wallet()?.allowing(gift).order(out, |wallet| {
                     if let (Some(arbiter), Some(json)) = (&arbiter, call) {
                         wallet.delivery = Some(Delivery::typed(wallet.node, arbiter, json)?);
                     }

@@ -16,7 +16,7 @@ use super::guards::{only_payer, other_candidate};
 use super::namesakes::has_order;
 use super::reject_checks::{advise_withdrawal, before_rejecting, before_sealing};
 use super::reject_report::Closures;
-use super::wallet::{AsKey, Wallet, check_spelling, transfer_id};
+use super::wallet::{AsKey, Wallet, transfer_id};
 use crate::outcome::{self, Outcome, RefusalCode, Report};
 use crate::writing::commit::print_if_pending;
 
@@ -136,7 +136,6 @@ impl RejectIds {
         };
         let mut seen = BTreeSet::new();
         tids.retain(|tid| seen.insert(tid.clone()));
-        tids.iter().try_for_each(check_spelling)?;
         Ok(tids)
     }
 }

@@ -3,11 +3,11 @@
 use anyhow::{Error, Result, bail};
 use txfamilies::dec::{Label, Payer, Transfer, TransferStatus};
 
-use super::cautions;
+use super::cautions::{self, confirm_at_terminal};
 use super::lookup::Lookup;
 use super::namesakes::{PendingNames, has_order, open_hold};
 use super::standing;
-use crate::ask::{NoDoubt, confirm, confirm_routine, doubt, is_strict, require_yes, tell, warn};
+use crate::ask::{confirm_or_refuse, has_person, tell};
 use crate::outcome::{self, RefusalCode};
 use crate::parties::names::with_names;
 use crate::writing::signing::ProtocolTooOld;
@@ -36,6 +36,7 @@ pub(super) fn before_rejecting(node: Lookup<'_>, payer: Payer, transfers: &[Tran
     if let Payer::Account(account) = payer
         && !unknown.is_empty()
     {
+        // A failed search must not keep anybody from stopping a payment. The outcome lists the ids without an order.
         let pending = PendingNames::of(node, account);
         for transfer in unknown {
             let hold = open_hold(node, account, &transfer.tid)?;
@@ -43,12 +44,12 @@ pub(super) fn before_rejecting(node: Lookup<'_>, payer: Payer, transfers: &[Tran
                 bail!("nothing was sent: {meant}");
             }
         }
-        doubt_gap(&pending)?;
     }
     if let [transfer] = transfers
-        && let Some(question) = cautions::of_mistyped_id(node, payer, &transfer.tid)?
+        && has_person()
+        && let Some(question) = cautions::of_mistyped_id(node, payer, &transfer.tid)
     {
-        return confirm(question);
+        return confirm_at_terminal(&question);
     }
     show_pending(node, transfers);
     confirm_closing(payer, transfers)
@@ -75,31 +76,27 @@ pub(super) fn before_sealing(
             || pending.run_with_line(&transfer.tid).is_some()
     };
     let open = Vec::from_iter(transfers.iter().filter(is_open).map(|transfer| transfer.tid.clone()));
-    doubt_gap(&pending)?;
-    if open.is_empty() {
-        return confirm_closing(payer, transfers);
-    }
-    warn(
-        NoDoubt::Asked,
-        format_args!(
+    let danger = if !open.is_empty() {
+        format!(
             "these transfer ids belong to pending orders or open offers, which have NOT paid: {}. A seal would mark \
              them as already used. Leave them out, unless your own records show an earlier payment under the same id",
             some_of(&open)
-        ),
-    );
-    require_yes("Seal them anyway?")
+        )
+    } else if let Some(gap) = &pending.gap {
+        format!("cannot check whether an id is part of a pending order: {gap}")
+    } else {
+        return confirm_closing(payer, transfers);
+    };
+    confirm_or_refuse(
+        &format!("{danger}.\nSeal them anyway?"),
+        format_args!("nothing was sent: {danger}. To seal them anyway, add --yes"),
+    )
 }
 
 /// The first ids of a list, and the number of the others.
 pub(super) fn some_of(tids: &[Label]) -> String {
     let named = Vec::from_iter(tids.iter().take(NAMED).map(Label::as_str)).join(", ");
     if tids.len() > NAMED { format!("{named} and {} more", tids.len() - NAMED) } else { named }
-}
-
-/// Without --strict, a failed search must not keep anybody from stopping a payment.
-fn doubt_gap(pending: &PendingNames) -> Result<()> {
-    let Some(gap) = &pending.gap else { return Ok(()) };
-    doubt(format_args!("cannot check whether an id is part of a pending order: {gap}"))
 }
 
 fn show_pending(node: Lookup<'_>, transfers: &[Transfer]) {
@@ -115,5 +112,5 @@ fn confirm_closing(payer: Payer, transfers: &[Transfer]) -> Result<()> {
         [transfer] => format!("Close the transfer id {} of {payer} for ever?", transfer.tid),
         _ => format!("Close {} transfer ids of {payer} for ever?", transfers.len()),
     };
-    if is_strict() { Ok(()) } else { confirm_routine(&question) }
+    confirm_at_terminal(&question)
 }

@@ -13,7 +13,7 @@ use serde_json::json;
 use txfamilies::dec::{Account, AccountId, Decimal, NAMESPACE, RecordName, Supply, TokenId};
 
 use super::lookup::{Lookup, direct_account, direct_key};
-use crate::ask::doubt;
+use crate::ask::refuse_incomplete;
 use crate::connection::chosen_block::BlockFlag;
 use crate::connection::client::Connection;
 use crate::connection::pages::{Window, read_list};
@@ -115,11 +115,7 @@ pub(crate) struct Whose {
 
 impl Whose {
     pub(super) fn id(&self) -> Result<AccountId> {
-        let id = self.id_by(as_id)?;
-        if let Some(name) = &self.account {
-            Lookup(&self.connection).doubt_mistyped_role(name, id)?;
-        }
-        Ok(id)
+        self.id_by(as_id)
     }
 
     /// Whether any of the arguments was given.
@@ -270,7 +266,7 @@ fn history(
     // If an account has tokens but no history, the node itself fails.
     let (Some(token), Some(oldest)) = (token, oldest.into_inner()) else { return Ok(()) };
     if is_whole && oldest.change.trim_start_matches('+') != oldest.balance {
-        doubt(format_args!(
+        refuse_incomplete(format_args!(
             "the history is incomplete: the account already held {token} before the network switched to protocol 6. \
              Earlier protocols did not record changes of token balances"
         ))?;

@@ -206,7 +206,7 @@ impl Reads {
                     node.token(&token)?.kind == TokenKind::Unique,
                     "the token {token} has amounts, not items; use `dgt dec token holders {token}`"
                 );
-                let holder = node.listed_account(holder.as_deref())?;
+                let holder = node.optional_account(holder.as_deref())?;
                 WantedItems::OfToken { token, holder, item }.print(out, node, listing)
             }
             Self::List { token, connection, listing } => list(out, Lookup(&connection), token, listing),

@@ -139,7 +139,7 @@ impl Trades {
             }
             Self::List { account, connection, listing } => {
                 require_rule(&connection, Rule::Trades, "a trade needs")?;
-                let account = Lookup(&connection).listed_account(account.as_deref())?;
+                let account = Lookup(&connection).optional_account(account.as_deref())?;
                 let account = account.map(|id| id.to_string());
                 let source = Source {
                     path: "/dec/offers",

@@ -17,7 +17,6 @@ use super::namesakes::{PendingNames, has_order, open_hold};
 use super::reports::Whose;
 use super::standing::can_reject;
 use super::status_fields::{self, status};
-use super::wallet::check_spelling;
 use crate::ask::tell;
 use crate::output::{DocumentFormat, DocumentStyle, print_document};
 use crate::proof::{fetch_proof, fetch_state_proof};
@@ -47,7 +46,6 @@ const BY_HELP: &str = "The account that pays, or offers [default: the key's acco
 
 impl ShowTransfer {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
-        check_spelling(&self.tid)?;
         let connection = self.block.pin(&self.whose.connection)?;
         let node = Lookup(&connection);
         let payer = if self.payout { Payer::Pools } else { Payer::Account(self.whose.id()?) };

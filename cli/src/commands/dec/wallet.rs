@@ -17,7 +17,7 @@ use txfamilies::dec::{
 use super::deadline::Deadline;
 use super::delivery::Delivery;
 use super::lookup::Lookup;
-use crate::ask::{self, NoDoubt, confirm, warn};
+use crate::ask;
 use crate::connection::client::Connection;
 use crate::outcome::{RefusalCode, Report, refusal};
 use crate::parties::acting::Signer;
@@ -292,18 +292,6 @@ impl<'a> Wallet<'a> {
 fn check_new_id(tid: &Label) -> Result<()> {
     let checked = dgt_client::check_transfer_id(tid.as_str());
     checked.map(drop).map_err(|problem| refusal(RefusalCode::Usage, problem))
-}
-
-/// Warns of an id that no new order can have. An order of 0.6.0 may have it.
-pub(super) fn check_spelling(tid: &Label) -> Result<()> {
-    if dgt_client::check_transfer_id(tid.as_str()).is_err() {
-        warn(
-            NoDoubt::Asked,
-            format_args!("the transfer id {tid} is easily confused with other ids that look the same"),
-        );
-        confirm("Use it anyway?")?;
-    }
-    Ok(())
 }
 
 /// A pasted space would make a repeat a new payment.

@@ -226,7 +226,7 @@ $ dgt dec balance maker.pub
         let call = ContractCall { contract: "lc".into(), version: "1.0".into(), payload };
         hold_without_call(&network, &user, &call);
         let attempts = r#"$ thief='--no-key --as treasury --key treasury.priv' end=$(date -u -d tomorrow +%FT%TZ)
-$ hold() { dgt dec hold LC-1 contract:lc 200000 --arbiter contract:lc --until $end --by $treasury --tid T1 "$@"; }
+$ hold() { dgt dec hold LC-1 contract:lc 200000 --arbiter contract:lc --until $end --by $treasury --tid T1 --without-call "$@"; }
 $ hold --for-approval $maker && hold $checker
 $ dgt contract call lc "$(terms LC-1 200000 600 treasury.pub)" $thief
 error: ...The signer alone cannot spend from 0x...--by ACCOUNT --tid ID...

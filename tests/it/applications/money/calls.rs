@@ -104,7 +104,7 @@ fn an_owner_sees_the_call_and_the_last_approval_makes_it() {
 
 #[test]
 #[ignore = "needs script"]
-fn a_hold_that_leaves_the_call_open_warns_and_a_release_without_a_call_is_refused() {
+fn a_hold_that_leaves_the_call_open_and_a_release_without_a_call_are_refused() {
     let bank = Bank::new().with_notes();
     let warning = ["could then call the contract and choose the terms", "--pay AMOUNT --by <joint> --tid ID"];
     let hold = |name: &str, parties: &str| {
@@ -113,16 +113,18 @@ fn a_hold_that_leaves_the_call_open_warns_and_a_release_without_a_call_is_refuse
         )
     };
     assert_says_all(&bank.asked(&hold("H", "contract:notes 5"), "true", "n").stdout, &warning);
-    assert_says_all(&bank.says(&hold("H", "contract:notes 5")), &warning);
+    assert_says_all(&bank.exits(2, &hold("H", "contract:notes 5")), &warning);
+    assert!(!bank.says(&hold("H", "contract:notes 5 --without-call")).contains("warning"));
     assert_says_all(&bank.approve("H --by joint.pub", "bank2"), &warning);
-    assert_says_all(&bank.says(&hold("I", "bob.pub 5 --arbiter contract:notes")), &warning);
+    assert_says_all(&bank.exits(2, &hold("I", "bob.pub 5 --arbiter contract:notes")), &warning);
+    bank.says(&hold("I", "bob.pub 5 --arbiter contract:notes --without-call"));
     let release = "dgt dec release H --by joint.pub --tid H2 --key bank1.priv";
     for gift in [release, "dgt dec send contract:notes 1 --tid gift --key alice.priv"] {
         assert_says_all(&bank.exits(2, gift), &["pays the contract notes without a call", "--without-call"]);
     }
     bank.exits(4, &format!("{release} --without-call"));
     assert_says(&bank.approve("H2 --by joint.pub", "bank2"), "paid 5 of the hold H from <joint>");
-    let typo = bank.says("dgt dec cancel i --by joint.pub --key bank1.priv");
+    let typo = bank.asked("dgt dec cancel i --by joint.pub --key bank1.priv", "true", "n").stdout;
     assert_says(
         &typo,
         "no pending order and no open offer under i, so this rejection stops no order or offer. These transfer ids are pending or open: I",

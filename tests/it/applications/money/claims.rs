@@ -40,8 +40,7 @@ fn said(user: &User, script: &str) -> String {
 fn a_company_regains_the_account_that_left_with_an_employee() {
     let (_network, user) = company();
     let account = user.ok("dgt dec account id member:alpha:treasurer").trim().to_owned();
-    assert_eq!(user.at_terminal(OPEN, "n\n").code, Some(1));
-    assert_says_all(&said(&user, OPEN), &["these owners are plain keys", "(alpha/first)", "(alpha/second)"]);
+    assert!(!said(&user, OPEN).contains("warning"));
     let removal = said(&user, &format!("dgt member remove first {ALPHA}"));
     assert_says(&removal, &format!("{account} is the account of member:alpha:treasurer"));
     assert_says(&removal, &format!("dgt dec account claim {account} --owners"));
@@ -84,7 +83,7 @@ fn a_company_regains_the_account_that_left_with_an_employee() {
 
     // The voter may name the owners in another order.
     user.run(&format!("{CLAIM} --owners 2 member:alpha:checker member:alpha:maker {ALPHA}")).failed(4);
-    assert_says(&said(&user, &vote), "the claim has taken effect");
+    assert_says(&said(&user, &format!("{vote} --strict")), "the claim has taken effect");
     assert_says(&user.ok(&vote), "already has these owners");
     let order = "dgt dec send member:alpha 250 --by member:alpha:treasurer --tid out";
     user.ok(&format!("{order} --for-approval --as maker --key maker.priv"));

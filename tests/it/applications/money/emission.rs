@@ -128,12 +128,7 @@ fn several_members_vote_for_the_printed_terms_after_a_warning() {
     let node = node_of_three_members();
     let user = node.user();
     let issue = format!(r#"dgt dec emission --name "Bob's \"Gold\" \\ €" --total 500 {ADMIN}"#);
-    for (strict, code) in [("", 2), ("--strict", 1)] {
-        assert_says_all(
-            &user.run(&format!("{issue} {strict}")).failed(code),
-            &["3 members", "can never be changed", "add --yes"],
-        );
-    }
+    assert_says_all(&user.run(&issue).failed(2), &["3 members", "can never be changed", "add --yes"]);
     assert_eq!(node.client().head().height, 0);
 
     let vote = user.json(&format!("{issue} --yes --strict"));
@@ -169,7 +164,6 @@ fn a_person_is_prompted_even_if_one_of_several_members_suffices() {
         keys=$(cat dgt_clust/c1/dgt1/keys/admin.pub),$(cat beta.pub)
         dgt proposal create sawtooth.settings.vote.authorized_keys=$keys");
     assert_says_all(&user.at_terminal(ISSUE, "n\n").stdout, &["2 members", "[y/N]", "cancelled"]);
-    assert_says(&user.at_terminal(&format!("{ISSUE} --strict"), "y\n").stdout, "add --yes");
     assert_no_coin(&user);
 
     let printed = user.at_terminal(ISSUE, "y\n").ok();

@@ -147,11 +147,12 @@ fn with_older_holders() -> Bank {
 }
 
 #[test]
-fn a_history_of_tokens_that_lacks_their_arrival_is_an_error_or_a_doubt() {
+fn a_history_of_tokens_that_lacks_their_arrival_is_an_error() {
     let bank = with_older_holders();
     assert_says(&bank.refuses("dgt dec history bob.pub --token BOND"), "has held 100 BOND since before");
-    assert_says(&bank.says("dgt dec history alice.pub --token BOND"), "warning: the history is incomplete");
-    assert_says(&bank.fails("dgt dec history alice.pub --token BOND --strict"), "already held BOND");
+    let accepted = bank.says("dgt dec history alice.pub --token BOND --strict=false");
+    assert_says(&accepted, "warning: the history is incomplete");
+    assert_says(&bank.fails("dgt dec history alice.pub --token BOND"), "already held BOND");
     for complete in ["bank2", "bank1"] {
         assert_eq!(bank.says(&format!("dgt dec history {complete}.pub --token BOND --strict")), "");
     }

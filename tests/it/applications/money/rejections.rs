@@ -444,7 +444,6 @@ mod long {
         for (arguments, code, words) in [
             ("inv-1", 2, "inv-1 may belong to 2 payers"),
             ("inv-1 inv-2", 2, "name the payer with --by or --payout"),
-            ("inv-l --by firm.pub --strict", 1, "These transfer ids are pending or open: inv-1"),
             ("inv-1 --by firm.pub --reason \"$(printf 'a\\033b')\"", 2, "without control characters"),
             ("--file table.csv --by firm.pub", 2, "line 1 contains a separator"),
             ("--file spaces.txt --by firm.pub", 2, "line 2: a transfer id cannot begin or end with a space"),

@@ -138,8 +138,7 @@ mod long {
         let first = user.json("dgt dec approvals B1")[0]["transaction"].take();
         user.ok(&format!("dgt dec approve B1 --transaction {} --key new.priv", first.as_str().unwrap()));
         assert_eq!(user.ok("dgt dec balance member:alpha:books --strict"), "3\n");
-        for command in ["balance", "statement", "transfer T1 --by", "approvals --by", "trade list"] {
-            user.refused(&format!("dgt dec {command} member:alpha:boks --strict"), "may be mistyped");
-        }
+        let unused = user.run("dgt dec balance member:alpha:unused");
+        assert_eq!((unused.stdout.as_str(), unused.stderr.as_str()), ("0\n", ""));
     }
 }

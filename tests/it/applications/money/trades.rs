@@ -100,25 +100,12 @@ fn each_step_of_a_trade_says_how_it_stands() {
 }
 
 #[test]
-#[ignore = "needs script"]
-fn an_exchange_by_files_never_advises_to_approve_one_side() {
+#[ignore = "slow"]
+fn an_exchange_by_files_is_refused_for_an_account_with_several_signers() {
     let bank = Bank::new().with_bonds();
-    let sale = "BOND 40 --to alice.pub --by joint.pub --tid X";
-    let offer = format!("dgt dec exchange offer {sale} --price 90 --key bank2.priv");
-    let warning = ["<joint> needs 2 approvals", "use `dgt dec trade`"];
-    assert_says_all(&bank.asked(&offer, "true", "n").stdout, &warning);
-    assert_says_all(&bank.says(&format!("{offer} > offer")), &warning);
-    assert_says_all(
-        &bank.says("dgt dec exchange accept offer BOND 40 --price 90 --key alice.priv > deal"),
-        &warning,
-    );
-    bank.says(&format!("dgt dec token transfer {sale} --for-approval --key bank1.priv"));
-    let settled = bank.fails("dgt dec exchange settle deal BOND 40 --price 90 --key bank2.priv");
-    assert_says_all(
-        &settled,
-        &["Never approve one side separately", "X belongs to a different pending command"],
-    );
-    assert!(!settled.contains("dgt dec approve"), "{settled}");
+    let offer =
+        "dgt dec exchange offer BOND 40 --to alice.pub --by joint.pub --tid X --price 90 --key bank2.priv";
+    assert_says_all(&bank.exits(2, offer), &["<joint> needs 2 approvals", "use `dgt dec trade`"]);
 
     // Only a program can leave a transfer with a price pending.
     let (quantity, price) = (Quantity::Amount(40.into()), Some(90.into()));
@@ -159,10 +146,7 @@ mod long {
 
         // The token's issuer needs no co-signer, and has none of its tokens.
         let short = format!("{OFFER} --until 2s --tid=-E --key admin.priv");
-        assert_says_all(
-            &bank.says(&short),
-            &["warning: <admin> does not have 40 of BOND", " -- <admin> -E BOND 40"],
-        );
+        assert_says(&bank.says(&short), " -- <admin> -E BOND 40");
         let ask = "dgt dec send bob.pub 0.01 --tid $(date +%s%N) --key alice.priv
             dgt dec transfer --by admin.pub -- -E";
         bank.0.user().wait_for(ask, "status: expired");

@@ -231,11 +231,8 @@ fn what_cannot_be_anybodys_key_is_refused_in_every_role() {
     assert_says(&bank.refuses(emission), "this is not a valid");
     assert_eq!(bank.balance("alice"), "1000");
 
-    let pay =
-        |tid: &str| bank.says(&format!("dgt dec send {} 1 --tid {tid} --key alice.priv", bank.key("bob")));
-    assert_says(&pay("T"), "has no account yet; it would be <bob>");
-    assert_eq!(pay("U"), "");
-    assert_eq!(bank.balance("bob"), "2");
+    assert_eq!(bank.says(&format!("dgt dec send {} 1 --tid T --key alice.priv", bank.key("bob"))), "");
+    assert_eq!(bank.balance("bob"), "1");
 }
 
 mod long {

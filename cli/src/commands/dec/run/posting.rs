@@ -11,7 +11,7 @@ use super::left_out;
 use super::progress::Progress;
 use super::reused_ids::LASTING;
 use super::review::{Review, faults_in};
-use crate::ask::{confirm_routine, is_strict};
+use crate::commands::dec::cautions::confirm_at_terminal;
 use crate::commands::dec::claim;
 use crate::commands::dec::standing::{awaiting, command_line};
 use crate::commands::dec::wallet::Wallet;
@@ -31,11 +31,8 @@ pub(super) fn sign_open_parts(
         claim::warn_of(wallet.node, wallet.account())?;
         let is_last =
             review.steps.steps()[first].tally.is_some_and(|tally| tally.approvals + 1 >= tally.needed);
-        // Nothing that `--strict` refuses is left: the file's doubts are faults, and a checker has identified the run.
-        if !is_strict() {
-            confirm_routine(if is_last { "Pay the run?" } else { "Approve the run?" })
-                .map_err(|error| review.report().id_checked().failing(error))?;
-        }
+        confirm_at_terminal(if is_last { "Pay the run?" } else { "Approve the run?" })
+            .map_err(|error| review.report().id_checked().failing(error))?;
         if let Err(error) = wallet.writer()?.give_steps(&mut review.steps, purpose) {
             return Err(review.report().failing(explain(wallet, &review, error)));
         }

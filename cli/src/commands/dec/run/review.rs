@@ -16,7 +16,7 @@ use super::progress::Progress;
 use super::reused_ids::ReusedIds;
 use super::spellings;
 use super::wording::{NAMED, counted, refusal};
-use crate::ask::{NoDoubt, tell, warn};
+use crate::ask::tell;
 use crate::commands::dec::wallet::Wallet;
 use crate::outcome::{RefusalCode, Report};
 use crate::output::{command_with, printable};
@@ -69,7 +69,7 @@ impl<'a> Review<'a> {
         }
         let left_out = left_out::report(wallet.node, list, &plan);
         let review = Self { id, list, steps, account: wallet.account(), left_out };
-        warn_of_doubts(list, &plan);
+        note_new_accounts(list, &plan);
         tell(with_names(wallet.node.0, &review.summary(&plan)));
         Ok(review)
     }
@@ -156,13 +156,13 @@ impl<'a> Review<'a> {
 }
 
 /// An account id has a checksum, so a payee without an account is no reason to stop, as for `dgt dec send`.
-fn warn_of_doubts(list: &RunList, plan: &RunPlan) {
+fn note_new_accounts(list: &RunList, plan: &RunPlan) {
     let doubts = Vec::from_iter(list.noted(plan, LineEffect::Doubt));
     for (line, note) in doubts.iter().take(NAMED) {
-        warn(NoDoubt::Certain, format_args!("line {line}: {}", printable(&list.explain(note))));
+        tell(format_args!("note: line {line}: {}", printable(&list.explain(note))));
     }
     if doubts.len() > NAMED {
-        warn(NoDoubt::Certain, format_args!("and {} like these", counted(doubts.len() - NAMED, "more line")));
+        tell(format_args!("note: and {} like these", counted(doubts.len() - NAMED, "more line")));
     }
 }
 

@@ -159,7 +159,7 @@ mod long {
         assert_eq!(rows(&user, &format!("account holds {buyer}")).len(), MANY + 1);
         let tokens = rows(&user, &format!("account tokens {}", shop.account));
         assert_eq!((tokens.len(), tokens[0].as_str()), (MANY, "TOKEN0,fungible,5"));
-        user.refused(&format!("dgt dec account show {buyer} --strict"), "use `dgt dec account holds`");
+        user.refused(&format!("dgt dec account show {buyer}"), "use `dgt dec account holds`");
         let wallet = wallet_of(&network, "shop");
         assert_eq!(wallet.incoming_holds().map(Result::unwrap).count(), MANY);
         assert_eq!(wallet.holds().count(), 0);

@@ -42,9 +42,7 @@ fn the_commands_read_and_prove_with_a_limited_token() {
     // At a terminal, the command also requests the names of keys, and must do without them.
     assert_says(&user.at_terminal("dgt container history deals 1", "").ok(), "Basel");
 
-    for command in
-        ["container rows wages", "query 'SELECT * FROM wages'", "block list", "dec account id alpha.pub"]
-    {
+    for command in ["container rows wages", "query 'SELECT * FROM wages'", "block list"] {
         user.refused(&format!("dgt {command}"), LIMIT);
     }
     for command in ["processor list", "peer list", "topology show", "container drop deals --key alpha.priv"] {
