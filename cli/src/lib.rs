@@ -11,6 +11,7 @@
 mod ask;
 mod commands;
 mod connection;
+mod duration;
 mod families;
 mod help;
 mod joining;

@@ -29,7 +29,7 @@ pub(super) struct Archive {
     from: Vec<ChainSource>,
     /// Keep running, and start a new archive file periodically. Each file is finished TIME (such as 20s or 1h) after
     /// its first block was written [default: copy the existing blocks, then exit].
-    #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration)]
+    #[arg(long, value_name = "TIME", value_parser = crate::duration::parse_short)]
     every: Option<Duration>,
     #[command(flatten)]
     network: NetworkChoice,

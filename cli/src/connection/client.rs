@@ -260,7 +260,7 @@ impl Connection {
                 format_args!(
                     "dgt is signing with the node's time, which is {} ahead of this machine's clock. If the node's \
                      time is wrong, the transaction will become valid later than you intend, or stay valid for longer",
-                    humantime::format_duration(Duration::from_secs(ahead_ms / 1000))
+                    crate::duration::format(Duration::from_secs(ahead_ms / 1000))
                 ),
             );
             confirm("Sign by the node's time?")?;

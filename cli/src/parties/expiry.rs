@@ -1,31 +1,33 @@
 //! Parses `--expires`, for users and for clients' tokens.
 
-use anyhow::ensure;
+use anyhow::{bail, ensure};
 use dgt::clock::wall_ms;
 use dgt::login::TokenExpiry;
 use dgt_client::Expiry;
 use txfamilies::container::timestamp;
 
-use crate::ask::{NoDoubt, tell, warn};
+use crate::ask::tell;
+use crate::duration::{self, DurationError};
 
-pub(crate) fn expiry(text: &str) -> Result<Expiry, &'static str> {
-    let at = || timestamp::parse(text)?.try_into().ok().map(Expiry::At);
-    let months = text.strip_suffix("mo").map(|count| format!("{count}months"));
-    let span = humantime::parse_duration(months.as_deref().unwrap_or(text)).ok();
-    let after = || span?.as_millis().try_into().ok().map(Expiry::After);
-    if let Some(count) = text.strip_suffix('m').filter(|count| count.parse::<u64>().is_ok()) {
-        warn(NoDoubt::Certain, format_args!("{text} is {count} minutes; for months, write {count}mo"));
+const FORMS: &str = "expected a time such as 90d, a date such as 2031-12-31, or `never`";
+
+pub(crate) fn expiry(text: &str) -> anyhow::Result<Expiry> {
+    if text == "never" {
+        return Ok(Expiry::Never);
     }
-    if at().is_some() && !text.contains(':') {
-        tell(format_args!(
-            "note: the rights end at 00:00 UTC on {text}, so the day before is the last valid day"
-        ));
+    if let Some(time_ms) = timestamp::parse(text).and_then(|ms| u64::try_from(ms).ok()) {
+        if !text.contains(':') {
+            tell(format_args!(
+                "note: the rights end at 00:00 UTC on {text}, so the day before is the last valid day"
+            ));
+        }
+        return Ok(Expiry::At(time_ms));
     }
-    let never = (text == "never").then_some(Expiry::Never);
-    never
-        .or_else(at)
-        .or_else(after)
-        .ok_or("expected a time such as 90d, a date such as 2031-12-31, or `never`")
+    match duration::parse(text) {
+        Ok(span) => Ok(Expiry::After(span.as_millis().try_into()?)),
+        Err(DurationError::Invalid) => bail!(FORMS),
+        Err(error) => Err(error.into()),
+    }
 }
 
 /// The end of a new token, which must be in the future.

@@ -83,7 +83,7 @@ fn processor_row(node: &NodeState, family: &ProcessorFamily) -> Row {
 /// A failure's age and cause.
 pub(crate) fn last_failure(node: &NodeState, failure: &LastFailure) -> String {
     let age = Duration::from_secs(node.time_ms.0.saturating_sub(failure.time_ms.0) / 1000);
-    format!("{} ago: {}", humantime::format_duration(age), failure.cause)
+    format!("{} ago: {}", crate::duration::format(age), failure.cause)
 }
 
 /// The status line that shows the network's state and how many more node failures the network can tolerate. Replicas
@@ -100,7 +100,7 @@ pub(crate) fn time_ahead(ahead_ms: u64) -> String {
          with a fast clock. The chain's time stands still until the validators' clocks have caught up. Until \
          then, nothing expires. The ledger may also reject a transaction if its deadline was calculated from the \
          client's clock",
-        humantime::format_duration(Duration::from_secs(ahead_ms / 1000))
+        crate::duration::format(Duration::from_secs(ahead_ms / 1000))
     )
 }
 

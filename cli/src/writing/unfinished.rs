@@ -183,7 +183,7 @@ impl Note {
         if let Some(given) = given {
             return Ok(given == id);
         }
-        let (noun, age) = (kind.noun, humantime::format_duration(Duration::from_secs(self.age.as_secs())));
+        let (noun, age) = (kind.noun, crate::duration::format(Duration::from_secs(self.age.as_secs())));
         choose(&format!(
             "The same {noun} was begun {age} ago with the id {id}, and its outcome is unknown.\n\
              Is this a retry of that {noun}? With n, dgt makes a second one."

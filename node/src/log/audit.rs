@@ -3,13 +3,13 @@
 use std::io::{self, Write};
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
-use std::time::{Duration, UNIX_EPOCH};
 
 use anyhow::{Context as _, Result};
 use api::{AuditCategory, AuditEvent, AuditSink};
 use serde::Serialize;
 use tracing::{Level, enabled};
 use tracing_appender::rolling::{RollingFileAppender, Rotation};
+use txfamilies::container::timestamp;
 
 use super::lines::LogQueue;
 use crate::clock;
@@ -127,8 +127,8 @@ struct AuditLine<'a, Event> {
 
 impl AuditLog {
     pub(super) fn write(&self, time_ms: u64, event: &impl Serialize, is_important: bool) {
-        let time = humantime::format_rfc3339_millis(UNIX_EPOCH + Duration::from_millis(time_ms));
-        let line = AuditLine { time: time.to_string(), target: "audit", node: &self.node, event };
+        let time = timestamp::format(time_ms.cast_signed());
+        let line = AuditLine { time, target: "audit", node: &self.node, event };
         let mut line = serde_json::to_vec(&line).expect("invariant: an audit event is always serializable");
         line.push(b'\n');
         let put = if is_important { LogQueue::put_important } else { LogQueue::put };

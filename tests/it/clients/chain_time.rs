@@ -46,7 +46,7 @@ fn write_all_that_expires(user: &User) {
         dgt dec emission coin.toml {ADMIN}
         for bank in 1 2; do dgt dec payout sale 10 --to alice.pub --tid first --for-approval --key bank$bank.priv; done
         dgt dec send bob.pub 1 --tid send --key alice.priv
-        dgt dec hold order bob.pub 2 --until 10m --tid hold --key alice.priv
+        dgt dec hold order bob.pub 2 --until 10min --tid hold --key alice.priv
         dgt dec token define GOLD --key bob.priv
         dgt dec token mint GOLD 1 --tid mint --key bob.priv
         dgt dec exchange offer GOLD 1 --to alice.pub --price 3 --key bob.priv > offer

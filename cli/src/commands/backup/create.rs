@@ -56,7 +56,7 @@ pub(crate) struct Create {
     #[arg(long, conflicts_with = "since")]
     incremental: bool,
     /// With --incremental, create a full backup once the last full backup is this old.
-    #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration)]
+    #[arg(long, value_name = "TIME", value_parser = crate::duration::parse)]
     #[arg(default_value = "30d", requires = "incremental")]
     full_every: Duration,
     /// Link the files of earlier backups without reading them again, so damage to them goes unnoticed. When

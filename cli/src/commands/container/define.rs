@@ -5,7 +5,7 @@ use std::io::Write;
 use std::path::Path;
 use std::str::FromStr;
 
-use anyhow::{Context as _, Error, Result, ensure};
+use anyhow::{Context as _, Error, Result, bail, ensure};
 use clap::Args;
 use dgt_client::ContainerChanges;
 use ledger_types::user::Group;
@@ -16,13 +16,14 @@ use txfamilies::container::{
 };
 
 use super::edit::{pair, position};
-use super::erasure::{Erasure, age_in_words};
+use super::erasure::{age_in_words, confirm_expiry};
 use super::holding;
 use super::names::new_name;
 use super::remote;
 use super::writer::{ContainerWriter, print_effect};
 use crate::ask::{NoDoubt, tell, warn};
 use crate::connection::client::Connection;
+use crate::duration::{self, DurationError};
 use crate::outcome::{Outcome, Report};
 use crate::output::printable;
 use crate::parties::acting;
@@ -179,8 +180,8 @@ pub(crate) struct AlterContainer {
     /// Remove a holder, whose nodes then erase the private values; may be repeated.
     #[arg(long, value_name = "KEY")]
     drop_holder: Vec<String>,
-    /// Remove a holder even if no other holder is known to store all private values. Also skip the prompt and the
-    /// warning when --keep makes private values expire sooner.
+    /// Remove a holder even if no other holder is known to store all private values. Also let --keep expire
+    /// stored rows.
     #[arg(long)]
     force: bool,
     #[command(flatten)]
@@ -226,11 +227,17 @@ impl AlterContainer {
             }
             holding::describe_dropped(&writer, &definition, &staying, self.force)?;
         }
-        if let Some(age_ms) = plan.erases_at_ms(&definition).filter(|_| !self.force) {
+        let old_age_ms = definition.options.keep_ms.unwrap_or(u64::MAX);
+        // An insert-only container rejects a lower age.
+        if let Some(age_ms) = alteration.keep_ms.flatten()
+            && age_ms < old_age_ms
+            && !definition.options.insert_only
+            && !self.force
+        {
             TableOptions { keep_ms: Some(age_ms), ..Default::default() }
                 .check(&definition.schema)
                 .map_err(Error::msg)?;
-            Erasure::Expire(&writer, &definition, age_ms).confirm()?;
+            confirm_expiry(&writer, &definition, age_ms)?;
         }
         let payload = writer.payload_for(&definition, Verb::Alter(plan.alteration));
         let sent = writer.send_with(out, (&payload, &plan.groups), None, &[])?;
@@ -301,12 +308,18 @@ fn renaming(text: &str) -> Result<(Identifier, Identifier), String> {
 struct KeepTime(Option<u64>);
 
 impl FromStr for KeepTime {
-    type Err = &'static str;
+    type Err = Error;
 
-    fn from_str(text: &str) -> Result<Self, Self::Err> {
-        match humantime::parse_duration(text).ok().and_then(|age| age.as_millis().try_into().ok()) {
-            None if text != "forever" => Err("expected an age such as 60s, 12h or 90d, or `forever`"),
-            ms => Ok(Self(ms)),
+    fn from_str(text: &str) -> Result<Self> {
+        if text == "forever" {
+            return Ok(Self(None));
+        }
+        match duration::parse(text) {
+            Ok(age) => Ok(Self(Some(age.as_millis().try_into()?))),
+            Err(DurationError::Invalid) => {
+                bail!("expected an age such as 60s, 12h, 90d or 6mo, or `forever`")
+            }
+            Err(error) => Err(error.into()),
         }
     }
 }

@@ -5,7 +5,8 @@ use txfamilies::container::{Definition, Identifier, StoredRow, Value};
 
 use super::remote::{self, LARGEST_PAGE};
 use super::writer::ContainerWriter;
-use crate::ask::{NoDoubt, confirm, warn};
+use crate::ask::{NoDoubt, confirm, confirm_or_refuse, warn};
+use crate::duration::{MONTH_SECONDS, YEAR_SECONDS};
 use crate::output::rows_text;
 
 /// Counting stops here, so that the question comes soon.
@@ -15,8 +16,6 @@ pub(super) enum Erasure<'a> {
     /// `put` changes the values of a row.
     Replace(&'a Identifier),
     Delete(&'a Identifier),
-    /// Rows will expire at this age, in milliseconds, which is lower than before.
-    Expire(&'a ContainerWriter, &'a Definition, u64),
     Drop(&'a ContainerWriter, &'a Definition),
 }
 
@@ -26,19 +25,12 @@ impl Erasure<'_> {
         let (what, flag) = match *self {
             Self::Replace(name) => (format!("the old private values of 1 row of {name}"), "--replace"),
             Self::Delete(name) => (format!("the private values of 1 row of {name}"), "--force"),
-            Self::Expire(writer, container, age_ms) => {
-                let limit = writer.now_ms().cast_signed().saturating_sub_unsigned(age_ms);
-                let rows = count(writer, container, Some(limit))?;
-                let (name, age) = (&container.name, age_in_words(age_ms));
-                (
-                    format!(
-                        "the private values of {rows} of {name} now, and those of every row at the age of {age}"
-                    ),
-                    "--force",
-                )
-            }
             Self::Drop(writer, container) => (
-                format!("the private values of {} of {}", count(writer, container, None)?, container.name),
+                format!(
+                    "the private values of {} of {}",
+                    counted(count(writer, container, None)?),
+                    container.name
+                ),
                 "--force",
             ),
         };
@@ -50,8 +42,28 @@ impl Erasure<'_> {
     }
 }
 
+/// Requires consent if stored rows have reached `age_ms`, because raising the age again does not bring them back.
+pub(super) fn confirm_expiry(writer: &ContainerWriter, container: &Definition, age_ms: u64) -> Result<()> {
+    let limit = writer.now_ms().cast_signed().saturating_sub_unsigned(age_ms);
+    let rows = count(writer, container, Some(limit))?;
+    if rows == 0 {
+        return Ok(());
+    }
+    let loss = format!(
+        "an age of {} would expire {} of {} at once, and for ever",
+        age_in_words(age_ms),
+        counted(rows),
+        container.name
+    );
+    confirm_or_refuse(&format!("{loss}.\nErase them?"), format_args!("{loss}. To erase them, add --force"))
+}
+
+fn counted(rows: u64) -> String {
+    if rows >= COUNTED_ROWS { format!("at least {}", rows_text(rows)) } else { rows_text(rows) }
+}
+
 /// How many rows the container has, up to a time or in all.
-fn count(writer: &ContainerWriter, container: &Definition, until: Option<i64>) -> Result<String> {
+fn count(writer: &ContainerWriter, container: &Definition, until: Option<i64>) -> Result<u64> {
     let (prefix, last) =
         (container.rows_prefix(), container.last_address(&Value::Integer(until.unwrap_or(i64::MAX))));
     let unexpired =
@@ -59,7 +71,7 @@ fn count(writer: &ContainerWriter, container: &Definition, until: Option<i64>) -
     let (mut next, mut rows) = (Some(container.first_address(&unexpired)), 0);
     while let Some(from) = next.filter(|from| *from <= last) {
         if rows >= COUNTED_ROWS {
-            return Ok(format!("more than {}", rows_text(rows)));
+            break;
         }
         let page = writer.nodes.retry(|node| remote::values(node, prefix, from, LARGEST_PAGE))?;
         for (_, value) in page.values.iter().filter(|(address, _)| *address <= last) {
@@ -67,14 +79,14 @@ fn count(writer: &ContainerWriter, container: &Definition, until: Option<i64>) -
         }
         next = page.next;
     }
-    Ok(rows_text(rows))
+    Ok(rows)
 }
 
-/// In the largest unit that gives a whole number, so that nobody takes `6m` for six months.
+/// In the largest unit that gives a whole number.
 pub(super) fn age_in_words(ms: u64) -> String {
     const SECONDS: [(u64, &str); 6] = [
-        (31_557_600, "year"),
-        (2_630_016, "month"),
+        (YEAR_SECONDS, "year"),
+        (MONTH_SECONDS, "month"),
         (86_400, "day"),
         (3_600, "hour"),
         (60, "minute"),

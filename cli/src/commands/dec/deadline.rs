@@ -1,12 +1,12 @@
 //! The end of a hold, an offer or an invoice.
 
-use std::time::{Duration, UNIX_EPOCH};
-
 use anyhow::{Context as _, Result};
 use api::moment::Moment;
+use txfamilies::container::timestamp;
 
 use super::lookup::Lookup;
 use crate::connection::chosen_block::spelt;
+use crate::duration::{self, DurationError};
 
 const FORMS: &str = "expected a time such as 2030-01-31T12:00Z, a day such as 2030-01-31 or 2030-01-31[Europe/Berlin], \
                      or a duration such as 14d";
@@ -22,12 +22,19 @@ impl Deadline {
     /// Parses a duration from now, or a day or an instant in the forms of `--at`. A day means its end, and a time of
     /// day its first millisecond.
     pub(super) fn parse(text: &str) -> Result<Self, String> {
-        let millis = |span: Duration| u64::try_from(span.as_millis()).ok();
-        let deadline = if let Ok(duration) = humantime::parse_duration(text) {
-            millis(duration).map(Self::After)
-        } else if let Ok(time) = humantime::parse_rfc3339(text) {
+        match duration::parse(text) {
+            Ok(span) => return span.as_millis().try_into().map(Self::After).map_err(|_| FORMS.to_owned()),
+            Err(error @ DurationError::Ambiguous) => return Err(error.to_string()),
+            Err(DurationError::Invalid) => {}
+        }
+        let has_seconds = text.get(16..17) == Some(":");
+        let is_utc = text.ends_with('Z') || text.ends_with("+00:00");
+        let deadline = if has_seconds
+            && is_utc
+            && let Some(time_ms) = timestamp::parse(text)
+        {
             // Unlike a moment, this may be on the last day of the year 9999.
-            time.duration_since(UNIX_EPOCH).ok().and_then(millis).map(Self::At)
+            u64::try_from(time_ms).ok().map(Self::At)
         } else {
             let text = spelt(text)?;
             match text.parse() {

@@ -68,7 +68,7 @@ impl<'a> FeedReport<'a> {
             Some(CatchUpRate { blocks_per_s, remaining_s: Some(left) })
                 if self.last_line.elapsed() >= EVERY =>
             {
-                let left = humantime::format_duration(Duration::from_secs(left as u64));
+                let left = crate::duration::format(Duration::from_secs(left as u64));
                 self.line(
                     "behind",
                     format!("{} blocks: {blocks_per_s:.0} blocks/s, {left} left", goal - height),

@@ -9,6 +9,7 @@ use std::io::Write;
 use anyhow::{Result, bail, ensure};
 use clap::{Args, ValueEnum};
 use dgt_client::api::{PayerKind, PayerUsage, Usage, UsageCoverage, UsageTotals};
+use txfamilies::container::timestamp;
 
 use super::report::{self, column, share, size};
 use super::service;
@@ -106,7 +107,7 @@ struct Month {
 }
 
 fn day(text: &str) -> Result<String, &'static str> {
-    let is_day = text.len() == 10 && humantime::parse_rfc3339(&format!("{text}T00:00:00Z")).is_ok();
+    let is_day = text.len() == 10 && timestamp::parse(text).is_some_and(|ms| ms >= 0);
     is_day.then(|| text.to_owned()).ok_or("expected a day such as 2027-01-15")
 }
 

@@ -1,11 +1,29 @@
-//! `--keep` and `sweep` on four nodes.
+//! `--keep` and `sweep`.
 
 use tests::testnet::Testnet;
 use tests::user::{User, assert_says};
 use tests::wait::{now_ms, until};
 use txfamilies::container::{NAMESPACE, timestamp};
 
-use crate::applications::containers::common::{first_row, four_nodes};
+use crate::applications::containers::common::{first_row, four_nodes, with_container};
+
+#[test]
+fn stored_rows_expire_only_with_consent() {
+    let (user, _node) = with_container("'ts TIMESTAMP PRIMARY KEY'");
+    for days in [1, 30, 100] {
+        let time = timestamp::format(now_ms().cast_signed() - days * 86_400_000);
+        user.ok(&format!("dgt container put t ts={time}"));
+    }
+    let alter = |flags: &str| user.run(&format!("dgt container alter t --keep {flags}"));
+    let rows = || user.ok("dgt container export t").lines().count() - 1;
+    assert_says(&alter("6m --force").failed(2), "write min for minutes, or mo for months");
+    assert_says(&alter("6min").failed(2), "an age of 6 minutes would expire 3 rows of t at once");
+    alter("6mo").ok();
+    assert_says(&alter("2mo").failed(2), "1 row of t at once, and for ever. To erase them, add --force");
+    assert_eq!(rows(), 3);
+    alter("2mo --force").ok();
+    assert_eq!(rows(), 2);
+}
 
 fn rows_that_expire_during_an_import_do_not_stop_it(network: &Testnet, user: &User) {
     let start_ms = now_ms().cast_signed();

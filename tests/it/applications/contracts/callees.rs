@@ -172,7 +172,7 @@ fn histories_and_the_wallet_follow_a_contracts_payments() {
     assert_says(&same("T2").ok(), "already paid");
     assert_eq!(dec("balance joint.pub").ok(), "4\n");
 
-    let hold = "hold H joint.pub 1 --until 5m --tid H --key alice.priv --arbiter";
+    let hold = "hold H joint.pub 1 --until 5min --tid H --key alice.priv --arbiter";
     assert_says(
         &dec(&format!("{hold} {own} --call '{{}}'")).failed(1),
         "--call needs --arbiter contract:NAME",

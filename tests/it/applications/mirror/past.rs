@@ -42,7 +42,7 @@ const HISTORY: [(&str, &str); 7] = [
     ("2025-12-31T23:30:00Z", "dgt container put loans id=1 principal=0 branch=south; pay 16"),
     (
         "2026-01-01T00:10:00Z",
-        "dgt container delete loans 3; dgt container alter rates --keep 25d; dgt container sweep rates; pay 32",
+        "dgt container delete loans 3; dgt container alter rates --keep 25d --force; dgt container sweep rates; pay 32",
     ),
     ("2026-03-02T09:00:00Z", "dgt container put rates ts=2026-03-01 rate=4; pay 64"),
 ];

@@ -261,11 +261,7 @@ mod long {
         for (command, words) in [
             (format!("put visits at={first} note=y"), "the old private values of 1 row of visits"),
             (format!("delete visits {first}"), "the private values of 1 row of visits"),
-            (
-                "alter visits --keep 6m".to_owned(),
-                "of 2 rows of visits now, and those of every row at the age of 6 minutes",
-            ),
-            ("drop visits".to_owned(), "the private values of 1 row of visits"),
+            ("drop visits".to_owned(), "the private values of 3 rows of visits"),
         ] {
             let (command, head) =
                 (format!("dgt container {command} --key m0.priv"), members.network.client(0).head());

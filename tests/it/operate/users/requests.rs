@@ -33,7 +33,8 @@ fn an_expiry_is_explained_where_it_may_surprise() {
     let (network, user) = closed(1);
     user.ok(&format!("dgt keygen ann --key-dir .; dgt member enrol ann.priv {ALPHA}"));
     let change = |when: &str| user.ok(&format!("dgt member change ann --expires {when} {ALPHA} 2>&1"));
-    assert_eq!(change("6m").matches("warning: 6m is 6 minutes; for months, write 6mo").count(), 1);
+    let ambiguous = user.run(&format!("dgt member change ann --expires 6m {ALPHA}"));
+    assert_says(&ambiguous.failed(2), "write min for minutes, or mo for months");
     assert_says(&change("2099-12-31"), "rights end at 00:00 UTC on 2099-12-31");
     assert!(change("2099-12-31T23:59Z").starts_with("changed"));
     assert!(change("6mo").starts_with("changed"));
