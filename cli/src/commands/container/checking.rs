@@ -9,10 +9,10 @@ use txfamilies::container::{Definition, Row, RowError, StoredRow};
 use super::conflicts::{Conflict, Conflicts};
 use super::existing::{ExistingRow, ExistingRows};
 use super::failover::Failover;
-use super::holding::SlipGuard;
+use super::holding::{SlipGuard, confirm_publication};
 use super::omitted::{Omission, OmissionFlags};
 use super::rejects::{RejectsFile, unused_name};
-use crate::ask::{NoDoubt, confirm, tell, unasked, warn};
+use crate::ask::tell;
 use crate::output::progress::Progress;
 use crate::output::{command_with, printable, rows_text};
 
@@ -201,11 +201,8 @@ impl<'a> RowChecker<'a> {
             self.staged.try_for_each(|line, row| self.omission.check_merged(line, &row))?;
         }
         if let Some((first, rows)) = &self.doubts {
-            warn(
-                NoDoubt::Asked,
-                format_args!("{} may put private values into public columns; {first}", rows_text(*rows)),
-            );
-            (if self.is_rehearsal { unasked } else { confirm })("Publish them?")?;
+            let risk = format!("{} may put private values into public columns; {first}", rows_text(*rows));
+            confirm_publication(&risk, self.is_rehearsal)?;
         }
         let guard = self.guard();
         Ok(CheckedRows { staged: self.staged, skipped: self.skipped, guard })

@@ -20,11 +20,11 @@ use txfamilies::dec::Label;
 use super::copies::CopiesFlag;
 use super::erasure::Erasure;
 use super::existing::ExistingRow;
-use super::holding::{PublishFlag, SlipGuard};
+use super::holding::{PublishFlag, SlipGuard, confirm_publication};
 use super::omitted::{Omission, OmissionFlags};
 use super::remote;
 use super::writer::{ContainerWriter, Needs, back_off, print_effect};
-use crate::ask::{NoDoubt, confirm, doubt, warn};
+use crate::ask::doubt;
 use crate::outcome::{Outcome, RefusalCode, Report, WithReport as _, refusal};
 use crate::writing::commit::BatchRejected;
 use crate::writing::keyed::{IdempotencyFlag, KeyedWriter, Purpose};
@@ -242,8 +242,7 @@ impl PutRow {
         if let Some(slip) = guard.check(&row).map_err(|slip| anyhow!("{slip}; nothing was written"))?
             && is_first_try
         {
-            warn(NoDoubt::Asked, slip);
-            confirm("Publish it?")?;
+            confirm_publication(&slip.to_string(), false)?;
         }
         let omitted = (0..row.len()).filter(|at| row[*at] == Value::Null).collect();
         let mut omission = Omission::new(&whole, self.omission.of(definition), omitted);

@@ -12,7 +12,7 @@ use txfamilies::container::Identifier;
 
 use super::checking::{CheckedRows, RowChecker};
 use super::edit::pair;
-use super::holding::check_not_private;
+use super::holding::{PublishFlag, check_not_private};
 use super::names::new_name;
 use super::omitted::OmissionFlags;
 use super::rejects::RejectsFile;
@@ -77,7 +77,7 @@ impl ExportImport {
         out: &mut dyn Write,
         writer: &ContainerWriter,
         options: &CsvOptions,
-        (flags, omission): (&ExportFlags, OmissionFlags),
+        (flags, omission, publish): (&ExportFlags, OmissionFlags, PublishFlag),
         rejects: Option<PathBuf>,
         totals: &mut ImportTotals,
     ) -> Result<()> {
@@ -91,7 +91,7 @@ impl ExportImport {
                 || format!("the container {name} exists with different columns or a different key; {advice}");
             let target = target.with_context(taken)?;
             if !target.exists {
-                check_not_private(writer, &target.definition, false)?;
+                check_not_private(writer, &target.definition, publish, false)?;
             }
             targets.push((container, target));
             table.notes.iter().for_each(|note| tell(format_args!("note: {name}: {note}")));

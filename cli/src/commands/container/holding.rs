@@ -12,8 +12,9 @@ use ledger_types::PublicKey;
 use txfamilies::container::{Column, Definition, Identifier, Privacy, RowError, Slip, TableSchema, Value};
 
 use super::writer::ContainerWriter;
-use crate::ask::{NoDoubt, confirm, tell, unasked, warn};
+use crate::ask::{NoDoubt, confirm, confirm_or_refuse, tell, warn};
 use crate::connection::client::Connection;
+use crate::outcome::{RefusalCode, refusal};
 use crate::output::printable;
 use crate::parties::holders::{confirmations, member_key, record_of};
 use crate::parties::member_ids::as_id;
@@ -28,7 +29,7 @@ const UNCUT_CHARACTERS: usize = 54;
 #[derive(Clone, Copy, Debug, Default, Args)]
 pub(super) struct PublishFlag {
     /// For a container with private columns: write a text to a public column even if it appears to contain private
-    /// values, as `D-1,price=9` does.
+    /// values, as `D-1,price=9` does. With --create: accept a column that resembles a private one of another container.
     #[arg(long)]
     publish: bool,
 }
@@ -62,6 +63,14 @@ impl SlipGuard<'_> {
             None => Ok(None),
         }
     }
+}
+
+/// Requires consent to a possible slip. `risk` names --publish. A dry run has no prompt, because it publishes nothing.
+pub(super) fn confirm_publication(risk: &str, is_dry_run: bool) -> Result<()> {
+    if is_dry_run {
+        return Err(refusal(RefusalCode::Usage, risk));
+    }
+    confirm_or_refuse(&format!("{risk}.\nPublish?"), risk)
 }
 
 /// The privacy of a new container. `None` if it has no private columns.
@@ -184,11 +193,11 @@ pub(super) fn check_removal(
 }
 
 /// Guards against a public copy of a container with private columns, as after a mistyped name. Anybody can create a
-/// look-alike, so a script only gets a warning if another key has created it and the node denies it the values. So it
-/// does if the columns are merely similar.
+/// look-alike, so one does not count if another key has created it and the node denies the user its values.
 pub(super) fn check_not_private(
     writer: &ContainerWriter,
     planned: &Definition,
+    flag: PublishFlag,
     is_dry_run: bool,
 ) -> Result<()> {
     // Names are compared as an import compares them. If each line was saved as one cell, one heading has them all.
@@ -212,8 +221,8 @@ pub(super) fn check_not_private(
         let creator = client.transaction(&id).map_or(owner, |it| it.header.signer_public_key);
         [writer.public_key(), writer.signer.key.public_key()].iter().any(|key| creator == key.to_string())
     };
-    let (mut containers, mut warning) = (client.containers(), None);
-    for container in containers.by_ref().take(COMPARED_CONTAINERS) {
+    let mut similar = None;
+    for container in client.containers() {
         let Container { name, id, key, owner, private, .. } = container?;
         let columns = private.map_or_else(Vec::new, |it| it.columns);
         let named = columns.iter().find(|column| has_exactly(&column.name));
@@ -228,31 +237,28 @@ pub(super) fn check_not_private(
             "the column {column} is private in {shown}, but {} would publish it permanently",
             planned.name
         );
-        if !is_certain {
-            warning.get_or_insert(risk);
-            continue;
-        }
+        let access = if is_own(id, owner) { Ok(()) } else { writer.check_private_access(&name) };
         let advice = format!(
             "Did you mean to import into {shown}? If not, run `dgt container create` first, to \
              choose the new container's columns yourself"
         );
-        match (!is_own(id, owner)).then(|| writer.check_private_access(&name)) {
-            None | Some(Ok(())) => bail!("{risk}. {advice}"),
-            Some(Err(error)) if error.downcast_ref().is_some_and(is_denied) => {
-                _ = warning.get_or_insert(risk);
+        match access {
+            Err(error) if error.downcast_ref().is_some_and(is_denied) => {
+                tell(format_args!(
+                    "note: the column {column} is private in {shown}, which belongs to another key"
+                ));
             }
-            Some(Err(error)) => bail!("{risk}. {advice}. The node cannot show {shown} now: {error:#}"),
+            _ if !is_certain => _ = similar.get_or_insert(risk),
+            Ok(()) => bail!("{risk}. {advice}"),
+            Err(error) => bail!("{risk}. {advice}. The node cannot show {shown} now: {error:#}"),
         }
     }
-    let unchecked = || {
-        format!(
-            "a new public column may have the same name as a private column of another container. dgt cannot rule \
-             this out, because only {COMPARED_CONTAINERS} containers were searched"
-        )
-    };
-    let Some(risk) = warning.or_else(|| containers.next().map(|_| unchecked())) else { return Ok(()) };
-    warn(NoDoubt::Asked, risk);
-    (if is_dry_run { unasked } else { confirm })("Create it anyway?")
+    match similar {
+        Some(risk) if !flag.publish => {
+            confirm_publication(&format!("{risk}. If the values are public, add --publish"), is_dry_run)
+        }
+        _ => Ok(()),
+    }
 }
 
 /// The container whose name is most like this one, if a slip of the fingers explains the difference.

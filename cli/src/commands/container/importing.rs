@@ -100,7 +100,7 @@ impl ImportRows {
                 "--dry-run, --type and --primary-key do not apply to a GridDB export"
             );
             let options = self.csv.clone().into_options(self.times.clone().into());
-            let flags = (&self.griddb, self.omission);
+            let flags = (&self.griddb, self.omission, self.publish);
             return export.run(out, &connect()?, &options, flags, self.rejects.clone(), totals);
         }
         ensure!(self.griddb.is_empty(), "--map-container applies only to a GridDB export");
@@ -144,7 +144,7 @@ impl ImportRows {
             }
         };
         if !target.exists {
-            check_not_private(writer, &target.definition, self.dry_run)?;
+            check_not_private(writer, &target.definition, self.publish, self.dry_run)?;
         }
         self.copies.check(writer, &target.definition)?;
         let whole = target.definition.whole();

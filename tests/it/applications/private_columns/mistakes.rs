@@ -118,7 +118,7 @@ fn a_strangers_look_alikes_stop_no_script() {
     members.at(0).ok(stranger);
     members.at(0).save("notes.csv", "id,note\nN-1,for all\n");
     let import = members.at(0).run("dgt container import notes notes.csv --create --key m0.priv");
-    assert_says(&import.stderr, "warning: the column note is private in bait");
+    assert_says(&import.stderr, "note: the column note is private in bait");
     assert_says(&import.ok(), "notes: created");
     members.at(0).ok("dgt member set m0 --node c1-1 --key m0.priv");
 }
@@ -146,7 +146,7 @@ fn a_put_into_an_insert_only_container_can_be_repeated() {
 }
 
 #[test]
-fn a_strict_script_publishes_and_erases_nothing_by_a_slip() {
+fn a_script_publishes_nothing_by_a_slip() {
     let members = Members::with_deals(1, "");
     members.put("D-1", MARKER);
     let user = members.at(0);
@@ -155,14 +155,16 @@ fn a_strict_script_publishes_and_erases_nothing_by_a_slip() {
     let head = members.network.client(0).head();
     for (command, words) in [
         ("import deals unsplit.csv", "private values into public columns"),
+        ("import deals unsplit.csv --dry-run", "private values into public columns"),
         ("import dealz deals.csv --create", "note is private in deals"),
-        ("delete deals D-1", "erase"),
-        ("drop deals", "erase"),
+        ("put deals id=D-2,950000", "several values"),
+        ("put deals id=D-2,950000 --strict=false", "several values"),
     ] {
-        let refusal = user.fails(&format!("dgt container {command} --key m0.priv --strict"));
-        assert_says_all(&refusal, &[words, "--strict"]);
+        let refusal = user.run(&format!("dgt container {command} --key m0.priv")).failed(2);
+        assert_says_all(&refusal, &[words, "add --publish"]);
     }
     assert_eq!(members.network.client(0).head(), head);
+    user.ok("dgt container import dealz deals.csv --create --publish --key m0.priv");
 }
 
 #[test]
@@ -217,7 +219,7 @@ mod long {
 
     #[test]
     #[ignore = "needs script"]
-    fn a_possible_slip_warns_a_script_and_asks_a_person() {
+    fn a_possible_slip_stops_a_script_and_prompts_a_person() {
         let members = Members::with_deals(1, "");
         let user = members.at(0);
         user.save("cell.csv", "id,note\nD-1,a\n\"D-2,x\",\n\"D-3,y\",\n");
@@ -238,9 +240,8 @@ mod long {
                 (format!("dgt container {command} --key m0.priv"), members.network.client(0).head());
             assert_says_all(&user.at_terminal(&command, "n\n").stdout, &[words, "[y/N]", "cancelled"]);
             assert_eq!(members.network.client(0).head(), head);
-            let ran = user.run(&command);
-            assert_says_all(&ran.stderr, &["warning: ", words]);
-            ran.ok();
+            assert_says(&user.run(&command).failed(2), words);
+            user.ok(&format!("{command} --publish"));
         }
         assert_eq!(user.ok("dgt container rows deals -F csv | tail -n +2 | wc -l"), "6\n");
         let meant = user.run("dgt container put deals 'id=2024|0018' --publish --key m0.priv");
