@@ -5,29 +5,33 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
 use clap::Args;
+use dgt_client::api::HolderReport;
 use ledger_types::Address;
 use txfamilies::container::Definition;
 
 use super::writer::ContainerWriter;
-use crate::ask::{NoDoubt, warn};
+use crate::ask::tell;
 use crate::outcome::{Outcome, Report};
 use crate::output::printable;
 use crate::parties::holders::confirmations;
 
-/// How long a write waits for all holders if no number was asked for.
+/// How long a write without `--copies` waits for all holders.
 const PATIENCE: Duration = Duration::from_secs(5);
+/// With fewer copies, one failed disk loses the values.
+const DEFAULT_COPIES: usize = 2;
 
 #[derive(Clone, Copy, Debug, Default, Args)]
 pub(super) struct CopiesFlag {
     /// For a container with private columns: fail unless this many holders confirm within --wait that they have
-    /// stored the values.
+    /// stored the values [default: 2, or 1 if there is only one holder].
     #[arg(long, value_name = "MEMBERS", value_parser = clap::value_parser!(u8).range(1..))]
     copies: Option<u8>,
 }
 
 impl CopiesFlag {
-    pub(super) fn is_given(self) -> bool {
-        self.copies.is_some()
+    /// Whether a committed write is incomplete until holders have confirmed it.
+    pub(super) fn needs_confirmation(self, definition: &Definition) -> bool {
+        self.copies.is_some() || definition.holders().len() > 1
     }
 
     /// Refuses, before anything is written, what cannot succeed.
@@ -57,56 +61,64 @@ impl CopiesFlag {
         }
         // Also if an earlier run has committed the rows.
         let incomplete = |error| Report::of(Outcome::Incomplete).failing(error);
-        self.await_holders(out, writer, definition.name.as_str(), rows).map_err(incomplete)
+        self.await_holders(out, writer, definition, rows).map_err(incomplete)
     }
 
     fn await_holders(
         self,
         out: &mut dyn Write,
         writer: &ContainerWriter,
-        name: &str,
+        definition: &Definition,
         rows: &[Address],
     ) -> Result<()> {
-        let (members, patience) =
-            self.copies.map_or((usize::MAX, PATIENCE), |copies| (copies.into(), writer.wait));
-        let reports = match writer.nodes.client.await_copies(name, rows, members, patience) {
-            Err(error) if self.copies.is_none() => {
-                warn(
-                    NoDoubt::TooLate,
-                    format_args!(
-                        "the rows are committed, but dgt cannot check which holders have stored their \
-                         private values: {error}"
-                    ),
-                );
-                return Ok(());
-            }
+        let name = definition.name.as_str();
+        let reports = match self.reports(writer, name, rows) {
+            // The only holder's node has stored the values before it accepted the batch.
+            Err(_) if !self.needs_confirmation(definition) => return Ok(()),
             reports => reports.context(
                 "the rows are committed, but dgt cannot check which holders have stored their private values",
             )?,
         };
         let (have, lack) = confirmations(&reports);
         writeln!(out, "held by: {}", printable(&have.join(", ")))?;
+        // A role is a holder without nodes, so the reports count the holders better than the definition.
+        let (required, advice) = match self.copies {
+            Some(copies) => (usize::from(copies), ""),
+            None if have.len() + lack.len() > 1 => {
+                (DEFAULT_COPIES, ". If one copy is enough, add --copies 1")
+            }
+            None => return Ok(()),
+        };
         let lack = printable(&lack.join(", "));
-        if let Some(copies) = self.copies {
-            let awaited = match lack.is_empty() {
-                true => String::new(),
-                false => format!(" These holders have not confirmed yet: {lack}."),
-            };
-            ensure!(
-                have.len() >= members,
-                "the rows are committed, but only {} of {copies} holders have confirmed that they store the private \
-                 values.{awaited} Do not write the rows again; check the holders with `dgt private status {name}`",
-                have.len()
-            );
-        } else if !lack.is_empty() {
-            warn(
-                NoDoubt::TooLate,
-                format_args!(
-                    "storage of the private values is not confirmed yet by {lack}; see `dgt private status \
-                     {name}`"
-                ),
-            );
+        let awaited = if lack.is_empty() {
+            String::new()
+        } else {
+            format!(" These holders have not confirmed yet: {lack}.")
+        };
+        ensure!(
+            have.len() >= required,
+            "the rows are committed, but only {} of {required} holders have confirmed that they store the private \
+             values.{awaited} Do not write the rows again; check the holders with `dgt private status {name}`{advice}",
+            have.len()
+        );
+        if self.copies.is_none() && !lack.is_empty() {
+            tell(format_args!(
+                "note: storage of the private values is not confirmed yet by {lack}; see `dgt private status {name}`"
+            ));
         }
         Ok(())
+    }
+
+    fn reports(self, writer: &ContainerWriter, name: &str, rows: &[Address]) -> Result<Vec<HolderReport>> {
+        let client = &writer.nodes.client;
+        if let Some(copies) = self.copies {
+            return Ok(client.await_copies(name, rows, copies.into(), writer.wait)?);
+        }
+        let reports = client.await_copies(name, rows, usize::MAX, PATIENCE.min(writer.wait))?;
+        let (have, lack) = confirmations(&reports);
+        if have.len() >= DEFAULT_COPIES || have.len() + lack.len() < DEFAULT_COPIES {
+            return Ok(reports);
+        }
+        Ok(client.await_copies(name, rows, DEFAULT_COPIES, writer.wait.saturating_sub(PATIENCE))?)
     }
 }

@@ -126,7 +126,7 @@ impl PutRow {
         }
         if let Some((definition, address)) = target
             && definition.options.private.is_some()
-            && (write.is_new() || self.copies.is_given())
+            && (write.is_new() || self.copies.needs_confirmation(&definition))
         {
             let copied = match self.writer() {
                 Ok(writer) => self.copies.confirm(out, &writer, &definition, &[address]),

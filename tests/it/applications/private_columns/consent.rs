@@ -27,8 +27,8 @@ fn declined_rows_are_visible_to_everybody_and_are_fetched_once_accepted() {
     accept(&mut members, "*=0");
     let (writer, holder) = (members.at(0).clone(), members.at(1).clone());
     let put = writer.run(&format!("dgt container put deals id=D-1 note={MARKER} --key m0.priv"));
-    assert_says(&put.stderr, "m1 (it declines to store the values)");
-    assert_says(&put.ok(), "held by: m0\n");
+    assert_says(&put.stdout, "held by: m0\n");
+    assert_says_all(&put.failed(5), &["m1 (it declines to store the values)", "add --copies 1"]);
     assert_says(
         &writer.run("dgt container put deals id=D-2 note=x --key m0.priv --copies 2").failed(5),
         "it declines",
@@ -125,7 +125,9 @@ fn foreign_values_leave_room_for_the_holders_own_writes_and_a_purge() {
     members.network.wait_ready();
     members.network.wait_linked();
     holder.ok("head -c 3000000 /dev/urandom > scan");
-    members.at(0).ok("for id in 1 2 3; do dgt container put deals id=$id contract=@scan --key m0.priv; done");
+    members.at(0).ok(
+        "for id in 1 2 3; do dgt container put deals id=$id contract=@scan --copies 1 --key m0.priv; done",
+    );
     holder.ok("dgt container put own id=1 note=x --key m1.priv --wait 5");
     holder.ok(PURGE);
     holder.wait_for("dgt private usage -F csv", ",0,0,0,0,3,room");

@@ -13,6 +13,11 @@ fn the_last_copy_is_not_given_up_by_mistake() {
     members.network.stop(1);
     let put = members.at(0).run("dgt container put deals id=D-1 note=x --key m0.priv --copies 2 --wait 3");
     assert_says(&put.failed(5), "the rows are committed, but only 1 of 2 holders have confirmed");
+    let put = "dgt container put deals id=D-1 note=x --idempotency-key k --key m0.priv --wait 3";
+    for _first_run_and_retry in 0..2 {
+        assert_says(&members.at(0).run(put).failed(5), "If one copy is enough, add --copies 1");
+    }
+    assert_says(&members.at(0).ok(&format!("{put} --copies 1")), "held by: m0\n");
     let hand_over = "dgt container alter deals --owner m1.pub --key m0.priv";
     members.at(0).refused(hand_over, "no remaining holder is known to store all of the values");
     members.network.start_node(1);

@@ -187,7 +187,7 @@ fn a_suspended_members_private_values_are_not_stored() {
         let store = std::fs::read(network.home(0).data().join("private-01.lmdb")).unwrap();
         store.windows(note.len()).any(|bytes| bytes == note.as_bytes())
     };
-    user.ok(&format!("dgt container put deals id=1 note=before-the-vote {BETA}"));
+    user.ok(&format!("dgt container put deals id=1 note=before-the-vote --copies 1 {BETA}"));
     set(&network, &user, &setting_of(&user, "beta"), "0");
     let refused = user.run(&format!("dgt container put deals id=2 note=after-the-vote {BETA}"));
     assert_says(&refused.failed(3), "beta is suspended");

@@ -79,7 +79,7 @@ fn a_holders_folder_is_read_in_full_and_extended() {
         until("the overdue purge is done", || has_erased_value("node"), |has| !has);
 
         let owner = node.user().with("DGT_HOME", "node");
-        owner.ok("dgt container put deals id=D-2 terms=cash --merge --key test-keys/admin.priv");
+        owner.ok("dgt container put deals id=D-2 terms=cash --merge --copies 1 --key test-keys/admin.priv");
         let deals = owner.ok("dgt query --private -F csv 'SELECT amount, terms FROM deals ORDER BY id'");
         assert_eq!(deals, "amount,terms\n950000.01,net 30\n-4.50,cash\n");
     });

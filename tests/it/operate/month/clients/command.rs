@@ -59,7 +59,8 @@ fn words(names: &Names, attempt: &Attempt<'_>) -> String {
         Action::Write(write) => {
             let words = match *write {
                 Write::Price { item, cents } => format!("container put prices item={item} cents={cents}"),
-                Write::Deal { cents } => format!("container put deals id={id} cents={cents}"),
+                // The other holders may be down, or have departed.
+                Write::Deal { cents } => format!("container put deals id={id} cents={cents} --copies 1"),
                 Write::Call { item, cents } => {
                     let pay = cents.map(|cents| format!("--pay {} --hold {id}", decimal(cents)));
                     let call = call_of(names, request, item, pay.is_some());
