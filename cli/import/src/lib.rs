@@ -14,6 +14,7 @@ mod encoding;
 mod extras;
 mod file;
 mod footnotes;
+mod formulas;
 mod griddb;
 mod header;
 mod heading;
@@ -45,6 +46,7 @@ mod xlsx;
 
 pub use encoding::TextEncoding;
 pub use file::TableFile;
+pub use formulas::{CELL_BREAKS, escape_formulas, is_formula};
 pub use griddb::{GridDbIndex, GridDbTable};
 pub use header::resembles_header;
 pub use infer::{InferredSchema, SchemaWishes};

@@ -33,6 +33,8 @@ pub struct CsvOptions {
     pub drops_zeros: Vec<Identifier>,
     /// Whether a quoted cell may have lines that look like rows.
     pub has_multiline_cells: bool,
+    /// Whether an apostrophe before a formula is part of the text, and not an escape.
+    pub keeps_apostrophes: bool,
     /// The headings to use for a file that has no header.
     pub headings: Vec<String>,
     /// Maps headings to columns, for columns whose name differs from the heading.

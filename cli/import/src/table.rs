@@ -8,6 +8,7 @@ use crate::clock_change::RepeatedHours;
 use crate::clues::{CellTally, Clues, IgnoredNumbers, number_readings};
 use crate::extras::{ExtraLines, ExtraWatch};
 use crate::file::TableFile;
+use crate::formulas::unescape_formulas;
 use crate::header::{CsvHeader, filled, is_remark};
 use crate::joined::JoinWatch;
 use crate::layout::FileLayout;
@@ -34,6 +35,8 @@ pub struct CsvTable<'a> {
     template: Row,
     /// The position of the column that gets the row numbers.
     numbered: Option<usize>,
+    /// Whether texts may have escaped formulas. Workbooks and JSON need no escape.
+    has_escapes: bool,
     extras: ExtraLines,
     notes: Vec<String>,
 }
@@ -68,6 +71,7 @@ impl<'a> CsvTable<'a> {
         };
         let choice = file.separator_choice();
         let mut table = Self {
+            has_escapes: !options.keeps_apostrophes && !layout.is_sheet() && !file.has_keys(),
             template: template(schema, &layout, options)?,
             readers: names.iter().map(reader).collect(),
             schema,
@@ -361,6 +365,12 @@ impl<'a> CsvTable<'a> {
             let is_later =
                 is_later.ok_or_else(|| format!("{} {undecided}; append its offset", quoted(text)))?;
             return Ok(Value::Integer(instants[usize::from(*is_later)]));
+        }
+        if self.has_escapes
+            && kind == ColumnType::String
+            && let Some(original) = unescape_formulas(text)
+        {
+            return kind.parse(&original);
         }
         reader.notation.parse(kind, text, &reader.options)
     }

@@ -12,7 +12,7 @@ use txfamilies::container::{Identifier, timestamp};
 
 use crate::connection::admin_client::AdminConnection;
 use crate::connection::client::Connection;
-use crate::output::{Cell, Format, List, ListStyle, printable};
+use crate::output::{Cell, Format, Formulas, FormulasFlag, List, ListStyle, printable};
 use crate::parties::holders::warn_of_unreadable;
 use dgt::text_file::read_text;
 
@@ -51,6 +51,8 @@ pub(super) struct Query {
     connection: Connection,
     #[command(flatten)]
     style: ListStyle,
+    #[command(flatten)]
+    csv: FormulasFlag,
     #[command(subcommand)]
     command: Option<Command>,
 }
@@ -90,7 +92,7 @@ impl Query {
             document["position"] = json!(position);
             return Ok(writeln!(out, "{document}")?);
         }
-        print(answer, self.style.format, out)
+        print(answer, self.style.format, self.csv.formulas, out)
     }
 }
 
@@ -131,7 +133,12 @@ fn reindex(admin: &AdminConnection, out: &mut dyn Write) -> Result<()> {
     built.iter().try_for_each(|index| Ok(writeln!(out, "built the index on {}", printable(index))?))
 }
 
-fn print(ResultSet { columns, mut rows, .. }: ResultSet, format: Format, out: &mut dyn Write) -> Result<()> {
+fn print(
+    ResultSet { columns, mut rows, .. }: ResultSet,
+    format: Format,
+    formulas: Formulas,
+    out: &mut dyn Write,
+) -> Result<()> {
     let names = match format {
         Format::Default => {
             rows.iter_mut().flatten().for_each(shorten_time);
@@ -142,7 +149,7 @@ fn print(ResultSet { columns, mut rows, .. }: ResultSet, format: Format, out: &m
     };
     let rows: Vec<Vec<Cell>> =
         rows.into_iter().map(|row| row.into_iter().map(Cell::Json).collect()).collect();
-    List::named(out, format, names).print_all(&rows)
+    List::named(out, format, names, formulas).print_all(&rows)
 }
 
 fn shorten_time(value: &mut Value) {

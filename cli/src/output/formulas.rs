@@ -3,8 +3,23 @@
 //! Where the comma is the decimal sign, spreadsheets split lines at semicolons. The quotes of a field then protect
 //! nothing, so a cell can also begin inside a text.
 
-/// The characters after which a spreadsheet may begin a cell.
-const SEPARATORS: [char; 4] = [';', '\t', '\n', '\r'];
+use clap::{Args, ValueEnum};
+use import::{CELL_BREAKS, is_formula};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub(crate) enum Formulas {
+    /// An apostrophe precedes each formula.
+    Escape,
+    /// CSV has the exact texts.
+    Keep,
+}
+
+#[derive(Clone, Copy, Debug, Args)]
+pub(crate) struct FormulasFlag {
+    /// How CSV shows a text that a spreadsheet would run as a formula. An import removes the escape.
+    #[arg(long, value_enum, value_name = "ACTION", default_value_t = Formulas::Escape)]
+    pub(crate) formulas: Formulas,
+}
 
 /// Puts an apostrophe wherever a formula could begin. A negative number stays as it is.
 pub(super) fn without_formulas(text: &str) -> String {
@@ -14,7 +29,7 @@ pub(super) fn without_formulas(text: &str) -> String {
     if is_negative {
         return text.to_owned();
     }
-    let cells = text.split_inclusive(SEPARATORS);
+    let cells = text.split_inclusive(CELL_BREAKS);
     cells.flat_map(|cell| [if is_formula(cell) { "'" } else { "" }, cell]).collect()
 }
 
@@ -24,11 +39,6 @@ pub(super) fn bytes_without_formulas(text: &str) -> String {
     let first = cells.next().unwrap_or_default();
     let rest = cells.flat_map(|cell| [if is_formula(cell) { "\\x3b" } else { ";" }, cell]);
     [first].into_iter().chain(rest).collect()
-}
-
-fn is_formula(cell: &str) -> bool {
-    let is_skipped = |character: char| character.is_whitespace() || character == '"';
-    cell.trim_start_matches(is_skipped).starts_with(['=', '+', '-', '@'])
 }
 
 #[cfg(test)]

@@ -7,7 +7,7 @@ use serde_json::{Map, Value};
 
 use super::cell::{Cell, Column, Row, short_id};
 use super::format::Format;
-use super::formulas::{bytes_without_formulas, without_formulas};
+use super::formulas::{Formulas, bytes_without_formulas, without_formulas};
 use super::table::{Table, terminal_width};
 use super::text::printable;
 use super::yaml;
@@ -24,23 +24,38 @@ pub(crate) struct List<'a> {
     /// The width of the terminal. `None` if the output is not a terminal, in which case values are never truncated.
     terminal: Option<usize>,
     table: Option<Table>,
-    /// Whether CSV has the values as they are, even those that a spreadsheet would run as formulas.
-    is_exact: bool,
+    /// What CSV does with the formulas in a container's or a query's rows. `None` in other lists, which no import reads.
+    formulas: Option<Formulas>,
     count: u64,
 }
 
 impl<'a> List<'a> {
     pub(crate) fn new(out: &'a mut dyn Write, format: Format, columns: &'static [Column]) -> Self {
         let (keys, headings) = columns.iter().map(|it| (it.key.to_owned(), it.heading.to_owned())).unzip();
-        Self { keys, is_exact: false, ..Self::named(out, format, headings) }
+        Self { keys, formulas: None, ..Self::named(out, format, headings, Formulas::Escape) }
     }
 
-    /// A list of a container's or a query's rows. Its columns have the same names in all formats, and its CSV has the
-    /// exact values, so that an import reads them back.
-    pub(crate) fn named(out: &'a mut dyn Write, format: Format, headings: Vec<String>) -> Self {
+    /// A list of a container's or a query's rows. Its columns have the same names in all formats, and an import reads
+    /// the exact values back from its CSV.
+    pub(crate) fn named(
+        out: &'a mut dyn Write,
+        format: Format,
+        headings: Vec<String>,
+        formulas: Formulas,
+    ) -> Self {
         let keys = headings.clone();
         let terminal = terminal_width();
-        Self { out, format, keys, headings, has_head: false, terminal, table: None, is_exact: true, count: 0 }
+        Self {
+            out,
+            format,
+            keys,
+            headings,
+            has_head: false,
+            terminal,
+            table: None,
+            formulas: Some(formulas),
+            count: 0,
+        }
     }
 
     /// Makes the list also print the head: the id of the block at which the list was read.
@@ -135,7 +150,7 @@ impl<'a> List<'a> {
             self.count = 1;
         }
         for row in rows {
-            let mut cells: Vec<String> = row.iter().map(|cell| csv_cell(cell, self.is_exact)).collect();
+            let mut cells: Vec<String> = row.iter().map(|cell| csv_cell(cell, self.formulas)).collect();
             if import::resembles_header(&self.headings, &cells)
                 && let Some(first) =
                     cells.first_mut().filter(|first| !first.starts_with('"') && !first.is_empty())
@@ -175,11 +190,12 @@ impl<'a> List<'a> {
     }
 }
 
-fn csv_cell(cell: &Cell, is_exact: bool) -> String {
+fn csv_cell(cell: &Cell, formulas: Option<Formulas>) -> String {
     match cell {
         // The quotes distinguish an empty string from null.
         Cell::Json(value) if value == "" => "\"\"".to_owned(),
-        _ if is_exact => csv_field(&cell.text()),
+        _ if formulas == Some(Formulas::Keep) => csv_field(&cell.text()),
+        _ if formulas == Some(Formulas::Escape) => csv_field(&import::escape_formulas(&cell.text())),
         Cell::Id(id) => csv_field(id),
         Cell::Bytes { .. } => csv_field(&bytes_without_formulas(&cell.text())),
         _ => csv_field(&without_formulas(&cell.text())),

@@ -18,6 +18,7 @@ mod yaml;
 pub(super) use cell::{Cell, Column, Row};
 pub(super) use document::print_document;
 pub(super) use format::{DocumentFormat, DocumentStyle, Format, ListStyle};
+pub(super) use formulas::{Formulas, FormulasFlag};
 pub(super) use list::List;
 pub(super) use next_command::{command_with, file_error};
 pub(super) use stdout::Stdout;

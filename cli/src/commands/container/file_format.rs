@@ -12,6 +12,7 @@ use txfamilies::container::Identifier;
 
 use super::edit::pair;
 use super::names::new_name;
+use crate::output::Formulas;
 
 #[derive(Clone, Debug, Args)]
 #[command(next_help_heading = "Times")]
@@ -57,6 +58,10 @@ pub(super) struct CsvFlags {
     /// Accept quoted cells whose lines look like whole rows. Without this flag, they are refused as stray quotes.
     #[arg(long)]
     multiline_cells: bool,
+    /// Whether the apostrophe in a text such as '=1+1 is an escape, as in an export, or part of the text [default:
+    /// escape].
+    #[arg(long, value_enum, value_name = "ACTION")]
+    formulas: Option<Formulas>,
     /// Store cells such as 007 as numbers in this column, without their leading zeros; may be repeated. Without this
     /// flag, they are refused.
     #[arg(long, value_name = "COLUMN", value_parser = column)]
@@ -142,6 +147,7 @@ impl CsvFlags {
             totals: self.totals,
             rejects_lines: false,
             has_multiline_cells: self.multiline_cells,
+            keeps_apostrophes: self.formulas == Some(Formulas::Keep),
             drops_zeros: self.drop_zeros,
             nulls: self.null,
             headings: self.columns,

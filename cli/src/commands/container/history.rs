@@ -14,7 +14,7 @@ use super::read::key_text;
 use crate::connection::chosen_block::BlockFlag;
 use crate::connection::client::Connection;
 use crate::connection::pages::{Window, read_pages};
-use crate::output::{Cell, List, ListStyle, Row};
+use crate::output::{Cell, FormulasFlag, List, ListStyle, Row};
 use crate::parties::names::in_column;
 use dgt::clock::utc;
 
@@ -40,6 +40,8 @@ pub(crate) struct RowHistory {
     connection: Connection,
     #[command(flatten)]
     style: ListStyle,
+    #[command(flatten)]
+    csv: FormulasFlag,
 }
 
 impl RowHistory {
@@ -52,6 +54,7 @@ impl RowHistory {
             block: BlockFlag { head },
             connection,
             style: ListStyle { format },
+            csv: FormulasFlag { formulas },
         } = self;
         let query = Vec::from_iter(head.as_deref().map(|head| ("head", head)));
         let Pinned::<Container> { data: container, head, .. } =
@@ -74,8 +77,12 @@ impl RowHistory {
             ];
             of_change.into_iter().chain(names().map(value).map(Cell::Json)).collect()
         };
-        let mut list =
-            List::named(out, format, OF_CHANGE.into_iter().chain(names()).map(str::to_owned).collect());
+        let mut list = List::named(
+            out,
+            format,
+            OF_CHANGE.into_iter().chain(names()).map(str::to_owned).collect(),
+            formulas,
+        );
         let changes = changes.at_most(window.limit.unwrap_or(u64::MAX));
         let mut is_empty = true;
         read_pages(&connection, changes, |page| {

@@ -15,7 +15,8 @@ use crate::connection::chosen_block::BlockFlag;
 use crate::connection::client::{Connection, typed};
 use crate::connection::pages::{End, Window, read_list};
 use crate::output::{
-    Cell, DocumentFormat, DocumentStyle, Format, List, ListStyle, Row, print_document, printable,
+    Cell, DocumentFormat, DocumentStyle, Format, Formulas, FormulasFlag, List, ListStyle, Row,
+    print_document, printable,
 };
 use crate::parties::holders::warn_of_unreadable;
 use crate::parties::names::Names;
@@ -90,6 +91,8 @@ pub(super) struct ChosenRows {
     #[arg(long)]
     pub(super) private: bool,
     #[command(flatten)]
+    csv: FormulasFlag,
+    #[command(flatten)]
     connection: Connection,
 }
 
@@ -116,6 +119,7 @@ impl ChosenRows {
             gaps,
             unreadable: 0,
             has_versions: false,
+            formulas: self.csv.formulas,
         };
         if !self.private {
             return Ok(public);
@@ -180,12 +184,14 @@ pub(super) struct RowView {
     gaps: Gaps,
     unreadable: u64,
     has_versions: bool,
+    formulas: Formulas,
 }
 
 impl RowView {
     pub(super) fn list<'a>(&self, out: &'a mut dyn Write, format: Format) -> List<'a> {
         let names = self.columns.iter().map(|column| column.name.clone());
-        List::named(out, format, names.chain(self.has_versions.then(|| "_version".to_owned())).collect())
+        let headings = names.chain(self.has_versions.then(|| "_version".to_owned())).collect();
+        List::named(out, format, headings, self.formulas)
     }
 
     fn values(&mut self, api::Row { address, mut values, .. }: api::Row) -> Result<Vec<Value>> {

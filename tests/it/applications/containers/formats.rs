@@ -43,6 +43,27 @@ fn a_row_of_column_names_imports_back() {
 }
 
 #[test]
+fn csv_has_no_formula_and_an_import_restores_the_text() {
+    let (user, _node) = lone();
+    user.ok("dgt container create t 'id LONG PRIMARY KEY, note STRING'");
+    let exact = "id,note\n1,=1+1\n2,'=1+1\n3,x;@A1\n4,+49 30 123-456\n5,-12.50\n";
+    let escaped = "id,note\n1,'=1+1\n2,''=1+1\n3,x;'@A1\n4,+49 30 123-456\n5,-12.50\n";
+    user.save("exact.csv", exact);
+    user.ok("dgt container import t exact.csv --formulas keep");
+    for read in
+        ["container export t", "container rows t -F csv", "query -F csv 'SELECT * FROM t ORDER BY id'"]
+    {
+        assert_eq!(user.ok(&format!("dgt {read}")), escaped, "{read}");
+        assert_eq!(user.ok(&format!("dgt {read} --formulas keep")), exact, "{read}");
+    }
+    assert!(user.ok("dgt container history t 1 -F csv").ends_with(",1,'=1+1\n"));
+    for read in ["export t", "rows t -F json"] {
+        let imported = user.ok(&format!("dgt container {read} | dgt container import t -"));
+        assert_eq!(imported, "t: 0 rows written, 5 unchanged\n", "{read}");
+    }
+}
+
+#[test]
 fn every_export_imports_back_and_a_workbook_keeps_text_as_text() {
     let (user, _node) = lone();
     user.ok("dgt container create t 'id LONG PRIMARY KEY, code STRING, sum DECIMAL(18,3), rate FLOAT, ts TIMESTAMP, paid BOOL, raw BLOB'");

@@ -295,7 +295,7 @@ fn w9_coins_and_tokens_for_a_contract_need_without_call() {
 
 #[test]
 #[ignore = "slow"]
-fn no_list_in_csv_has_a_formula_but_rows_keep_their_bytes() {
+fn no_list_in_csv_has_a_formula() {
     let (_network, user) = with_keys("alice bob");
     issue(&user);
     user.ok("dgt dec send bob.pub 1 --tid 'x;=2+3;y' --key alice.priv
@@ -319,7 +319,7 @@ fn no_list_in_csv_has_a_formula_but_rows_keep_their_bytes() {
     }
     assert_says(&user.ok("dgt dec history alice.pub -F csv"), ",-1,999,");
     for rows in ["container export notes", "query -F csv 'SELECT text FROM notes'"] {
-        assert_eq!(user.ok(&format!("dgt {rows}")), "text\n=1;=2\n");
+        assert_eq!(user.ok(&format!("dgt {rows}")), "text\n'=1;'=2\n");
     }
 }
 
