@@ -9,7 +9,7 @@ use dgt_client::{Client, Request};
 use serde_json::json;
 use txfamilies::container::Identifier;
 
-use crate::ask::{doubt, tell};
+use crate::ask::{refuse_incomplete, tell};
 use crate::connection::admin_client::AdminConnection;
 use crate::connection::client::Connection;
 use crate::output::{Cell, Column, List, ListStyle, Row, printable};
@@ -102,14 +102,14 @@ impl Private {
                 let rows = members.iter().flat_map(|usage| {
                     usage.containers.iter().map(move |(name, rows)| usage_row(Some(name), usage, *rows))
                 });
-                List::new(out, style.format, USAGE_COLUMNS).print_all(&Vec::from_iter(rows))?;
-                match members.iter().map(|usage| usage.unlisted_containers).sum::<u64>() {
-                    0 => Ok(()),
-                    more => doubt(format_args!(
-                        "the node lists at most 1,000 containers for each member, and left out {more}; the totals \
-                         without --containers include them"
-                    )),
+                let unlisted: u64 = members.iter().map(|usage| usage.unlisted_containers).sum();
+                if unlisted > 0 {
+                    refuse_incomplete(format_args!(
+                        "the node lists at most 1,000 containers for each member, and left out {unlisted}; the \
+                         totals without --containers include them"
+                    ))?;
                 }
+                List::new(out, style.format, USAGE_COLUMNS).print_all(&Vec::from_iter(rows))
             }
             Self::Accept { key, admin } => {
                 let (key, node) = (member_key(&key)?, admin.client()?);

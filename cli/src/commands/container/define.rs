@@ -21,7 +21,7 @@ use super::holding;
 use super::names::new_name;
 use super::remote;
 use super::writer::{ContainerWriter, print_effect};
-use crate::ask::{NoDoubt, tell, warn};
+use crate::ask::tell;
 use crate::connection::client::Connection;
 use crate::duration::{self, DurationError};
 use crate::outcome::{Outcome, Report};
@@ -93,9 +93,8 @@ impl CreateContainer {
                  has no nodes. Add --holder with the name of the role's member"
             );
             if writer.signer.user.as_ref().is_some_and(|user| !privacy.holders.contains(&user.member)) {
-                warn(
-                    NoDoubt::Certain,
-                    "the role's own member is not a --holder, so that member's nodes can neither write nor \
+                tell(
+                    "note: the role's own member is not a --holder, so that member's nodes can neither write nor \
                      read the private values",
                 );
             }

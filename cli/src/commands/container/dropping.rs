@@ -14,7 +14,7 @@ use txfamilies::settings::authorized_keys;
 use super::erasure::Erasure;
 use super::writer::{ContainerWriter, print_effect};
 use super::{listing, remote};
-use crate::ask::{NoDoubt, confirm, tell, warn};
+use crate::ask::{confirm_or_refuse, has_person, tell};
 use crate::connection::client::Connection;
 use crate::connection::settings::read_setting;
 use crate::outcome::{Outcome, Report};
@@ -25,7 +25,7 @@ use crate::writing::signing::Signing;
 
 /// Even the widest containers then stay below a batch's limit on steps.
 const DROPS_PER_BATCH: usize = 100;
-/// How many names a warning shows.
+/// How many names a message shows.
 const SHOWN_NAMES: usize = 10;
 
 #[derive(Debug, Args)]
@@ -40,7 +40,7 @@ pub(crate) struct DropContainers {
     /// container names.
     #[arg(long, value_name = "TEXT", requires = "member", conflicts_with = "names")]
     prefix: Option<String>,
-    /// Skip the prompt and the warning before several containers are dropped, or private values are erased.
+    /// Skip the prompt before several containers are dropped, or private values are erased.
     #[arg(long)]
     force: bool,
     #[command(flatten)]
@@ -88,9 +88,8 @@ impl DropContainers {
             return Ok(Report::of(Outcome::Unchanged));
         }
         check_permitted(&writer, &targets)?;
-        if !self.force {
-            warn_of(&targets);
-            confirm("Drop them?")?;
+        if !self.force && has_person() {
+            prompt(&targets)?;
         }
         let network = writer.nodes.retry(Connection::network_id)?;
         let mut sent = Sent::Committed;
@@ -119,7 +118,7 @@ impl DropContainers {
             return Ok(Report::of(Outcome::Unchanged));
         };
         if definition.options.private.is_some() && !self.force {
-            Erasure::Drop(writer, &definition).confirm()?;
+            Erasure::Drop(writer, &definition).prompt()?;
         }
         let sent = writer.send(out, &writer.payload_for(&definition, Verb::Drop))?;
         print_effect(out, sent, format_args!("dropped the container {name}"))
@@ -178,7 +177,7 @@ fn check_permitted(writer: &ContainerWriter, targets: &[Target]) -> Result<()> {
     )
 }
 
-fn warn_of(targets: &[Target]) {
+fn prompt(targets: &[Target]) -> Result<()> {
     let private = Vec::from_iter(targets.iter().filter(|target| target.is_private));
     let erased = if private.is_empty() {
         String::new()
@@ -186,10 +185,8 @@ fn warn_of(targets: &[Target]) {
         format!(". All holders will permanently erase the private values of {}", some_names(&private))
     };
     let all = some_names(&Vec::from_iter(targets));
-    warn(
-        NoDoubt::Asked,
-        format_args!("this drops {all}, with all rows{erased}; pass --force to skip this warning"),
-    );
+    let loss = format!("this drops {all}, with all rows{erased}; --force skips this prompt");
+    confirm_or_refuse(&format!("{loss}.\nDrop them?"), &loss)
 }
 
 fn some_names(targets: &[&Target]) -> String {

@@ -24,7 +24,6 @@ use super::holding::{PublishFlag, SlipGuard, confirm_publication};
 use super::omitted::{Omission, OmissionFlags};
 use super::remote;
 use super::writer::{ContainerWriter, Needs, back_off, print_effect};
-use crate::ask::doubt;
 use crate::outcome::{Outcome, RefusalCode, Report, WithReport as _, refusal};
 use crate::writing::commit::BatchRejected;
 use crate::writing::keyed::{IdempotencyFlag, KeyedWriter, Purpose};
@@ -94,7 +93,7 @@ impl PutRow {
         let mut steps = |purpose, is_first_try| {
             let definition = remote::existing(&self.signing.connection, &self.name)?;
             let checked = match purpose {
-                Purpose::Compare => CheckedRow::New(self.given_row(&definition, None, false)?, None),
+                Purpose::Compare => CheckedRow::New(self.given_row(&definition, None)?, None),
                 Purpose::Execute => {
                     check_key_for_slip(&definition, key)?;
                     self.check(&self.writer()?, &definition, is_first_try)?
@@ -192,7 +191,7 @@ impl PutRow {
     }
 
     /// The whole row as the arguments give it. `now_ms` is `None` if the row must be the same in each run.
-    fn given_row(&self, definition: &Definition, now_ms: Option<u64>, warns: bool) -> Result<Row> {
+    fn given_row(&self, definition: &Definition, now_ms: Option<u64>) -> Result<Row> {
         let schema = &definition.whole().schema;
         let mut row = vec![Value::Null; schema.columns().len()];
         for (name, text) in &self.values {
@@ -214,8 +213,14 @@ impl PutRow {
                     schema.columns()[at].kind,
                     ColumnType::Byte | ColumnType::Short | ColumnType::Integer | ColumnType::Long
                 );
-            if has_lost_zero && warns {
-                doubt(format_args!("{name} is a number, so it is stored without its leading zeros"))?;
+            if has_lost_zero {
+                return Err(refusal(
+                    RefusalCode::Usage,
+                    format_args!(
+                        "{name} is a number, so the value would lose its leading zeros. Write it without them; a \
+                         code needs a STRING"
+                    ),
+                ));
             }
         }
         Ok(row)
@@ -231,8 +236,7 @@ impl PutRow {
         self.copies.check(writer, definition)?;
         let (whole, expected, now_ms) = (definition.whole(), self.expected(), writer.now_ms());
         let schema = &whole.schema;
-        let row =
-            self.given_row(definition, self.idempotency.key().is_none().then_some(now_ms), is_first_try)?;
+        let row = self.given_row(definition, self.idempotency.key().is_none().then_some(now_ms))?;
         let guard = SlipGuard {
             flag: self.publish,
             container: definition,
@@ -318,7 +322,7 @@ pub(crate) struct DeleteRow {
     /// The row's key: one value for each key column.
     #[arg(required = true, value_name = "VALUE", allow_negative_numbers = true)]
     row: Vec<String>,
-    /// Erase private values without a prompt or a warning.
+    /// Erase private values without a prompt.
     #[arg(long)]
     force: bool,
     #[command(flatten)]
@@ -380,7 +384,7 @@ impl DeleteRow {
         }
         // An insert-only container rejects it.
         if definition.options.private.is_some() && !definition.options.insert_only && !self.force {
-            Erasure::Delete(&self.name).confirm()?;
+            Erasure::Delete(&self.name).prompt()?;
         }
         Ok(())
     }

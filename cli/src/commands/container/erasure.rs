@@ -1,11 +1,11 @@
-//! Says what private values a command is about to erase, and asks. No block has them, so nothing brings them back.
+//! Prompts and refusals before a command erases what nothing brings back: private values, and rows that expire.
 
 use anyhow::{Error, Result};
 use txfamilies::container::{Definition, Identifier, StoredRow, Value};
 
 use super::remote::{self, LARGEST_PAGE};
 use super::writer::ContainerWriter;
-use crate::ask::{NoDoubt, confirm, confirm_or_refuse, warn};
+use crate::ask::{confirm_or_refuse, has_person};
 use crate::duration::{MONTH_SECONDS, YEAR_SECONDS};
 use crate::output::rows_text;
 
@@ -20,8 +20,11 @@ pub(super) enum Erasure<'a> {
 }
 
 impl Erasure<'_> {
-    /// Warns, and asks a person at a terminal.
-    pub(super) fn confirm(&self) -> Result<()> {
+    /// Prompts a person at a terminal. The command names its act, so a script needs no second consent.
+    pub(super) fn prompt(&self) -> Result<()> {
+        if !has_person() {
+            return Ok(());
+        }
         let (what, flag) = match *self {
             Self::Replace(name) => (format!("the old private values of 1 row of {name}"), "--replace"),
             Self::Delete(name) => (format!("the private values of 1 row of {name}"), "--force"),
@@ -34,11 +37,8 @@ impl Erasure<'_> {
                 "--force",
             ),
         };
-        warn(
-            NoDoubt::Asked,
-            format_args!("all holders will permanently erase {what}; pass {flag} to skip this warning"),
-        );
-        confirm("Erase them?")
+        let loss = format!("all holders will permanently erase {what}; {flag} skips this prompt");
+        confirm_or_refuse(&format!("{loss}.\nErase them?"), &loss)
     }
 }
 

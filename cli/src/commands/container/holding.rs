@@ -12,7 +12,7 @@ use ledger_types::PublicKey;
 use txfamilies::container::{Column, Definition, Identifier, Privacy, RowError, Slip, TableSchema, Value};
 
 use super::writer::ContainerWriter;
-use crate::ask::{NoDoubt, confirm, confirm_or_refuse, tell, warn};
+use crate::ask::{confirm_or_refuse, has_person, tell};
 use crate::connection::client::Connection;
 use crate::outcome::{RefusalCode, refusal};
 use crate::output::printable;
@@ -119,20 +119,17 @@ pub(super) fn describe(writer: &ContainerWriter, holders: impl IntoIterator<Item
                  run `dgt member set` first",
                 key.to_string()
             ),
-            _ => warn(
-                NoDoubt::Certain,
-                format_args!(
-                    "the holder {key} has registered no node, so it will receive no private values. That member must \
+            _ => tell(format_args!(
+                "note: the holder {key} has registered no node, so it will receive no private values. That member must \
                      register its nodes with `dgt member set`"
-                ),
-            ),
+            )),
         }
     }
     Ok(())
 }
 
 /// Names the holders that an alteration drops. One that loses the values merely by giving the container away may not
-/// mean that.
+/// mean that, so a person is prompted. A script goes on, because [`check_removal`] has found a complete copy.
 pub(super) fn describe_dropped(
     writer: &ContainerWriter,
     old: &Definition,
@@ -146,20 +143,20 @@ pub(super) fn describe_dropped(
         let member = printable(&record.name);
         if *key == old.owner && !is_forced {
             is_implied = true;
-            warn(
-                NoDoubt::Asked,
-                format_args!(
-                    "{member} is a holder only because it owns the container. After the change of owner, its nodes \
+            tell(format_args!(
+                "note: {member} is a holder only because it owns the container. After the change of owner, its nodes \
                      will erase the private values. To keep the values on those nodes, add --holder {key}"
-                ),
-            );
+            ));
         } else {
             tell(format_args!(
                 "note: this drops the holder {member}, whose nodes will erase the private values"
             ));
         }
     }
-    if is_implied { confirm("Erase them?") } else { Ok(()) }
+    if is_implied && has_person() {
+        confirm_or_refuse("Erase them?", "to erase them, add --force")?;
+    }
+    Ok(())
 }
 
 /// Fails unless one of the holders that stay reports that it has all values.

@@ -10,7 +10,7 @@ use dgt_client::api::{Container, ContainerSize};
 use serde_json::Value;
 
 use super::read::keep;
-use crate::ask::{doubt, tell};
+use crate::ask::{refuse_incomplete, tell};
 use crate::connection::chosen_block::BlockFlag;
 use crate::connection::client::Connection;
 use crate::connection::pages::{Window, read_list};
@@ -102,7 +102,7 @@ fn largest_first(node: &Connection) -> Result<Vec<Container>> {
     }
     while containers.iter().any(is_being_counted) {
         if began.elapsed() >= COUNTING_TIMEOUT {
-            doubt(
+            refuse_incomplete(
                 "some sizes are missing, because the node is still counting; repeat the command to continue",
             )?;
             break;

@@ -170,7 +170,7 @@ impl<'a> Omission<'a> {
     pub(super) fn confirm_losses(&self) -> Result<()> {
         let name = &self.definition.name;
         if self.lost.is_empty() {
-            return if self.replaces_private { Erasure::Replace(name).confirm() } else { Ok(()) };
+            return if self.replaces_private { Erasure::Replace(name).prompt() } else { Ok(()) };
         }
         let columns: Vec<_> = self.lost.iter().map(|at| self.column(*at).name.as_str()).collect();
         let loss = format!(

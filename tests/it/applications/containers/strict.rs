@@ -1,4 +1,4 @@
-//! `--strict` refuses what a script is otherwise only warned of.
+//! `--strict` changes nothing for a write to a container.
 
 use serde_json::json;
 use tests::user::assert_says;
@@ -18,7 +18,8 @@ fn a_clean_file_passes_and_a_flag_answers_the_question() {
     let outcome: serde_json::Value = serde_json::from_str(&refused.stdout).unwrap();
     assert_eq!([&outcome["outcome"], &outcome["code"]], [&json!("refused"), &json!("usage")]);
     user.ok("dgt container put t id=A amount=1 --merge");
-    user.refused("dgt container put t id=Z code=01067", "leading zeros");
+    let zeros = user.run("unset DGT_STRICT; dgt container put t id=Z code=01067");
+    assert_says(&zeros.failed(2), "leading zeros");
 
     let typo = user.run("DGT_STRICT=ture dgt container put t id=A amount=2");
     assert_says(&typo.failed(2), "DGT_STRICT");

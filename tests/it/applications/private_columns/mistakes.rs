@@ -186,9 +186,12 @@ fn a_member_that_hands_its_container_to_its_own_role_stays_a_holder() {
     dropped.ok();
 
     members.create("loans", 0, "--holder m1.pub");
-    let gift = "dgt container alter loans --owner m1.pub --key m0.priv --strict";
-    user.refused(gift, "m0 is a holder only because it owns the container");
-    user.ok(&format!("{gift} --holder m0.pub"));
+    members.create("leases", 0, "--holder m1.pub");
+    let gift = |name: &str| format!("dgt container alter {name} --owner m1.pub --key m0.priv --strict");
+    // The first try may come before m1's node has seen the container.
+    user.wait_for(&format!("{} 2>&1", gift("loans")), "m0 is a holder only because it owns the container");
+    user.ok(&format!("{} --holder m0.pub", gift("leases")));
+    assert!(members.definition(0, "leases").is_holder(&members.key(0).public_key()));
 }
 
 #[test]
@@ -269,8 +272,7 @@ mod long {
             assert_says_all(&user.at_terminal(&command, "n\n").stdout, &[words, "Erase them?", "cancelled"]);
             assert_eq!(members.network.client(0).head(), head);
             let ran = user.run(&command);
-            assert_says(&ran.stderr, words);
-            ran.ok();
+            assert_eq!((ran.code, ran.stderr.as_str()), (Some(0), ""), "{command}");
         }
         members.create("deals", 0, "");
         let quiet = [

@@ -104,8 +104,7 @@ fn the_members_find_and_drop_the_containers_of_another() {
     user.ok("dgt container drop meter_0 meter_1 METER_1 --key job.priv");
     user.ok(&format!("dgt proposal create dgt.container.admins=$(cat alpha/admin.pub) {ALPHA}"));
     accept(&user, "dgt.container.admins");
-    user.refused(&drop("--member beta --strict"), "this drops 119 containers");
-    user.ok(&drop("--member beta --prefix meter_ --strict --force"));
+    user.ok(&drop("--member beta --prefix meter_ --strict"));
     assert_eq!(user.ok("dgt container list -F csv | cut -d, -f1"), "NAME\ninvoices\norders\n");
     assert_says(&user.ok(&format!("dgt container sweep {ALPHA}")), "299 rows swept");
     user.ok(&drop("--member beta"));
