@@ -89,7 +89,7 @@ fn a_url_is_never_taken_for_a_path() {
         assert_says(&user.run(&format!("dgt {command}")).failed(2), "is a URL");
         assert!(!user.file("s3:").exists(), "{command}");
     }
-    user.refused("dgt backup create vault:sets --strict", "is a folder on this machine");
+    user.refused("dgt backup create vault:sets", "is a folder on this machine");
 }
 
 struct Server(Child);

@@ -18,11 +18,12 @@ use ledger::{Ledger, OpenOptions};
 use super::fetch::Fetch;
 use super::report::{print_configuration, print_manifest, with_progress};
 use super::{remote, stream};
-use crate::ask::{NoDoubt, doubt, warn};
+use crate::ask::{NoDoubt, refuse_incomplete, tell, warn};
 use crate::connection::admin_client::{AdminClient, OptionalAdmin};
 use crate::local::own_node::open_ports;
 use crate::local::place::{Place, read_network};
 use crate::local::process::wait_until;
+use crate::outcome::{RefusalCode, refusal};
 use crate::output::printable;
 use dgt::backup::configuration::{Sealed, check_writer};
 use dgt::backup::last_backup::LastBackup;
@@ -90,10 +91,13 @@ impl Create {
         }
         if let Some(path) = self.fetch.iter().chain([&self.set]).find(|path| looks_remote(path)) {
             let path = printable(&path.to_string_lossy());
-            doubt(format_args!(
-                "{path} is a folder on this machine. To write to remote storage, see \
-                 docs/reference/backups.md#to-a-bucket"
-            ))?;
+            return Err(refusal(
+                RefusalCode::Usage,
+                format_args!(
+                    "{path} is a folder on this machine. If you mean that folder, write ./{path}. To write to remote \
+                     storage, see docs/reference/backups.md#to-a-bucket"
+                ),
+            ));
         }
         let created = match (self.client()?, &self.fetch) {
             (Some(client), Some(folder)) => {
@@ -202,8 +206,7 @@ impl Create {
         if loss_ms.is_some() && !self.no_private {
             omitted.push(
                 "private values, because the node was missing some at its last backup, or its private store was lost \
-                 or replaced; keep the older backups until a backup of the running node no longer prints this \
-                 warning"
+                 or replaced; keep the older backups until a backup of the running node no longer reports this"
                     .to_owned(),
             );
         }
@@ -230,14 +233,11 @@ impl Create {
 
     fn report(&self, out: &mut dyn Write, created: &CreatedBackup) -> Result<()> {
         for file in &created.skipped {
-            let file = printable(file);
-            warn(
-                NoDoubt::Certain,
-                format_args!(
-                    "{file} is not one of the node's files, so the backup does not contain it; `dgt dump` can save \
-                     that file separately"
-                ),
-            );
+            tell(format_args!(
+                "note: {} is not one of the node's files, so the backup does not contain it; `dgt dump` can save \
+                 that file separately",
+                printable(file)
+            ));
         }
         if created.is_bundle_outdated {
             let warning = unexported_key::WARNING;
@@ -251,8 +251,17 @@ impl Create {
         print_configuration(out, created.has_configuration)?;
         writeln!(out, "  bytes    {} written, {} linked", created.written_bytes, created.linked_bytes)?;
         created.deleted.iter().try_for_each(|folder| writeln!(out, "{}: deleted", printable(folder)))?;
-        // Scripts from the manual search for "warning: the set lacks" before they delete older backups.
-        created.omitted.iter().try_for_each(|what| doubt(format_args!("the set lacks {}", printable(what))))
+        let mut gaps = Vec::new();
+        for what in &created.omitted {
+            // The node lists a spared backup among the omissions, although nothing is lost.
+            if what.starts_with("private values, so --keep has spared") {
+                tell(format_args!("note: the set contains no {}", printable(what)));
+            } else {
+                // Scripts from the manual search for "warning: the set lacks" before they delete older backups.
+                gaps.push(format!("the set lacks {}", printable(what)));
+            }
+        }
+        if gaps.is_empty() { Ok(()) } else { refuse_incomplete(gaps.join("\n")) }
     }
 
     /// The time between full sets, if the others are to be incremental.

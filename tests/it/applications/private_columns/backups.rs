@@ -19,10 +19,10 @@ fn a_backup_names_each_lmdb_file_that_it_leaves_out() {
     create(&members, "stopped --home $DGT_HOME");
 }
 
-/// Makes a set in the node's own folder, and returns the warnings.
+/// Makes a set in the node's own folder, and returns the messages. The command must fail exactly if the set has a gap.
 fn back_up(members: &Members, set: &str) -> String {
     let ran = members.at(0).run(&format!("dgt backup create $DGT_HOME/backup/{set}"));
-    assert_eq!(ran.code, Some(0), "{ran:?}");
+    assert_eq!(ran.code, Some(ran.stderr.contains("the set lacks").into()), "{ran:?}");
     ran.stderr
 }
 
@@ -81,9 +81,9 @@ fn sets_that_nobody_has_counted_outlast_a_loss() {
     members.network.start_all();
     for set in ["after-1", "after-2"] {
         let (token, url) = (token.trim(), members.admin_url(0));
-        members
-            .at(0)
-            .ok(&format!("DGT_TOKEN={token} dgt backup create {set} --url {url} --fetch sets --keep 1"));
+        members.at(0).ok(&format!(
+            "DGT_TOKEN={token} dgt backup create {set} --url {url} --fetch sets --keep 1 --strict=false"
+        ));
     }
     assert_eq!(members.at(0).ok("cd sets; ls -d */"), "after-2/\nbefore-1/\nbefore-2/\n");
 }

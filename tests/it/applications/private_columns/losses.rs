@@ -12,7 +12,7 @@ fn withhold(members: &Members, id: &str) {
 }
 
 fn back_up(set: &str) -> String {
-    format!("dgt backup create $DGT_HOME/backup/{set} --keep 1 --strict")
+    format!("dgt backup create $DGT_HOME/backup/{set} --keep 1")
 }
 
 fn sets(members: &Members, node: usize) -> Vec<String> {
@@ -90,7 +90,7 @@ fn an_older_copy_of_the_store_or_of_the_whole_folder_hides_no_loss() {
         // Neither writer is another member, so the setting does not excuse the loss.
         members.network.start_with(0, &["--set", "private.accept=*=0"]);
         members.wait_counts(0, [0, 1, 0]);
-        let warned = user.ok("dgt backup create $DGT_HOME/backup/after --keep 1 2>&1");
+        let warned = user.ok("dgt backup create $DGT_HOME/backup/after --keep 1 --strict=false 2>&1");
         assert_says_all(&warned, &["warning: the set lacks private values", "1 in deals written by"]);
         assert_eq!(sets(&members, 0), ["after", "whole"]);
         assert_says(&members.network.client(0).metrics(), "dgt_private_rows_lost 1");

@@ -27,6 +27,10 @@ fn a_scheduled_backup_refuses_a_stopped_node() {
     let node = home.start();
     user.refused("dgt backup create elsewhere --running", "a running node can write a backup only to");
     user.ok(&format!("{recipe}dgt backup create - --running > set.tar"));
+    // The backups are named by the second, and both may begin in the same one.
+    user.ok("rm -r $DGT_HOME/backup/*; ln -s nowhere $DGT_HOME/etc/lost.pem");
+    user.refused(&recipe, "the set lacks etc/lost.pem");
+    user.ok("dgt backup verify sets/incomplete.tar; ls sets/???.tar");
     node.stop();
 }
 

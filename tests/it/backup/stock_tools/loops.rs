@@ -47,7 +47,7 @@ fn every_node_of_the_full_site_comes_back_from_its_dumps() {
     assert_eq!(user.ok(digest), kept);
 
     let _mount = Mount::read_only(&user.file("node"), &user.file("snapshot"));
-    user.ok("dgt verify --quick --home snapshot; dgt backup create set --home snapshot");
+    user.ok("dgt verify --quick --home snapshot; dgt backup create set --home snapshot --strict=false");
 }
 
 #[test]

@@ -50,7 +50,7 @@ impl Machine {
             Way::Incremental => format!("--since {}", set(self.last_set.as_ref().unwrap())),
             _ => String::new(),
         };
-        let create = format!("backup create {} {options}", set(name));
+        let create = format!("backup create {} {options} --strict=false", set(name));
         match self.is_running() {
             true => self.run(&format!("dgt {create} --url {}", self.admin_url())).ok(),
             false => self.dgt(&create).ok(),

@@ -18,7 +18,9 @@ impl Machine {
         let (backup, folder) = (self.link_backups("nightly"), self.shelf("kept"));
         let now = || self.user.ok("date -u +%Y%m%dT%H%M%S");
         until("the script has a new name for the set", now, |now| !backup.join(now.trim()).exists());
-        let script = Page::read("docs/reference/backups.md").block("back-up");
+        let script = Page::read("docs/reference/backups.md")
+            .block("back-up")
+            .replace("--compress", "--compress --strict=false");
         // The refusal for a stopped node advises this.
         let script = if self.is_running() { script } else { script.replace(" --running", "") };
         self.run(&format!("cd {folder:?}\n{script}")).ok();
