@@ -88,7 +88,7 @@ fn note_saved(home: &Home, bundle: &KeyBundle) {
         warn(
             NoDoubt::TooLate,
             format_args!(
-                "cannot record in {} that this bundle is current, so backups will keep warning: {error}",
+                "cannot record in {} that this bundle is current, so backups will keep reporting an outdated one: {error}",
                 home.keys().display()
             ),
         );

@@ -1,4 +1,4 @@
-//! Backups and `dgt doctor` warn while no key bundle contains the node's vote key.
+//! Backups fail and `dgt doctor` warns while no key bundle contains the node's vote key.
 
 use tests::node::Home;
 use tests::user::assert_says;
@@ -6,14 +6,15 @@ use tests::user::assert_says;
 const WARNING: &str = "no key bundle has been exported since the vote key was rotated";
 
 #[test]
-fn backups_warn_from_a_rotation_until_the_next_export() {
+fn backups_fail_from_a_rotation_until_the_next_export() {
     let home = Home::new();
     let node = home.start();
     let user = node.operator();
-    // The warning must not stop a nightly job.
+    // The backup is written in any case.
     let back_up = |name: &str| {
-        let ran = user.run(&format!("dgt backup create \"$DGT_HOME\"/backup/{name} --incremental --strict"));
-        assert_eq!(ran.code, Some(0), "{ran:?}");
+        let ran = user.run(&format!("dgt backup create \"$DGT_HOME\"/backup/{name} --incremental"));
+        assert_eq!(ran.code, Some(ran.stderr.contains(WARNING).into()), "{ran:?}");
+        user.ok(&format!("dgt backup verify \"$DGT_HOME\"/backup/{name}"));
         ran.stderr
     };
     user.ok("dgt keys export old.keys");
@@ -21,7 +22,7 @@ fn backups_warn_from_a_rotation_until_the_next_export() {
     user.ok("dgt rotate");
     assert_says(&back_up("rotated"), WARNING);
     assert_says(&user.run("dgt doctor").stdout, WARNING);
-    assert_says(&user.run("dgt backup create - > streamed.tar").stderr, WARNING);
+    assert_says(&user.ok("dgt backup create - --strict=false 2>&1 > streamed.tar"), WARNING);
     user.ok("dgt keys import old.keys");
     user.refused("dgt keys export old.keys", "exists");
     node.stop();

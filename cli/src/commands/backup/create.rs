@@ -239,10 +239,6 @@ impl Create {
                 printable(file)
             ));
         }
-        if created.is_bundle_outdated {
-            let warning = unexported_key::WARNING;
-            warn(NoDoubt::Certain, format_args!("{warning}. Save a new bundle with `dgt keys export FILE`"));
-        }
         writeln!(out, "{}: created", printable(&created.folder))?;
         if let Some(reason) = &created.why_full {
             writeln!(out, "  full     {}", printable(reason))?;
@@ -260,6 +256,12 @@ impl Create {
                 // Scripts from the manual search for "warning: the set lacks" before they delete older backups.
                 gaps.push(format!("the set lacks {}", printable(what)));
             }
+        }
+        if created.is_bundle_outdated {
+            gaps.push(format!(
+                "the set lacks a current key bundle: {}. Save a new bundle with `dgt keys export FILE`",
+                unexported_key::WARNING
+            ));
         }
         if gaps.is_empty() { Ok(()) } else { refuse_incomplete(gaps.join("\n")) }
     }

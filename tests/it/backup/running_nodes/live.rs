@@ -82,6 +82,7 @@ fn an_incremental_set_crosses_an_epoch_and_outlives_its_base() {
     stopped::fill(&site.node, "a");
     site.home.on_folder(&format!("rotate --url {}", site.node.client().url())).ok();
     site.node.client().wait_votes_in(1);
+    site.home.on_folder("keys export rotated.keys").ok();
     stopped::fill(&site.node, "b");
     site.dgt("", "backup create live --since same --keep 1").ok();
     stopped::fill(&site.node, "c");
