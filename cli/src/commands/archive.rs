@@ -8,6 +8,7 @@ use anyhow::{Result, anyhow, ensure};
 use clap::Args;
 use ledger_types::Epoch;
 
+use crate::ask::{refuse_incomplete, tell};
 use crate::connection::sources::{Confirmation, NetworkChoice, SourceTracker, check_copied};
 use crate::local::block_0::execute_block_0;
 use crate::proof::unvoted::{AcceptUnvoted, UnvotedRuns};
@@ -55,10 +56,10 @@ impl Archive {
                 "the checkpoint cannot be verified, because no source stores the blocks up to {height}. Choose a \
                  later block as the checkpoint"
             );
-            crate::ask::doubt(format_args!(
-                "no source stores the blocks up to {height}, so the archive begins at block {}",
+            tell(format_args!(
+                "note: no source stores the blocks up to {height}, so the archive begins at block {}",
                 height + 1
-            ))?;
+            ));
             archive.begin_above(base)?;
         }
         if let Some(passed) = checkpoint.filter(|it| it.height <= archive.cursor().height) {
@@ -95,7 +96,7 @@ impl Archive {
         reader.ensure_checkpoint()?;
         writeln!(out, "the archive ends at block {height}")?;
         if !confirmation.is_given {
-            crate::ask::doubt(format_args!(
+            refuse_incomplete(format_args!(
                 "there may be blocks after {height} that the archive lacks, because no source can confirm that it has \
                  the newest block"
             ))?;

@@ -117,11 +117,11 @@ fn doctor_knows_a_replica_that_was_started_with_a_flag() {
 
 #[test]
 #[ignore = "slow"]
-fn an_archive_doubts_a_source_that_is_cut_off() {
+fn an_archive_fails_if_its_source_is_cut_off() {
     let mut network = Testnet::start(1, 2);
     network.commit(0, &batch("first"));
     let archive = |network: &Testnet| {
-        network.home(0).on_folder(&format!("archive runs --strict --from {}", network.client(0).url()))
+        network.home(0).on_folder(&format!("archive runs --from {}", network.client(0).url()))
     };
     archive(&network).ok();
     network.stop_all();

@@ -63,7 +63,9 @@ impl Fleet {
             self.outfit.user.ok("rm -rf archive");
         }
         let (urls, network) = (self.urls(), self.network_path());
-        self.outfit.user.ok(&format!("dgt archive archive --from {urls} --network {network:?}"));
+        self.outfit
+            .user
+            .ok(&format!("dgt archive archive --from {urls} --network {network:?} --strict=false"));
         self.archived = Some(old.map_or(base, |old| *old.start())..=self.witness.height());
     }
 
