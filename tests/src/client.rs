@@ -51,8 +51,13 @@ pub struct HeadBlock {
 }
 
 impl HeadBlock {
-    /// The words of the command that rolls a node back to this block.
+    /// The words of the command that rolls a node back to this block, whatever that undoes.
     pub fn rollback(&self) -> String {
+        format!("{} --undo-safeguards", self.plain_rollback())
+    }
+
+    /// The same without consent, as messages recommend it.
+    pub fn plain_rollback(&self) -> String {
         format!("rollback --to-height {} --to-block {}", self.height, self.id)
     }
 }

@@ -8,14 +8,15 @@ use ledger::backup::Undone;
 use ledger::private::PrivateFile;
 use ledger_types::{BlockId, Lineage, NetworkId};
 
-use crate::ask::{NoDoubt, warn};
+use crate::ask::{confirm_or_refuse, tell};
 use crate::local::node_flags::FolderFlags;
+use crate::output::command_with;
 use crate::output::progress::Progress;
 use crate::recovery::moves::Moves;
 use crate::recovery::rolling_back::{
     append_to_network_file, check_undone_relaunch, confirm_unfetched_relaunch, open_files, report_committee,
 };
-use crate::recovery::undone_safeguards::warn_of_undone_safeguards;
+use crate::recovery::undone_safeguards::undone_safeguards;
 use crate::recovery::void_votes::VoidVotes;
 use dgt::home::Home;
 use dgt::home::network_file::read_network;
@@ -30,9 +31,14 @@ pub(super) struct Rollback {
     /// Id of the last block to keep, as agreed by all members.
     #[arg(long, value_name = "ID")]
     to_block: BlockId,
-    /// The network's id before the rollback. Needed only to roll back to the same block a second time.
+    /// The network's id before the rollback. Needed only to roll back to the same block a second time, or to undo a
+    /// relaunch.
     #[arg(long, value_name = "ID")]
     from_network: Option<NetworkId>,
+    /// Roll back even if that undoes safeguards, such as a suspension, a removed user, a frozen account or a rejected
+    /// transfer id.
+    #[arg(long)]
+    undo_safeguards: bool,
     /// Print what would be undone, but change nothing.
     #[arg(long)]
     dry_run: bool,
@@ -70,39 +76,25 @@ impl Rollback {
             self.dry_run || self.from_network.is_some() || step == Step::Rest,
         )?;
         if step == Step::Whole {
-            confirm_unfetched_relaunch(files.stored(), files.head().height, self.dry_run)?;
+            let is_meant = self.dry_run || self.from_network.is_some();
+            confirm_unfetched_relaunch(files.stored(), files.head().height, is_meant)?;
         }
         let committee = undone.epoch.as_ref().map_or(network_file.topology(), |epoch| &epoch.topology);
         // Also if no block is undone here: after a restore or a snapshot, the private store is ahead of the ledger.
         if PrivateFile::in_folder(&home.data()).exists() {
-            warn(
-                NoDoubt::Certain,
-                "all private values written after this block are erased at the next start. Rows that were deleted or \
+            tell(
+                "note: all private values written after this block are erased at the next start. Rows that were deleted or \
                  replaced after this block come back without their private values, and holders and nodes that were \
                  removed after it receive private values again. `--keep` never deletes backups from before a \
                  rollback, so erased values remain in those backups until you delete them",
             );
         }
-        if undone.user_changes > 0 {
-            warn(
-                NoDoubt::Certain,
-                format_args!(
-                    "this undoes changes of users ({}), so removed users may regain their rights. Afterwards, each \
-                     member should check `dgt member users`",
-                    undone.user_changes
-                ),
-            );
+        let safeguards = undone_safeguards(&files, &undone);
+        safeguards.iter().for_each(|sentence| tell(format_args!("note: {sentence}")));
+        // Once the network file has the rollback, the node can start only after completing it.
+        if !safeguards.is_empty() && step == Step::Whole && !self.undo_safeguards {
+            self.confirm_safeguards()?;
         }
-        for (id, key) in &undone.admin_keys {
-            warn(
-                NoDoubt::Certain,
-                format_args!(
-                    "this undoes the admin key {key} of the member {id}. The previous key becomes valid again, even \
-                     if it was stolen, so run `dgt member replace-key` again as soon as the network is back"
-                ),
-            );
-        }
-        warn_of_undone_safeguards(&files, rollback.height)?;
         let moves = Moves::find(&files, &home, rollback.height)?;
         if self.dry_run {
             report(out, "would roll", &undone, before, after)?;
@@ -129,6 +121,21 @@ impl Rollback {
             network.display()
         )?;
         Ok(())
+    }
+
+    fn confirm_safeguards(&self) -> Result<()> {
+        if self.dry_run {
+            tell("note: without --dry-run, a script must add --undo-safeguards");
+            return Ok(());
+        }
+        confirm_or_refuse(
+            "Undo these safeguards?",
+            format_args!(
+                "this rollback undoes safeguards; nothing was changed. Plan to repeat them as soon as the network is \
+                 back, and run:\n  {}",
+                command_with(&["--undo-safeguards"])
+            ),
+        )
     }
 }
 

@@ -8,7 +8,7 @@ use genesis::NetworkFile;
 use ledger::backup::{Rollbacks, Undone};
 use ledger_types::{Lineage, NetworkId, Rollback, Topology};
 
-use crate::ask::{NoDoubt, confirm, unasked, warn};
+use crate::ask::{confirm_or_refuse, tell};
 use crate::output::progress::Progress;
 use dgt::home::Home;
 use dgt::home::names;
@@ -23,7 +23,7 @@ pub(crate) fn open_files(home: &Home, map_bytes: usize, told: &Lineage) -> Resul
     Ok(Progress::of(|progress| Rollbacks::open_with_progress(&home.data(), map_bytes, told, progress))?)
 }
 
-/// Warns of a rollback that undoes a relaunch, and refuses it unless it `is_meant`. Whoever repeats both commands of a
+/// Reports a rollback that undoes a relaunch, and refuses it unless it `is_meant`. Whoever repeats both commands of a
 /// relaunch would otherwise undo it, and on this node alone. `network` is the present id.
 pub(crate) fn check_undone_relaunch(undone: &Undone, network: NetworkId, is_meant: bool) -> Result<()> {
     let Some(height) = undone.relaunch else { return Ok(()) };
@@ -36,30 +36,35 @@ pub(crate) fn check_undone_relaunch(undone: &Undone, network: NetworkId, is_mean
         is_meant,
         "{effect}; nothing was changed. If you are only repeating the steps of that relaunch, this node is done. {flag}"
     );
-    warn(NoDoubt::Certain, effect);
+    tell(format_args!("note: {effect}"));
     Ok(())
 }
 
-/// Asks before a rollback on a node that has yet to fetch a relaunch block, as after the restore of an older backup. No
+/// Requires consent to a rollback on a node that has yet to fetch a relaunch block, as after the restore of an older backup. No
 /// stored block is undone there, so the report alone would look harmless. Two plain rollbacks can leave the same records,
-/// which is why a script is only warned.
-pub(crate) fn confirm_unfetched_relaunch(lineage: &Lineage, head: u64, is_dry_run: bool) -> Result<()> {
+/// so the operator can overrule this.
+pub(crate) fn confirm_unfetched_relaunch(lineage: &Lineage, head: u64, is_meant: bool) -> Result<()> {
     let is_unfetched =
         |record: &Rollback| record.height > head && lineage.agreed(record.height) == Some(record.block);
     let Some(record) = lineage.possible_relaunches().map(|(record, _)| record).find(is_unfetched) else {
         return Ok(());
     };
-    warn(
-        NoDoubt::Asked,
+    tell(format_args!(
+        "note: the network file records what looks like a relaunch at height {}, and this node has blocks only up to \
+         height {head}. This rollback abandons all later blocks, and brings back any validators and members that the \
+         relaunch removed. If another node stores those blocks, start this node instead, and it will fetch them",
+        record.height
+    ));
+    if is_meant {
+        return Ok(());
+    }
+    confirm_or_refuse(
+        "Abandon those blocks?",
         format_args!(
-            "the network file records what looks like a relaunch at height {}, and this node has blocks only up to \
-             height {head}. This rollback abandons all later blocks, and brings back any validators and members that \
-             the relaunch removed. If another node stores those blocks, start this node instead, and it will fetch them",
-            record.height
+            "this rollback may undo a relaunch; nothing was changed. To abandon those blocks, add --from-network {}",
+            lineage.current()
         ),
-    );
-    let question = "Abandon those blocks?";
-    if is_dry_run { unasked(question) } else { confirm(question) }
+    )
 }
 
 /// Appends the rollback to the network file.

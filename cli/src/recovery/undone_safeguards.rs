@@ -1,10 +1,9 @@
-//! Warns of the safeguards that a rollback undoes. An undone payment is missed soon, but a lifted suspension or a
+//! Lists the safeguards that a rollback undoes. An undone payment is missed soon, but a lifted suspension or a
 //! reopened transfer id shows only when the harm is done.
 
 use std::collections::BTreeSet;
 
-use anyhow::Result;
-use ledger::backup::Rollbacks;
+use ledger::backup::{Rollbacks, Undone};
 use ledger_types::receipt::Receipt;
 use ledger_types::transfer::CLAIM_FAMILY;
 use ledger_types::{Transaction, setting};
@@ -12,13 +11,12 @@ use txfamilies::container::{self, Verb};
 use txfamilies::dec::{Command, Order, Ticket};
 use txfamilies::request;
 
-use crate::ask::{NoDoubt, doubt, warn};
 use crate::output::printable;
 use crate::output::progress::Progress;
 
 /// A rollback reports changes of these settings in other words.
 const REPORTED_ELSEWHERE: [&str; 3] = [setting::PROPOSALS, setting::TOPOLOGY, setting::ADMIN_KEYS];
-/// How many names a warning lists.
+/// How many names a sentence lists.
 const LISTED_NAMES: usize = 20;
 
 #[derive(Default)]
@@ -35,16 +33,32 @@ struct Safeguards {
     containers: BTreeSet<String>,
 }
 
-pub(crate) fn warn_of_undone_safeguards(files: &Rollbacks, height: u64) -> Result<()> {
+/// One sentence for each kind of safeguard, with the step that restores it.
+pub(crate) fn undone_safeguards(files: &Rollbacks, undone: &Undone) -> Vec<String> {
     let mut found = Safeguards::default();
     let read = Progress::during("reading the transactions to undo", || {
-        files.for_each_undone(height, |transaction, receipt| found.note(transaction, receipt))
+        files.for_each_undone(undone.to.height, |transaction, receipt| found.note(transaction, receipt))
     });
-    for warning in found.warnings() {
-        warn(NoDoubt::Certain, printable(&warning));
+    let mut sentences = found.warnings();
+    if undone.user_changes > 0 {
+        sentences.push(format!(
+            "this undoes changes of users ({}), so removed users may regain their rights. Afterwards, each member \
+             should check `dgt member users`",
+            undone.user_changes
+        ));
     }
-    // Damage in the blocks to undo may be the reason for the rollback, so it must not prevent the rollback.
-    read.or_else(|error| doubt(format_args!("cannot list all settings that this rollback undoes: {error}")))
+    for (id, key) in &undone.admin_keys {
+        sentences.push(format!(
+            "this undoes the admin key {key} of the member {id}. The previous key becomes valid again, even if it was \
+             stolen, so run `dgt member replace-key` again as soon as the network is back"
+        ));
+    }
+    // Damage in the blocks to undo may be the reason for the rollback, so the operator must be able to continue.
+    if let Err(error) = read {
+        sentences
+            .push(format!("this may undo further safeguards, because the blocks cannot be read: {error}"));
+    }
+    sentences.iter().map(|sentence| printable(sentence)).collect()
 }
 
 impl Safeguards {

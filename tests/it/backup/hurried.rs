@@ -15,7 +15,7 @@ use tests::user::{User, assert_says, assert_says_all};
 
 #[test]
 #[ignore = "slow"]
-fn a_rollback_names_the_safeguards_that_it_undoes() {
+fn a_rollback_needs_consent_to_the_safeguards_that_it_undoes() {
     let mut network = Testnet::start(1, 1);
     let admin = |words: &str| network.user().ok(&format!("dgt {words} --key net/keys/admin.priv"));
     admin("dec emission --name Credit --total 100");
@@ -37,7 +37,14 @@ fn a_rollback_names_the_safeguards_that_it_undoes() {
         &["settings dgt.budget.shared.", "roles everybody,", "accounts (1)", "idempotency keys (1)"],
     );
     assert_says_all(&warnings(agreed.rollback()), &["containers notes,", "issuers or signers (1)"]);
-    assert_eq!(warnings(newest.rollback()), "");
+    assert_eq!(warnings(newest.plain_rollback()), "");
+
+    let home = network.home(0);
+    let before = home.digests();
+    let refusal = home.on_folder(&agreed.plain_rollback()).failed(1);
+    assert_says_all(&refusal, &["accounts (1)", "nothing was changed", "--undo-safeguards"]);
+    assert_eq!(home.digests(), before);
+    assert_says(&home.on_folder(&agreed.rollback()).ok(), "rolled back to height");
 }
 
 #[test]

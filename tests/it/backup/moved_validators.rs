@@ -18,7 +18,7 @@ fn move_away(network: &mut Testnet, index: usize) -> String {
 
 fn rollback(network: &Testnet, index: usize, to: &HeadBlock) -> String {
     format!(
-        "dgt rollback --to-height {} --to-block {} --home {:?}",
+        "dgt rollback --to-height {} --to-block {} --undo-safeguards --home {:?}",
         to.height,
         to.id,
         network.home(index).path()

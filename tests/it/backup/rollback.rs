@@ -31,7 +31,7 @@ fn block_at(client: &Client, height: u64) -> String {
 }
 
 fn rollback(home: &Home, height: u64, block: &str) -> String {
-    format!("dgt rollback --to-height {height} --to-block {block} --home {:?}", home.path())
+    format!("dgt rollback --to-height {height} --to-block {block} --undo-safeguards --home {:?}", home.path())
 }
 
 fn roll_back(home: &Home, height: u64, block: &str) -> Ran {

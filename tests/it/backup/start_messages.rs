@@ -90,7 +90,7 @@ fn a_restore_says_which_keys_and_sets_fit_across_a_rotation() {
     assert_says(&restore("old", "new").0, "the keys were saved before a rotation");
     let (advice, folder) = restore("both", "old");
     assert_says(&advice, "the committee has changed since these blocks");
-    assert_says(&folder.on_folder("doctor --answer grown=no").stdout, &head.rollback());
+    assert_says(&folder.on_folder("doctor --answer grown=no").stdout, &head.plain_rollback());
     folder.on_folder(&head.rollback()).ok();
     folder.start().client().commit(&signed(&[set("again", 1)]));
 }

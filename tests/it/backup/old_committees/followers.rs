@@ -55,7 +55,8 @@ mod long {
             (second.height - 1, second.parent),
         ] {
             node.stop();
-            home.on_folder(&format!("rollback --to-height {height} --to-block {block}")).ok();
+            home.on_folder(&format!("rollback --to-height {height} --to-block {block} --undo-safeguards"))
+                .ok();
             node = home.start();
             node.client().commit(&batch("after"));
             // The third boundary was caused by a committee change. Rolling back to that boundary's parent keeps the votes

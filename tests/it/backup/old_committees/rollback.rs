@@ -28,7 +28,7 @@ fn the_committee_after_the_agreed_block_votes() {
         (rotation.height - 1, rotation.parent, 1, "vote-1"),
         (1, block_1, 0, "vote-1"),
     ] {
-        let command = format!("rollback --to-height {height} --to-block {block}");
+        let command = format!("rollback --to-height {height} --to-block {block} --undo-safeguards");
         let committee = format!("epoch           {number}\ncommittee       c1-1\nthis node       ");
         let seat = format!("{committee}votes as c1-1 with keys/{key}.priv");
         assert_says(&home.on_folder(&format!("{command} --dry-run")).ok(), &seat);
@@ -106,8 +106,8 @@ mod long {
         let advice = network.home(0).on_folder("backup restore set --replace").ok();
         assert_says(&advice, "as the only validator");
 
-        let [to_removal, to_agreed] =
-            [removal, agreed].map(|to| format!("rollback --to-height {} --to-block {}", to.height, to.id()));
+        let [to_removal, to_agreed] = [removal, agreed]
+            .map(|to| format!("rollback --to-height {} --to-block {} --undo-safeguards", to.height, to.id()));
         let tried = network.home(1).on_folder(&format!("{to_removal} --dry-run")).ok();
         assert_says(&tried, "committee       c1-1\nthis node       has no vote key in this committee");
         for index in 0..4 {

@@ -14,7 +14,7 @@ fn a_pruned_node_can_be_rolled_back_to_its_base() {
     let block: serde_json::Value = serde_json::from_str(blocks.lines().next().unwrap()).unwrap();
     let id = block["header_signature"].as_str().unwrap();
     network.home(0).on_folder(PRUNE_ALL).ok();
-    network.home(0).on_folder(&format!("rollback --to-height {base} --to-block {id}")).ok();
+    network.home(0).on_folder(&format!("rollback --to-height {base} --to-block {id} --undo-safeguards")).ok();
     network.home(0).on_folder("verify").ok();
     network.start_node(0);
     add_blocks(network.client(0), 2);

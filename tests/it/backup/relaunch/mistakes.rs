@@ -124,7 +124,7 @@ mod long {
         alpha.home.on_folder(&newest.rollback()).ok();
         assert_says_all(
             &dry_run(&alpha.home, TWO_STAY).failed(1),
-            &["no second relaunch", &newest.rollback()],
+            &["no second relaunch", &newest.plain_rollback()],
         );
         beta.home.on_folder(&newest.rollback()).ok();
         start_together([&mut *alpha, &mut *beta]);
@@ -145,7 +145,7 @@ mod long {
         alpha.relaunch_from(&agreed, TWO_STAY);
         let with_new_file = |home| Start::as_settled(home, &[]).arg("--network").arg(alpha.network_file());
 
-        assert_says(&with_new_file(&gamma.home).refusal(), &agreed.rollback());
+        assert_says(&with_new_file(&gamma.home).refusal(), &agreed.plain_rollback());
         gamma.home.on_folder(&agreed.rollback()).ok();
         assert_says(&with_new_file(&gamma.home).refusal(), "run `dgt relaunch`");
 
@@ -159,8 +159,8 @@ mod long {
 
         beta.home.on_folder("backup restore older --replace --network a1/etc/network.toml").ok();
         let before = contents(&beta.home);
-        let refused = beta.home.on_folder(&format!("{} --strict", backed_up.rollback())).failed(1);
-        assert_says_all(&refused, &["looks like a relaunch", "start this node instead"]);
+        let refused = beta.home.on_folder(&backed_up.rollback()).failed(1);
+        assert_says_all(&refused, &["looks like a relaunch", "start this node instead", "--from-network"]);
         assert_eq!(contents(&beta.home), before);
     }
 
@@ -177,7 +177,7 @@ mod long {
 
         beta.user().ok("cp a1/etc/network.toml b1/etc/");
         assert_says(&beta.home.refusal(), "dgt rollback");
-        assert_says(&dry_run(&beta.home, &flags).failed(1), &agreed.rollback());
+        assert_says(&dry_run(&beta.home, &flags).failed(1), &agreed.plain_rollback());
         beta.home.on_folder(&agreed.rollback()).ok();
         assert_says(&beta.home.refusal(), "dgt relaunch");
         assert_says(&beta.home.on_folder(&agreed.rollback()).failed(1), "dgt relaunch");

@@ -151,7 +151,7 @@ fn apply(fleet: &mut Fleet, number: Number, remedy: &Remedy) {
 }
 
 pub(super) fn finish_rollback(machine: &mut Machine, command: &str, source: Option<&Client>) {
-    let ran = machine.run(command);
+    let ran = machine.run(&format!("{command} --undo-safeguards"));
     let says = |advice| ran.stderr.contains(advice);
     match source {
         _ if ran.code == Some(0) => {}

@@ -215,7 +215,9 @@ impl Fleet {
         let helper = *self.able_to_roll_back(to).first().unwrap();
         let network = genesis::NetworkFile::parse(&self.network_file).unwrap().lineage().current();
         let (height, block) = (to.height, self.witness.block(to.height));
-        let rollback = format!("rollback --to-height {height} --to-block {block} --from-network {network}");
+        let rollback = format!(
+            "rollback --to-height {height} --to-block {block} --from-network {network} --undo-safeguards"
+        );
         let (mut emptied, mut past_horizon) = (Nodes::new(), Nodes::new());
         for &number in &to.members {
             let machine = self.machine(number);

@@ -29,7 +29,7 @@ fn the_network_file_proves_blocks_of_later_committees_and_after_a_rollback() {
     browser.leave();
     let block = client.get("/dag?start=0x2")["data"][0]["id"].take();
     network.stop(0);
-    network.home(0).on_folder(&format!("rollback --to-height 2 --to-block {block}")).ok();
+    network.home(0).on_folder(&format!("rollback --to-height 2 --to-block {block} --undo-safeguards")).ok();
     network.start_node(0);
     network.commit(0, &signed(&[set("meter-2", 2)]));
     browser.open(client.url());
