@@ -10,6 +10,25 @@ use tests::user::assert_says;
 use tests::wait::until;
 
 #[test]
+#[ignore = "needs rsync"]
+fn the_nightly_copy_deletes_only_after_a_complete_backup_into_a_full_folder() {
+    tests::tools::require("rsync");
+    let home = tests::node::Home::new();
+    let user = home.user();
+    user.ok("mkdir -p site backups a1-backups/old");
+    let script = Page::read("docs/operate/backup.md").block("compose-nightly");
+    user.save("site/nightly.sh", script.replace("HOST:", "../"));
+    let night = |back_up: &str| {
+        user.save("site/back-up.sh", back_up);
+        let code = user.run("cd site; sh nightly.sh").code;
+        (code, names(&user.file("a1-backups")).join(" "))
+    };
+    assert_eq!(night("mkdir ../backups/1"), (Some(0), "1 old".to_owned()));
+    assert_eq!(night("cd ../backups; mkdir 2 3 4 5 6 7; exit 1"), (Some(1), "1 2 3 4 5 6 7 old".to_owned()));
+    assert_eq!(night("cd ../backups; mv 1 8"), (Some(0), "2 3 4 5 6 7 8".to_owned()));
+}
+
+#[test]
 fn a_scheduled_backup_refuses_a_stopped_node() {
     let (home, _) = stopped::node();
     let user = home.user().with("DGT_HOME", home.path());

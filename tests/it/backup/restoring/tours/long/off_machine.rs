@@ -21,6 +21,7 @@ fn with_compose_a_node_comes_back_from_increments_on_another_machine() {
 
     in_site(beta, &page.block("compose-token"), &[]);
     beta.user().save("site/back-up.sh", fill(&page.block("compose-back-up"), &[("a1", beta.node())]));
+    beta.user().save("site/nightly.sh", fill(&page.block("compose-nightly"), &[("a1", beta.node())]));
     let crontab = page.block("compose-crontab");
     let night = with_ssh(crontab.split_once("cd /srv/dgt/site && ").unwrap().1);
     in_site(beta, &night, &[]);
