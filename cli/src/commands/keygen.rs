@@ -8,7 +8,7 @@ use clap::{Args, ValueEnum};
 use ledger_types::PublicKey;
 use ledger_types::signature::Curve;
 
-use crate::ask::{NoDoubt, confirm, tell, warn};
+use crate::ask::{confirm_or_refuse, has_person, tell};
 use crate::output::printable;
 use dgt::home::keys::{KeyFiles, client_folder, generate, read_pair, read_private};
 use dgt::home::signing_key::SigningKey;
@@ -88,8 +88,10 @@ impl Keygen {
             files.private.display()
         );
         ensure!(self.force, problem);
-        warn(NoDoubt::Asked, problem);
-        confirm("Destroy this key?")
+        if has_person() {
+            confirm_or_refuse(&format!("{problem}.\nDestroy this key?"), "nothing was changed")?;
+        }
+        Ok(())
     }
 
     /// Chooses one of an agent's keys, and tests it.

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Result, ensure};
 use clap::Subcommand;
 
-use crate::ask::{NoDoubt, doubt, warn};
+use crate::ask::{NoDoubt, warn};
 use dgt::home::key_bundle::KeyBundle;
 use dgt::home::key_import::{Imported, TAKE_BUNDLE};
 use dgt::home::keys::KeyFiles;
@@ -132,11 +132,15 @@ fn import(out: &mut dyn Write, home: &Home, file: &Path, replace: bool) -> Resul
         }
         Imported::Different => {
             writeln!(out, "kept the keys in {folder}")?;
-            doubt(format_args!(
-                "the bundle and {folder} have different vote keys. Run `dgt doctor`. If the node votes, the bundle \
+            // A pod imports its bundle before every start, so an error would keep the node down.
+            warn(
+                NoDoubt::Certain,
+                format_args!(
+                    "the bundle and {folder} have different vote keys. Run `dgt doctor`. If the node votes, the bundle \
                  is outdated: replace it with one from `dgt keys export`. If the node does not vote, the node \
                  may need the bundle's key. In that case, keep the bundle, {TAKE_BUNDLE}"
-            ))?;
+                ),
+            );
         }
     }
     Ok(())

@@ -11,7 +11,7 @@ use ledger::store::{FileKind, FileName, release_reserve};
 use ledger::{Ledger, LedgerError, OpenOptions, Pruning, Reader};
 use ledger_types::setting;
 
-use crate::ask::{NoDoubt, confirm_routine, doubt, warn};
+use crate::ask::{confirm_or_refuse, has_person, tell};
 use crate::local::local_node::existing_home;
 use crate::local::node_flags::FolderFlags;
 use crate::local::place::read_network;
@@ -73,24 +73,23 @@ impl Prune {
         }
         let kept_states = kept_states(&ledger.reader())?;
         if kept_states.is_none() {
-            warn(
-                NoDoubt::Certain,
-                format_args!(
-                    "{} is not set, so the node keeps the state of every block, and {} keeps growing. The members \
-                     can vote for that setting with `dgt proposal create`",
-                    setting::KEEP_VERSIONS,
-                    FileKind::Merkle.file_name()
-                ),
-            );
+            tell(format_args!(
+                "note: {} is not set, so the node keeps the state of every block, and {} keeps growing. The members \
+                 can vote for that setting with `dgt proposal create`",
+                setting::KEEP_VERSIONS,
+                FileKind::Merkle.file_name()
+            ));
         }
-        warn_of_links(&home.data(), &plan)?;
+        note_links(&home.data(), &plan)?;
         let blocks = describe(&plan);
         let horizon = describe_horizon(ledger.reader().oldest_state()?.max(plan.base.height), kept_states);
         if self.dry_run {
             return Ok(writeln!(out, "would delete {blocks}\n{horizon}\n{KEEP_IDS}")?);
         }
-        let copy = if self.no_archive { "No archive was checked." } else { "The archive has them." };
-        confirm_routine(&format!("{horizon}\nDelete {blocks}? {copy}"))?;
+        if has_person() {
+            let copy = if self.no_archive { "No archive was checked." } else { "The archive has them." };
+            confirm_or_refuse(&format!("{horizon}\nDelete {blocks}? {copy}"), "nothing was pruned")?;
+        }
         Progress::during("checking the id log and deleting", || ledger.prune(&plan))
             .context("pruning did not finish; run the command again")?;
         writeln!(out, "deleted {blocks}")?;
@@ -137,17 +136,6 @@ fn check_age(ledger: &Ledger, plan: &Pruning) -> Result<()> {
     let is_old =
         |plan: &Pruning| Duration::from_millis(now_ms.saturating_sub(plan.base.time_ms)) >= LEAST_AGE;
     if is_old(plan) {
-        // The validators have agreed on the head's time, so no single clock can make it much too late.
-        let head_ms = ledger.reader().header(ledger.head().height)?.map_or(0, |head| head.time_ms);
-        if Duration::from_millis(head_ms.saturating_sub(plan.base.time_ms)) < LEAST_AGE {
-            doubt(format_args!(
-                "block {} may be too recent to prune. The block is seven days old only by this machine's clock, \
-                 which reads {}. That clock may be wrong, because the newest block was created at {}",
-                plan.base.height,
-                utc(now_ms),
-                utc(head_ms)
-            ))?;
-        }
         return Ok(());
     }
     let smaller = |plan: &Pruning| ledger.plan_pruning(plan.base.height).ok().flatten();
@@ -178,16 +166,16 @@ fn verify_archive(folders: &[PathBuf], ledger: &Reader, genesis: &Genesis, plan:
     })
 }
 
-fn warn_of_links(data: &Path, plan: &Pruning) -> Result<()> {
+fn note_links(data: &Path, plan: &Pruning) -> Result<()> {
     let is_pruned = |name: &FileName| {
         matches!(name.kind, FileKind::Block | FileKind::Receipts) && plan.pairs.contains(&name.number)
     };
     for name in FileName::all_in(data)?.into_iter().filter(is_pruned) {
         if let Ok(target) = name.path_in(data).read_link() {
-            warn(
-                NoDoubt::Certain,
-                format_args!("{name} is a link; its target {} stays until you delete it", target.display()),
-            );
+            tell(format_args!(
+                "note: {name} is a link; its target {} stays until you delete it",
+                target.display()
+            ));
         }
     }
     Ok(())

@@ -95,14 +95,14 @@ impl Rollback {
         if !safeguards.is_empty() && step == Step::Whole && !self.undo_safeguards {
             self.confirm_safeguards()?;
         }
-        let moves = Moves::find(&files, &home, rollback.height)?;
+        let moves = Moves::find(&files, &home, rollback.height);
         if self.dry_run {
             report(out, "would roll", &undone, before, after)?;
             report_committee(out, committee, &home)?;
             return moves.report(out, committee);
         }
         // Before the blocks that contain the addresses are gone.
-        moves.keep(&home)?;
+        moves.keep(&home);
         // Update the network file first. Once it is updated, the node refuses to start until the rollback is complete.
         if step == Step::Whole {
             append_to_network_file(&network, &rollback)?;

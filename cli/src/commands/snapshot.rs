@@ -8,7 +8,7 @@ use clap::{Args, Subcommand};
 use genesis::Genesis;
 use ledger_types::BlockId;
 
-use crate::ask::{NoDoubt, confirm_routine, warn};
+use crate::ask::{NoDoubt, confirm_or_refuse, has_person, warn};
 use crate::connection::credentials::warn_of_lost_login;
 use crate::connection::network_pin::read_pinned_network;
 use crate::local::node_flags::settings_of;
@@ -112,8 +112,9 @@ fn install(out: &mut dyn Write, sources: Vec<ChainSource>, trusted: &Trusted, re
         }
         target => target?,
     };
-    if replace {
-        confirm_routine(&format!("This discards all blocks and receipts in {}. Go on?", data.display()))?;
+    if replace && has_person() {
+        let question = format!("This discards all blocks and receipts in {}. Go on?", data.display());
+        confirm_or_refuse(&question, "nothing was installed")?;
     }
     let request = request(sources, genesis, trusted.block)?;
     let accept =

@@ -7,7 +7,7 @@ use anyhow::{Result, bail};
 use api::BodyCounts;
 use clap::Args;
 
-use crate::ask::doubt;
+use crate::ask::refuse_incomplete;
 use crate::output::progress::Progress;
 use crate::proof::unvoted::AcceptUnvoted;
 use crate::recovery::verification::verify_files;
@@ -35,26 +35,27 @@ impl Verify {
         if !directory.is_dir() {
             bail!("{}: no such folder", directory.display());
         }
-        let network_file = match network_file.exists() {
-            true => Some(network_file),
-            false if self.directory.is_some() => {
-                doubt(format_args!("{} is missing, so no certificate is checked", network_file.display()))?;
-                None
-            }
-            false => {
-                bail!(
-                    "{} is missing. To verify the ledger without the network file, pass the data folder",
-                    network_file.display()
-                )
-            }
-        };
+        let has_network_file = network_file.exists();
+        if !has_network_file && self.directory.is_none() {
+            bail!(
+                "{} is missing. To verify the ledger without the network file, pass the data folder and --strict=false",
+                network_file.display()
+            );
+        }
+        let trusted = if has_network_file { Some(network_file.as_path()) } else { None };
         // First, so that no folder with a damaged file is called clean.
         let private = Progress::during("checking the private store", || dgt::private::verify(&directory))?;
-        verify_files(out, &directory, network_file.as_deref(), self.quick, |unvoted, lineage| {
+        verify_files(out, &directory, trusted, self.quick, |unvoted, lineage| {
             self.unvoted.check(unvoted, lineage)
         })?;
         if let Some(BodyCounts { ok, missing, invalid }) = private {
             writeln!(out, "  private rows   {ok} ok, {missing} missing, {invalid} invalid")?;
+        }
+        if !has_network_file {
+            refuse_incomplete(format_args!(
+                "{} is missing, so no certificate was checked",
+                network_file.display()
+            ))?;
         }
         Ok(())
     }

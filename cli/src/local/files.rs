@@ -12,7 +12,7 @@ use ledger::durable::TempFile;
 use ledger::store::{FileLock, FileName, LockError, is_open_somewhere};
 use rustix::fs::{AtFlags, CWD, linkat};
 
-use crate::ask::doubt;
+use crate::ask::refuse_incomplete;
 
 /// Begins the names of the folders that `dgt doctor --set-aside` makes.
 pub(crate) const SET_ASIDE_PREFIX: &str = "set-aside-";
@@ -115,13 +115,13 @@ pub(crate) fn lock_to_read(file: &Path) -> Result<Option<FileLock>, LockError> {
     }
 }
 
-/// Calls `read`, and raises a doubt if the file was written to meanwhile.
+/// Calls `read`, and fails if the file was written to meanwhile.
 pub(crate) fn read_unchanged<T>(file: &Path, read: impl FnOnce() -> Result<T>) -> Result<T> {
     let modified = || file.metadata().and_then(|found| found.modified()).ok();
     let before = modified();
     let result = read()?;
     if modified() != before {
-        doubt(format_args!(
+        refuse_incomplete(format_args!(
             "{} changed while it was read, so the result may not match the node's other files. Stop the node, and \
              repeat this for all files",
             file.display()

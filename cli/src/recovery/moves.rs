@@ -7,7 +7,7 @@ use ledger::backup::Rollbacks;
 use ledger_types::{Topology, setting};
 use txfamilies::topology::Membership;
 
-use crate::ask::doubt;
+use crate::ask::{NoDoubt, warn};
 use dgt::home::Home;
 use dgt::home::announced_addresses::AnnouncedAddresses;
 use dgt::home::names;
@@ -22,32 +22,36 @@ pub(crate) struct Moves {
 }
 
 impl Moves {
-    pub(crate) fn find(files: &Rollbacks, home: &Home, height: u64) -> Result<Self> {
-        let mut announced = AnnouncedAddresses::read(home).or_else(|error| {
-            doubt(format_args!("the addresses that this node has recorded are lost: {error:#}"))
-                .map(|()| AnnouncedAddresses::default())
-        })?;
+    pub(crate) fn find(files: &Rollbacks, home: &Home, height: u64) -> Self {
+        let mut announced = AnnouncedAddresses::read(home).unwrap_or_else(|error| {
+            warn(
+                NoDoubt::Certain,
+                format_args!("the addresses that this node has recorded are lost: {error:#}"),
+            );
+            AnnouncedAddresses::default()
+        });
         // Damage in the blocks to undo may be the reason for the rollback, so it must not prevent the rollback.
-        let undone = files.undone_value(&setting::address(setting::TOPOLOGY), height).or_else(|error| {
-            doubt(format_args!("cannot read the validators' newest addresses: {error}")).map(|()| None)
-        })?;
+        let undone =
+            files.undone_value(&setting::address(setting::TOPOLOGY), height).unwrap_or_else(|error| {
+                warn(NoDoubt::Certain, format_args!("cannot read the validators' newest addresses: {error}"));
+                None
+            });
         let Some(undone) = undone else {
-            return Ok(Self { announced, has_changed: false, kept: None, undoes_state: false });
+            return Self { announced, has_changed: false, kept: None, undoes_state: false };
         };
         let kept = undone.kept.and_then(|value| Membership::decode(&value));
         let has_changed = Membership::decode(&undone.newest)
             .is_some_and(|newest| announced.record(kept.as_ref(), &newest, undone.time_ms));
-        Ok(Self { announced, has_changed, kept, undoes_state: true })
+        Self { announced, has_changed, kept, undoes_state: true }
     }
 
-    pub(crate) fn keep(&self, home: &Home) -> Result<()> {
-        if !self.has_changed {
-            return Ok(());
-        }
+    pub(crate) fn keep(&self, home: &Home) {
         // A rollback needs no keys, so their folder may be missing or read-only.
-        self.announced
-            .write(home)
-            .or_else(|error| doubt(format_args!("cannot keep the validators' newest addresses: {error:#}")))
+        if self.has_changed
+            && let Err(error) = self.announced.write(home)
+        {
+            warn(NoDoubt::Certain, format_args!("cannot keep the validators' newest addresses: {error:#}"));
+        }
     }
 
     /// Prints the addresses that the ledger will no longer list.

@@ -95,8 +95,8 @@ fn a_backup_without_private_values_spares_the_last_one_with_them() {
     assert_says(&report, "--keep has spared");
     assert_eq!(names(&network.home(0).path().join("backup")), ["audit", "second"]);
 
-    user.ok("dgt backup list $DGT_HOME/backup --strict; rm $DGT_HOME/backup/second/private-01.lmdb.dump");
-    user.refused("dgt backup list $DGT_HOME/backup --strict", "the backup is incomplete");
+    user.ok("dgt backup list $DGT_HOME/backup; rm $DGT_HOME/backup/second/private-01.lmdb.dump");
+    user.refused("dgt backup list $DGT_HOME/backup", "the backup is incomplete");
 }
 
 #[test]
@@ -143,17 +143,18 @@ fn an_unreadable_backup_is_listed_and_can_be_deleted() {
     let (user, url) = (site.home.user(), &site.admin);
     user.ok(&format!("for name in sound torn; do dgt backup create $name --url {url}; done"));
     std::fs::write(site.home.path().join("backup/notes.txt"), "no backup").unwrap();
-    user.ok(&format!("dgt backup list --url {url} --strict"));
+    user.ok(&format!("dgt backup list --url {url}"));
     std::fs::write(set_in(&site.home, "torn").join("manifest.json"), "{").unwrap();
-    user.refused(&format!("dgt backup list --url {url} --strict"), "torn/manifest.json");
-    assert_says(&user.ok(&format!("dgt backup list --url {url}")), "sound");
+    user.refused(&format!("dgt backup list --url {url}"), "torn/manifest.json");
+    assert_says(&user.run(&format!("dgt backup list --url {url}")).stdout, "sound");
+    user.ok(&format!("dgt backup list --url {url} --strict=false"));
 
     // With other files, the folder may be another program's.
     let foreign = set_in(&site.home, "torn").join("index.html");
     std::fs::write(&foreign, "").unwrap();
     user.refused(&format!("dgt backup delete torn --url {url}"), "torn/manifest.json");
     std::fs::remove_file(foreign).unwrap();
-    user.ok(&format!("dgt backup delete torn --url {url}; dgt backup list --url {url} --strict"));
+    user.ok(&format!("dgt backup delete torn --url {url}; dgt backup list --url {url}"));
     let sound = set_in(&site.home, "sound");
     user.ok(&format!("set='{}'; : > $set/manifest.json; dgt backup delete $set", sound.display()));
     assert_eq!(names(&site.home.path().join("backup")), ["notes.txt"]);
@@ -169,7 +170,7 @@ fn a_dump_notices_that_its_node_has_started() {
          for id in 1 2 3 4 5 6 7 8; do dgt container put notes id=$id text=$(printf %030000d 0); done");
     node.stop();
     let mut dump = home.command();
-    dump.args(["dump", "--strict"]).arg(home.data().join("block-01.lmdb"));
+    dump.arg("dump").arg(home.data().join("block-01.lmdb"));
     let mut dump = dump.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
     dump.stdout.as_mut().unwrap().read_exact(&mut [0]).unwrap();
     let node = home.start();

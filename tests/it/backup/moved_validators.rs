@@ -65,11 +65,8 @@ fn nodes_with_emptied_folders_find_each_other_at_their_newest_addresses() {
 
     // A damaged record is named, and replaced.
     std::fs::write(record_of(&network, 0), "half a li").unwrap();
-    user.refused(
-        &format!("{} --strict", rollback(&network, 0, &agreed)),
-        "announced-addresses.toml is damaged",
-    );
-    user.ok(&rollback(&network, 0, &agreed));
+    let report = user.ok(&format!("{} 2>&1", rollback(&network, 0, &agreed)));
+    assert_says(&report, "announced-addresses.toml is damaged");
     for index in 1..4 {
         let (home, file) = (network.home(index), "etc/network.toml");
         user.ok(&format!(

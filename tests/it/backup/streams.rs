@@ -29,10 +29,7 @@ fn a_streamed_set_restores_a_node_and_leaves_nothing_behind() {
     let digests = home.digests();
     for set in ["running", "stopped"] {
         user.ok(&format!("mkdir {set} && tar -xf {set}.tar -C {set} && dgt backup verify {set}"));
-        user.refused(
-            &format!("dgt backup restore - --strict < <(cat {set}.tar running.tar)"),
-            "more data follows",
-        );
+        user.refused(&format!("dgt backup restore - < <(cat {set}.tar running.tar)"), "more data follows");
         user.ok(&format!("dgt backup restore - --replace < {set}.tar"));
         assert_eq!(home.digests()[..3], digests[..3], "{set}");
     }

@@ -8,7 +8,7 @@ use api::BackupSummary;
 use ledger::backup::{SetError, StoredSet};
 use serde::Deserialize;
 
-use crate::ask::doubt;
+use crate::ask::refuse_incomplete;
 use crate::connection::admin_client::AdminClient;
 use crate::output::printable;
 use dgt::backup::summary;
@@ -16,24 +16,22 @@ use dgt::backup::summary;
 /// How many characters of the network id are shown.
 const SHORT: usize = 12;
 
-/// The response to `GET /backups`.
+/// The response to `GET /backups`, or the same for local folders.
 #[derive(Deserialize)]
-struct Listing {
+pub(super) struct Listing {
     data: Vec<BackupSummary>,
     #[serde(default)]
     unreadable: Vec<String>,
 }
 
 /// The backups that a running node stores.
-pub(super) fn request(client: &AdminClient) -> Result<Vec<BackupSummary>> {
-    let Listing { data, unreadable } = client.get_whole("/backups")?;
-    unreadable.iter().try_for_each(|reason| doubt(printable(reason)))?;
-    Ok(data)
+pub(super) fn request(client: &AdminClient) -> Result<Listing> {
+    client.get_whole("/backups")
 }
 
 /// Finds backup sets. Each of `folders` is either a set or a folder of sets; subfolders that are not sets are skipped.
-pub(super) fn find(folders: &[PathBuf]) -> Result<Vec<BackupSummary>> {
-    let mut sets = Vec::new();
+pub(super) fn find(folders: &[PathBuf]) -> Result<Listing> {
+    let (mut sets, mut unreadable) = (Vec::new(), Vec::new());
     for folder in folders {
         match StoredSet::open(folder) {
             Err(SetError::NoSet { .. }) if folder.is_dir() => {
@@ -41,15 +39,16 @@ pub(super) fn find(folders: &[PathBuf]) -> Result<Vec<BackupSummary>> {
                     match StoredSet::open(&inner) {
                         Ok(set) => sets.push(set),
                         Err(SetError::NoSet { .. }) => {}
-                        Err(error) => doubt(error)?,
+                        Err(error) => unreadable.push(error.to_string()),
                     }
                 }
             }
             set => sets.push(set?),
         }
     }
-    sets.iter().try_for_each(|set| set.check_files_exist().or_else(doubt))?;
-    Ok(sets.iter().map(|set| summary(set, &set.folder)).collect())
+    unreadable
+        .extend(sets.iter().filter_map(|set| set.check_files_exist().err()).map(|error| error.to_string()));
+    Ok(Listing { data: sets.iter().map(|set| summary(set, &set.folder)).collect(), unreadable })
 }
 
 fn folders_in(folder: &Path) -> Result<Vec<PathBuf>> {
@@ -65,11 +64,13 @@ fn folders_in(folder: &Path) -> Result<Vec<PathBuf>> {
     Ok(folders)
 }
 
-pub(super) fn print(out: &mut dyn Write, sets: Vec<BackupSummary>) -> Result<()> {
+/// Fails only after the list, because whoever looks for a backup to restore needs the sound ones.
+pub(super) fn print(out: &mut dyn Write, Listing { data, unreadable }: Listing) -> Result<()> {
     writeln!(out, "{:<20}  {:<SHORT$}  {:>8}  {:>10}  SET", "CREATED", "NETWORK", "HEIGHT", "BYTES")?;
-    for BackupSummary { bytes, height, name, network_id, time } in sets {
+    for BackupSummary { bytes, height, name, network_id, time } in data {
         let network = &network_id.to_string()[..SHORT];
         writeln!(out, "{:<20}  {network}  {height:>8}  {bytes:>10}  {}", printable(&time), printable(&name))?;
     }
-    Ok(())
+    let problems: Vec<String> = unreadable.iter().map(|reason| printable(reason)).collect();
+    if problems.is_empty() { Ok(()) } else { refuse_incomplete(problems.join("\n")) }
 }

@@ -11,7 +11,7 @@ use std::path::{Component, Path, PathBuf};
 use anyhow::{Context as _, Error, Result, anyhow, bail, ensure};
 use ledger::durable::TempFolder;
 
-use crate::ask::doubt;
+use crate::ask::tell;
 use crate::output::printable;
 use dgt::reason::reason;
 
@@ -136,7 +136,7 @@ fn unpack(input: impl Read, folder: &Path) -> Result<()> {
         // Its holes would let a tiny archive fill the disk.
         ensure!(!kind.is_gnu_sparse(), "{shown} is a sparse file, which a backup never contains");
         if !kind.is_file() {
-            doubt(format_args!("{shown} is left out, because it is not a regular file in the archive"))?;
+            tell(format_args!("note: {shown} is left out, because it is not a regular file in the archive"));
             continue;
         }
         let path = if set.is_none() && name.starts_with(ETC) {
@@ -155,12 +155,10 @@ fn unpack(input: impl Read, folder: &Path) -> Result<()> {
     ensure!(count > 0, "it is empty");
     let mut rest = Vec::new();
     archive.into_inner().take(TRAILING_BYTES).read_to_end(&mut rest)?;
-    if rest.iter().any(|byte| *byte != 0) {
-        doubt(
-            "more data follows the archive, and is ignored. If the input contains several backups, only the first is \
-             used",
-        )?;
-    }
+    ensure!(
+        rest.iter().all(|byte| *byte == 0),
+        "more data follows the archive, perhaps another backup. Pass only one, or unpack it with tar and pass its folder"
+    );
     let set = set.unwrap_or_default();
     for (path, whole) in waiting {
         fs::rename(path, free_place(folder, &name_in_set(&whole, &set))?)?;

@@ -10,7 +10,7 @@ use ledger::store::FileKind;
 
 use super::report::{print_configuration, print_manifest, with_progress};
 use super::unpack::Unpacked;
-use crate::ask::doubt;
+use crate::ask::refuse_incomplete;
 
 pub(super) fn run(out: &mut dyn Write, path: &Path) -> Result<()> {
     // If this command is killed, private values then lie only beside an archive that has them, too.
@@ -22,7 +22,7 @@ pub(super) fn run(out: &mut dyn Write, path: &Path) -> Result<()> {
     let set = StoredSet { folder, manifest };
     // The manifest cannot list the configuration. Every validator has one, but a replica without keys does not.
     if !set.has_configuration() && is_from_validator(&set)? {
-        doubt(format_args!(
+        refuse_incomplete(format_args!(
             "{} contains a validator's votes but no {}, so a restore would not bring back the node's settings, tokens \
              and certificates. If the backup is a copy, copy that file too",
             unpacked.name(),

@@ -17,7 +17,7 @@ use txfamilies::describe;
 use self::choices::{Format, What};
 use self::sink::Sink;
 use self::source::{Running, Source, Stopped};
-use crate::ask::{doubt, tell};
+use crate::ask::{refuse_incomplete, tell};
 use crate::connection::chosen_block;
 use crate::connection::client::{Connection, typed};
 use crate::connection::pages::Outliving;
@@ -128,7 +128,7 @@ impl Export {
         );
         if self.from.is_none() {
             let rest = if to > base { "begins after them" } else { "is empty" };
-            doubt(format_args!("{lacks}, so the export {rest}"))?;
+            refuse_incomplete(format_args!("{lacks}, so the export {rest}"))?;
         }
         Ok(from.unwrap_or(base + 1))
     }

@@ -1,12 +1,12 @@
 //! Warns of a relaunch that is probably a mistake, and of what the departed members keep.
 
-use anyhow::{Context as _, Result};
+use anyhow::Context as _;
 use ledger::Reader;
 use ledger_types::{BlockHeader, Quorum};
 use txfamilies::relaunch::{Consequences, Relaunch};
 
 use super::members::Members;
-use crate::ask::{NoDoubt, doubt, warn};
+use crate::ask::{NoDoubt, warn};
 use crate::output::progress::Progress;
 use crate::parties::stored_belongings;
 use dgt::home::names;
@@ -67,14 +67,13 @@ pub(super) fn warn_of_belongings(
     agreed: &BlockHeader,
     consequences: &Consequences,
     members: &Members,
-) -> Result<()> {
+) {
     let departed = consequences.removed_members.iter().map(|id| (*id, members.label(id))).collect();
     let task = "listing what the removed members own";
     let found = Progress::during(task, || stored_belongings::of_members(reader, agreed, &departed));
     match found.context(task) {
         Ok(sentences) => sentences.iter().for_each(|sentence| warn(NoDoubt::Certain, sentence)),
         // The list is only advice. A record that cannot be read must not keep the network down for good.
-        Err(error) => doubt(format_args!("{error:#}"))?,
+        Err(error) => warn(NoDoubt::Certain, format_args!("{error:#}")),
     }
-    Ok(())
 }

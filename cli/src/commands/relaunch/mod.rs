@@ -111,7 +111,7 @@ impl Relaunch {
         folder.check_own_seat(&prepared.consequences.before, &prepared.consequences.committee)?;
         self.check_id(&prepared.lineage, &Rollback { height: agreed.height, block: agreed.id() })?;
         cautions::warn_of_committee(&prepared.consequences, &change, &members);
-        cautions::warn_of_belongings(&reader, &agreed, &prepared.consequences, &members)?;
+        cautions::warn_of_belongings(&reader, &agreed, &prepared.consequences, &members);
         // The last step opens the files again.
         drop(reader);
         if !self.dry_run {

@@ -16,7 +16,7 @@ use ledger_types::{PublicKey, VoteKey};
 use txfamilies::BatchSigner as _;
 use txfamilies::topology::{Declaration, ROTATION_INTERVAL_MS, TopologyChange};
 
-use crate::ask::{NoDoubt, confirm, warn};
+use crate::ask::{confirm_or_refuse, has_person, tell};
 use crate::connection::client::Connection;
 use crate::local::local_node::Port;
 use crate::local::process::{holder, wait_until};
@@ -207,12 +207,13 @@ fn forget(out: &mut dyn Write, connection: &Connection, signer: &NodeSigner<'_>)
         proposed.iter().map(|open| &open.change).chain(membership.agreed.iter().map(|it| &it.change));
     let awaited: Vec<VoteKey> = changes.flat_map(TopologyChange::keys).map(VoteKey).collect();
     if membership.committee.validators().count() == 1 && !signer.keys.rotation_files().is_empty() {
-        warn(
-            NoDoubt::Asked,
-            "this node is the only validator, so without the old keys it cannot continue from a backup that is older \
+        tell(
+            "note: this node is the only validator, so without the old keys it cannot continue from a backup that is older \
              than its last rotation. Make sure that you have a newer backup",
         );
-        confirm("Delete the old keys?")?;
+        if has_person() {
+            confirm_or_refuse("Delete the old keys?", "nothing was deleted")?;
+        }
     }
     let deleted = signer.keys.forget(&membership.committee, &awaited)?;
     match deleted.is_empty() {

@@ -85,7 +85,7 @@ fn blocks_go_only_if_the_rules_allow_it_and_the_archive_has_them() {
     std::os::unix::fs::symlink(&moved, home.file(RECEIPTS)).unwrap();
     let ran = prune(first_end + 1, "--force --archive old");
     assert_says(&ran.stderr, &format!("{RECEIPTS} is a link; its target {} stays", moved.display()));
-    assert_says(&ran.stderr, "warning: dgt.state.keep_versions is not set");
+    assert_says(&ran.stderr, "note: dgt.state.keep_versions is not set");
     assert_says(&ran.ok(), &format!("deleted {what}"));
     assert!(!home.file(BLOCK).exists() && !home.file(RECEIPTS).exists());
     std::fs::rename(&moved, home.file(RECEIPTS)).unwrap();

@@ -55,7 +55,7 @@ fn a_node_without_any_block_serves_its_state_and_streams_the_next_block() {
         "status",
         "block list",
         "state list",
-        "export blocks",
+        "export blocks --strict=false",
         "export state",
         "settings list",
         "query 'VALUES(1)'",

@@ -78,7 +78,8 @@ fn what_is_below_the_base_is_gone_and_everything_else_works() {
     add_blocks(&client, KEPT_BLOCKS);
     network.stop(0);
     network.home(0).on_folder(PRUNE_ALL).ok();
-    let exported = network.home(0).on_folder("export blocks");
+    assert_says(&network.home(0).on_folder("export blocks").failed(1), "add --strict=false");
+    let exported = network.home(0).on_folder("export blocks --strict=false");
     let component = format!("127.0.0.1:{}", free_ports(1));
     network.start_with(0, &["--component", &format!("tcp://{component}")]);
 
@@ -95,7 +96,7 @@ fn what_is_below_the_base_is_gone_and_everything_else_works() {
         &exported.stderr,
         &format!("no longer has the blocks up to {base}, so the export begins after"),
     );
-    assert!(exported.ok() == node.user.ok("dgt export blocks --url $DGT_API_URL"));
+    assert!(exported.ok() == node.user.ok("dgt export blocks --url $DGT_API_URL --strict=false"));
     node.check_payments(account);
     past.assert_remembered(&client);
     let log = network.stop(0);

@@ -48,9 +48,9 @@ fn every_kind_of_set_brings_the_configuration_back_and_shows_none_of_it() {
 #[test]
 fn verify_notices_that_a_validators_backup_has_lost_its_configuration() {
     let (_home, user) = owner();
-    user.ok("dgt backup create set --compress; dgt backup verify set --strict; rm set/configuration.sealed");
-    user.refused("dgt backup verify set --strict", "no configuration.sealed");
-    assert_says(&user.ok("dgt backup verify set 2>&1"), "no configuration.sealed");
+    user.ok("dgt backup create set --compress; dgt backup verify set; rm set/configuration.sealed");
+    user.refused("dgt backup verify set", "no configuration.sealed");
+    assert_says(&user.ok("dgt backup verify set --strict=false 2>&1"), "no configuration.sealed");
 }
 
 #[test]

@@ -192,9 +192,9 @@ fn restoring_only_the_dumps_of_an_incremental_set_names_the_missing_blocks() {
     site.node.client().commit(&batch("only in a run"));
     fetch(&site, "tuesday");
     let set = site.home.scratch("sets/tuesday");
-    let ran = elsewhere(&site.home).on_folder(&format!("backup restore --dumps {}", set.display()));
-    assert_says(&ran.stderr, "the blocks 1 to 1, which --dumps has left out");
-    ran.ok();
+    let (other, restore) = (elsewhere(&site.home), format!("backup restore --dumps {}", set.display()));
+    assert_says(&other.on_folder(&restore).failed(1), "the blocks 1 to 1, which --dumps leaves out");
+    other.on_folder(&format!("{restore} --strict=false")).ok();
 }
 
 #[test]

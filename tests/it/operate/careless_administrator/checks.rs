@@ -72,7 +72,7 @@ impl Witness {
         if let Some((_, rest)) = ran.stderr.split_once("no longer has the blocks up to ") {
             machine.base = Some(rest.split(';').next().unwrap().parse().unwrap());
             machine.height = machine.base;
-            ran = export(machine, "");
+            ran = export(machine, "--strict=false");
         }
         // A stopped node prints nothing if its folder is empty, or if its files need a rollback or a start first.
         let blocks = if machine.is_running() { ran.ok() } else { ran.stdout };

@@ -91,7 +91,11 @@ impl Machine {
 
     /// Runs a `dgt backup restore`. If a rollback went below the set's horizon, the node is left without a ledger.
     pub(super) fn restore_set(&mut self, command: &str) -> Ran {
+        // The backup may be older than the node's first vote.
         let mut ran = self.run(command);
+        if ran.code != Some(0) && ran.stderr.contains("the backup contains no vote") {
+            ran = self.run(&format!("export DGT_STRICT=false; {command}"));
+        }
         if ran.code != Some(0) && ran.stderr.contains("restore this one with --no-ledger") {
             self.empty();
             ran = self.run(&format!("{command} --no-ledger"));

@@ -23,7 +23,7 @@ use self::private::{Maker, PrivateChoice, PrivateStore};
 use super::create::{home_around, open_existing};
 use super::report::{print_manifest, with_progress};
 use super::unpack::Unpacked;
-use crate::ask::{NoDoubt, doubt, warn};
+use crate::ask::{NoDoubt, refuse_incomplete, tell, warn};
 use crate::local::node_flags::settings_of;
 use crate::local::place::{Place, committee_in, next_start};
 use crate::output::printable;
@@ -85,10 +85,10 @@ impl Restore {
         );
         let home = home_around(&data);
         if let Some(home) = &home {
-            mark_keys(home)?;
-            mark_unfinished(home, UnfinishedRestore::NoSet)?;
+            mark_keys(home);
+            mark_unfinished(home, UnfinishedRestore::NoSet);
             if UnfinishedRestore::read(home).is_some() && !Unpacked::is_missing_or_empty(&self.set) {
-                mark_unfinished(home, UnfinishedRestore::Set)?;
+                mark_unfinished(home, UnfinishedRestore::Set);
             }
         }
         let set = self.unpack(&data, home.as_ref())?;
@@ -116,7 +116,7 @@ impl Restore {
         let failure = || format!("{}: nothing was restored", set.name());
         let saved = self.saved(set.folder(), home)?;
         if let Some(home) = home.filter(|_| saved.as_ref().is_ok_and(Configuration::shows_login)) {
-            mark_unfinished(home, UnfinishedRestore::SetWithLogin)?;
+            mark_unfinished(home, UnfinishedRestore::SetWithLogin);
         }
         // Nothing seals the file beside dumps, so it never overrules a given one.
         let offered = saved.as_ref().ok().filter(|_| !self.dumps || self.network.is_none());
@@ -125,14 +125,20 @@ impl Restore {
         // Nothing seals the file beside dumps, so it may be anybody's.
         let adopted = adopted_ids(&self.place, saved.as_ref().ok().filter(|_| !self.dumps));
         let notes = self.check(out, &staged, network.as_ref(), &adopted).with_context(failure)?;
-        let check_votes = |network: &Network| votes::warning(staged.folder(), home, &network.genesis);
+        let check_votes = |network: &Network| votes::problem(staged.folder(), home, &network.genesis);
         let voteless = Progress::during("reading the votes", || {
             network.as_ref().filter(|_| !self.no_ledger).map_or(Ok(None), check_votes)
         });
-        let voteless = voteless.with_context(failure)?;
-        let mut doubts = self.not_restored(set.folder(), staged.manifest(), &saved, home);
-        doubts.extend(doubt_of_origin(network.as_ref()).map(str::to_owned).into_iter().chain(voteless));
-        doubts.iter().try_for_each(|text| doubt(printable(text))).with_context(failure)?;
+        if let Some(problem) = voteless.with_context(failure)? {
+            refuse_incomplete(problem).with_context(failure)?;
+        }
+        self.check_no_blocks_left_out(set.folder(), staged.manifest()).with_context(failure)?;
+        for gap in self.not_restored(set.folder(), staged.manifest(), &saved, home) {
+            warn(NoDoubt::Certain, printable(&gap));
+        }
+        if let Some(note) = note_on_origin(network.as_ref()) {
+            tell(format_args!("note: {note}"));
+        }
         let maker = match &saved {
             Ok(_) if !self.dumps => Maker::This,
             Err(error) if error.is::<OtherNode>() => {
@@ -262,6 +268,21 @@ impl Restore {
         Ok(notes)
     }
 
+    fn check_no_blocks_left_out(&self, set: &Path, restored: &Manifest) -> Result<()> {
+        if self.dumps
+            && let Ok(whole) = Manifest::read(set)
+            && whole.height > restored.height
+        {
+            return refuse_incomplete(format_args!(
+                "the backup also contains the blocks {} to {}, which --dumps leaves out. To restore those blocks too, \
+                 run the command without --dumps",
+                restored.height + 1,
+                whole.height
+            ));
+        }
+        Ok(())
+    }
+
     /// What the set has, or should have had, that did not reach the node.
     fn not_restored(
         &self,
@@ -285,16 +306,6 @@ impl Restore {
             }
             Err(_) => Vec::new(),
         };
-        if let Some(whole) =
-            Manifest::read(set).ok().filter(|whole| self.dumps && whole.height > manifest.height)
-        {
-            gaps.push(format!(
-                "the backup also contains the blocks {} to {}, which --dumps has left out. To restore those blocks \
-                 too, restore again with --replace, and without --dumps",
-                manifest.height + 1,
-                whole.height
-            ));
-        }
         let entries = std::fs::read_dir(set).and_then(Iterator::collect::<Result<Vec<_>, _>>);
         gaps.extend(
             entries.as_ref().err().map(|error| format!("the backup's files cannot be listed: {error}")),
@@ -311,40 +322,44 @@ impl Restore {
 }
 
 /// If the restore fails, a script or a service may still start the node. That must not create a network with its keys.
-fn mark_keys(home: &Home) -> Result<()> {
+fn mark_keys(home: &Home) {
     let has_only_keys = home.keys().join("vote.priv").exists() && !home.network_file().exists();
     if has_only_keys
         && !home.has_network_marker().exists()
         && check_writer(home).is_ok()
         && let Err(error) = home.mark_keys_as_of_a_network()
     {
-        doubt(format_args!(
-            "dgt cannot record that the node's keys belong to an existing network: {}. Without that record, `dgt \
+        warn(
+            NoDoubt::Certain,
+            format_args!(
+                "dgt cannot record that the node's keys belong to an existing network: {}. Without that record, `dgt \
              start` may create a new network if the restore fails",
-            reason(&error)
-        ))?;
+                reason(&error)
+            ),
+        );
     }
-    Ok(())
 }
 
 /// Tells the next start that an empty folder is still waiting for its backup.
-fn mark_unfinished(home: &Home, found: UnfinishedRestore) -> Result<()> {
+fn mark_unfinished(home: &Home, found: UnfinishedRestore) {
     let is_empty_node = home.keys().join("net.priv").exists() && !has_ledger(&home.data());
     if is_empty_node
         && check_writer(home).is_ok()
         && let Err(error) = found.write(home)
     {
-        doubt(format_args!(
-            "dgt cannot record that a restore has begun: {}. Without that record, `dgt start` will not notice if the \
+        warn(
+            NoDoubt::Certain,
+            format_args!(
+                "dgt cannot record that a restore has begun: {}. Without that record, `dgt start` will not notice if the \
              restore fails",
-            reason(&error)
-        ))?;
+                reason(&error)
+            ),
+        );
     }
-    Ok(())
 }
 
 /// Why the node may not get the network's current file.
-fn doubt_of_origin(network: Option<&Network>) -> Option<&'static str> {
+fn note_on_origin(network: Option<&Network>) -> Option<&'static str> {
     match network.map(|network| network.origin) {
         None => Some("the backup was not checked against a network file; name one with --network"),
         Some(Origin::Set) => Some(

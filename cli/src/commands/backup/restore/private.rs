@@ -9,7 +9,7 @@ use ledger::backup::Staged;
 use ledger::private::{PRIVATE_FILE, PrivateFile};
 use ledger_types::PublicKey;
 
-use crate::ask::{confirm, doubt};
+use crate::ask::{NoDoubt, confirm_or_refuse, has_person, warn};
 use crate::commands::backup::report::with_progress;
 use crate::output::printable;
 use dgt::backup::configuration::check_writer;
@@ -68,8 +68,9 @@ impl PrivateChoice {
             is_in_set || store != PrivateStore::Set,
             "--private set: the backup contains no private values"
         );
-        if is_in_folder && store != PrivateStore::Node {
-            confirm(&format!("{PRIVATE_FILE} may contain the only copy of its values. Delete them?"))?;
+        if is_in_folder && store != PrivateStore::Node && has_person() {
+            let question = format!("{PRIVATE_FILE} may contain the only copy of its values. Delete them?");
+            confirm_or_refuse(&question, "nothing was changed")?;
         }
         Ok(Self { store, is_in_folder, is_in_set, maker, stranger })
     }
@@ -80,12 +81,15 @@ impl PrivateChoice {
         {
             let noted = check_writer(home).and_then(|()| LastBackup::note_replacement(home, wall_ms()));
             if let Err(error) = noted {
-                doubt(format_args!(
-                    "dgt cannot record the replacement of the private store: {}. Without that record, --keep may \
+                warn(
+                    NoDoubt::Certain,
+                    format_args!(
+                        "dgt cannot record the replacement of the private store: {}. Without that record, --keep may \
                      delete backups that contain newer private values than the restored store. Copy those backups \
                      elsewhere",
-                    printable(&reason(&error))
-                ))?;
+                        printable(&reason(&error))
+                    ),
+                );
             }
         }
         match self.store {

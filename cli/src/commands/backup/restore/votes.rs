@@ -11,8 +11,8 @@ use crate::local::place::committee_in;
 use dgt::home::vote_keys::VoteKeys;
 use dgt::home::{Home, unused};
 
-/// It only warns: if all validators were restored from such sets, none could tell the others how far they have voted.
-pub(super) fn warning(staged: &Path, home: Option<&Home>, genesis: &Genesis) -> Result<Option<String>> {
+/// The operator decides: if all validators were restored from such sets, none could tell the others how far they have voted.
+pub(super) fn problem(staged: &Path, home: Option<&Home>, genesis: &Genesis) -> Result<Option<String>> {
     // That file shows whether the node has run since.
     if home.is_some_and(|home| home.vote_generation_file().exists()) {
         return Ok(None);
@@ -25,7 +25,7 @@ pub(super) fn warning(staged: &Path, home: Option<&Home>, genesis: &Genesis) -> 
         [] => home.is_some_and(|home| VoteKeys::read(home).is_ok_and(|it| it.seat_in(&committee).is_some())),
         _ => return Ok(None),
     };
-    let warning = "the backup contains no vote, so the node will assume that it has never voted. If the node has voted since \
+    let problem = "the backup contains no vote, so the node will assume that it has never voted. If the node has voted since \
          the backup, run `dgt next-start --restored` before you start it, or it may sign conflicting votes";
-    Ok((is_validator && committee.validators().count() > 1).then(|| warning.to_owned()))
+    Ok((is_validator && committee.validators().count() > 1).then(|| problem.to_owned()))
 }

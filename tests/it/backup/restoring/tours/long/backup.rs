@@ -61,7 +61,7 @@ fn check_and_export(site: &FullSite) {
     site.stop_all();
     for company in site.companies() {
         company.user().ok(&lines::<3>(BACKUPS, "check").join("\n"));
-        company.user().ok(&from_files);
+        company.user().ok(&format!("{from_files} --strict=false"));
         let exported = company.user().read("transactions.jsonl");
         assert_says(&exported, "board");
         assert!(site.alpha.user().read("transactions.jsonl").ends_with(&exported));
