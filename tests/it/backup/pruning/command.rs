@@ -83,7 +83,7 @@ fn blocks_go_only_if_the_rules_allow_it_and_the_archive_has_them() {
     let moved = home.scratch(RECEIPTS);
     std::fs::rename(home.file(RECEIPTS), &moved).unwrap();
     std::os::unix::fs::symlink(&moved, home.file(RECEIPTS)).unwrap();
-    let ran = prune(first_end + 1, "--force --archive old");
+    let ran = prune(first_end + 1, "--force --archive old --strict");
     assert_says(&ran.stderr, &format!("{RECEIPTS} is a link; its target {} stays", moved.display()));
     assert_says(&ran.stderr, "note: dgt.state.keep_versions is not set");
     assert_says(&ran.ok(), &format!("deleted {what}"));
@@ -124,8 +124,10 @@ fn old_blocks_need_no_force_and_a_person_is_asked() {
     let (network, _, end) = prunable();
     let home = network.home(0);
     let prune = |days: u32, typed: &str| {
-        let prune =
-            format!("faketime -f +{days}d dgt prune --before 1000 --no-archive --home {:?}", home.path());
+        let prune = format!(
+            "faketime -f +{days}d dgt prune --before 1000 --no-archive --strict --home {:?}",
+            home.path()
+        );
         home.user().at_terminal(&prune, typed)
     };
     assert_says(&prune(6, "y\n").stdout, "Blocks are kept for seven days");

@@ -13,7 +13,7 @@ use tests::wait::until;
 #[ignore = "needs rsync"]
 fn the_nightly_copy_deletes_only_after_a_complete_backup_into_a_full_folder() {
     tests::tools::require("rsync");
-    let home = tests::node::Home::new();
+    let home = Home::new();
     let user = home.user();
     user.ok("mkdir -p site backups a1-backups/old");
     let script = Page::read("docs/operate/backup.md").block("compose-nightly");

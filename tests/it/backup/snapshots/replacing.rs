@@ -127,7 +127,8 @@ fn a_person_is_asked_before_the_ledger_is_discarded() {
     operator.save("snap", node.client().url()).ok();
     node.stop();
     let digests = home.digests();
-    let line = format!("dgt snapshot install snap --replace --block {} --home c1/dgt1", operator.block);
+    let line =
+        format!("dgt snapshot install snap --replace --strict --block {} --home c1/dgt1", operator.block);
     let replace = |answer| home.user().at_terminal(&line, answer);
     let refused = replace("\n");
     assert_says(&refused.stdout, "This discards all blocks and receipts");

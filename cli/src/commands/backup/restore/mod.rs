@@ -333,7 +333,7 @@ fn mark_keys(home: &Home) {
             NoDoubt::Certain,
             format_args!(
                 "dgt cannot record that the node's keys belong to an existing network: {}. Without that record, `dgt \
-             start` may create a new network if the restore fails",
+                 start` may create a new network if the restore fails",
                 reason(&error)
             ),
         );
@@ -351,7 +351,7 @@ fn mark_unfinished(home: &Home, found: UnfinishedRestore) {
             NoDoubt::Certain,
             format_args!(
                 "dgt cannot record that a restore has begun: {}. Without that record, `dgt start` will not notice if the \
-             restore fails",
+                 restore fails",
                 reason(&error)
             ),
         );

@@ -85,8 +85,8 @@ impl PrivateChoice {
                     NoDoubt::Certain,
                     format_args!(
                         "dgt cannot record the replacement of the private store: {}. Without that record, --keep may \
-                     delete backups that contain newer private values than the restored store. Copy those backups \
-                     elsewhere",
+                         delete backups that contain newer private values than the restored store. Copy those backups \
+                         elsewhere",
                         printable(&reason(&error))
                     ),
                 );
