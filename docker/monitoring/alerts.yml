@@ -65,7 +65,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B of free disk space"
-          description: "Below 32 MiB the node stops voting. To recover, free some space and restart the node."
+          description: "Below 32 MiB the node stops voting. Free some space, and the node resumes by itself."
 
       # A backup empties a disk as fast as a flood does. So the alert needs either a ledger that grows that fast, or
       # 90 minutes without a pause. An import of a quarter of an hour ends before it fires, and catching up does not count.

@@ -1,6 +1,10 @@
 //! Records the fault that stopped a node from adding blocks.
 
+use ledger::LedgerError;
+use ledger::store::StoreError;
 use tokio::sync::watch;
+
+use crate::full_disk::DiskShortage;
 
 /// The fault that stopped this node from adding blocks: the first fatal one, or else the first. After a fault, reads
 /// continue, and writes are refused with the fault's message.
@@ -11,6 +15,8 @@ struct Reason {
     text: String,
     /// Whether the process must stop, because the state of its disk is unknown.
     is_fatal: bool,
+    /// Set if the node can restart by itself once its disk has room.
+    shortage: Option<DiskShortage>,
 }
 
 impl Fault {
@@ -20,12 +26,26 @@ impl Fault {
 
     /// Records a fault after which reads may continue. Only a fatal fault replaces it.
     pub(crate) fn set(&self, text: String) {
-        self.record(Reason { text, is_fatal: false });
+        self.record(Reason { text, is_fatal: false, shortage: None });
+    }
+
+    /// Like [`Self::set`], but if the cause is a full disk, the fault lasts only until there is room.
+    pub(crate) fn set_by_store(&self, cause: &StoreError, text: String) {
+        self.record(Reason { text, is_fatal: false, shortage: DiskShortage::of(cause) });
+    }
+
+    /// Like [`Self::set_by_store`]. `step` names what has failed.
+    pub(crate) fn set_by_ledger(&self, step: &str, cause: &LedgerError) {
+        let text = format!("{step}: {cause}");
+        match cause {
+            LedgerError::Store(cause) => self.set_by_store(cause, text),
+            _ => self.set(text),
+        }
     }
 
     /// Records a fault after which the process must stop. Later faults are only logged.
     pub(crate) fn set_fatal(&self, text: String) {
-        self.record(Reason { text, is_fatal: true });
+        self.record(Reason { text, is_fatal: true, shortage: None });
     }
 
     fn record(&self, reason: Reason) {
@@ -43,20 +63,33 @@ impl Fault {
         self.0.borrow().as_ref().map(|reason| reason.text.clone())
     }
 
+    pub(crate) fn is_fatal(&self) -> bool {
+        self.0.borrow().as_ref().is_some_and(|reason| reason.is_fatal)
+    }
+
     pub(crate) async fn any(&self) -> String {
-        self.wait_for(|_| true).await
+        self.wait_for(|reason| Some(reason.text.clone())).await
     }
 
     /// Waits for a fault after which the process must stop.
     pub(crate) async fn fatal(&self) -> String {
-        self.wait_for(|reason| reason.is_fatal).await
+        self.wait_for(|reason| if reason.is_fatal { Some(reason.text.clone()) } else { None }).await
     }
 
-    async fn wait_for(&self, wanted: fn(&Reason) -> bool) -> String {
+    /// Waits for a fault whose cause is a full disk.
+    pub(crate) async fn full_disk(&self) -> DiskShortage {
+        self.wait_for(|reason| reason.shortage).await
+    }
+
+    async fn wait_for<T>(&self, wanted: fn(&Reason) -> Option<T>) -> T {
         let mut faults = self.0.subscribe();
-        let found = faults.wait_for(|reason| reason.as_ref().is_some_and(wanted)).await;
-        let found = found.expect("invariant: the sender lives as long as self");
-        found.as_ref().map(|reason| reason.text.clone()).unwrap_or_default()
+        loop {
+            let found = faults.borrow_and_update().as_ref().and_then(wanted);
+            if let Some(found) = found {
+                return found;
+            }
+            faults.changed().await.expect("invariant: the sender lives as long as self");
+        }
     }
 }
 

@@ -26,6 +26,7 @@ mod fault;
 mod file_check;
 mod follower;
 mod forecast;
+mod full_disk;
 mod network;
 mod node;
 mod outdated;

@@ -32,6 +32,7 @@ pub fn parse_filter(text: &str) -> Result<EnvFilter, String> {
 }
 
 /// A node's access to the log of its process.
+#[derive(Clone)]
 pub struct ProcessLog {
     /// Takes the lines of the audit log that go to no files. Without it, they become events with the target `audit`.
     pub lines: Option<LogQueue>,

@@ -18,7 +18,7 @@ use crate::log::ProcessLog;
 use crate::reason::reason;
 use crate::serving::Stopper;
 use crate::thread;
-use crate::wiring::{NodeSettings, OpenNode, Started};
+use crate::wiring::{NodeSettings, Started, run_node};
 
 /// Describes a node before it starts. [`Node::builder`] makes one.
 #[must_use]
@@ -156,7 +156,7 @@ impl NodeBuilder {
             }
             started(report)
         };
-        OpenNode::open(settings)?.run(started, on_failure)
+        run_node(settings, started, on_failure)
     }
 }
 

@@ -1,6 +1,7 @@
 //! Binds and serves the REST interface, the admin port and the component port.
 
 use std::net::SocketAddr;
+use std::os::fd::AsFd as _;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -14,6 +15,7 @@ use tokio::net::TcpListener;
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
+use crate::config::Settings;
 use crate::tls::PortsTls;
 
 /// Maximum number of concurrent connections to the admin port.
@@ -31,6 +33,38 @@ pub fn listen(setting: &str, address: SocketAddr) -> Result<std::net::TcpListene
     rustix::net::listen(&listener, ACCEPT_QUEUE)?;
     listener.set_nonblocking(true)?;
     Ok(listener)
+}
+
+/// The bound ports of a node.
+pub(crate) struct Listeners {
+    pub(crate) api: std::net::TcpListener,
+    pub(crate) admin: std::net::TcpListener,
+    pub(crate) component: Option<std::net::TcpListener>,
+}
+
+impl Listeners {
+    pub(crate) fn bind(settings: &Settings) -> Result<Self> {
+        Ok(Self {
+            api: listen("api.address", settings.api)?,
+            admin: listen("admin.address", settings.admin)?,
+            component: settings.component.map(|address| listen("component.address", address)).transpose()?,
+        })
+    }
+
+    /// Keeps the ports bound after their servers have stopped. New connections wait in the listen backlog.
+    pub(crate) fn duplicate(
+        api: &TcpListener,
+        admin: &TcpListener,
+        component: Option<&TcpListener>,
+    ) -> std::io::Result<Self> {
+        let duplicate =
+            |port: &TcpListener| port.as_fd().try_clone_to_owned().map(std::net::TcpListener::from);
+        Ok(Self {
+            api: duplicate(api)?,
+            admin: duplicate(admin)?,
+            component: component.map(duplicate).transpose()?,
+        })
+    }
 }
 
 /// The listeners of the ports, and what each serves.
@@ -62,12 +96,12 @@ impl Stopper {
 }
 
 impl Servers {
-    /// Serves until a stop is requested or a fatal fault occurs, then lets requests in progress finish.
+    /// Serves until a stop is requested or `fault` returns a reason to stop, then lets requests in progress finish.
     pub(crate) async fn run(
         self,
         limits: &ApiLimits,
-        fatal: impl Future<Output = String>,
-        mut stops: mpsc::Receiver<String>,
+        fault: impl Future<Output = String>,
+        stops: &mut mpsc::Receiver<String>,
     ) -> Result<()> {
         let stop = CancellationToken::new();
         let Self { api: (listener, router), tls, metrics, audit, admin: (admin, admin_router), component } =
@@ -101,7 +135,7 @@ impl Servers {
         tokio::select! {
             served = &mut serving => return served.context("the REST interface"),
             Some(reason) = stops.recv() => tracing::info!("{reason}: stopping"),
-            reason = fatal => tracing::error!(reason, "stopping after a fault"),
+            reason = fault => tracing::error!(reason, "stopping after a fault"),
         }
         stop.cancel();
         serving.await.context("the REST interface")

@@ -5,7 +5,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use anyhow::Result;
+use anyhow::{Context as _, Result};
 use api::{AdminServices, ApiState, ClientDirectory, Metrics, NodeDescription, SeatStatus};
 use component::Registry;
 use consensus::store::Operator;
@@ -17,7 +17,7 @@ use ledger_types::family::FamilyRegistry;
 use ledger_types::{Quorum, Topology};
 use tokio::net::TcpListener;
 use tokio::runtime::Runtime;
-use tokio::sync::watch;
+use tokio::sync::{mpsc, watch};
 
 use crate::admin::{self, LiveBackups, OperatorFile};
 use crate::budget::Budgets;
@@ -40,7 +40,7 @@ use crate::processors::WithProcessors;
 use crate::pruning::delete_old_finalizations;
 use crate::role::{RoleContext, RoleServices, RunningRole};
 use crate::runs::{ChainSource, RunServer};
-use crate::serving::{Servers, Stopper, listen};
+use crate::serving::{Listeners, Servers, Stopper};
 use crate::snapshot;
 use crate::sql::SqlService;
 use crate::status::{Certificates, log_obstacles};
@@ -49,6 +49,7 @@ use crate::tls::PortsTls;
 use crate::usage::{Accounts, Bookkeeper};
 use crate::validator::RunningValidator;
 
+#[derive(Clone)]
 pub(crate) struct NodeSettings {
     pub home: Home,
     /// The network file to use on the first start. If it is `None`, the first start creates a single-node network.
@@ -66,7 +67,7 @@ pub(crate) struct NodeSettings {
 }
 
 /// A node that is ready to run: its keys and network file are loaded, and its ledger is open.
-pub(crate) struct OpenNode {
+struct OpenNode {
     home: Home,
     genesis: Genesis,
     /// `None` for a replica.
@@ -114,9 +115,51 @@ pub struct Started<'a> {
     pub stopper: Stopper,
 }
 
+/// Runs a node until a request to stop or a fatal fault, then shuts it down gracefully. Calls `started` once the API is
+/// listening, and `failing` before a final shutdown that follows a fault.
+///
+/// A node that a full disk has stopped is shut down once there is room, and opened again from its files. Nothing in
+/// memory outlives the failed write, so for consensus this is an ordinary crash and restart.
+pub(crate) fn run_node(
+    mut settings: NodeSettings,
+    started: impl FnOnce(&Started<'_>) -> Result<()>,
+    failing: impl FnOnce(),
+) -> Result<()> {
+    let (stopper, mut stops) = Stopper::new();
+    let mut started = Some(started);
+    let mut opened = OpenNode::open(settings.clone(), None)?;
+    // These apply to one start only. Above all, the operator has not vouched for a later vote store.
+    (settings.network, settings.rebuild, settings.operator) = (None, false, Operator::Silent);
+    loop {
+        let (mut node, service) = opened.start()?;
+        let fault = node.fault.clone();
+        let report_once = |report: &Started<'_>| started.take().map_or(Ok(()), |started| started(report));
+        let serving = || node.serve(service, stopper.clone(), &mut stops, report_once);
+        let served = catch_unwind(AssertUnwindSafe(serving)).unwrap_or_else(|panic| {
+            fault.set_fatal(format!("the main thread panicked: {}", thread::message(&*panic)));
+            Ok(None)
+        });
+        let listeners = match served {
+            Ok(Some(listeners)) if !fault.is_fatal() => listeners,
+            served => {
+                if fault.get().is_some() {
+                    failing();
+                }
+                let stopped = node.stop();
+                return served.and(stopped);
+            }
+        };
+        // This returns the fault of the full disk. But the last sync may have added a worse one.
+        let _ = node.stop();
+        anyhow::ensure!(!fault.is_fatal(), "{}", fault.get().unwrap_or_default());
+        opened = OpenNode::open(settings.clone(), Some(listeners)).context("restarting after a full disk")?;
+    }
+}
+
 impl OpenNode {
     /// Opens a node's folder. A first start without a network file creates keys and a single-node network.
-    pub(crate) fn open(settings: NodeSettings) -> Result<Self> {
+    /// `kept` has the ports if this process has run the node before.
+    fn open(settings: NodeSettings, kept: Option<Listeners>) -> Result<Self> {
         let home = settings.home;
         home.check_access()?;
         // A node runs without some of its files, such as the private store and the SQL file.
@@ -150,10 +193,10 @@ impl OpenNode {
         };
         let audit = settings.own.log.audit.as_deref().map(open_audit).transpose()?;
         // Bind before opening the ledger, which can be slow, so that a port conflict is reported immediately.
-        let listener = listen("api.address", settings.own.api)?;
-        let admin = listen("admin.address", settings.own.admin)?;
-        let component =
-            settings.own.component.map(|address| listen("component.address", address)).transpose()?;
+        let Listeners { api: listener, admin, component } = match kept {
+            Some(listeners) => listeners,
+            None => Listeners::bind(&settings.own)?,
+        };
         identity.settle(&home)?;
         LastSettings::record(&home, &settings.own)?;
         let clients = Clients::open(&home, &settings.own, listener.local_addr()?)?;
@@ -192,27 +235,6 @@ impl OpenNode {
             ports,
             key_lock,
         })
-    }
-
-    /// Runs until a request to stop or a fault, then shuts down gracefully. Calls `started` once the API is listening,
-    /// and `failing` before a shutdown that follows a fault.
-    pub(crate) fn run(
-        self,
-        started: impl FnOnce(&Started<'_>) -> Result<()>,
-        failing: impl FnOnce(),
-    ) -> Result<()> {
-        let (mut node, service) = self.start()?;
-        let serving = || node.serve(service, started);
-        let served = catch_unwind(AssertUnwindSafe(serving)).unwrap_or_else(|panic| {
-            let reason = format!("the main thread panicked: {}", thread::message(&*panic));
-            node.fault.set_fatal(reason);
-            Ok(())
-        });
-        if node.fault.get().is_some() {
-            failing();
-        }
-        let stopped = node.stop();
-        served.and(stopped)
     }
 
     /// Starts the threads of a validator or a replica.
@@ -396,15 +418,21 @@ struct RunningNode {
 }
 
 impl RunningNode {
-    /// Waits for recovery to finish, then serves requests until a stop is requested or a fatal fault occurs.
-    fn serve(&mut self, service: Service, started: impl FnOnce(&Started<'_>) -> Result<()>) -> Result<()> {
+    /// Waits for recovery to finish, then serves requests until a stop is requested, a fatal fault occurs, or a full disk
+    /// has room again. In the last case, it returns the ports for the restart.
+    fn serve(
+        &mut self,
+        service: Service,
+        stopper: Stopper,
+        stops: &mut mpsc::Receiver<String>,
+        started: impl FnOnce(&Started<'_>) -> Result<()>,
+    ) -> Result<Option<Listeners>> {
         // The links to peers are already up during recovery, because a block whose stored record is damaged must be
         // fetched from a peer.
         self.runtime.block_on(self.recovered(service.state.head.clone()))?;
         let check_bytes = service.settings.check_bytes();
         self.check = Some(FileCheck::start(self.ledger.clone(), check_bytes, self.fault.clone())?);
         let _sweeper = service.settings.sweep.then(|| self.start_sweeper(&service)).transpose()?;
-        let (stopper, stops) = Stopper::new();
         let admin = service.admin.local_addr()?;
         tracing::info!(address = %admin, "admin port");
         let component = service.component.as_ref().map(TcpListener::local_addr).transpose()?;
@@ -440,6 +468,8 @@ impl RunningNode {
         let fault = self.fault.clone();
         let _auditor =
             CommandAuditor::start(service.home.keys(), audit.clone(), move |reason| fault.set_fatal(reason))?;
+        let data = service.home.data();
+        let listeners = Listeners::duplicate(&service.listener, &service.admin, service.component.as_ref())?;
         let services = AdminServices {
             levels: service.log.levels,
             has_login: service.settings.login,
@@ -461,7 +491,19 @@ impl RunningNode {
             api: (service.listener, api::router(service.state, limits.clone(), service.clients)),
             tls: service.tls,
         };
-        self.runtime.block_on(servers.run(limits, self.fault.fatal(), stops))
+        let mut kept = None;
+        // This future owns the duplicates, so any other stop closes the ports at once.
+        let fault = async {
+            let room = async { self.fault.full_disk().await.wait_for_room(&data).await };
+            tokio::select! {
+                reason = self.fault.fatal() => return reason,
+                () = room => {}
+            }
+            kept = Some(listeners);
+            "the disk has room again, so the node restarts".to_owned()
+        };
+        self.runtime.block_on(servers.run(limits, fault, stops))?;
+        Ok(kept)
     }
 
     fn start_sweeper(&self, service: &Service) -> Result<Sweeper> {

@@ -31,8 +31,7 @@ pub enum StoreError {
     )]
     NoAddresses { file: String, map_bytes: usize, source: std::io::Error },
     #[error(
-        "{file}: only {free_bytes} bytes are free on its disk and {reserve_bytes} must stay free; free some space and \
-         restart"
+        "{file}: only {free_bytes} bytes are free on its disk and {reserve_bytes} must stay free; free some space"
     )]
     NoRoom { file: String, free_bytes: u64, reserve_bytes: u64 },
     /// After a failed write the disk's contents are unknown, and a later sync could succeed although data is missing.

@@ -143,11 +143,11 @@ impl Committer {
     }
 
     fn fail(&self, error: &LedgerError) {
-        match error.is_out_of_space() {
-            // Not fatal: the vote store still has the blocks, so the node can continue once space is freed and it is
-            // restarted.
-            true => self.fault.set(format!("commit: {error}")),
-            false => self.fault.set_fatal(format!("commit: {error}")),
+        if error.is_out_of_space() {
+            // Not fatal: the vote store still has the blocks, so a restart with more space commits them.
+            self.fault.set_by_ledger("commit", error);
+        } else {
+            self.fault.set_fatal(format!("commit: {error}"));
         }
         self.answer(EngineEvent::PoolChanged);
     }

@@ -86,10 +86,10 @@ impl Driver {
             && !error.is::<SignerFailed>()
         {
             // A full disk is not fatal. No message that depends on the failed write has been sent, so the node can
-            // continue after the operator frees space and restarts it.
-            match error.downcast_ref::<StoreError>().is_some_and(StoreError::is_out_of_space) {
-                true => self.fault.set(reason(&error)),
-                false => self.fault.set_fatal(reason(&error)),
+            // restart once there is room.
+            match error.downcast_ref::<StoreError>() {
+                Some(cause) if cause.is_out_of_space() => self.fault.set_by_store(cause, reason(&error)),
+                _ => self.fault.set_fatal(reason(&error)),
             }
         }
     }

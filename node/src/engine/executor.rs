@@ -91,7 +91,7 @@ impl ExecutionThread {
                 }
                 self.backlog.wait(&self.fault);
                 if let Err(error) = self.execute(task) {
-                    self.fault.set(format!("execution: {error}"));
+                    self.fault.set_by_ledger("execution", &error);
                     return;
                 }
             }

@@ -42,7 +42,7 @@ impl Applier {
     pub(super) fn run(mut self, fetched: &Receiver<Fetched>) {
         match self.follow(fetched) {
             Ok(()) => {}
-            Err(error) if error.is_out_of_space() => self.fault.set(format!("commit: {error}")),
+            Err(error) if error.is_out_of_space() => self.fault.set_by_ledger("commit", &error),
             Err(error @ LedgerError::Store(StoreError::Contract { .. })) => {
                 self.fault.set(format!("execution: {error}"));
             }

@@ -100,9 +100,9 @@ impl Supervisor {
             if fault.get().is_none()
                 && let Err(error) = self.step()
             {
-                match error.downcast_ref::<StoreError>().is_some_and(StoreError::is_out_of_space) {
-                    true => fault.set(reason(&error)),
-                    false => self.term().fail(reason(&error)),
+                match error.downcast_ref::<StoreError>() {
+                    Some(cause) if cause.is_out_of_space() => fault.set_by_store(cause, reason(&error)),
+                    _ => self.term().fail(reason(&error)),
                 }
             }
             let is_settled = self.has_seat() && self.state.membership.agreed.is_empty();

@@ -1,5 +1,5 @@
 //! A node that runs out of space stops voting and reports the reason, but still serves reads. Once space has been
-//! freed, a restart makes the node vote again.
+//! freed, the node votes again.
 
 use ledger::store::{Durability, File, FileOptions, Writer};
 use ledger_types::proto::client as proto;
@@ -11,6 +11,7 @@ use tests::load::{batch, set, signed};
 use tests::node::{Home, Start};
 use tests::pairs::{self, Layout};
 use tests::stopped;
+use tests::testnet::Testnet;
 use tests::user::assert_says;
 use tests::wait::{until, wait_for_file};
 
@@ -100,6 +101,39 @@ fn check_full_disk(layout: Layout) {
     home.on_folder("verify").ok();
     assert!(FILES.iter().all(|file| home.file(file).exists()));
     drop(disk);
+}
+
+#[test]
+#[ignore = "needs root"]
+fn a_validator_resumes_by_itself_once_its_disk_has_room() {
+    let mut network = Testnet::create(1, 4);
+    let disk = Mount::large_disk(&network.home(3).data());
+    network.start_all();
+    network.wait_linked();
+    let mut batches = (0..).map(|number| batch(&format!("write {number}")));
+    // The second round shows that a node that has resumed can do so again.
+    for _ in 0..2 {
+        disk.shrink();
+        // A node notices a full disk when it writes.
+        let write = || {
+            network.client(0).commit(&batches.next().unwrap());
+            network.status(3)["fault"].to_string()
+        };
+        until("the node has stopped", write, |fault| fault.contains("must stay free"));
+        disk.grow();
+        // The restart closes the node's connections.
+        let is_ready = || network.client(3).try_get("/readyz").is_ok_and(|answer| answer.status == 200);
+        until("the node is ready", is_ready, |is_ready| *is_ready);
+    }
+    // From here on, the quorum needs the resumed node's vote. Until it has reported its space, posts are refused.
+    network.stop(2);
+    let last = batch("last");
+    let post = || network.client(0).try_submit(std::slice::from_ref(&last)).map(|answer| answer.status);
+    let _ = until("the batch is accepted", post, |status| matches!(status, Ok(202)));
+    network.client(0).commit(&last);
+    network.stop(3);
+    network.home(3).on_folder("verify").ok();
+    network.kill_all();
 }
 
 #[test]

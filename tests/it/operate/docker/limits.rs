@@ -53,7 +53,6 @@ mod long {
         let refused = network.client(3).try_submit(&[new_batch()]).unwrap();
         assert_eq!(refused.status, 503, "{refused:?}");
         fill(0);
-        network.docker("restart", 3);
         network.wait_ready([3]);
         network.commit(3, &new_batch(), network.all());
     }
