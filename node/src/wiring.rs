@@ -32,6 +32,7 @@ use crate::home::identity::{Beginning, Identity, Seat};
 use crate::home::last_settings::LastSettings;
 use crate::home::peers::{endpoint, with_file_addresses};
 use crate::home::ports_file::PortsFile;
+use crate::home::unfinished_restore::UnfinishedRestore;
 use crate::ledger_options;
 use crate::log::{AuditFiles, AuditLog, CommandAuditor, ProcessLog};
 use crate::login::{self, Clients, credentials};
@@ -170,6 +171,7 @@ impl OpenNode {
         LastSettings::check_login(&home, &settings.own)?;
         // `Identity::read` writes nothing, so a refused start leaves no new files behind.
         let identity = Identity::read(&home, &settings.own, settings.network.as_deref(), settings.operator)?;
+        UnfinishedRestore::check_start(&home, settings.operator)?;
         home.create()?;
         let key_lock = FileLock::take(&home.vote_lock())?;
         let place = FileSystemKind::of(&home.data());

@@ -7,7 +7,7 @@ use anyhow::Result;
 use clap::{ArgGroup, Args};
 use consensus::store::Operator;
 
-use crate::recovery::merged_load::doubt_merged_load;
+use crate::recovery::merged_load::refuse_merged_load;
 use dgt::home::Home;
 use dgt::home::declared_start::DeclaredStart;
 
@@ -33,7 +33,7 @@ impl NextStart {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
         let home = Home::new(&self.home)?;
         if self.trust_vote_store {
-            doubt_merged_load(&home)?;
+            refuse_merged_load(&home)?;
         }
         let flags = [
             (self.restored, Operator::Restored),

@@ -7,7 +7,7 @@ use std::time::Duration;
 use anyhow::Result;
 use clap::Args;
 
-use crate::ask::{NoDoubt, confirm, doubt, is_strict, warn};
+use crate::ask::{NoDoubt, confirm, doubt, warn};
 use crate::connection::known_networks::KnownNetworks;
 use crate::connection::url_flag::url_flag;
 use crate::local::default_key;
@@ -17,15 +17,12 @@ use crate::local::process::{has_proc, own_program};
 use crate::local::service::{ignore_hangups, raise_limit_of_open_files, stop_at_signals};
 use crate::output::log;
 use crate::output::shell_word;
-use crate::recovery::merged_load::doubt_merged_load;
 use dgt::config::unknown_variables;
 use dgt::home::Home;
-use dgt::home::declared_start::DeclaredStart;
 use dgt::home::identity::Beginning;
 use dgt::home::keys::KeyFiles;
 use dgt::home::last_settings::LastSettings;
 use dgt::home::names;
-use dgt::home::unfinished_restore::UnfinishedRestore;
 use dgt::home::unused::has_ledger;
 use dgt::login::credentials::source_with_login;
 use dgt::{Node, Operator, Started, thread};
@@ -68,9 +65,6 @@ impl Start {
                 ))?;
             }
         }
-        if !self.restored {
-            doubt_unfinished_restore(&home)?;
-        }
         if LastSettings::is_login_unknown(&home, &own) {
             doubt(
                 "the node's keys were imported, api.login is not set, and no backup has shown whether the node had a \
@@ -81,10 +75,6 @@ impl Start {
                 "this node logs in at {source}, but api.login is not set here. So anybody who reaches this node can read \
                  the ledger, and use this node's login to post batches. Set api.login to true or false"
             ))?;
-        }
-        // The ledger itself logs this warning, so a start that would go on anyway need not open the files twice.
-        if is_strict() {
-            doubt_merged_load(&home)?;
         }
         let process_log = log::start(&own.log)?;
         let operator = match (self.restored, self.trust_vote_store) {
@@ -148,19 +138,6 @@ fn doubt_founding(home: &Home) -> Result<()> {
          node belongs to a network, run `dgt backup restore` first, or pass --network FILE",
     );
     confirm("Create a new network?")
-}
-
-/// A node of several validators can do without its backup, and scripts may rely on that. But a set that could not be
-/// read does not tell whether the node had a login. The node itself refuses the starts that are known to be wrong.
-fn doubt_unfinished_restore(home: &Home) -> Result<()> {
-    if UnfinishedRestore::read(home).is_none() || DeclaredStart::read(home)? == DeclaredStart::Restored {
-        return Ok(());
-    }
-    doubt(
-        "the restore of a backup did not finish, so this node lacks the backup's private values and settings, \
-         including any login. Run `dgt backup restore` until it succeeds. To do without a backup, set up the login \
-         again and pass --restored",
-    )
 }
 
 /// Exits the process if a graceful shutdown takes too long: after a fault, joining a thread may hang.

@@ -21,6 +21,15 @@ pub enum LedgerError {
     Missing { missing: &'static str, present: String, advice: &'static str },
     #[error("there is no ledger in {}", .0.display())]
     NoLedger(PathBuf),
+    /// A first start creates its files in a staging folder, so no crash leaves this.
+    #[error(
+        "{0} has no records, as after mdb_load of an empty dump, or of one with CR LF line ends. Load complete dumps \
+         into an empty data folder (docs/operate/lmdb-tools.md), or run `dgt backup restore --replace`"
+    )]
+    NoBlocks(String),
+    /// The text of a [`crate::MergedLoad`].
+    #[error("{0}")]
+    MergedLoad(String),
     /// Another store's file is ahead of the block store.
     #[error(
         "{file} is at height {height}, ahead of the block file at height {blocks}. An older block file may have been \

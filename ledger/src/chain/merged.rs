@@ -63,7 +63,7 @@ impl fmt::Display for MergedLoad {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(
             f,
-            "mdb_load has merged a dump of height {} into the newer {}, so this node will not have the dump's state. \
+            "mdb_load has merged a dump of height {} into the newer {}, so this node would not have the dump's state. \
              Load the dumps into an empty data folder (docs/operate/lmdb-tools.md)",
             self.height, self.file
         )

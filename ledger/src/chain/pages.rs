@@ -38,8 +38,8 @@ pub(super) fn check_vote_store(directory: &Path) -> Result<Vec<Vec<u8>>, StoreEr
     name.map_or(Ok(Vec::new()), |name| pages::broken_seals(&name.path_in(directory)))
 }
 
-/// An empty file counts as damaged unless the block store is empty too. If both are empty, the node's first start was
-/// interrupted, and the file is left out.
+/// An empty file counts as damaged unless the block store is empty too. If both are empty, the file is left out, because
+/// the refusal of an empty block store names the likelier cause.
 fn written_files(directory: &Path, kind: FileKind) -> Result<Vec<FileName>, StoreError> {
     let is_new =
         size(directory, FileName::first(FileKind::Block)) == 0 && !FileName::has_later_pairs(directory);

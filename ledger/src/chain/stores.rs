@@ -11,7 +11,7 @@ use crate::reader::CommittedStores;
 use crate::state::{NodeCache, Top};
 use crate::store::{
     Access, Base, ConsensusFile, Durability, File, FileKind, FileLock, FileName, NumberedStore, StoreError,
-    schema,
+    existing_files, schema,
 };
 
 /// Opens the stores and checks that they belong to the network. A rebuild needs the block store, so the old state
@@ -26,8 +26,11 @@ pub(super) fn open_stores(
     let open = |path: &Path, kind| open_file(path, kind, options.map_bytes);
     let open_first = |kind| open(&FileName::first(kind).path_in(directory), kind);
     check(FileKind::Block)?;
+    refuse_empty_blocks(directory)?;
     if options.rebuild {
-        if let Some(base) = open_blocks(directory, expected, &open)?.0.base().map(Base::height) {
+        let (blocks, _) = open_blocks(directory, expected, &open)?;
+        refuse_merged(blocks.newest(), FileKind::Block)?;
+        if let Some(base) = blocks.base().map(Base::height) {
             return Err(LedgerError::BelowBase {
                 cause: "--rebuild would delete the state".to_owned(),
                 base,
@@ -42,17 +45,9 @@ pub(super) fn open_stores(
     check(FileKind::Ids)?;
     let FoundStores { lineage, mut block, mut receipts, merkle, consensus } =
         FoundStores::open(directory, expected, &open)?;
-    // Only a warning: if the dump is from the same chain, the node can catch up like a restored one.
-    for (file, kind) in [
-        (block.newest(), FileKind::Block),
-        (&merkle, FileKind::Merkle),
-        (receipts.newest(), FileKind::Receipts),
-    ] {
-        if let Some(merged) = MergedLoad::in_file(file, kind)? {
-            tracing::warn!("{merged}");
-            break;
-        }
-    }
+    refuse_merged(block.newest(), FileKind::Block)?;
+    refuse_merged(&merkle, FileKind::Merkle)?;
+    refuse_merged(receipts.newest(), FileKind::Receipts)?;
     // Everything from here on can delete something, so it must be known that the files belong together.
     check_together(&block, &receipts, &merkle)?;
     let log = IdLog::new(open_first(FileKind::Ids)?);
@@ -68,6 +63,24 @@ pub(super) fn open_stores(
     let committed =
         CommittedStores { block, receipts, merkle, ids, head, epoch, recent, top, nodes, gaps, _lock: lock };
     Ok((committed, consensus.with_broken_seals(broken_seals)?))
+}
+
+/// An empty block file would get a new block 0, and then pass for a sound ledger. A new ledger has no block file yet.
+fn refuse_empty_blocks(directory: &Path) -> Result<(), LedgerError> {
+    if let Some(first) = existing_files(directory, FileKind::Block)?.first()
+        && crate::store::pages::is_empty(&first.path_in(directory))?
+    {
+        return Err(LedgerError::NoBlocks(first.to_string()));
+    }
+    Ok(())
+}
+
+/// The node would return to the newer state, and erase the evidence on its way.
+fn refuse_merged(file: &File, kind: FileKind) -> Result<(), LedgerError> {
+    match MergedLoad::in_file(file, kind)? {
+        Some(merged) => Err(LedgerError::MergedLoad(merged.to_string())),
+        None => Ok(()),
+    }
 }
 
 /// Opens the id log of a stopped node, if it has one. The caller must have checked its pages.

@@ -5,16 +5,18 @@
 
 use std::path::PathBuf;
 
-use anyhow::{Context as _, Result};
+use anyhow::{Context as _, Result, ensure};
+use consensus::store::Operator;
 use ledger::durable::unless_missing;
 
 use crate::home::Home;
+use crate::home::unused::has_ledger;
 use crate::text_file::{read_text_file, write_whole};
 
 /// What the restores so far have found, from least to most.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum UnfinishedRestore {
-    /// The set was missing or empty, as for a script that tries a restore before a node's very first start.
+    /// The set was missing or empty, so nothing shows whether the network has run before.
     NoSet,
     /// There is a backup, so the network has run before.
     Set,
@@ -48,6 +50,23 @@ impl UnfinishedRestore {
         }
         let path = Self::file(home);
         unless_missing(std::fs::remove_file(&path)).with_context(|| format!("removing {}", path.display()))
+    }
+
+    /// Refuses a start without the backup, unless the operator has chosen that.
+    pub(crate) fn check_start(home: &Home, operator: Operator) -> Result<()> {
+        if Self::read(home).is_none() || operator == Operator::Restored {
+            return Ok(());
+        }
+        // A restore places the settings and the private values before the ledger. So a ledger means that it got that
+        // far, or that the operator has taken another way, such as a snapshot.
+        ensure!(
+            has_ledger(&home.data()),
+            "the restore of a backup did not finish, so this node lacks the backup's ledger, private values and \
+             settings, including any login. Run `dgt backup restore` until it succeeds. To do without a backup, set up \
+             the login again and pass --restored. For a replica, or a node that has never run, remove {} instead",
+            Self::file(home).display()
+        );
+        Ok(())
     }
 
     pub(crate) fn file(home: &Home) -> PathBuf {

@@ -310,12 +310,11 @@ mod long {
          done"
         ));
         let named = "mdb_load has merged a dump of height 1 into the newer block-01.lmdb";
-        user.refused(&format!("dgt next-start --trust-vote-store --home {node} --strict"), named);
-        user.refused("dgt testnet up net --strict", named);
+        user.refused(&format!("dgt next-start --trust-vote-store --home {node}"), named);
+        user.refused("dgt testnet up net", named);
         user.refused("dgt testnet save net merged", named);
         let start = || Start::as_settled(&network.home.beside(node), &[]);
-        assert_says(&start().arg("--strict").refusal(), named);
-        assert_says(&start().serve().stop(), named);
+        assert_says(&start().refusal(), named);
 
         network.follow("load", "first");
         network.write("inc carol 1");

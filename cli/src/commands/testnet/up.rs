@@ -17,7 +17,7 @@ use crate::ask::tell;
 use crate::local::ports::is_taken;
 use crate::local::process;
 use crate::output::{Cell, Column, List, ListStyle, Row};
-use crate::recovery::merged_load::doubt_merged_load;
+use crate::recovery::merged_load::refuse_merged_load;
 use dgt::config::KEYS;
 use dgt::home::unfinished_switch;
 
@@ -67,7 +67,7 @@ impl Up {
         members.retain(|member| !departed.contains(&member.validator));
         for member in members.iter().filter(|member| member.process().is_none()) {
             unfinished_switch::check(&member.home)?;
-            doubt_merged_load(&member.home)?;
+            refuse_merged_load(&member.home)?;
         }
         check_ports(&members)?;
         let probed = if self.selection.is_whole() { "/readyz" } else { "/healthz" };

@@ -109,6 +109,15 @@ pub(crate) fn check_length(path: &Path) -> Result<(), StoreError> {
     Ok(())
 }
 
+/// Whether a file has no records. Reads only its meta pages.
+pub(crate) fn is_empty(path: &Path) -> Result<bool, StoreError> {
+    let (name, file) = open(path)?;
+    if file.is_empty().map_err(|error| image::unreadable(&name, error))? {
+        return Ok(true);
+    }
+    Ok(Pages::of(&name, &file, None)?.snapshot.meta.records.entries == 0)
+}
+
 /// The format version of a file that a node may be writing. `None` if it cannot be read at this moment.
 pub(crate) fn format_of(path: &Path) -> Option<u32> {
     let (name, file) = open(path).ok()?;

@@ -58,11 +58,13 @@ fn after_a_failed_restore_the_only_validator_does_not_begin_its_chain_again() {
     assert_says(&start("new").refusal(), "would restart its network's chain");
     new.ok("dgt backup restore - --network network.toml < set.tar; [ ! -e new/keys/unfinished-restore ]");
 
-    // A script may try a restore before every start, also before the first one.
-    on_new_machine(&user, "first").fails("dgt backup restore - --network network.toml < /dev/null");
-    assert_says(&start("first").arg("--strict").refusal(), "did not finish");
-    assert_says(&start("first").serve().stop(), "did not finish");
-    start("first").arg("--strict").serve().stop();
+    // A download that has failed looks like a network that has no backup yet.
+    let first = on_new_machine(&user, "first");
+    first.fails("dgt backup restore - --network network.toml < /dev/null");
+    assert_says_all(&start("first").refusal(), &["did not finish", "--restored", "keys/unfinished-restore"]);
+    assert_eq!(first.ok("find first -name '*.lmdb' -o -name '*.toml'"), "");
+    first.ok("rm first/keys/unfinished-restore");
+    start("first").serve().stop();
 }
 
 #[test]

@@ -80,6 +80,43 @@ fn doctor_asks_for_memory_for_the_index_only_before_protocol_3() {
     }
 }
 
+#[test]
+fn a_start_refuses_merged_and_empty_loads_and_changes_no_file() {
+    let home = Home::new();
+    let user = home.user().with("DATA", home.data());
+    let for_each_file = |command: &str| {
+        user.ok(&format!("for file in $DATA/*.lmdb; do dump=${{file##*/}}.dump; {command}; done"));
+    };
+    let check_refusal = |words: &str| {
+        let before = user.ok("cksum $DATA/*.lmdb");
+        for start in [Start::new(&home), Start::new(&home).arg("--rebuild")] {
+            assert_says_all(&start.refusal(), &[words, "into an empty data folder"]);
+        }
+        assert_eq!(user.ok("cksum $DATA/*.lmdb"), before);
+    };
+    let node = home.start();
+    node.client().commit(&batch("dumped"));
+    let dumped = node.client().head();
+    node.stop();
+    for_each_file("dgt mdb dump -n -f $dump $file");
+    let node = home.start();
+    node.client().commit(&batch("newer"));
+    node.stop();
+
+    for_each_file("dgt mdb load -n -f $dump $file");
+    check_refusal("mdb_load has merged a dump");
+    // The stock mdb_load leaves such files if the dumps have CR LF.
+    for_each_file("{ sed /HEADER=END/q $dump; echo DATA=END; } | dgt load --replace $file");
+    check_refusal("block-01.lmdb has no records");
+    for_each_file(": > $file");
+    check_refusal("block-01.lmdb has no records");
+
+    for_each_file("rm $file; dgt mdb load -n -f $dump $file");
+    let node = home.start();
+    assert_eq!(node.client().head(), dumped);
+    node.stop();
+}
+
 /// The sample is an empty file that LMDB 1.0.2 wrote.
 #[test]
 fn a_file_of_lmdb_1_is_not_called_damaged() {
