@@ -1,13 +1,13 @@
 //! `dgt load`.
 
 use std::io::Write;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use anyhow::{Context as _, Result};
 use clap::Args;
-use ledger::backup::{LoadReport, Replace, load, open_dump};
+use ledger::backup::{Replace, load, open_dump};
 
-use crate::ask::{NoDoubt, doubt, warn};
+use crate::ask::tell;
 use crate::local::files::lock_to_write;
 use crate::output::progress::Progress;
 
@@ -31,28 +31,14 @@ impl Load {
         let _lock = lock_to_write(&self.file)?;
         let dump = open_dump(self.dump.as_deref())?;
         for line in dump.ignored() {
-            doubt(format_args!("ignored a line in the dump's header: {line}"))?;
+            // The reader refuses the options that change the meaning of records.
+            tell(format_args!("note: ignored a line in the dump's header: {line}"));
         }
         let replace = if self.replace { Replace::Yes } else { Replace::No };
         let mut progress = Progress::default();
         let loaded =
             load(dump, &self.file, replace, &mut |done| progress.show("load", "records", done, None));
         progress.clear();
-        tell_loaded(out, &self.file, &loaded?)
+        Ok(writeln!(out, "{}: {} records", self.file.display(), loaded?.records)?)
     }
-}
-
-fn tell_loaded(out: &mut dyn Write, file: &Path, loaded: &LoadReport) -> Result<()> {
-    writeln!(out, "{}: {} records", file.display(), loaded.records)?;
-    if let Some(asked) = loaded.asked_map_bytes {
-        warn(
-            NoDoubt::Certain,
-            format_args!(
-                "{}: the map size is {} bytes, although the dump's header specifies {asked} bytes",
-                file.display(),
-                loaded.map_bytes
-            ),
-        );
-    }
-    Ok(())
 }

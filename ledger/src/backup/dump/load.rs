@@ -25,9 +25,6 @@ pub enum Replace {
 pub struct LoadReport {
     pub records: u64,
     pub map_bytes: u64,
-    /// The map size that the dump's header requested. It is set only if the actual size is different, which happens
-    /// when the map is rounded up to whole pages or grown to fit the records.
-    pub asked_map_bytes: Option<u64>,
 }
 
 /// Creates a file from a dump. The file is written as `TARGET.tmp`, checked, synced and renamed, so the target is
@@ -64,11 +61,7 @@ pub fn load<R: BufRead>(
     file.sync()?;
     drop(file);
     unfinished.publish().map_err(DumpError::io(target, "moving the new file into place"))?;
-    Ok(LoadReport {
-        records: expected,
-        map_bytes,
-        asked_map_bytes: asked.filter(|asked| *asked != map_bytes),
-    })
+    Ok(LoadReport { records: expected, map_bytes })
 }
 
 fn check_target(target: &Path, replace: Replace) -> Result<(), DumpError> {

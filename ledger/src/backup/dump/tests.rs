@@ -58,7 +58,7 @@ fn a_loaded_file_gives_the_same_dump() {
         let place = Place::new();
         let text = text(records);
         let loaded = place.load(&text, Replace::No).unwrap();
-        assert_eq!((loaded.records as usize, loaded.asked_map_bytes), (records.lines().count() / 2, None));
+        assert_eq!(loaded.records as usize, records.lines().count() / 2);
         assert_eq!(place.dumped(), text);
         assert_eq!(place.names(), ["file.lmdb"]);
     }
@@ -118,13 +118,10 @@ fn a_map_size_that_is_too_small_grows_and_an_odd_one_is_rounded_up() {
     let records: String = (0..4).map(|number| format!(" 0{number}\n {value}\n")).collect();
     let place = Place::new();
     let loaded = place.load(&text(&records), Replace::No).unwrap();
-    assert_eq!((loaded.map_bytes, loaded.asked_map_bytes), (128 << 20, Some(1 << 20)));
+    assert_eq!(loaded.map_bytes, 128 << 20);
     assert_eq!(place.dumped(), text(&records).replace("1048576", "134217728"));
     let odd = place.load(&text("").replace("1048576", "1048577"), Replace::Yes).unwrap();
-    assert_eq!(
-        (odd.map_bytes, odd.asked_map_bytes),
-        ((1 << 20) + page_size::get() as u64, Some((1 << 20) + 1))
-    );
+    assert_eq!(odd.map_bytes, (1 << 20) + page_size::get() as u64);
 }
 
 #[test]
