@@ -22,6 +22,11 @@ pub enum StoreError {
          load a dump of the file with `dgt mdb load`, or with an mdb_load of version 0.9"
     )]
     NewerLmdb { file: String },
+    #[error(
+        "{file}: written by the original DGT or by Sawtooth, whose named databases dgt does not read. To move its \
+         data, see docs/build/original-dgt.md"
+    )]
+    OriginalDgt { file: String },
     #[error("{file}: the map of {map_bytes} bytes is full; restart with a larger --map-gib")]
     MapFull { file: String, map_bytes: usize },
     /// The map is full, and the process cannot get the address space for a larger one.

@@ -16,6 +16,7 @@ use crate::home::Home;
 use crate::home::names;
 use crate::home::network_file::{check_time, read_network, write_whole};
 use crate::home::node_keys::{NewNode, ed25519, net_secret, read_needed};
+use crate::home::original_dgt;
 use crate::home::peers::{check_first_committee, may_have_later_committee, with_file_addresses};
 use crate::home::refusal::{Refusal, Subject};
 use crate::home::signing_key::SigningKey;
@@ -105,6 +106,7 @@ impl Identity {
         given: Option<&Path>,
         operator: Operator,
     ) -> Result<Self, Refusal> {
+        original_dgt::check(home)?;
         unfinished_switch::check(home)?;
         let Some(told) = told(home, given)? else { return Self::alone(home, settings) };
         let seat = settings

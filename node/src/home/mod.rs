@@ -13,6 +13,7 @@ pub mod member;
 pub mod names;
 pub mod network_file;
 pub mod node_keys;
+mod original_dgt;
 pub mod ownership;
 pub mod peers;
 pub mod ports_file;

@@ -130,6 +130,14 @@ pub(crate) fn format_of(path: &Path) -> Option<u32> {
     format
 }
 
+/// Whether the original DGT has written this file. Reads no further than the first record.
+pub fn is_of_original_dgt(path: &Path) -> bool {
+    let Ok((name, file)) = open(path) else { return false };
+    let walked =
+        Pages::of(&name, &file, None).and_then(|pages| pages.walk(&mut |_, _, _| Err(StoreError::Abandoned)));
+    matches!(walked, Err(StoreError::OriginalDgt { .. }))
+}
+
 /// Like [`check_structure`], for all files of these stores.
 pub(crate) fn check_stores(directory: &Path, kinds: &[FileKind]) -> Result<(), StoreError> {
     for kind in kinds {

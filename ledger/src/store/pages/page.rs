@@ -14,6 +14,8 @@ const LEAF: u16 = 0x02;
 const OVERFLOW: u16 = 0x04;
 /// Node flag: the node's data is the number of an overflow page.
 const LARGE: u16 = 0x01;
+/// Node flag: the node describes a named database.
+const NAMED_DATABASE: u16 = 0x02;
 /// The maximum key length.
 const KEY_BYTES: usize = 511;
 
@@ -86,6 +88,17 @@ impl RawPage {
             true => Ok(nodes),
             false => Err("its nodes overlap or have gaps between them"),
         }
+    }
+
+    /// Whether this page lists the named database `main`, in which the original DGT keeps blocks and receipts.
+    pub(super) fn lists_database_main(&self) -> bool {
+        let is_main = |offset: usize| {
+            let [flags, key_len] = [4, 6].map(|at| word16(&self.0, offset + at));
+            let key = self.0.get(offset + NODE_HEADER..offset + NODE_HEADER + usize::from(key_len));
+            flags == NAMED_DATABASE && key == Some(b"main".as_slice())
+        };
+        let lower = usize::from(word16(&self.0, 12));
+        self.flags() == LEAF && (HEADER..lower).step_by(2).any(|at| is_main(usize::from(word16(&self.0, at))))
     }
 
     fn node(&self, offset: usize, is_leaf: bool) -> Option<PageEntry<'_>> {

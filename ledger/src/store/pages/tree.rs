@@ -155,7 +155,13 @@ impl<'a> Tree<'a> {
         is_leaf: bool,
         bounds: Bounds<'_>,
     ) -> Result<Vec<PageEntry<'p>>, StoreError> {
-        let nodes = page.nodes(is_leaf).map_err(|reason| self.image.damaged(page.number(), reason))?;
+        let nodes = page.nodes(is_leaf).map_err(|reason| {
+            if page.lists_database_main() {
+                StoreError::OriginalDgt { file: self.image.name().to_owned() }
+            } else {
+                self.image.damaged(page.number(), reason)
+            }
+        })?;
         match self.is_in_order(&nodes, usize::from(!is_leaf), bounds) {
             true => Ok(nodes),
             false => Err(self.image.damaged(page.number(), "its keys are not in order")),

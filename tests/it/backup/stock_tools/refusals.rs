@@ -140,3 +140,24 @@ fn a_file_of_lmdb_1_is_not_called_damaged() {
     user.with("FILE", home.file("private-01.lmdb")).ok("install -m 600 $SAMPLE $FILE");
     assert_says(&home.on_folder("doctor -F json").stdout, "private-01.lmdb: written by LMDB 1.0");
 }
+
+#[test]
+#[ignore = "needs the LMDB tools"]
+fn the_files_of_the_original_dgt_are_named_and_left_alone() {
+    tests::tools::require("mdb_load");
+    let other = Home::new();
+    other.start().stop();
+    let home = other.beside("original");
+    let user = home.user().with("FOLDER", home.path());
+    user.save("dump", "VERSION=3\nformat=bytevalue\ntype=btree\nHEADER=END\n 01\n 02\nDATA=END\n");
+    user.ok("mkdir -p $FOLDER/data
+             for name in main index_batch; do mdb_load -n -s $name -f dump $FOLDER/data/block-01.lmdb; done");
+    let contents = || user.ok("find $FOLDER | sort; cksum $FOLDER/data/*.lmdb");
+    let before = contents();
+    let joining = Start::new(&home).arg("--network").arg(other.path().join("etc/network.toml"));
+    for refusal in [home.refusal(), joining.refusal(), user.fails("dgt dump $FOLDER/data/block-01.lmdb")] {
+        assert_says_all(&refusal, &["the original DGT", "docs/build/original-dgt.md"]);
+        assert!(!refusal.contains("damaged") && !refusal.contains("remove"), "{refusal}");
+    }
+    assert_eq!(contents(), before);
+}
