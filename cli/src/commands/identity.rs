@@ -18,7 +18,7 @@ use ledger_types::{Protocol, PublicKey, Rule};
 use prost::Message;
 use txfamilies::identity::Payload;
 
-use crate::ask::{NoDoubt, confirm, warn};
+use crate::ask::{NoDoubt, confirm, confirm_or_refuse, warn};
 use crate::connection::client::{Connection, UrlFlag};
 use crate::connection::pages::{Window, read_values};
 use crate::connection::settings::read_setting;
@@ -114,6 +114,9 @@ struct Signing {
     /// Wait up to this many seconds for the batch to be committed; 0 does not wait.
     #[arg(long, default_value_t = 30, value_name = "SECONDS")]
     wait: u64,
+    /// Make the change even if any key can then sign what only permitted keys can sign now.
+    #[arg(long)]
+    open: bool,
 }
 
 /// Parses a policy entry and validates its key. The ledger accepts any text as a key, so a malformed key would silently
@@ -188,7 +191,7 @@ fn check_admin_keys(connection: &Connection, keys: &[&str]) -> Result<()> {
     Ok(())
 }
 
-/// Asks before a change after which any key may sign what only known keys could.
+/// Requires consent to a change after which any key may sign what only known keys could.
 fn check_opening(connection: &Connection, change: impl FnOnce(&mut Permissions)) -> Result<()> {
     let RoleList { roles } = read_merged(connection, ROLE_PREFIX)?;
     let PolicyList { policies } = read_merged(connection, POLICY_PREFIX)?;
@@ -199,15 +202,15 @@ fn check_opening(connection: &Connection, change: impl FnOnce(&mut Permissions))
     if opened.is_empty() {
         return Ok(());
     }
-    warn(
-        NoDoubt::Asked,
-        format_args!(
-            "this opens the network to strangers: any key could then sign {}, whereas now only permitted keys can. \
-             To deny a key instead, see docs/build/permissions.md#denying-one-key",
-            printable(&opened.join(" and "))
-        ),
+    let effect = format!(
+        "this opens the network to strangers: any key could then sign {}, whereas now only permitted keys can. To \
+         deny a key instead, see docs/build/permissions.md#denying-one-key",
+        printable(&opened.join(" and "))
     );
-    confirm("Open the network?")
+    confirm_or_refuse(
+        &format!("{effect}\nOpen the network?"),
+        format_args!("nothing was sent: {effect}. To open the network, add --open"),
+    )
 }
 
 impl Identity {
@@ -238,7 +241,9 @@ impl Identity {
                     )?;
                 }
                 let is_open = permits_strangers(entries.iter().map(|(kind, key)| (*kind, key.as_str())));
-                check_opening(connection, |next| _ = next.policies.insert(name.clone(), is_open))?;
+                if !signing.open {
+                    check_opening(connection, |next| _ = next.policies.insert(name.clone(), is_open))?;
+                }
                 signing.set(out, connection, &Payload::policy(&name, entries), &format!("the policy {name}"))
             }
             Command::Role(RoleCommand::Create { name, policy, signing }) => {
@@ -248,7 +253,9 @@ impl Identity {
                     let entries = policies.iter().filter(|it| it.name == policy).flat_map(|it| &it.entries);
                     check_admin_keys(connection, &Vec::from_iter(entries.map(|entry| entry.key.as_str())))?;
                 }
-                check_opening(connection, |next| _ = next.roles.insert(name.clone(), policy.clone()))?;
+                if !signing.open {
+                    check_opening(connection, |next| _ = next.roles.insert(name.clone(), policy.clone()))?;
+                }
                 let what = format!("the role {name} to the policy {policy}");
                 signing.set(out, connection, &Payload::role(&name, &policy), &what)
             }
