@@ -1,6 +1,6 @@
 //! `dgt identity`: sets and lists the policies and roles that decide who may submit batches.
 
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 use std::io::Write;
 use std::time::Duration;
 
@@ -18,7 +18,7 @@ use ledger_types::{Protocol, PublicKey, Rule};
 use prost::Message;
 use txfamilies::identity::Payload;
 
-use crate::ask::{NoDoubt, confirm, confirm_or_refuse, warn};
+use crate::ask::{NoDoubt, confirm_or_refuse, warn};
 use crate::connection::client::{Connection, UrlFlag};
 use crate::connection::pages::{Window, read_values};
 use crate::connection::settings::read_setting;
@@ -117,6 +117,10 @@ struct Signing {
     /// Make the change even if any key can then sign what only permitted keys can sign now.
     #[arg(long)]
     open: bool,
+    /// Make the change even if the role or an entry has no effect, such as the role of a contract that is not deployed
+    /// yet.
+    #[arg(long)]
+    force: bool,
 }
 
 /// Parses a policy entry and validates its key. The ledger accepts any text as a key, so a malformed key would silently
@@ -138,7 +142,7 @@ fn entry(text: &str) -> Result<(EntryType, String), String> {
 
 /// Describes the probable mistake in a policy. It takes effect at once, and may lock out every client.
 fn slip(entries: &[(EntryType, String)]) -> Option<String> {
-    let mut seen = HashSet::new();
+    let mut seen = HashMap::new();
     let mut has_group = false;
     for (kind, key) in entries {
         has_group |= key.starts_with(Group::PREFIX);
@@ -148,7 +152,9 @@ fn slip(entries: &[(EntryType, String)]) -> Option<String> {
                  entry names a group that may contain this key. Put the DENY_KEY entry first"
             ));
         }
-        if seen.contains(ANY_KEY) || !seen.insert(key.as_str()) {
+        let deciding = seen.get(key.as_str()).or(seen.get(ANY_KEY)).copied().unwrap_or(*kind);
+        seen.insert(key.as_str(), deciding);
+        if deciding != *kind {
             return Some(format!(
                 "an entry for {key} has no effect, because an earlier entry already matches that \
                  key. Only the first matching entry applies"
@@ -158,6 +164,13 @@ fn slip(entries: &[(EntryType, String)]) -> Option<String> {
     let only_denies = entries.iter().all(|(kind, key)| *kind == EntryType::DenyKey && key != ANY_KEY);
     only_denies
         .then(|| "this policy denies all keys; to permit the others, end with \"PERMIT_KEY *\"".to_owned())
+}
+
+fn require_force(reason: &str) -> Result<()> {
+    confirm_or_refuse(
+        &format!("{reason}\nCreate it anyway?"),
+        format_args!("nothing was sent: {reason}. To create it anyway, add --force"),
+    )
 }
 
 fn covers_enrolments(role: &str) -> bool {
@@ -180,13 +193,12 @@ fn check_admin_keys(connection: &Connection, keys: &[&str]) -> Result<()> {
         let verbs =
             if connection.protocol()?.has(Rule::UnblockedRemovals) { "enrol or change" } else { "remove" };
         warn(
-            NoDoubt::Asked,
+            NoDoubt::Certain,
             format_args!(
                 "the policy permits users of {member}, but not that member's admin key. The admin key then cannot \
                  {verbs} those users. Add the entry \"PERMIT_KEY {member}\" to the policy"
             ),
         );
-        confirm("Go on anyway?")?;
     }
     Ok(())
 }
@@ -227,9 +239,10 @@ impl Identity {
                     }
                     names::new_group(connection, key)?.inspect(|group| *key = group.to_string());
                 }
-                if let Some(slip) = slip(&entries) {
-                    warn(NoDoubt::Asked, slip);
-                    confirm("Create the policy anyway?")?;
+                if !signing.force
+                    && let Some(slip) = slip(&entries)
+                {
+                    require_force(&slip)?;
                 }
                 let RoleList { roles } = read_merged(connection, ROLE_PREFIX)?;
                 if name == DEFAULT_POLICY
@@ -247,7 +260,11 @@ impl Identity {
                 signing.set(out, connection, &Payload::policy(&name, entries), &format!("the policy {name}"))
             }
             Command::Role(RoleCommand::Create { name, policy, signing }) => {
-                warn_unless_enforced(&name, &Families::read(connection)?);
+                if !signing.force
+                    && let Some(reason) = unenforced(connection, &name)?
+                {
+                    require_force(&reason)?;
+                }
                 if covers_enrolments(&name) {
                     let PolicyList { policies } = read_merged(connection, POLICY_PREFIX)?;
                     let entries = policies.iter().filter(|it| it.name == policy).flat_map(|it| &it.entries);
@@ -301,9 +318,10 @@ fn allowed_keys(connection: &Connection) -> Result<Vec<String>> {
     Ok(keys)
 }
 
-/// Warns about a role that has no effect. The ledger accepts any role name, so a typo would silently leave the network
-/// open.
-fn warn_unless_enforced(role: &str, defined: &Families) {
+/// Why a role would not restrict what its name suggests. The ledger accepts any role name, so a typo would silently leave
+/// the network open.
+fn unenforced(connection: &Connection, role: &str) -> Result<Option<String>> {
+    let defined = Families::read(connection)?;
     let families = txfamilies::registry().describe_all();
     let restricted = families
         .iter()
@@ -312,14 +330,10 @@ fn warn_unless_enforced(role: &str, defined: &Families) {
         restricted.copied().partition(|name| permitted_as(Protocol::NEWEST, name) == *name);
     if let Some(part) = parts.into_iter().find(|name| identity::family_role(name) == role) {
         let whole = identity::family_role(permitted_as(Protocol::NEWEST, part));
-        warn(
-            NoDoubt::Certain,
-            format_args!(
-                "the role {role:?} has no effect, because transactions of {part} are checked against the \
-                 role {whole} instead"
-            ),
-        );
-        return;
+        return Ok(Some(format!(
+            "the role {role:?} has no effect, because transactions of {part} are checked against the role {whole} \
+             instead"
+        )));
     }
     let defined_names = defined.external.keys().chain(defined.contracts.keys()).map(String::as_str);
     let restricted = restricted.into_iter().chain([sabre::FAMILY]).chain(defined_names);
@@ -331,25 +345,24 @@ fn warn_unless_enforced(role: &str, defined: &Families) {
     let mut seen = HashSet::new();
     enforced.retain(|name| seen.insert(name.clone()));
     if !enforced.iter().any(|name| name == role) {
-        warn(
-            NoDoubt::Certain,
-            format_args!(
-                "the role {role:?} has no effect, because the ledger never checks a role of that name. The \
-                 enforced roles are {}",
-                enforced.join(", ")
-            ),
-        );
+        return Ok(Some(format!(
+            "the role {role:?} has no effect, because the ledger never checks a role of that name. The enforced roles \
+             are {}",
+            enforced.join(", ")
+        )));
     }
-    if defined.contracts.iter().any(|(name, it)| it.sabre && identity::family_role(name) == role) {
+    if defined.contracts.iter().any(|(name, contract)| contract.sabre && identity::family_role(name) == role)
+    {
         let other = identity::family_role(sabre::FAMILY);
-        warn(
-            NoDoubt::Certain,
-            format_args!(
-                "this contract can also be called through the family sabre. Those calls are checked only against the \
-                 role {other}, so this role does not restrict them"
-            ),
-        );
+        let RoleList { roles } = read_merged(connection, ROLE_PREFIX)?;
+        if roles.iter().all(|present| present.name != other) {
+            return Ok(Some(format!(
+                "this contract can also be called through the family sabre, and this role does not restrict those \
+                 calls. Create the role {other} first"
+            )));
+        }
     }
+    Ok(None)
 }
 
 fn policy_rows(connection: &Connection) -> Result<Vec<Row>> {

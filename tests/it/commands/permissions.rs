@@ -149,9 +149,12 @@ fn mistakes_are_explained() {
     says("role create transactor p", 1, "the Policy: p is not set");
     node.user().ok("dgt identity policy create p 'DENY_KEY *'");
     let key = test_key("officer").public_key();
-    says(&format!("policy create q 'DENY_KEY {key}'"), 0, "this policy denies all keys");
-    says(&format!("policy create q 'PERMIT_KEY *' 'DENY_KEY {key}'"), 0, "an earlier entry already matches");
-    says("role create transactors p", 0, "the role \"transactors\" has no effect");
+    says(&format!("policy create q 'DENY_KEY {key}'"), 2, "this policy denies all keys");
+    says(&format!("policy create q 'PERMIT_KEY *' 'DENY_KEY {key}'"), 2, "an earlier entry already matches");
+    says("role create transactors p", 2, "the role \"transactors\" has no effect");
+    assert_eq!(node.user().json("dgt identity role list"), json!([]));
+    node.user().ok("dgt identity role create transactor.transaction_signer.planned p --force");
+    node.user().ok(&format!("dgt identity policy create q 'PERMIT_KEY {key}' 'PERMIT_KEY {key}'"));
     assert_eq!(node.user().run("dgt identity role create transactor.transaction_signer.xo p").stderr, "");
     let emptied = node.user().run("dgt proposal create sawtooth.identity.allowed_keys=");
     assert!(emptied.stderr.contains("no key could change policies and roles"), "{emptied:?}");

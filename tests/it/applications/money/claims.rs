@@ -104,7 +104,7 @@ fn a_role_for_trades_or_claims_is_said_to_have_no_effect() {
     for family in ["dgt_trade", "dgt_claim"] {
         let create = format!("dgt identity role create transactor.transaction_signer.{family} all {ALPHA}");
         assert_says(
-            &said(&user, &create),
+            &user.run(&create).failed(2),
             "are checked against the role transactor.transaction_signer.dec instead",
         );
     }

@@ -90,7 +90,8 @@ fn a_policy_that_defeats_its_purpose_gets_a_warning() {
     let said = |words: &str| user.ok(&format!("dgt identity {words} 2>&1"));
     let late_denial =
         format!("policy create p 'PERMIT_KEY member:*' 'DENY_KEY {}'", key(Curve::Ed25519, "x").public_key());
-    assert_says(&said(&late_denial), "may have no effect: the first matching entry decides");
+    let refusal = user.run(&format!("dgt identity {late_denial}")).failed(2);
+    assert_says(&refusal, "may have no effect: the first matching entry decides");
     let only_tellers = "policy create p 'PERMIT_KEY member:*:teller'";
     assert_says(&said(only_tellers), "member:*:teller has no user yet");
     assert!(!said("role create transactor.transaction_signer.bgt p").contains("warning"));
