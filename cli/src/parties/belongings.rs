@@ -15,6 +15,7 @@ use txfamilies::dec::{AccountId, DecRecord, Owners, RecordName};
 use crate::ask::{NoDoubt, tell, warn};
 use crate::connection::client::Connection;
 use crate::connection::pages::read_pages;
+use crate::outcome::{Outcome, Report};
 use crate::output::printable;
 use crate::parties::inventory::Inventory;
 use crate::parties::names::{self, with_names};
@@ -29,6 +30,14 @@ const ASKED: usize = 200;
 /// So many earlier records of one user are read.
 const REVISIONS: u64 = 100;
 
+const CLOSING: &str = "\
+The change is in force, but offers, holds and approvals outlast it. Close each one that you do not want:
+  an offer, or an approved order:  dgt dec reject ID --by ACCOUNT
+  an approved payout:              dgt dec reject ID --payout
+  a target that is for sale:       dgt dec sell ID --withdraw
+  a hold, as its payee or arbiter: dgt dec refund NAME
+A user in the role closes a role's items, with --as ROLE. See docs/operate/users.md#what-a-key-leaves-open";
+
 /// Keys by their names.
 pub(crate) type NamedKeys = BTreeMap<PublicKey, String>;
 
@@ -41,19 +50,23 @@ pub(crate) struct Belongings {
     /// The first accounts that have a revoked key among their owners.
     shared_accounts: BTreeSet<AccountId>,
     has_possessions: bool,
+    /// Whether coins or tokens can still move. Votes do not count.
     has_open_orders: bool,
 }
 
 impl Belongings {
-    /// Prints the list after the revocation has taken effect.
-    fn print(&self) {
+    /// Prints the list after the revocation has taken effect. The revocation is incomplete if anything may be open.
+    fn print(&self) -> Report {
         self.sentences.iter().for_each(|sentence| warn(NoDoubt::Certain, sentence));
         self.gaps.iter().for_each(|gap| warn(NoDoubt::TooLate, gap));
+        // Nothing is closed here: the list also has the orders of a role's other users, and a rejection is final.
         if self.has_open_orders {
-            tell(
-                "note: offers, holds and approvals stay in force. To close them, see \
-                 docs/operate/users.md#what-a-key-leaves-open",
-            );
+            tell(CLOSING);
+        }
+        if self.has_open_orders || !self.gaps.is_empty() {
+            Report::of(Outcome::Incomplete)
+        } else {
+            Report::default()
         }
     }
 }
@@ -69,6 +82,7 @@ pub(crate) fn of_keys(node: &Connection, revoked: &NamedKeys, kept: &NamedKeys) 
     for (key, name) in revoked.iter().chain(kept) {
         let is_revoked = revoked.contains_key(key);
         let (mut open, mut possessions) = (inventory.open_orders(key), Vec::new());
+        belongings.has_open_orders |= !open.is_empty();
         if is_revoked {
             possessions = inventory.possessions(key);
             let room = ASKED.saturating_sub(belongings.shared_accounts.len());
@@ -78,7 +92,6 @@ pub(crate) fn of_keys(node: &Connection, revoked: &NamedKeys, kept: &NamedKeys) 
             open.extend(inventory.votes(key));
         }
         belongings.has_possessions |= !possessions.is_empty();
-        belongings.has_open_orders |= !open.is_empty();
         let unnamed = possessions.len().saturating_sub(NAMED) + open.len().saturating_sub(NAMED_OPEN);
         let mut things =
             Vec::from_iter(possessions.into_iter().take(NAMED).chain(open.into_iter().take(NAMED_OPEN)));
@@ -93,19 +106,20 @@ pub(crate) fn of_keys(node: &Connection, revoked: &NamedKeys, kept: &NamedKeys) 
 }
 
 /// Warns of what keys of a member keep after their removal, and of what they may have left open in the `roles` that they
-/// have lost. The change is already made, so a failure is only a warning.
+/// have lost. The change is already made, so a failure only makes it incomplete.
 pub(crate) fn review_departure(
     node: &Connection,
     member: (PublicKey, &str),
     removed: NamedKeys,
     roles: &BTreeSet<String>,
-) {
-    if let Err(error) = tell_of_departure(node, member, removed, roles) {
+) -> Report {
+    tell_of_departure(node, member, removed, roles).unwrap_or_else(|error| {
         warn(
             NoDoubt::TooLate,
             format_args!("cannot list what the users and their roles still own: {error:#}"),
         );
-    }
+        Report::of(Outcome::Incomplete)
+    })
 }
 
 fn tell_of_departure(
@@ -113,7 +127,7 @@ fn tell_of_departure(
     (member, name): (PublicKey, &str),
     mut revoked: NamedKeys,
     roles: &BTreeSet<String>,
-) -> Result<()> {
+) -> Result<Report> {
     let (vacant, mut kept) = (without_users(node, member, roles.clone())?, NamedKeys::new());
     for role in roles {
         let key = role_key(&member, role);
@@ -124,9 +138,9 @@ fn tell_of_departure(
         }
     }
     let belongings = of_keys(node, &revoked, &kept)?;
-    belongings.print();
+    let report = belongings.print();
     if !belongings.has_possessions {
-        return Ok(());
+        return Ok(report);
     }
     let how = if node.protocol()?.has(Rule::Claims) { "" } else { "once the network runs dgt.protocol 6, " };
     for account in names::of_accounts(node, &Vec::from_iter(belongings.shared_accounts)).unwrap_or_default() {
@@ -144,7 +158,7 @@ fn tell_of_departure(
         "note: a company's assets should belong to a role that has users: \
          docs/operate/users.md#what-a-role-owns",
     );
-    Ok(())
+    Ok(report)
 }
 
 fn without_users(
@@ -177,24 +191,28 @@ fn without_users(
 
 /// Warns of what the earlier owners of a key's account have left open. The change is already made.
 pub(crate) fn warn_of_open(node: &Connection, key: PublicKey, name: &str) {
-    print_after_change(name, of_keys(node, &NamedKeys::new(), &NamedKeys::from([(key, name.to_owned())])));
+    let _ = print_after_change(
+        name,
+        of_keys(node, &NamedKeys::new(), &NamedKeys::from([(key, name.to_owned())])),
+    );
 }
 
 /// Like [`warn_of_open`], after a member has replaced its admin key. That key could act for all its roles.
-pub(crate) fn warn_of_open_for_member(node: &Connection, id: PublicKey, name: &str) {
+pub(crate) fn warn_of_open_for_member(node: &Connection, id: PublicKey, name: &str) -> Report {
     let search = |(keys, gaps): (NamedKeys, Vec<String>)| {
         let mut belongings = of_keys(node, &NamedKeys::new(), &keys)?;
         belongings.gaps.extend(gaps);
         Ok(belongings)
     };
-    print_after_change(name, keys_of_member(node, id, name).and_then(search));
+    print_after_change(name, keys_of_member(node, id, name).and_then(search))
 }
 
-fn print_after_change(name: &str, belongings: Result<Belongings>) {
+fn print_after_change(name: &str, belongings: Result<Belongings>) -> Report {
     match belongings {
         Ok(belongings) => belongings.print(),
         Err(error) => {
             warn(NoDoubt::TooLate, format_args!("cannot tell what {name} has left open: {error:#}"));
+            Report::of(Outcome::Incomplete)
         }
     }
 }

@@ -6,6 +6,7 @@ use ledger_types::{PublicKey, Rule, identity, setting};
 
 use crate::ask::{NoDoubt, tell, warn};
 use crate::connection::client::Connection;
+use crate::outcome::Report;
 use crate::parties::belongings;
 use crate::parties::member_ids::admin_keys;
 use crate::parties::names::Names;
@@ -70,8 +71,8 @@ fn warn_of_later_keys(node: &Connection, list: &str) -> Result<bool> {
 }
 
 /// What remains to be done after a key was replaced.
-pub(super) fn advise(node: &Connection, key: &str, value: &str) {
-    let Some(Step { id, new: Some((new, _)) }) = step_in(node, key, value) else { return };
+pub(super) fn advise(node: &Connection, key: &str, value: &str) -> Report {
+    let Some(Step { id, new: Some((new, _)) }) = step_in(node, key, value) else { return Report::default() };
     let name = name_of(node, &id);
     let last = admin_keys(node).map(|all| all.line(&id).and_then(|line| line.last().copied()));
     // If that cannot be read, a vote may have replaced a stolen key.
@@ -89,7 +90,7 @@ pub(super) fn advise(node: &Connection, key: &str, value: &str) {
              of a node with private values runs: dgt private accept {new}"
         ));
     }
-    belongings::warn_of_open_for_member(node, id, &name);
+    belongings::warn_of_open_for_member(node, id, &name)
 }
 
 /// Says who could take a member over once its line is open. Returns whether it has warned: where an open line is

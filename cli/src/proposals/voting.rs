@@ -291,7 +291,7 @@ impl Matter<'_> {
         } else if decided.updated.iter().any(|updated| updated == key) {
             writeln!(out, "applied {setting}")?;
             set_up_tables(out, connection, signer, (key, value))?;
-            replacement::advise(connection, key, value);
+            report = replacement::advise(connection, key, value);
         } else {
             writeln!(out, "{} {setting}", if act == Act::Withdraw { "withdrew" } else { "rejected" })?;
             if act == Act::Accept {

@@ -12,6 +12,7 @@ use txfamilies::user::{Terms, Verb};
 
 use super::admin::{Admin, AdminFlags, TermFlags};
 use crate::ask::tell;
+use crate::outcome::Report;
 use crate::parties::{belongings, users};
 use dgt::home::keys::{is_public_file, read_public};
 
@@ -30,7 +31,7 @@ pub(crate) struct ChangeUsers {
 }
 
 impl ChangeUsers {
-    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<Report> {
         let TermFlags { roles, expires, label, sole_approval } = &self.terms;
         let is_given = self.no_roles || !roles.is_empty() || expires.is_some() || label.is_some();
         ensure!(is_given, "nothing to change; give --role, --no-roles, --expires or --label");
@@ -58,13 +59,12 @@ impl ChangeUsers {
         }
         admin.check_four_eyes(*sole_approval).context("nothing was sent")?;
         admin.commit(out)?;
-        belongings::review_departure(
+        Ok(belongings::review_departure(
             &admin.node,
             (admin.plan.member, &admin.name),
             BTreeMap::new(),
             &lost_roles,
-        );
-        Ok(())
+        ))
     }
 }
 
@@ -78,7 +78,7 @@ pub(crate) struct RemoveUsers {
 }
 
 impl RemoveUsers {
-    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<Report> {
         let mut admin = Admin::connect(&self.admin, true)?;
         let records = own_records(&admin, &self.users)?;
         for old in &records {
@@ -91,8 +91,12 @@ impl RemoveUsers {
         // Only afterwards, so that a user cannot delay its removal by owning much.
         let names = records.iter().map(|it| (it.key, format!("the key of {}/{}", admin.name, it.label)));
         let roles = records.iter().flat_map(|it| it.roles.clone()).collect();
-        belongings::review_departure(&admin.node, (admin.plan.member, &admin.name), names.collect(), &roles);
-        Ok(())
+        Ok(belongings::review_departure(
+            &admin.node,
+            (admin.plan.member, &admin.name),
+            names.collect(),
+            &roles,
+        ))
     }
 }
 

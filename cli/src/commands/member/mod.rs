@@ -38,7 +38,8 @@ pub(super) enum Members {
     Enrol(enrol::EnrolUsers),
     /// Change the roles, the expiry or the label of your member's users.
     Change(change::ChangeUsers),
-    /// Remove users of your member. They lose their rights from the next block on.
+    /// Remove users of your member. They lose their rights from the next block on. The exit code is 5 if offers,
+    /// holds or approvals remain open.
     Remove(change::RemoveUsers),
     /// List the users of one member, or of all.
     Users(users::ListUsers),
@@ -57,8 +58,8 @@ impl Members {
             Self::ReplaceKey(replace) => replace.run(out),
             Self::Request(request) => request.run(out).map(Report::from),
             Self::Enrol(enrol) => enrol.run(out).map(Report::from),
-            Self::Change(change) => change.run(out).map(Report::from),
-            Self::Remove(remove) => remove.run(out).map(Report::from),
+            Self::Change(change) => change.run(out),
+            Self::Remove(remove) => remove.run(out),
             Self::Users(users) => users.run(out).map(Report::from),
             Self::Usage(usage) => usage.run(out).map(Report::from),
             Self::Budget(budget) => budget.run(out),

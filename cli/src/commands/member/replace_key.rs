@@ -16,7 +16,7 @@ use crate::connection::settings::require_rule;
 use crate::local::local_node::HomeFlag;
 use crate::outcome::Report;
 use crate::parties::member_ids::{admin_keys, id_of};
-use crate::parties::{names, users};
+use crate::parties::{belongings, names, users};
 use crate::proposals::Voting;
 use crate::proposals::replacement::{name_of, warn_of_opening};
 use crate::reading::voters::Voters;
@@ -65,8 +65,9 @@ impl ReplaceKey {
         {
             let id = all.id_of(&key);
             ensure!(self.member(node)? == id, "{key} is the admin key of another member: make a new key");
-            writeln!(out, "unchanged: {key} is the admin key of {} already", name_of(node, &id))?;
-            return Ok(Report::default());
+            let name = name_of(node, &id);
+            writeln!(out, "unchanged: {key} is the admin key of {name} already")?;
+            return Ok(belongings::warn_of_open_for_member(node, id, &name));
         }
         let id = match &self.lost {
             Some(member) => names::voting_member(node, member)?,

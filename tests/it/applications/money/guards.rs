@@ -38,10 +38,6 @@ fn issue(user: &User) {
     ));
 }
 
-fn said(user: &User, script: &str) -> String {
-    user.ok(&format!("exec 2>&1; {script}"))
-}
-
 fn account(user: &User, name: &str) -> String {
     user.ok(&format!("dgt dec account id {name}")).trim().to_owned()
 }
@@ -399,18 +395,22 @@ mod long {
             "under the id cheap",
             "users.md#what-a-key-leaves-open",
         ];
-        let lost_role = said(&user, &format!("dgt member change successor --no-roles {ADMIN}"));
+        let incomplete = |command: &str| user.run(command).failed(5);
+        let lost_role = incomplete(&format!("dgt member change successor --no-roles {ADMIN}"));
         assert_says_all(&lost_role, &open);
         user.ok(&format!("dgt member change successor --role desk {ADMIN}"));
 
-        let removal = said(&user, &format!("dgt member remove dealer --strict {ADMIN}"));
+        let removal = incomplete(&format!("dgt member remove dealer {ADMIN}"));
         assert_says_all(&removal, &open);
         assert_says(&removal, "the key of alpha/dealer still offers 7 of BOND");
         assert!(!removal.contains("95 coins"), "the role keeps a user: {removal}");
 
-        assert_says_all(&said(&user, &format!("dgt member replace-key next.priv {ADMIN}")), &open);
+        // The second run only repeats the list.
+        for _ in 0..2 {
+            assert_says_all(&incomplete(&format!("dgt member replace-key next.priv {ADMIN}")), &open);
+        }
         user.ok("dgt dec cancel cheap --as desk --key successor.priv");
-        let closed = said(&user, "dgt member remove successor --key next.priv");
+        let closed = incomplete("dgt member remove successor --key next.priv");
         assert!(closed.contains("has 95 coins") && !closed.contains("cheap"), "{closed}");
     }
 }

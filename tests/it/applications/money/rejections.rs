@@ -388,15 +388,24 @@ fn the_open_items_of_a_removed_user_show_runs_and_rejections() {
     ));
     bank.exits(5, "dgt dec reject may --reason early --key bank2.priv");
     assert_eq!(user.json("dgt dec transfer may --by firm.pub")["signers"][0]["user"], "alpha/anna");
-    let open = bank.says(&format!("dgt member remove anna {VOTER} 2>&1 | cat >&2"));
+    let removal = format!("dgt member remove anna {VOTER}");
+    let open = bank.says(&format!("{removal} >&2 || test $? = 5"));
     assert_says_all(
         &open,
         &[
             "approves the pending order may of <firm> (",
             "pay 3 in a run of 2 payments",
             "(rejected by <bank2>: \"early\")",
+            "removed alpha/anna",
+            "dgt dec reject ID --by ACCOUNT",
         ],
     );
+
+    // The removal is incomplete until a successor has rejected the order.
+    user.run(&removal).failed(5);
+    user.ok(&format!("dgt keygen heir --key-dir .; dgt member enrol heir.priv --role maker {VOTER}"));
+    user.ok("dgt dec reject may --by firm.pub --as maker --key heir.priv");
+    user.ok(&removal);
 }
 
 #[test]

@@ -63,7 +63,9 @@ $ dgt dec send alice.pub 1 --by member:alpha:treasury --tid T2 --key maker-1.pri
 error: ...The signer is not authorized for this account...
 $ dgt dec send alice.pub 1 --by member:alpha:treasury --tid T2 --for-approval --as maker --key maker-1.priv
 $ first=$(dgt dec approvals T2 -F json | grep -oE '[0-9a-f]{128}' | sed -n 1p)
-$ dgt member remove maker-1 $admin && dgt dec approve T2 --transaction $first --as checker --key checker-1.priv
+$ dgt member remove maker-1 $admin
+[exit code 5]
+$ dgt dec approve T2 --transaction $first --as checker --key checker-1.priv
 $ dgt dec balance member:alpha:treasury
 9
 $ dgt dec account open --owners 2 member:alpha:books member:alpha --as books --key books.priv

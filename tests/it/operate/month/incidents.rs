@@ -95,8 +95,8 @@ pub(super) fn replace_checker(player: &mut Player, company: Company) {
     for request in [&kept, &withdrawn, &waiting] {
         player.ask(request);
     }
-    let removal = format!("dgt member remove {} --key {}/admin.priv 2>&1", leaver.name(), company.name());
-    let printed = player.site.user(company).ok(&removal);
+    let removal = format!("dgt member remove {} --key {}/admin.priv", leaver.name(), company.name());
+    let printed = player.site.user(company).run(&removal).failed(5);
     player.model.leavers.insert(leaver);
     player.model.count_batch(company, 1);
     player.site.wait_level();

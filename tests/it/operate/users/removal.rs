@@ -36,7 +36,7 @@ fn a_removal_names_what_the_key_still_has() {
     );
     assert_says_all(&removed.stderr, &[&expected, "users.md#what-a-role-owns"]);
     assert_eq!(removed.stderr.matches("warning").count(), 1, "{removed:?}");
-    assert_eq!(removed.ok().lines().count(), 2);
+    assert_eq!((removed.code, removed.stdout.lines().count()), (Some(5), 2));
 }
 
 #[test]

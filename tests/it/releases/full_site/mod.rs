@@ -80,12 +80,6 @@ signers = { needed = 1, members = ["id.pub"] }
         }
     }
 
-    /// Runs today's commands with the company's admin key.
-    fn as_admin(company: &Company, command: &str) -> String {
-        let user = company.user().clone().using(binary::dgt());
-        user.ok(&format!("{command} --key {}/admin.priv", company.name()))
-    }
-
     /// Gives each holder a user who may write to `tills` and `deals`, and has coins.
     fn hire_tellers(site: &FullSite) {
         let holders = &site.companies()[..3];
@@ -152,7 +146,10 @@ signers = { needed = 1, members = ["id.pub"] }
                     load.switch_all_to(release, &mut office);
                 }
                 retry_across_releases(site);
-                assert_says(&as_admin(alpha, "dgt member replace-key alpha/second.priv"), "applied");
+                // The back office may have open orders.
+                let replace =
+                    "dgt member replace-key alpha/second.priv --key alpha/admin.priv || test $? = 5";
+                assert_says(&alpha.user().clone().using(binary::dgt()).ok(replace), "applied");
                 load.go_on();
                 office.go_on();
             });

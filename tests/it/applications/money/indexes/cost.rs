@@ -123,7 +123,7 @@ fn the_inventory_after_a_revocation_reads_no_accounts_of_others() {
     bank.network.user().ok(&format!("dgt dec approve H --transaction {first} --key checker.priv"));
     let removal = |name: &str| {
         bank.measure(|user| {
-            let warnings = user.ok(&format!("dgt member remove {name} {admin} 2>&1"));
+            let warnings = user.run(&format!("dgt member remove {name} {admin}")).failed(5);
             assert_says(&warnings, "is an owner of the account");
             assert_eq!(warnings.matches("gets the coins of the hold deposit back").count(), 1, "{warnings}");
         })
