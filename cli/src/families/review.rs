@@ -193,7 +193,7 @@ impl Review {
     pub(crate) fn print(&self, out: &mut dyn Write) -> Result<()> {
         print_facts(out, &self.facts)?;
         out.flush()?;
-        self.warnings.iter().for_each(|warning| warn(NoDoubt::Asked, printable(warning)));
+        self.warnings.iter().for_each(|warning| warn(NoDoubt::Certain, printable(warning)));
         Ok(())
     }
 }

@@ -53,14 +53,14 @@ pub(super) fn describe(connection: &Connection, value: &str) -> Result<bool> {
         let gaps = count(connection, &mut counts).unwrap_or_else(|error| {
             vec![format!("cannot count everything that depends on these keys: {error:#}")]
         });
-        gaps.iter().for_each(|gap| warn(NoDoubt::Asked, gap));
+        gaps.iter().for_each(|gap| warn(NoDoubt::Certain, gap));
         has_warned = !gaps.is_empty();
     }
     for key in &added {
         eprintln!("note: the proposal adds the admin key {}", printable(&names.beside(key)));
         if counts[key].users > 0 {
             warn(
-                NoDoubt::Asked,
+                NoDoubt::Certain,
                 format_args!(
                     "that key was a member before. Adding the key again would make its {} active again",
                     counted(counts[key].users, "user")
@@ -74,7 +74,7 @@ pub(super) fn describe(connection: &Connection, value: &str) -> Result<bool> {
         for other in [ALLOWED_KEYS, CONTAINER_ADMINS] {
             if split(&read_setting(connection, other)?.unwrap_or_default()).contains(key) {
                 warn(
-                    NoDoubt::Asked,
+                    NoDoubt::Certain,
                     format_args!(
                         "that key is still listed in {other}, and keeps those rights until another vote \
                          removes it from that setting"
@@ -87,7 +87,7 @@ pub(super) fn describe(connection: &Connection, value: &str) -> Result<bool> {
         let has_things = has_users && warn_of_belongings(connection, key, &names);
         if has_things || all != Dependents::default() {
             warn(
-                NoDoubt::Asked,
+                NoDoubt::Certain,
                 format_args!(
                     "removing the key invalidates {}, {policy_entries} of the policies' entries and {writer_entries} \
                      of the containers' writers. The key is also the owner or a holder of {}. To replace a key, \
@@ -111,17 +111,17 @@ fn warn_of_belongings(connection: &Connection, key: &str, names: &Names) -> bool
         Ok(Belongings { sentences, gaps, .. }) => (sentences, gaps),
         Err(error) => (Vec::new(), vec![format!("cannot list what {name} still owns: {error:#}")]),
     };
-    sentences.iter().take(NAMED).for_each(|sentence| warn(NoDoubt::Asked, sentence));
+    sentences.iter().take(NAMED).for_each(|sentence| warn(NoDoubt::Certain, sentence));
     if sentences.len() > NAMED {
         warn(
-            NoDoubt::Asked,
+            NoDoubt::Certain,
             format_args!(
                 "{} more of the member's roles and users still have assets or rights",
                 sentences.len() - NAMED
             ),
         );
     }
-    gaps.iter().for_each(|gap| warn(NoDoubt::Asked, gap));
+    gaps.iter().for_each(|gap| warn(NoDoubt::Certain, gap));
     !sentences.is_empty() || !gaps.is_empty()
 }
 

@@ -9,18 +9,12 @@ use anyhow::Result;
 use ledger_types::PublicKey;
 use ledger_types::budget::{self, Budget, DEFAULT_KEY, KEY_PREFIX};
 
-use crate::ask::doubt;
 use crate::connection::client::Connection;
 use crate::connection::settings::read_setting;
 use crate::families::Review;
-use crate::output::printable;
+use crate::outcome::{RefusalCode, refusal};
 use crate::parties::names::Names;
 use crate::parties::users;
-
-/// A lower daily rate pays for only about 2,000 small batches, so its unit is probably mistyped.
-const LEAST_PLAUSIBLE_RATE: u64 = 10_000_000;
-/// A lower burst is less than a node's estimate for one pending batch.
-const LEAST_PLAUSIBLE_BURST: u64 = 1_000_000;
 
 /// The member whose budget a setting is.
 fn member_in(key: &str) -> Option<PublicKey> {
@@ -50,14 +44,6 @@ pub(crate) fn slip(key: &str, value: &str) -> Option<String> {
              `unlimited` instead"
                 .to_owned(),
         ),
-        Ok(small @ Budget::Limited { per_day, burst })
-            if per_day < LEAST_PLAUSIBLE_RATE || burst < LEAST_PLAUSIBLE_BURST =>
-        {
-            Some(format!(
-                "the budget {small} is very small: even a small batch costs several kB, and counts as 1 MB while it \
-                 is pending. Check the units"
-            ))
-        }
         Ok(_) => None,
     }
 }
@@ -66,7 +52,9 @@ pub(crate) fn slip(key: &str, value: &str) -> Option<String> {
 /// as before budgets existed.
 pub(crate) fn first_settings(default: Option<Budget>) -> Result<BTreeMap<String, String>> {
     let settings = BTreeMap::from_iter(default.map(|budget| (DEFAULT_KEY.to_owned(), budget.to_string())));
-    settings.iter().filter_map(|(key, value)| slip(key, value)).try_for_each(doubt)?;
+    if let Some(slip) = settings.iter().find_map(|(key, value)| slip(key, value)) {
+        return Err(refusal(RefusalCode::Usage, slip));
+    }
     Ok(settings)
 }
 
@@ -114,17 +102,6 @@ pub(super) fn review(node: &Connection, key: &str, value: &str) -> Result<Review
     Ok(review)
 }
 
-/// Raises a doubt if the member `voter` is about to vote for its own suspension.
-pub(super) fn check_voter(voter: &str, key: &str, value: &str) -> Result<()> {
-    if key.strip_prefix(KEY_PREFIX) != Some(voter) || Budget::read(Some(value)) != Some(Budget::Suspended) {
-        return Ok(());
-    }
-    doubt(format_args!(
-        "this suspends your own member, {}: nodes will refuse all of its batches except votes",
-        printable(voter)
-    ))
-}
-
 #[cfg(test)]
 mod tests {
     use super::slip;
@@ -135,8 +112,6 @@ mod tests {
             ("dgt.budget", "10GB", "sets no limit: the rate needs a period"),
             ("dgt.budget.shared", "off", "sets no limit"),
             ("dgt.budget", "0", "suspends every member"),
-            ("dgt.budget", "10kB/day 1GB", "very small"),
-            ("dgt.budget", "10GB/day 1kB", "very small"),
             ("dgt.budget.beta", "0", "must be followed by a member's id"),
         ] {
             assert!(slip(key, value).is_some_and(|slip| slip.contains(words)), "{key} = {value}");

@@ -4,15 +4,16 @@ use std::io::Write;
 
 use anyhow::{Result, ensure};
 use clap::Args;
-use ledger_types::{Protocol, Rule, contract, setting};
+use ledger_types::{Protocol, Rule, setting};
 use txfamilies::settings::{OPEN_PROPOSALS, check_value};
 
 use super::topology;
 use super::{admin_keys, budget, replacement, versions};
-use crate::ask::{NoDoubt, confirm, doubt, warn};
+use crate::ask::{NoDoubt, confirm_or_refuse, has_person, refuse_incomplete, warn};
 use crate::connection::client::Connection;
 use crate::connection::decodable::is_decodable_definition;
 use crate::families::Review;
+use crate::outcome::{RefusalCode, refusal};
 use crate::output::printable;
 use crate::proposals::setting_slips::slip;
 use crate::reading::block_rate::BlockTimes;
@@ -23,6 +24,16 @@ use crate::reading::voters::Voters;
 
 /// Before protocol 3, the number of open proposals from which the user is warned that they may stop governance.
 const CROWDED: usize = OPEN_PROPOSALS / 4 * 3;
+const QUESTION: &str = "Vote for it anyway?";
+
+/// What speaks against a proposal.
+struct Findings {
+    has_warned: bool,
+    /// Whether the network would store the setting, but not obey it as its author expects.
+    is_slip: bool,
+    /// A loss that the command line does not name.
+    harm: Option<&'static str>,
+}
 
 #[derive(Debug, Args)]
 pub(crate) struct VoteChecks {
@@ -40,17 +51,13 @@ impl VoteChecks {
         connection: &Connection,
         proposal: &OpenProposal,
     ) -> Result<()> {
-        if let Some(doubt) = proposal.doubt().filter(|_| !self.force) {
-            let is_code = contract::name_in(proposal.key()).is_some();
-            ensure!(
-                !is_code,
-                "nothing was sent: {doubt}. If the other member's node shows the same proposal, vote with --force to \
-                 skip this check"
-            );
-            warn(NoDoubt::Asked, doubt);
-            confirm("Vote for it anyway?")?;
+        if !self.force
+            && let Some(mismatch) = proposal.id_mismatch()
+        {
+            let message = format!("nothing was sent: {mismatch}. If it does, add --force");
+            return Err(refusal(RefusalCode::Usage, message));
         }
-        self.check(out, connection, proposal.key(), proposal.value())
+        self.check(out, connection, (proposal.key(), proposal.value()), false)
     }
 
     pub(crate) fn check_new(
@@ -70,26 +77,46 @@ impl VoteChecks {
                 None => settings[..index].contains(setting).then(|| "is given more than once".to_owned()),
             };
             if let Some(twin) = twin {
-                warn(NoDoubt::Asked, format_args!("{} = {} {twin}", printable(key), printable(value)));
-                self.ask("Propose it again?")?;
+                warn(NoDoubt::Certain, format_args!("{} = {} {twin}", printable(key), printable(value)));
+                self.prompt("Propose it again?")?;
             }
-            self.check(out, connection, key, value)?;
+            self.check(out, connection, (key, value), true)?;
         }
         Ok(())
     }
 
-    fn check(&self, out: &mut dyn Write, connection: &Connection, key: &str, value: &str) -> Result<()> {
+    fn check(
+        &self,
+        out: &mut dyn Write,
+        connection: &Connection,
+        (key, value): (&str, &str),
+        is_new: bool,
+    ) -> Result<()> {
         if let Some(change) = change_in(key, value) {
             return topology::review(out, connection, &change, self.force);
         }
         self.check_protocol(connection, key, value)?;
         // Standard output has only the result of the vote, which scripts read.
-        let has_warned = describe(&mut std::io::stderr(), connection, key, value)?;
-        if has_warned { self.ask("Vote for it anyway?") } else { Ok(()) }
+        let findings = describe(&mut std::io::stderr(), connection, key, value)?;
+        // An empty value clears a setting, and only the proposer can correct a slip.
+        let objection = if findings.is_slip && is_new && !value.is_empty() {
+            Some("the setting would not work as written")
+        } else {
+            findings.harm
+        };
+        if !self.force
+            && let Some(objection) = objection
+        {
+            let message =
+                format!("nothing was sent, because {objection}. To vote for it anyway, add --force");
+            return confirm_or_refuse(QUESTION, message);
+        }
+        if findings.has_warned { self.prompt(QUESTION) } else { Ok(()) }
     }
 
-    fn ask(&self, question: &str) -> Result<()> {
-        if self.force { Ok(()) } else { confirm(question) }
+    /// A script has named its vote, so only a person is prompted.
+    fn prompt(&self, question: &str) -> Result<()> {
+        if has_person() && !self.force { confirm_or_refuse(question, "") } else { Ok(()) }
     }
 
     /// Refuses a value of `dgt.protocol` that this build does not support. If that value were adopted, nodes running
@@ -145,7 +172,7 @@ pub(crate) fn print_notes(
     match topology::describe(out, connection, &change, true) {
         Ok(_) => {}
         Err(error) if error.is::<dgt_client::Error>() => {
-            doubt(format_args!("the change was not fully checked: {error:#}"))?;
+            refuse_incomplete(format_args!("the change was not fully checked: {error:#}"))?;
         }
         Err(error) => warn(NoDoubt::Certain, format_args!("{error:#}")),
     }
@@ -176,8 +203,8 @@ pub(crate) fn review_of(connection: &Connection, key: &str, value: &str) -> Resu
     Ok(Review { facts, ..Review::default() })
 }
 
-/// Prints what a setting changes and what speaks against it. Returns whether anything does.
-fn describe(out: &mut dyn Write, connection: &Connection, key: &str, value: &str) -> Result<bool> {
+/// Prints what a setting changes and what speaks against it.
+fn describe(out: &mut dyn Write, connection: &Connection, key: &str, value: &str) -> Result<Findings> {
     // The callers have handled every change of the committee that this version can decode.
     if key == setting::TOPOLOGY || !is_decodable_definition(key, value) {
         connection
@@ -187,18 +214,27 @@ fn describe(out: &mut dyn Write, connection: &Connection, key: &str, value: &str
     let voids = voids || replacement::describe(connection, key, value)?;
     let protocol = connection.protocol()?;
     let mut review = review_of(connection, key, value)?;
+    let mut harm = None;
+    if review.endangers_rows {
+        harm = Some("the upgrade endangers stored rows");
+    }
     // Any other value is rejected, or has no effect.
     if key == setting::PROTOCOL
         && let next = next_protocol(connection)?
         && value == next.to_string()
     {
-        // Unlike the review's warnings, this one applies to every such vote, so it must not make `--strict` refuse.
+        // Unlike the review's warnings, this one applies to every such vote, so it causes no prompt.
         warn(NoDoubt::Certain, versions::stopping_programs(next));
-        review.warnings.extend(versions::warnings(connection, next)?);
+        let (warnings, stops_validators) = versions::warnings(connection, next)?;
+        review.warnings.extend(warnings);
+        if stops_validators {
+            harm = Some("validators would stop");
+        }
     }
     review.print(out)?;
-    let slip = slip(key, value, protocol).inspect(|slip| warn(NoDoubt::Asked, slip));
-    Ok(voids || slip.is_some() || !review.warnings.is_empty())
+    let slip = slip(key, value, protocol).inspect(|slip| warn(NoDoubt::Certain, slip));
+    let is_slip = slip.is_some();
+    Ok(Findings { has_warned: voids || is_slip || !review.warnings.is_empty(), is_slip, harm })
 }
 
 /// Warns before new proposals take the last room that protocols 1 and 2 have for them.

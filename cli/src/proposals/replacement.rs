@@ -43,7 +43,7 @@ pub(super) fn describe(node: &Connection, key: &str, value: &str) -> Result<bool
     let Some(Step { id, new: Some((new, _)) }) = step_in(node, key, value) else { return Ok(false) };
     let name = name_of(node, &id);
     warn(
-        NoDoubt::Asked,
+        NoDoubt::Certain,
         format_args!(
             "whoever has the key {new} becomes {name}, and controls that member's coins, containers, users and vote. \
              Confirm that key with {name} in person, or by a channel that you trust"
@@ -59,7 +59,7 @@ fn warn_of_later_keys(node: &Connection, list: &str) -> Result<bool> {
         identity::allowed_keys(list).filter_map(|key| key.parse().ok()).filter(|key| all.is_later(key));
     let report = |key| {
         warn(
-            NoDoubt::Asked,
+            NoDoubt::Certain,
             format_args!(
                 "{key} has no effect here, because this setting lists members by their ids, and not by their later \
                  admin keys. Replace the key with its member's id {}",
@@ -117,7 +117,7 @@ pub(crate) fn warn_of_opening(node: &Connection, id: &PublicKey) -> Result<bool>
             "from now on and permanently, {who} can replace the admin key of {name}, and spend its coins"
         );
         if is_risky {
-            warn(NoDoubt::Asked, text);
+            warn(NoDoubt::Certain, text);
         } else {
             tell(format_args!("note: {text}"));
         }

@@ -7,12 +7,12 @@ use anyhow::{Result, anyhow, bail};
 use ledger_types::setting;
 use txfamilies::topology::{ChangeStep, TopologyChange};
 
-use crate::ask::{NoDoubt, confirm, warn};
+use crate::ask::{NoDoubt, confirm_or_refuse, has_person, warn};
 use crate::connection::client::Connection;
 use crate::membership::{cautions, check_addresses, evidence, read_changeable, read_membership, words};
 use crate::output::printable;
 
-/// Describes a change before the user votes to accept it, and asks if it may be a slip.
+/// Describes a change before the user votes to accept it, and prompts a person if it may be a slip.
 pub(super) fn review(
     out: &mut dyn Write,
     connection: &Connection,
@@ -20,7 +20,7 @@ pub(super) fn review(
     allow_false_evidence: bool,
 ) -> Result<()> {
     let has_warned = describe(out, connection, change, allow_false_evidence)?;
-    if has_warned { confirm("Is that what you mean?") } else { Ok(()) }
+    if has_warned && has_person() { confirm_or_refuse("Is that what you mean?", "") } else { Ok(()) }
 }
 
 /// Checks and prints a change. Returns whether it has warned of a key or of a name.
@@ -55,7 +55,7 @@ pub(super) fn describe(
     }
     let mut warnings = cautions::confusable(change, &membership.committee, &next);
     warnings.extend(cautions::retired_keys_at(connection, change));
-    warnings.iter().for_each(|warning| warn(NoDoubt::Asked, warning));
+    warnings.iter().for_each(|warning| warn(NoDoubt::Certain, warning));
     Ok(!warnings.is_empty())
 }
 

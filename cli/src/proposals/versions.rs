@@ -53,8 +53,9 @@ fn version_of(node: &NodeState, id: ValidatorId) -> Option<&str> {
     }
 }
 
-/// Warns of the validators that would or might stop if the network raised its protocol to `number`.
-pub(super) fn warnings(connection: &Connection, number: u64) -> Result<Vec<String>> {
+/// Warns of the validators that would or might stop if the network raised its protocol to `number`. Also returns whether
+/// one is known to stop.
+pub(super) fn warnings(connection: &Connection, number: u64) -> Result<(Vec<String>, bool)> {
     let committee = read_membership(connection)?.committee;
     let node = connection.node_state()?;
     let (mut able, mut old, mut unknown) = (Vec::new(), Vec::new(), Vec::new());
@@ -85,7 +86,7 @@ pub(super) fn warnings(connection: &Connection, number: u64) -> Result<Vec<Strin
                 .to_owned(),
         );
     }
-    Ok(warnings)
+    Ok((warnings, !old.is_empty()))
 }
 
 #[cfg(test)]

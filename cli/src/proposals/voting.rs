@@ -76,7 +76,6 @@ impl Voting {
         check_room(connection, &voters, settings.len())?;
         // The nonce makes the proposal's id unique. Without it, a rejected value could not be proposed again.
         let proposer = id_of(connection, &signer)?.to_string();
-        settings.iter().try_for_each(|(key, value)| budget::check_voter(&proposer, key, value))?;
         let nonces = settings
             .iter()
             .map(|_| Ok(proposer_nonce(&proposer, &dgt_client::new_nonce()?)))
@@ -148,9 +147,6 @@ impl Voting {
         // The ledger would reject the repeat, but the first vote counts.
         if proposal.has_voted(&public, accept) {
             return print_earlier_vote(out, proposal, accept, &voters);
-        }
-        if accept {
-            budget::check_voter(&public, proposal.key(), proposal.value())?;
         }
         if proposal.has_voted(&public, !accept) {
             require_changed_votes(connection, "this key has already voted, and changing a vote", &voters)?;

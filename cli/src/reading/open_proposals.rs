@@ -29,7 +29,7 @@ impl OpenProposal {
 
     /// Why the key and the value cannot be trusted. A vote names only the id, which is their hash, so a node that showed
     /// others could get a vote for any proposal.
-    pub(crate) fn doubt(&self) -> Option<String> {
+    pub(crate) fn id_mismatch(&self) -> Option<String> {
         let nonce = self.0.proposal.as_ref().map_or("", |proposal| &proposal.nonce);
         (self.id() != proposal_id(self.key(), self.value(), nonce)).then(|| {
             format!(
@@ -45,7 +45,7 @@ impl OpenProposal {
     pub(crate) fn is_of(&self, key: &str, value: &str) -> bool {
         let is_same_change =
             || change_in(key, value).is_some_and(|it| change_in(key, self.value()) == Some(it));
-        self.key() == key && (self.value() == value || is_same_change()) && self.doubt().is_none()
+        self.key() == key && (self.value() == value || is_same_change()) && self.id_mismatch().is_none()
     }
 
     pub(crate) fn vote_command(&self, connection: &Connection) -> String {

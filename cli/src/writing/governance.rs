@@ -7,7 +7,7 @@ use serde::Deserialize;
 use serde::de::IgnoredAny;
 use txfamilies::{BatchSigner as _, UnsignedTransaction};
 
-use crate::ask::{NoDoubt, doubt, warn};
+use crate::ask::{NoDoubt, warn};
 use crate::connection::client::Connection;
 use crate::connection::signing_network::check_network;
 use dgt::home::signing_key::SigningKey;
@@ -49,10 +49,5 @@ fn was_rolled_back(connection: &Connection) -> Result<bool> {
         rollbacks: Vec<IgnoredAny>,
     }
 
-    match connection.data::<Network>("/network", &[]) {
-        Ok(network) => Ok(!network.rollbacks.is_empty()),
-        Err(error) => {
-            doubt(format_args!("cannot tell whether this network is a trial copy: {error:#}")).map(|()| false)
-        }
-    }
+    Ok(!connection.data::<Network>("/network", &[])?.rollbacks.is_empty())
 }

@@ -71,5 +71,6 @@ fn the_usage_of_a_past_day_is_final_without_a_later_block() {
     let coverage = &network.client(0).get(&format!("/usage?to={last_day}"))["data"]["coverage"];
     let newest_ms: u64 = coverage["time_ms"].as_str().unwrap().parse().unwrap();
     assert!(newest_ms <= now_ms() && coverage["is_period_over"] == true, "{coverage}");
-    user.refused(&format!("dgt --strict member usage --to {day_to_come}"), "the sums are not final");
+    let running = user.ok(&format!("dgt member usage --to {day_to_come} 2>&1"));
+    assert!(running.contains("note: the period has not ended"), "{running}");
 }

@@ -76,7 +76,6 @@ fn members_vote_on_a_budget_by_name_and_a_new_name_changes_nothing() {
     let words = format!("the suspension of the member {id:.16} (gamma)");
     assert_says(&user.ok("dgt proposal list"), &words);
     let vote = format!("{} {AS_BETA}", suggested(&proposed, "dgt proposal vote"));
-    user.refused(&format!("{vote} --strict"), "suspends your own member");
     assert_says(&user.ok(&vote), &format!("applied {words}"));
     assert_says(&user.ok("dgt settings list"), &format!("dgt.budget.{id}: 0 ({words})"));
     assert_eq!(row_of(&user, "dgt member budget", "gamma")["state"], "suspended");
@@ -91,26 +90,24 @@ fn members_vote_on_a_budget_by_name_and_a_new_name_changes_nothing() {
 }
 
 #[test]
-fn a_budget_that_is_probably_a_mistake_is_refused_by_strict() {
+fn a_budget_that_is_probably_a_mistake_is_refused() {
     let (_node, user) = two_members("1");
     for (words, cause) in [
         ("member budget set beta 10GB", "needs a period"),
-        ("member budget set beta 10kB/day", "very small"),
         ("member budget set --default 0", "suspends every member"),
         ("member budget set 10GB/day", "required"),
-        ("member budget suspend alpha", "suspends your own member"),
         ("member budget suspend betta", "no member is called"),
         ("proposal create dgt.budget=10GB", "sets no limit"),
         ("proposal create dgt.budget.beta=0", "a member's id"),
         ("proposal create dgt.budgets=1GB/day", "did you mean dgt.budget?"),
     ] {
-        let ran = user.run(&format!("dgt --strict {words} {AS_ALPHA}"));
+        let ran = user.run(&format!("dgt {words} {AS_ALPHA}"));
         assert_ne!(ran.code, Some(0), "{ran:?}");
         assert_says(&ran.stderr, cause);
     }
     assert_eq!(user.ok("dgt settings list --filter dgt.budget"), "");
-    user.ok(&format!("dgt proposal create dgt.budget=10GB {AS_ALPHA}"));
-    user.refused("dgt --strict member budget", "sets no limit");
+    user.ok(&format!("dgt proposal create dgt.budget=10GB --force {AS_ALPHA}"));
+    assert_says(&user.ok("dgt member budget 2>&1"), "sets no limit");
 }
 
 #[test]
@@ -120,10 +117,7 @@ fn a_new_network_has_a_budget_only_on_request() {
     assert!(!user.read("plain.toml").contains("budget"));
     user.ok("dgt genesis new --member alpha.pub --budget '10 GB/day'");
     assert_says(&user.ok("dgt genesis show network.toml"), "budget      10GB/day 1GB for each member");
-    user.refused(
-        "dgt --strict genesis new --member alpha.pub --budget 0 --out none.toml",
-        "suspends every member",
-    );
+    user.refused("dgt genesis new --member alpha.pub --budget 0 --out none.toml", "suspends every member");
     user.ok("dgt testnet create --nodes 1 --budget 1GB/day --out net");
     assert_says(&user.ok("dgt genesis show net/network.toml"), "1GB/day 100MB");
 }
@@ -150,7 +144,7 @@ fn usage_has_exact_sums_and_marks_a_period_that_has_not_ended() {
 }
 
 #[test]
-fn a_report_with_a_gap_is_doubted_and_a_missing_one_is_an_error() {
+fn a_report_with_a_gap_and_a_missing_one_are_errors() {
     let (node, user) = two_members("1");
     let mut report = node.client().get("/usage");
     let day = report["data"]["to"].clone();
@@ -167,8 +161,8 @@ fn a_report_with_a_gap_is_doubted_and_a_missing_one_is_an_error() {
         )
     };
     let partial = serving(response_with("200 OK", report.to_string()));
-    user.refused(&format!("dgt --strict member usage --url {partial}"), "has not counted some blocks");
-    let csv = user.ok(&format!("dgt member usage -F csv --url {partial}"));
+    user.refused(&format!("dgt member usage --url {partial}"), "has not counted some blocks");
+    let csv = user.ok(&format!("dgt member usage -F csv --strict=false --url {partial}"));
     assert!(csv.contains(",'=1+1,") && csv.lines().skip(1).all(|line| line.ends_with(",partial")), "{csv}");
     let missing = serving(response_with("404 Not Found", ""));
     user.refused(&format!("dgt member usage --url {missing}"), "not found");

@@ -141,7 +141,7 @@ fn settings_of_sawtooth_that_have_no_effect_are_reported() {
     let propose = |setting: &str| node.user().ok(&format!("dgt proposal create {setting} --home c1/dgt1"));
     let api = url.replace("http://", "--api ");
     for key in ["sawtooth.validator.batch_injectors", "sawtooth.validator.block_validation_rules"] {
-        propose(&format!("{key}=other"));
+        propose(&format!("{key}=other --force"));
         let found = doctor(&home, &api);
         let finding = found.only("families", "warning", &[key, "has no effect"]);
         assert!(finding.fix.contains(&format!("`dgt proposal create {key}=`")), "{finding:?}");
@@ -165,9 +165,9 @@ fn a_routing_that_an_earlier_protocol_did_not_check_is_reported() {
         let found = doctor(&home, &url.replace("http://", "--api "));
         found.findings.iter().any(|it| it.fix.contains("dgt proposal create dgt.consensus.routing="))
     };
-    assert!(propose("dgt.consensus.routing=relay").contains("until the members vote for protocol 3"));
+    assert!(propose("dgt.consensus.routing=relay --force").contains("until the members vote for protocol 3"));
     assert!(!is_reported());
-    propose("dgt.consensus.routing=Direct");
+    propose("dgt.consensus.routing=Direct --force");
     propose("dgt.protocol=3");
     assert!(is_reported());
     propose("dgt.consensus.routing=direct");
@@ -183,7 +183,9 @@ fn a_closed_network_needs_a_readable_budget() {
     assert_eq!(without.code, 0);
     let propose = |value: &str| {
         let setting = format!("'dgt.budget={value}'");
-        network.user().ok(&format!("dgt proposal create {setting} --key net/keys/admin.priv --wait 60"));
+        network
+            .user()
+            .ok(&format!("dgt proposal create {setting} --force --key net/keys/admin.priv --wait 60"));
     };
     propose("plenty");
     found("").one("budgets", "warning", &["dgt.budget has no effect"]);

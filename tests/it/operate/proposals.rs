@@ -40,13 +40,14 @@ fn governed(home: &Home, keys: &[&str], threshold: &str) -> Node {
 }
 
 #[test]
-fn a_mistyped_key_is_applied_with_a_warning() {
+fn a_mistyped_key_is_applied_only_with_force() {
     let node = Home::new().start();
+    assert_says(&proposal(&node, "create dgt.colour=red").failed(2), "add --force");
+    assert_eq!(setting(&node, "dgt.colour"), None);
     let warnings = |setting| {
-        let ran = proposal(&node, &format!("create '{setting}'"));
+        let ran = proposal(&node, &format!("create '{setting}' --force"));
         assert!(ran.code == Some(0) && ran.stdout.starts_with("applied "), "{ran:?}");
         ran.stderr
-            .replace("note: continuing without the prompt \"Vote for it anyway?\"; with --strict, dgt would stop here\n", "")
     };
     assert_eq!(
         warnings("dgt.consensus.delta_max=5000"),
@@ -202,7 +203,7 @@ fn a_network_with_protocol_2_is_told_what_needs_protocol_3() {
     let node = governed_under("2", &home, &keys.each_ref().map(String::as_str), "2");
     let id_in = |said: String| said.split_whitespace().rev().nth(1).unwrap().to_owned();
     for (setting, reason) in NEW_CHECKS {
-        let ran = by(&node, "a", &format!("create {setting}"));
+        let ran = by(&node, "a", &format!("create {setting} --force"));
         assert!(ran.stderr.contains(reason) && ran.stderr.contains("protocol 2 does not check"), "{ran:?}");
         ran.ok();
     }
@@ -380,12 +381,12 @@ fn show_has_the_notes_of_a_vote() {
             format!("vote key {vote_key}"),
         ),
     ] {
-        let created = by(&node, "one", &format!("create '{setting}'"));
+        let created = by(&node, "one", &format!("create '{setting}' --force"));
         assert_eq!(created.code, Some(0), "{created:?}");
         let id = suggested(&created.stdout, "dgt proposal vote").split(' ').nth(3).unwrap();
         let shown = proposal(&node, &format!("show {id}"));
         assert_says(&format!("{}{}", shown.stdout, shown.stderr), &words);
-        assert_eq!(shown.stderr, created.stderr.split("note: continuing without the prompt").next().unwrap());
+        assert_eq!(shown.stderr, created.stderr);
         assert_says(&shown.ok(), created.stdout.split("proposed ").next().unwrap());
     }
 }

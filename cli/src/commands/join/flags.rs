@@ -30,6 +30,9 @@ pub(crate) struct Join {
     /// --block.
     #[arg(long, requires = "block")]
     pub(super) snapshot: bool,
+    /// Join with a vote key that an earlier committee has retired, as when a removed node returns.
+    #[arg(long)]
+    pub(super) allow_retired_key: bool,
     /// The validator's name. If a validator with this name exists, this machine replaces it.
     #[arg(long)]
     pub(super) name: String,

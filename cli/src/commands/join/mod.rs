@@ -14,7 +14,7 @@ use txfamilies::topology::TopologyChange;
 pub(super) use self::flags::Join;
 use self::folder::MachineKeys;
 use self::snapshot::Beginning;
-use crate::ask::{NoDoubt, confirm, warn};
+use crate::ask::confirm_or_refuse;
 use crate::connection::client::Connection;
 use crate::connection::credentials::warn_of_lost_login;
 use crate::joining::{NewValidator, ServedNetwork};
@@ -40,9 +40,13 @@ impl Join {
         let change = self.change(&network.committee, &keys)?;
         change.iter().try_for_each(|change| check_addresses(&connection, change))?;
         let retired = |change| cautions::retired_keys(&network.anchor, change, cautions::NEWER_KEYS);
-        for warning in change.iter().flat_map(retired) {
-            warn(NoDoubt::Asked, warning);
-            confirm("Join with the retired key?")?;
+        if !self.allow_retired_key
+            && let Some(warning) = change.iter().flat_map(retired).next()
+        {
+            confirm_or_refuse(
+                &format!("{warning}\nJoin with the retired key?"),
+                format_args!("{warning}. To join with the retired key, add --allow-retired-key"),
+            )?;
         }
         let beginning = Beginning::choose(&home, &self, &network)?;
         folder::write(&home, &self, &network, &keys, change.as_ref())?;

@@ -10,7 +10,7 @@ use ledger_types::user::{ROLES, UserRecord, check_role};
 use ledger_types::{Protocol, PublicKey, Rule};
 use txfamilies::user::{self, Payload, Terms, Verb};
 
-use crate::ask::{confirm, tell};
+use crate::ask::{confirm_or_refuse, has_person, tell};
 use crate::connection::client::{Connection, UrlFlag};
 use crate::connection::settings::require_rule;
 use crate::families::unpermitted;
@@ -183,13 +183,16 @@ impl Admin {
         }
     }
 
-    /// Shows the planned terms, and asks a person at a terminal.
-    pub(super) fn confirm(&self, question: &str) -> Result<()> {
+    /// Shows the planned terms, and prompts a person at a terminal.
+    pub(super) fn review_terms(&self) -> Result<()> {
         self.plan
             .changes
             .iter()
             .for_each(|(_, record)| tell(format_args!("note: {}/{}", self.name, Terms::from(record))));
-        if self.plan.changes.is_empty() { Ok(()) } else { confirm(question) }
+        if has_person() && !self.plan.changes.is_empty() {
+            confirm_or_refuse("Enrol them like this?", "")?;
+        }
+        Ok(())
     }
 
     /// Commits the planned changes, and prints a line for each.

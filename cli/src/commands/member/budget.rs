@@ -9,7 +9,7 @@ use ledger_types::budget::{Budget, DEFAULT_KEY, key_of};
 use serde_json::Value;
 
 use super::report::{self, column};
-use crate::ask::{doubt, tell};
+use crate::ask::{NoDoubt, tell, warn};
 use crate::connection::client::{Connection, UrlFlag};
 use crate::connection::settings::read_setting;
 use crate::local::local_node::HomeFlag;
@@ -202,11 +202,15 @@ impl Budgets {
     }
 }
 
-/// The budget in a setting. A value that nodes ignore raises a doubt, since its author expects a limit.
+/// The budget in a setting. A value that nodes ignore gets a warning, since its author expects a limit.
 fn stored(node: &Connection, key: &str) -> Result<Option<Budget>> {
     let value = read_setting(node, key)?.unwrap_or_default();
     let budget = Budget::read(Some(&value));
-    budget::slip(key, &value).filter(|_| budget.is_none()).map_or(Ok(()), doubt)?;
+    if budget.is_none()
+        && let Some(slip) = budget::slip(key, &value)
+    {
+        warn(NoDoubt::Certain, slip);
+    }
     Ok(budget)
 }
 

@@ -13,7 +13,8 @@ use ledger_types::{NetworkId, PublicKey};
 use txfamilies::user::Terms;
 
 use super::admin::{Admin, AdminFlags, TermFlags, label};
-use crate::ask::{NoDoubt, confirm, tell, warn};
+use crate::ask::tell;
+use crate::outcome::{RefusalCode, refusal};
 use crate::parties::holders::member_key;
 use crate::parties::users;
 use dgt::home::keys::read_private;
@@ -67,12 +68,12 @@ impl EnrolUsers {
         admin.check_four_eyes(self.terms.sole_approval).context("nothing was sent")?;
         if from.is_some() {
             // Whoever had the old key last has chosen these terms.
-            admin.confirm("Enrol them like this?")?;
+            admin.review_terms()?;
         }
         admin.commit(out)
     }
 
-    /// Of several requests by one key, the last counts. Scripts may rely on that, so two labels are only a warning.
+    /// Of several requests by one key, the last counts. They must have the same label.
     fn applicants(&self) -> Result<BTreeMap<PublicKey, (&Path, Applicant)>> {
         let mut applicants = BTreeMap::new();
         for file in &self.files {
@@ -82,13 +83,10 @@ impl EnrolUsers {
                     applicants.insert(key, (file.as_path(), applicant)).filter(|(_, it)| it.label() != label)
                 {
                     let earlier = earlier.label();
-                    warn(
-                        NoDoubt::Asked,
-                        format_args!(
-                            "{earlier} and {label} have the same key, so only {label} is enrolled. Each user needs a key of its own"
-                        ),
+                    let message = format!(
+                        "nothing was sent: {earlier} and {label} have the same key. Each user needs a key of its own"
                     );
-                    confirm("Go on?")?;
+                    return Err(refusal(RefusalCode::Usage, message));
                 }
             }
         }

@@ -13,7 +13,7 @@ use ledger_types::topology::NetKey;
 use txfamilies::BatchSigner as _;
 use txfamilies::member::{self, MemberRecord};
 
-use crate::ask::{NoDoubt, confirm, tell, warn};
+use crate::ask::{NoDoubt, confirm_or_refuse, has_person, tell, warn};
 use crate::connection::client::Connection;
 use crate::connection::pages::{Window, read_values};
 use crate::connection::signing_network::check_network;
@@ -81,13 +81,15 @@ impl SetMember {
         let dropped = names(old.iter().flat_map(|old| old.nodes.difference(&record.nodes)), &validators);
         if !dropped.is_empty() {
             warn(
-                NoDoubt::Asked,
+                NoDoubt::Certain,
                 format_args!(
                     "these nodes will no longer receive the member's private values: {}",
                     printable(&dropped)
                 ),
             );
-            confirm("Go on?")?;
+            if has_person() {
+                confirm_or_refuse("Go on?", "")?;
+            }
         }
         let nonce = nonce::naming(node.network_id()?, dgt_client::new_nonce()?);
         let batch = key.sign_round(&[record.transaction().with_nonce(nonce)], 1)?;
@@ -185,18 +187,15 @@ fn check_not_taken(node: &Connection, old: Option<&MemberRecord>, new: &MemberRe
             lookalike = Some(other.name.clone());
         }
     }
-    if let Some(other) = lookalike {
-        warn(
-            NoDoubt::Asked,
-            format_args!(
-                "{} is too similar to the name of the member {other}, so this member will appear as a key. Choose \
-                 another name; see docs/reference/families.md, Members",
-                new.name
-            ),
-        );
-        confirm("Go on?")?;
-    }
-    Ok(())
+    let Some(other) = lookalike else { return Ok(()) };
+    let effect = format!(
+        "{} is too similar to the name of the member {other}, so this member will appear as a key",
+        new.name
+    );
+    confirm_or_refuse(
+        &format!("{effect}. Go on?"),
+        format_args!("nothing was sent: {effect}. Choose another name, or add --force"),
+    )
 }
 
 /// The names of the validators.

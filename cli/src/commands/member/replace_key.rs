@@ -10,7 +10,7 @@ use ledger_types::admin_keys::{Step, consent, consent_to_vote};
 use ledger_types::{PublicKey, Rule, setting};
 use txfamilies::BatchSigner as _;
 
-use crate::ask::{confirm, tell};
+use crate::ask::{confirm_or_refuse, has_person, tell};
 use crate::connection::client::{Connection, UrlFlag};
 use crate::connection::settings::require_rule;
 use crate::local::local_node::HomeFlag;
@@ -138,8 +138,9 @@ impl ReplaceKey {
     }
 
     fn take(&self, out: &mut dyn Write, node: &Connection, step: Step) -> Result<Report> {
-        if warn_of_opening(node, &step.id)? {
-            confirm("Go on?")?;
+        // Nothing may keep a script from revoking a key.
+        if warn_of_opening(node, &step.id)? && has_person() {
+            confirm_or_refuse("Go on?", "")?;
         }
         self.how.create_or_accept(out, node, setting::ADMIN_KEYS.to_owned(), step.to_string())
     }

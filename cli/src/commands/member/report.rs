@@ -4,7 +4,7 @@ use anyhow::Result;
 use dgt_client::Client;
 use dgt_client::api::{PayerUsage, Usage};
 
-use crate::ask::doubt;
+use crate::ask::refuse_incomplete;
 use crate::connection::client::Connection;
 use crate::output::{Cell, Column};
 
@@ -16,7 +16,7 @@ pub(super) const fn column(key: &'static str, heading: &'static str) -> Column {
 pub(super) fn read(node: &Connection, from: Option<&str>, to: Option<&str>) -> Result<Usage> {
     let usage = node.ask(|client| client.usage(from, to))?;
     if node.ask(Client::ready).is_err() {
-        doubt("the node is not ready, so it may be missing the newest blocks")?;
+        refuse_incomplete("the node is not ready, so it may be missing the newest blocks")?;
     }
     Ok(usage)
 }

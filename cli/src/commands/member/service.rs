@@ -7,7 +7,7 @@ use anyhow::Result;
 use dgt_client::api::{Usage, ValidatorService};
 
 use super::report::{column, duration, share};
-use crate::ask::{doubt, tell};
+use crate::ask::tell;
 use crate::output::{Cell, Column, Format, List, Row, printable};
 
 const TABLE: &[Column] = &[
@@ -34,10 +34,10 @@ const EXACT: &[Column] = &[
 pub(super) fn print(out: &mut dyn Write, usage: &Usage, is_daily: bool, format: Format) -> Result<()> {
     let period = printable(&format!("from {} to {} (UTC)", usage.from, usage.to));
     if usage.validators.is_empty() {
-        doubt(format_args!(
-            "this node has no record of the validators {period}; only a running validator keeps one. Query another \
+        tell(format_args!(
+            "note: this node has no record of the validators {period}; only a running validator keeps one. Query another \
              node with --url"
-        ))?;
+        ));
     }
     let mut sums = BTreeMap::<([&str; 2], &str), ValidatorService>::new();
     for record in &usage.validators {

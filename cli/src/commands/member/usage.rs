@@ -13,11 +13,11 @@ use txfamilies::container::timestamp;
 
 use super::report::{self, column, share, size};
 use super::service;
-use crate::ask::{doubt, tell};
+use crate::ask::{NoDoubt, refuse_incomplete, tell, warn};
 use crate::connection::client::Connection;
 use crate::output::{Cell, Column, Format, List, ListStyle, Row, printable};
 use crate::parties::{names, users};
-use dgt::clock::utc;
+use dgt::clock::{utc, wall_ms};
 
 const BY_DAY: &[Column] = &[
     column("day", "DAY"),
@@ -202,16 +202,20 @@ fn keep_payer(node: &Connection, usage: &mut Usage, text: &str) -> Result<()> {
     Ok(())
 }
 
-/// Raises a doubt if more blocks may fall into the period.
+/// Fails if the period has ended, but more blocks may still fall into it.
 fn check_ended(usage: &Usage) -> Result<()> {
     let UsageCoverage { height, is_period_over, time_ms, .. } = &usage.coverage;
     if *is_period_over {
         return Ok(());
     }
-    doubt(format_args!(
-        "the period has not ended, or the node cannot confirm that yet, so the sums are not final. They cover the \
-         blocks up to {}, of {}. Retry 15 minutes after {} has ended in UTC, while a quorum of validators is running; \
-         see docs/reference/usage.md",
+    if usage.to[..] >= utc(wall_ms())[.."YYYY-MM-DD".len()] {
+        tell("note: the period has not ended, so the sums are not final");
+        return Ok(());
+    }
+    refuse_incomplete(format_args!(
+        "the node cannot confirm yet that the period has ended, so the sums are not final. They cover the blocks up \
+         to {}, of {}. Retry 15 minutes after {} has ended in UTC, while a quorum of validators is running; see \
+         docs/reference/usage.md",
         height.0,
         utc(time_ms.0),
         printable(&usage.to)
@@ -236,7 +240,7 @@ impl Whole {
     }
 }
 
-/// Raises a doubt if the node's sums omit some of the period's cost.
+/// Fails if the node's sums omit some of the period's cost.
 fn check_coverage(usage: &Usage) -> Result<()> {
     let UsageCoverage { gaps, is_complete, is_counting, unmeasured_batches, .. } = &usage.coverage;
     if *is_complete {
@@ -259,7 +263,13 @@ fn check_coverage(usage: &Usage) -> Result<()> {
             unmeasured_batches.0
         ),
     };
-    doubt(format_args!("{}; see docs/reference/usage.md", printable(&omitted)))
+    let problem = format!("{}; see docs/reference/usage.md", printable(&omitted));
+    // Any validator that has briefly lagged has unmeasured batches, and nobody bills a period that is still running.
+    if gaps.is_empty() && !usage.coverage.is_period_over {
+        warn(NoDoubt::Certain, problem);
+        return Ok(());
+    }
+    refuse_incomplete(problem)
 }
 
 /// Whether the sums of the days from `first` to `last` are `final`, may still grow, or omit some cost.

@@ -9,7 +9,7 @@ use dgt_client::Client;
 use ledger_types::user::{Lapse, UserRecord};
 use serde_json::Value;
 
-use crate::ask::{NoDoubt, doubt, warn};
+use crate::ask::{NoDoubt, refuse_incomplete, warn};
 use crate::connection::client::Connection;
 use crate::output::{Cell, Column, Format, List, ListStyle, Row};
 use crate::parties::names::{self, Names};
@@ -48,7 +48,7 @@ impl ListUsers {
         let is_wanted =
             |it: &UserRecord| member.is_none_or(|key| key == it.member) && (self.all || !it.removed);
         if node.ask(Client::ready).is_err() {
-            doubt("the node is not ready, so it may not know the newest changes")?;
+            refuse_incomplete("the node is not ready, so it may not know the newest changes")?;
         }
         let mut records = Vec::new();
         users::scan(node, u64::MAX, |record| records.extend(Some(record).filter(is_wanted)))?;

@@ -5,7 +5,7 @@ use std::io::Write;
 use anyhow::Result;
 use ledger_types::proto::families::setting_vote::Vote;
 
-use crate::ask::doubt;
+use crate::ask::{NoDoubt, warn};
 use crate::connection::client::Connection;
 use crate::families::print_facts;
 use crate::membership::words;
@@ -42,7 +42,7 @@ pub(super) fn run(
     let voters = Voters::read(connection)?;
     let mut open = open_proposals::read(connection)?;
     open.retain(|proposal| proposal.key().starts_with(filter));
-    open.iter().try_for_each(check_id)?;
+    open.iter().for_each(check_id);
     let is_narrow = style.format == Format::Default && terminal_width().is_some();
     let width = match style.format {
         _ if is_narrow => NARROW,
@@ -76,7 +76,7 @@ pub(super) fn run(
 
 pub(super) fn show(out: &mut dyn Write, connection: &Connection, id: &str) -> Result<()> {
     let proposal = open_proposals::find(connection, id)?;
-    check_id(&proposal)?;
+    check_id(&proposal);
     let (key, value) = (proposal.key(), proposal.value());
     let mut facts = vec![
         ("proposal", proposal.id().to_owned()),
@@ -92,8 +92,10 @@ pub(super) fn show(out: &mut dyn Write, connection: &Connection, id: &str) -> Re
     print_notes(out, connection, key, value)
 }
 
-fn check_id(proposal: &OpenProposal) -> Result<()> {
-    proposal.doubt().map_or(Ok(()), doubt)
+fn check_id(proposal: &OpenProposal) {
+    if let Some(mismatch) = proposal.id_mismatch() {
+        warn(NoDoubt::Certain, mismatch);
+    }
 }
 
 fn row(connection: &Connection, proposal: &OpenProposal, names: &Names, needed: u64, format: Format) -> Row {

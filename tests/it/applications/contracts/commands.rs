@@ -269,7 +269,7 @@ fn two_members_review_an_upgrade_and_vote_with_the_same_commands() {
     node.client().commit(&txfamilies::sign_batch(proposer.secret().unwrap(), &[removal]));
     let id = sha256(&[&payload.data]);
     assert_shows(&user.run("dgt proposal list").stderr, &["is not the hash"]);
-    assert_shows(&by("b", &format!("proposal vote {id} accept")).failed(1), &["is not the hash"]);
+    assert_shows(&by("b", &format!("proposal vote {id} accept")).failed(2), &["is not the hash"]);
     assert_shows(&by("b", "contract remove tally --for-approval").ok(), &["proposed ", "1 of 2"]);
     assert_shows(&by("b", &format!("proposal vote {id} accept --force")).ok(), &["applied "]);
     by("a", "contract deploy 1.wasm --name later --for-approval").ok();

@@ -47,7 +47,8 @@ fn deploy_despite(user: &User, arguments: &str, warnings: &[&str]) {
         let declined = user.at_terminal(&command, "n\n");
         assert_says_all(&declined.stdout, warnings);
         assert_says_all(&declined.stdout, &["anyway? [y/N]", "cancelled"]);
-        assert_says_all(&user.ok(&format!("{command} 2>&1")), warnings);
+        let consent = if command.starts_with("dgt proposal") { "--force" } else { "" };
+        assert_says_all(&user.ok(&format!("{command} {consent} 2>&1")), warnings);
     }
 }
 

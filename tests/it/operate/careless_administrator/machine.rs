@@ -304,7 +304,9 @@ impl Machine {
         let status = source.status();
         let (url, id) = (source.url(), status["network_id"].as_str().unwrap());
         let ports = format!("--address 127.0.0.1:{} --api 127.0.0.1:{}", self.port, self.port + 1);
-        let printed = self.dgt(&format!("join {url} --network-id {id} --name {} {ports}", self.name)).ok();
+        let printed = self
+            .dgt(&format!("join {url} --network-id {id} --name {} {ports} --allow-retired-key", self.name))
+            .ok();
         if let Some(install) = printed.lines().find(|line| line.trim().starts_with("dgt snapshot install")) {
             self.run(&install.replace("BLOCK", &source.head().id)).ok();
             self.forget_data();

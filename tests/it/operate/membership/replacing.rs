@@ -90,7 +90,8 @@ mod long {
             );
             ran.stdout
         };
-        let joined = warned(&stale.join);
+        user.refused(&stale.join, "add --allow-retired-key");
+        let joined = user.ok(&format!("{} --allow-retired-key", stale.join));
         let replace = suggested(&joined, "dgt topology replace c1-3");
         let proposed = warned(&format!("{replace} --for-approval {ADMIN}"));
         let url = network.client(0).url().to_owned();

@@ -56,10 +56,8 @@ fn a_member_keeps_its_name_when_another_imitates_it() {
 
     user.ok(&format!("dgt member set beta --no-nodes {BETA}"));
     user.refused(&format!("dgt member set ALPHA --no-nodes {BETA}"), "already recorded that name");
-    user.refused(
-        &format!("dgt member set al-pha --no-nodes --strict {BETA}"),
-        "too similar to the name of the member alpha",
-    );
+    let similar = user.run(&format!("dgt member set al-pha --no-nodes {BETA}"));
+    assert_says(&similar.failed(2), "too similar to the name of the member alpha");
 }
 
 #[test]

@@ -8,11 +8,9 @@ use super::common::{ALPHA, closed};
 #[test]
 fn both_labels_of_one_key_are_named() {
     let (_network, user) = closed(1);
-    let printed = user.ok(&format!(
-        "for it in ann bob; do dgt member request alpha $it > $it.request; done 2> /dev/null
-         dgt member enrol ann.request bob.request {ALPHA} 2>&1"
-    ));
-    assert_says_all(&printed, &["warning: ann and bob have the same key", "enrolled alpha/bob"]);
+    user.ok("for it in ann bob; do dgt member request alpha $it > $it.request; done");
+    let enrolment = user.run(&format!("dgt member enrol ann.request bob.request {ALPHA}"));
+    assert_says_all(&enrolment.failed(2), &["nothing was sent", "ann and bob have the same key"]);
 }
 
 #[test]

@@ -94,7 +94,7 @@ fn released_budgets_and_usage_still_count() {
         let sums = |report: &str| -> Vec<String> {
             report.lines().map(|line| line.rsplit_once(',').unwrap().0.to_owned()).collect()
         };
-        let usage = user.ok("dgt member usage --month 2024-06 -F csv");
+        let usage = user.ok("dgt member usage --month 2024-06 -F csv --strict=false");
         assert_eq!(sums(&usage), sums(&sample.text("expected/usage.csv")));
     });
 }

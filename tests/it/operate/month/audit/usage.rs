@@ -30,7 +30,7 @@ fn number(row: &Value, field: &str) -> u64 {
 fn check_report(player: &Player, node: Company, first: Date, last: Date) {
     let (user, model) = (player.site.user(node), &player.model);
     let report = |flags: &str| {
-        let rows = user.json(&format!("dgt member usage --from {first} --to {last} {flags}"));
+        let rows = user.json(&format!("dgt member usage --from {first} --to {last} --strict=false {flags}"));
         rows.as_array().unwrap().clone()
     };
     let members = COMPANIES.map(|company| (user.read(&format!("{}/admin.pub", company.name())), company));
