@@ -800,7 +800,8 @@ export type RunPayment = Omit<Execution, 'order'>;
 // Proofs
 
 /** The values that identify a network, as printed by `dgt genesis show`. */
-export type Trust = { network: string; committee: string; genesis: string };
+/** `acceptUnvoted` is the network id after a relaunch, which you have confirmed with the members. */
+export type Trust = { network: string; committee: string; genesis: string; acceptUnvoted?: string };
 export type Topology = {
   clusters: { name: string; validators: { delegate: boolean; name: string; net_key: string; vote_key: string }[] }[];
   quorum?: 'nodes';
@@ -855,7 +856,7 @@ export type Unvoted = { height: bigint; id: string; validators: string[] };
 export interface Claim {
   header: Header;
   signers: string[];
-  /** What the proof relies on although nobody voted for it. If this is not empty, confirm it with the members. */
+  /** What the proof relies on although nobody voted for it. It must be covered by `acceptUnvoted`. */
   unvoted: Unvoted[];
   values?: StateValue[];
   events?: ProvenEvent[];
@@ -864,4 +865,7 @@ export interface Claim {
   transactionId?: string;
   transaction?: ProvenTransaction;
 }
-export type Verdict = { result: 'proven' | 'consistent'; claim: Claim } | { result: 'invalid'; reason: string };
+/** `recorded` means that an order is final, but is only an approval, or comes without its receipt. */
+export type Verdict =
+  | { result: 'proven' | 'recorded' | 'consistent'; claim: Claim }
+  | { result: 'invalid'; reason: string };

@@ -6,10 +6,9 @@ url=$1 transaction=$2 network=$3
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT
 
-# Verify that the transaction is in a final block, and show its contents.
 curl -sSf "$url/transactions/$transaction/proof" -o "$folder/transaction.json"
-dgt verify-proof "$folder/transaction.json" --network "$network"
-
-# Verify the transaction's receipt, which lists the state changes.
 curl -sSf "$url/receipts/$transaction/proof" -o "$folder/receipt.json"
-dgt verify-proof "$folder/receipt.json" --network "$network"
+
+# Only the receipt shows whether the transaction has paid, or was a mere approval. So verify both together.
+jq -s '{data: .[0].data, receipt: .[1].data}' "$folder/transaction.json" "$folder/receipt.json" > "$folder/proof.json"
+dgt verify-proof "$folder/proof.json" --network "$network"

@@ -78,6 +78,7 @@ impl Gateway {
             readiness: Readiness::watch(settings, &metrics, &on_panic)?,
             metrics,
             anchor,
+            accept_unvoted: settings.accept_unvoted.as_ref().map(|id| id.0),
             checker,
         });
         let audit = GatewayAudit(AuditLog { node: format!("gateway {}", listener.local_addr()?), lines });

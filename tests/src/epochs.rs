@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use data_encoding::HEXLOWER;
+use dgt_client::proof::Anchor;
 use ledger_types::signature::Curve;
 use ledger_types::{BlockHeader, PrivateKey, VoteKey, nonce};
 use serde_json::{Value, json};
@@ -63,6 +64,12 @@ pub fn boundary(client: &Client, epoch: u64) -> BlockHeader {
 
 pub fn network_file(home: &Home) -> PathBuf {
     home.path().join("etc/network.toml")
+}
+
+/// The flag that accepts the relaunches in the node's network file.
+pub fn accept_unvoted(home: &Home) -> String {
+    let text = std::fs::read_to_string(network_file(home)).expect("reading the network file");
+    format!("--accept-unvoted={}", Anchor::with_file(&text).expect("parsing the network file").network_id())
 }
 
 /// Runs `verify-proof` or `verify-certificate` on a REST response, using the node's network file.

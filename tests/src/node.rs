@@ -152,6 +152,11 @@ impl Home {
         self.user().run(&format!("dgt {words} --home '{}'", self.path().display()))
     }
 
+    /// Like [`Self::on_folder`], for an operator who accepts the relaunches in the folder's network file.
+    pub fn on_relaunched_folder(&self, words: &str) -> Ran {
+        self.on_folder(&format!("{words} {}", crate::epochs::accept_unvoted(self)))
+    }
+
     /// Starts a node in this folder.
     pub fn start(&self) -> Node {
         Start::new(self).serve()

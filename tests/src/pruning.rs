@@ -94,7 +94,8 @@ pub fn prunable() -> (Testnet, Past, u64) {
 pub fn installed(home: &Home, network: &Testnet) -> Node {
     let (source, file) = (network.client(0), network_file(network.home(0)));
     let (url, block) = (source.url(), source.head().id);
-    home.on_folder(&format!("snapshot install {url} --network {file:?} --block {block}")).ok();
+    let accept = crate::epochs::accept_unvoted(network.home(0));
+    home.on_folder(&format!("snapshot install {url} --network {file:?} --block {block} {accept}")).ok();
     follow(home, network.home(0), url).serve()
 }
 

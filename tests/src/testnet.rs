@@ -412,7 +412,8 @@ impl Testnet {
     /// Runs `dgt verify` to assert that a stopped node's chain is valid. This re-executes every block.
     pub fn check_chain(&self, index: usize) {
         let home = self.home(index);
-        home.dgt([OsStr::new("verify"), home.data().as_os_str()]).ok();
+        let accept = crate::epochs::accept_unvoted(home);
+        home.dgt([OsStr::new("verify"), home.data().as_os_str(), OsStr::new(&accept)]).ok();
     }
 
     /// Reads the vote stores of the stopped nodes and asserts that no validator equivocated. No store may contain

@@ -21,8 +21,6 @@ pub(crate) fn verify(file: &Path, network_id: &str) -> Result<String, Box<dyn Er
     let Proven { fact, block } = proof.verify(network_id.parse()?)?;
 
     let mut lines = vec![format!("final in block {}, by {}", block.header.height, block.signers.join(", "))];
-    // After a relaunch, confirm these with the members.
-    lines.extend(block.unvoted.iter().map(|unvoted| format!("warning: {unvoted}")));
     for change in &fact.receipt.state_changes {
         let words = change.value.as_ref().and_then(|value| describe::state(&change.address, value));
         lines.push(words.unwrap_or_else(|| format!("changed {}", change.address)));

@@ -13,6 +13,7 @@ async function claimOf(client, trust, document) {
   if (!trust?.genesis) throw new TypeError('expected the result of parseTrust on the output of `dgt genesis show`');
   const verdict = await verify(document, (await client.get('/network')).data, trust);
   if (verdict.result === 'invalid') throw new InvalidProof(verdict.reason);
+  if (verdict.result === 'recorded') throw new InvalidProof('The proof does not show that the order was executed.');
   return verdict.claim;
 }
 
@@ -37,7 +38,8 @@ export async function proveState(client, trust, address, options = {}) {
 }
 
 /**
- * That a transaction is final, with its signer, payload, events and changes.
+ * That a transaction is final, with its signer, payload, events and changes. It fails for an approval that has
+ * executed nothing.
  * @param {Client} client
  * @param {Dgt.Trust} trust
  * @param {string} transactionId

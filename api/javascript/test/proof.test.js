@@ -166,6 +166,16 @@ test('a block needs its certificate, and must have survived all rollbacks', asyn
   }
 });
 
+test('a label that contradicts the proof makes it invalid', async () => {
+  const committee = newCommittee(0n, ['v']);
+  const block = finalize(committee, [[0, 1]]);
+  const labels = { epoch: '0', statement: { block_num: '1' }, sections: [{ signers: [{ name: 'v' }] }] };
+  assert.equal(await verdict(committee, { ...block, ...labels }), 'consistent');
+  for (const altered of [{ epoch: '1' }, { statement: { block_num: '7' } }, { sections: [{ signers: [{}] }] }]) {
+    assert.equal(await verdict(committee, { ...block, ...labels, ...altered }), reasons.label);
+  }
+});
+
 test('a batch proves its transaction with or without a record, and a rejection does not', () => {
   const batch = concat(zeros(64), framed(zeros(0)), [0, 0, 0, 1], zeros(64), framed(zeros(0)), framed(concat('pay')));
   const check = entry => {

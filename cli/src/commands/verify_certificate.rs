@@ -7,7 +7,7 @@ use clap::Args;
 use serde_json::json;
 
 use crate::output::{DocumentStyle, print_document};
-use crate::proof::labels::{doubt_label, false_label_of_certificate};
+use crate::proof::labels::{false_label_of_certificate, refuse_label};
 use crate::proof::unvoted::{AcceptUnvoted, add_unvoted};
 use crate::proof::{Kind, Source, final_block};
 use dgt::clock::utc;
@@ -27,7 +27,7 @@ impl VerifyCertificate {
         let (document, mut anchor) = self.source.read(Kind::Certificate)?;
         let found = final_block(&mut anchor, &document["data"])?;
         self.unvoted.check(&found.unvoted, &anchor.genesis().lineage)?;
-        doubt_label(false_label_of_certificate(&document, &found))?;
+        refuse_label(false_label_of_certificate(&document, &found))?;
         let mut document = json!({
             "block_id": found.header.id().to_string(),
             "block_num": found.header.height,

@@ -7,9 +7,9 @@ use clap::Args;
 
 use crate::outcome::{Outcome, Report, WithReport as _};
 use crate::output::{DocumentStyle, print_document};
-use crate::proof::labels::{doubt_label, false_label_of_proof};
+use crate::proof::labels::{false_label_of_proof, refuse_label};
 use crate::proof::unvoted::AcceptUnvoted;
-use crate::proof::{Kind, Source, is_mere_approval, proven_with_block, warn_unless_executed};
+use crate::proof::{Kind, Source, may_be_mere_approval, proven_with_block, warn_unless_executed};
 
 #[derive(Debug, Args)]
 pub(crate) struct VerifyProof {
@@ -24,12 +24,15 @@ pub(crate) struct VerifyProof {
 impl VerifyProof {
     pub(crate) fn run(self, out: &mut dyn Write) -> Result<Report> {
         let (document, mut anchor) = self.source.read(Kind::Proof)?;
-        let (claim, block) = proven_with_block(&mut anchor, &document)?;
+        let (mut claim, block) = proven_with_block(&mut anchor, &document)?;
         self.unvoted.check(&block.unvoted, &anchor.genesis().lineage)?;
-        doubt_label(false_label_of_proof(&document, &block))?;
-        warn_unless_executed(&claim)?;
-        let report =
-            if is_mere_approval(&claim) { Report::of(Outcome::AwaitingApproval) } else { Report::default() };
+        refuse_label(false_label_of_proof(&document, &block))?;
+        warn_unless_executed(&claim);
+        let mut report = Report::default();
+        if may_be_mere_approval(&claim) {
+            claim["valid"] = false.into();
+            report = Report::of(Outcome::AwaitingApproval);
+        }
         print_document(out, self.style.format, &claim).map(Report::from).with_report(report)
     }
 }

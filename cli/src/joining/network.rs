@@ -32,6 +32,8 @@ impl ServedNetwork {
         node.require_known_protocol("a node of this version cannot join the network")?;
         let mut checkpoint = None;
         if let Some(block) = block {
+            // The caller checks `unvoted`, which covers the whole network.
+            anchor.accept_unvoted(anchor.network_id());
             let proven = node.ask(|node| Ok(anchor.verify_certificate(&node.certificate(&block)?)?));
             let proven = proven.context("--block: the node cannot prove that this block is final")?;
             ensure!(

@@ -10,10 +10,10 @@ use txfamilies::dec::{Instruction, Payer, REJECTION_EVENT, Ticket, TransferRecor
 use txfamilies::describe;
 
 use super::answer::{proof, with_block_0};
-use super::labels::false_label_of_proof;
+use super::labels::{false_label_of_proof, refuse_label};
 use super::source::RECEIPT;
 use super::unvoted::add_unvoted;
-use crate::ask::{NoDoubt, doubt, warn};
+use crate::ask::{NoDoubt, warn};
 use crate::connection::decodable::{has_tickets, is_decodable};
 use crate::reading::readable::{OUTCOME, SUMMARY, add_outcome, execution_document, tally_of};
 use dgt::clock::utc;
@@ -35,14 +35,25 @@ enum Fact {
 }
 
 /// Verifies a saved response, or the output of `dgt transaction proof`, and returns the statement that it proves.
-/// A program has no warnings to read, so this fails if the document's labels contradict the statement.
+/// It fails for whatever `dgt verify-proof` does not call valid.
 pub(crate) fn proven_document(anchor: &mut Anchor, document: &Value) -> Result<Value> {
-    let (claim, block) = proven_with_block(anchor, document)?;
-    false_label_of_proof(document, &block).map_or(Ok(claim), |label| Err(anyhow!(label)))
+    let (claim, block) = statement(anchor, document)?;
+    refuse_label(false_label_of_proof(document, &block))?;
+    ensure!(
+        !may_be_mere_approval(&claim),
+        "the proof does not show that the order was executed: {}",
+        claim[OUTCOME].as_str().unwrap_or_default()
+    );
+    Ok(claim)
 }
 
-/// Like [`proven_document`], but ignores labels, and also returns the statement's block.
+/// Like [`proven_document`], but the caller must check the labels, the outcome and [`Final::unvoted`].
 pub(crate) fn proven_with_block(anchor: &mut Anchor, document: &Value) -> Result<(Value, Final)> {
+    anchor.accept_unvoted(anchor.network_id());
+    statement(anchor, document)
+}
+
+fn statement(anchor: &mut Anchor, document: &Value) -> Result<(Value, Final)> {
     let (mut claim, fact, mut block) = proven(anchor, &document["data"])?;
     let mut events = None;
     if !document[RECEIPT].is_null() {
@@ -55,6 +66,7 @@ pub(crate) fn proven_with_block(anchor: &mut Anchor, document: &Value) -> Result
             )
         };
         ensure!(receipt.transaction == transaction.id, "the receipt belongs to another transaction");
+        ensure!(of_receipt.header.id() == block.header.id(), "the receipt belongs to another block");
         claim["changes"] = said["summary"].clone();
         claim["receipt"] = said["receipt"].clone();
         events = Some(receipt.events);
@@ -114,13 +126,14 @@ fn undecodable(anchor: &Anchor, what: &str) -> Error {
     cause.context(format!("cannot decode {what}"))
 }
 
-/// Whether the statement shows an order that is recorded, but neither executed nor stopped for ever.
-pub(crate) fn is_mere_approval(claim: &Value) -> bool {
-    claim[EXECUTED] == false && claim[OUTCOME] != REJECTION && claim["void"] != true
+/// Whether the statement shows an order that is recorded, but is not proven to be executed or stopped for ever.
+pub(crate) fn may_be_mere_approval(claim: &Value) -> bool {
+    let is_open = claim[EXECUTED] == false && claim[OUTCOME] != REJECTION && claim["void"] != true;
+    is_open || claim[OUTCOME] == UNPROVEN
 }
 
 /// A valid proof is easily taken for a proof of payment.
-pub(crate) fn warn_unless_executed(claim: &Value) -> Result<()> {
+pub(crate) fn warn_unless_executed(claim: &Value) {
     let run = &claim["execution"]["run"];
     if run["parts"].as_u64().is_some_and(|parts| parts > 1) {
         warn(
@@ -159,13 +172,13 @@ pub(crate) fn warn_unless_executed(claim: &Value) -> Result<()> {
                  was executed, prove the transaction of the last approval"
             ),
         ),
-        (Some(_), None) => doubt(
+        (Some(_), None) => warn(
+            NoDoubt::Certain,
             "this may be only an approval that executed nothing. Use `dgt transaction proof`, whose proof \
              includes the receipt and so shows the outcome",
-        )?,
+        ),
         _ => {}
     }
-    Ok(())
 }
 
 /// Verifies a node's response and returns the statement that it proves.

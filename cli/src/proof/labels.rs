@@ -1,16 +1,14 @@
 //! Compares the fields of a response that no proof covers with what is proven.
 //!
-//! The verifier ignores these labels, and reports the true values. But a reader who learns that a file is valid may take
-//! the block's number or its signers from the file.
+//! A false label makes the proof invalid, because a reader who learns that a file is valid may take the block's number
+//! or its signers from the file.
 
-use anyhow::Result;
-use data_encoding::BASE64;
+use anyhow::{Result, bail};
 use dgt_client::proof::Final;
-use ledger_types::BlockHeader;
 use serde_json::Value;
 
+use super::answer::decoded_header;
 use super::source::RECEIPT;
-use crate::ask::doubt;
 
 /// Describes the first label of a verified proof that contradicts the proof.
 pub(crate) fn false_label_of_proof(document: &Value, block: &Final) -> Option<String> {
@@ -26,8 +24,7 @@ pub(crate) fn false_label_of_proof(document: &Value, block: &Final) -> Option<St
 
 /// The same for a verified certificate, whose statement is about the last of its headers.
 pub(crate) fn false_label_of_certificate(document: &Value, block: &Final) -> Option<String> {
-    let last = document["data"]["headers"].as_array()?.last()?.as_str()?;
-    let certified = BlockHeader::decode(BASE64.decode(last.as_bytes()).ok()?.into()).ok()?;
+    let certified = decoded_header(document["data"]["headers"].as_array()?.last()?)?;
     let labels = [
         ("epoch", certified.epoch.to_string()),
         ("statement/block_id", certified.id().to_string()),
@@ -42,11 +39,11 @@ pub(crate) fn false_label_of_certificate(document: &Value, block: &Final) -> Opt
     })
 }
 
-/// Warns of a false label. The proof itself is valid, so only `--strict` refuses the file.
-pub(crate) fn doubt_label(false_label: Option<String>) -> Result<()> {
-    false_label.map_or(Ok(()), |label| {
-        doubt(format_args!("the file was altered: {label}. Rely only on the values that dgt prints"))
-    })
+pub(crate) fn refuse_label(false_label: Option<String>) -> Result<()> {
+    if let Some(label) = false_label {
+        bail!("the file was altered: {label}");
+    }
+    Ok(())
 }
 
 /// `labels` are JSON pointers with their proven values. A label may be missing.

@@ -53,11 +53,11 @@ fn completed(node: &Connection, mut proof: Value, network: Option<&Path>) -> Res
     })?;
     for unvoted in &block.unvoted {
         tell(format_args!(
-            "note: {}. Tell the auditor, who will be warned and needs the current network id",
+            "note: {}. The auditor must confirm the current network id, and pass it with --accept-unvoted",
             describe(unvoted)
         ));
     }
-    warn_unless_executed(&claim)?;
+    warn_unless_executed(&claim);
     Ok(proof)
 }
 

@@ -1,16 +1,16 @@
-//! Shows a committee or a block that is final only by a rollback record of the network file.
+//! Refuses a committee or a block that is final only by a rollback record of the network file.
 //!
 //! A relaunch creates such a committee, and so can anybody who appends a record to a genuine file. The trigger is
 //! therefore the missing certificate, and never the shape of the records. A plain rollback keeps its certificates, so it
-//! causes no warning.
+//! passes.
 
-use anyhow::Result;
+use anyhow::{Result, bail};
 use clap::Args;
 use dgt_client::proof::{Anchor, Unvoted};
 use ledger_types::{Lineage, NetworkId};
 use serde_json::{Value, json};
 
-use crate::ask::{NoDoubt, confirm, doubt, tell, warn};
+use crate::ask::{confirm_or_refuse, tell};
 use crate::connection::client::Connection;
 use crate::output::printable;
 use dgt::runs::VerifiedRun;
@@ -27,16 +27,18 @@ pub(crate) struct AcceptUnvoted {
 }
 
 impl AcceptUnvoted {
-    /// For a command that checks or copies: warns, or refuses under `--strict`.
+    /// For a command that checks or copies.
     pub(crate) fn check(self, unvoted: &[Unvoted], lineage: &Lineage) -> Result<()> {
-        self.warning(unvoted, lineage).map_or(Ok(()), doubt)
+        if let Some(problem) = self.warning(unvoted, lineage) {
+            bail!(problem);
+        }
+        Ok(())
     }
 
-    /// For a command that adopts the network file: a person is also asked.
+    /// For a command that adopts the network file: a person may accept it at a prompt.
     pub(crate) fn confirm(self, unvoted: &[Unvoted], lineage: &Lineage) -> Result<()> {
         let Some(warning) = self.warning(unvoted, lineage) else { return Ok(()) };
-        warn(NoDoubt::Asked, warning);
-        confirm("Trust this network file without those votes?")
+        confirm_or_refuse(&format!("{warning}.\nTrust this network file without those votes?"), &warning)
     }
 
     /// The warning leaves out the id, because a user who copies the id from there has confirmed nothing.
@@ -95,7 +97,11 @@ pub(crate) fn unvoted_at_node(node: &Connection, anchor: &mut Anchor) -> Vec<Unv
     if without_head.iter().all(|unvoted| unvoted.epoch.is_some()) {
         return without_head;
     }
-    let head = node.ask(|node| Ok(anchor.verify_certificate(&node.certificate(&node.head()?.id)?)?));
+    let head = node.ask(|node| {
+        let proof = node.certificate(&node.head()?.id)?;
+        anchor.follow(&proof.epochs)?;
+        Ok(anchor.check(Some(&proof.certificate), &proof.headers)?)
+    });
     anchor.unvoted_in_network(head.ok().as_ref())
 }
 

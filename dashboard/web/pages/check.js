@@ -46,9 +46,11 @@ function trustForm(changed) {
     el('textarea', { rows: 6, 'aria-label': words.trust, spellcheck: 'false' }),
     el('div', { tabindex: -1 }),
   ];
+  const accepted = el('input', { name: 'unvoted', 'aria-label': words.acceptUnvoted, spellcheck: 'false' });
   const save = () => {
     const parsed = parseTrust(field.value);
-    if (parsed && attempt(() => (localStorage[TRUST_KEY] = JSON.stringify(parsed)))) return changed();
+    const text = JSON.stringify({ ...parsed, acceptUnvoted: accepted.value.trim() });
+    if (parsed && attempt(() => (localStorage[TRUST_KEY] = text))) return changed();
     replace(problem, notice('bad', parsed ? words.noStorage : words.badTrust));
     problem.focus();
   };
@@ -61,7 +63,14 @@ function trustForm(changed) {
         notice('good', words.trusted),
         facts([labels.network, id(trust.network)], [labels.committee, id(trust.committee)]),
       ]
-    : [note(words.trustHelp), command('dgt', 'genesis', 'show', 'network.toml'), field, problem];
+    : [
+        note(words.trustHelp),
+        command('dgt', 'genesis', 'show', 'network.toml'),
+        field,
+        note(words.acceptUnvoted),
+        accepted,
+        problem,
+      ];
   return [
     content,
     el('div.footer', {}, trust ? button(words.forget, forget) : el('button.primary', { click: save }, words.useTrust)),

@@ -210,7 +210,7 @@ fn own_schemas() -> Map<String, Value> {
     let object = |description: &str| json!({"type": "object", "description": description, "additionalProperties": true});
     let statement = object(
         "What the proof proves, as `dgt verify-proof -F json` prints it. `valid` is always true. If `unvoted` is present, the proof \
-         relies on a committee or a block that nobody voted for, as after a relaunch.",
+         relies on a committee or a block that nobody voted for, which the setting `accept_unvoted` has accepted.",
     );
     let mut proof = with_data(object("The proof of a row, a state value, a transaction or a receipt."));
     proof["properties"]["receipt"] = object("With the proof of a transaction: the proof of its receipt.");

@@ -8,6 +8,7 @@ use axum::extract::Request;
 use axum::response::{IntoResponse as _, Response};
 use bytes::Bytes;
 use dgt_client::proof::Anchor;
+use ledger_types::NetworkId;
 use serde_json::Value;
 
 use crate::capacity::{Capacity, Lane, Slot};
@@ -29,6 +30,7 @@ pub(crate) struct Shared {
     pub(crate) metrics: Metrics,
     /// The member's network file.
     pub(crate) anchor: Anchor,
+    pub(crate) accept_unvoted: Option<NetworkId>,
     pub(crate) checker: ProofChecker,
 }
 

@@ -66,6 +66,9 @@ fn checked(
             "the body must be a node's response with a proof in `data`".to_owned(),
         ));
     }
+    if let Some(confirmed) = shared.accept_unvoted {
+        anchor.accept_unvoted(confirmed);
+    }
     Ok((shared.checker)(&mut anchor, &document))
 }
 

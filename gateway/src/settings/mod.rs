@@ -31,6 +31,8 @@ pub struct Settings {
     pub nodes: Vec<String>,
     pub network_id: Parsed<NetworkId>,
     pub network: Option<PathBuf>,
+    /// The network id with which `/verify` accepts a committee that nobody voted for.
+    pub accept_unvoted: Option<Parsed<NetworkId>>,
     pub listen: Option<SocketAddr>,
     pub tls_certificate: Option<PathBuf>,
     pub tls_key: Option<PathBuf>,

@@ -229,6 +229,7 @@ fn sign_again(node: &Node, file: &str, block: &mut Value, change: impl FnOnce(&m
     let vote = (header.proposer, CertificateVote { from_view: header.view, signature });
     block["certificate"] = BASE64.encode(&Certificate::new(0, certified, [vote]).unwrap().to_bytes()).into();
     block["headers"] = json!([BASE64.encode(&header.encode())]);
+    block["id"] = header.id().to_string().into();
 }
 
 #[test]

@@ -80,17 +80,11 @@ fn certificates_and_proofs_are_verified_with_only_the_network_file() {
         ("verify-certificate", &certificate, "/data/statement/block_num"),
         ("verify-certificate", &certificate, "/data/sections/0/signers/0/name"),
     ] {
-        let check = |file: &Path, strict| {
-            elsewhere.dgt([command, file.to_str().unwrap(), "--network", network.to_str().unwrap(), strict])
-        };
-        let genuine = check(answer, "--strict").ok();
         let mut altered: Value = serde_json::from_slice(&std::fs::read(answer).unwrap()).unwrap();
         *altered.pointer_mut(label).unwrap() = json!("1");
         let file = home.scratch("altered.json");
         std::fs::write(&file, altered.to_string()).unwrap();
-        assert_says(&check(&file, "--strict").failed(1), "the file was altered");
-        let lenient = check(&file, "--strict=false");
-        assert_eq!((lenient.code, lenient.stdout), (Some(0), genuine), "{label}");
+        assert_says(&verify(&elsewhere, command, &file, &network).failed(1), "the file was altered");
     }
     let refusal = verify(&elsewhere, "verify-certificate", &entry, &network).failed(1);
     assert_says(&refusal, "is a proof: use `dgt verify-proof`");
@@ -107,9 +101,10 @@ fn certificates_and_proofs_are_verified_with_only_the_network_file() {
 }
 
 #[test]
-#[ignore = "needs curl"]
+#[ignore = "needs curl and jq"]
 fn the_audit_example_shows_who_paid_whom() {
     tools::require("curl");
+    tools::require("jq");
     let node = Home::new().start();
     node.user().ok("dgt bgt set anna 100; dgt bgt set boris 5; dgt bgt trans anna boris 7");
     let transaction = node.client().get("/transactions?limit=1");
@@ -122,7 +117,6 @@ fn the_audit_example_shows_who_paid_whom() {
         "kind: transaction",
         "summary: \"bgt: anna pays boris 7\"",
         &format!("signer_public_key: {signer}"),
-        "kind: receipt",
         "valid: true",
     ] {
         assert!(printed.lines().any(|printed| printed == line), "{line} is missing from {printed}");

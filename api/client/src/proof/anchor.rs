@@ -25,6 +25,7 @@ pub struct Anchor {
     epochs: Vec<Epoch>,
     /// The numbers of the epochs whose boundary came without a certificate, ascending.
     unvoted_epochs: Vec<u64>,
+    accepted: Option<NetworkId>,
 }
 
 /// A block that is proven to be final.
@@ -34,8 +35,8 @@ pub struct Final {
     /// The names of the validators whose votes finalized the block or one of its descendants. Empty if the network file
     /// defines the block or one of its descendants, so that no certificate is needed.
     pub signers: Vec<String>,
-    /// The committees and blocks on the way to this block that nobody voted for, oldest first. If this is not empty, the
-    /// proof is only as good as the source of the network file's rollback records.
+    /// The committees and blocks on the way to this block that nobody voted for, oldest first. A proof with such
+    /// entries is valid only after [`Anchor::accept_unvoted`].
     pub unvoted: Vec<Unvoted>,
 }
 
@@ -52,7 +53,7 @@ impl Anchor {
     pub fn of(genesis: Genesis) -> Self {
         // Pass a zero block id. The id only determines the order of leaders, which does not affect certificates.
         let epochs = vec![Epoch::first(genesis.topology.clone(), BlockId::ZERO)];
-        Self { epochs, unvoted_epochs: Vec::new(), block_0: None, genesis }
+        Self { epochs, unvoted_epochs: Vec::new(), accepted: None, block_0: None, genesis }
     }
 
     /// Trusts the text of a network file. Unlike [`NetworkFile::parse`](genesis::NetworkFile::parse), this accepts a file
@@ -79,6 +80,12 @@ impl Anchor {
     /// it, and computing its id takes a ledger.
     pub fn trust_block_0(&mut self, id: BlockId) {
         self.block_0 = Some(id);
+    }
+
+    /// Accepts the committees and blocks that nobody voted for, such as those of a relaunch, if the rollback records of
+    /// the network id `confirmed` name them. Anybody can forge such a record, so get that id from members that you trust.
+    pub fn accept_unvoted(&mut self, confirmed: NetworkId) {
+        self.accepted = Some(confirmed);
     }
 
     /// What the network file defines. If the file names a newer protocol, the batches of block 0 are missing.
@@ -125,13 +132,34 @@ impl Anchor {
     /// Verifies that the block of a certificate response is final.
     pub fn verify_certificate(&mut self, proof: &api::Certificate) -> Result<Final> {
         self.follow(&proof.epochs)?;
-        self.check(Some(&proof.certificate), &proof.headers)
+        let (block, certified) = self.check_with_last(Some(&proof.certificate), &proof.headers)?;
+        // No vote covers these fields, but the caller may read them from the response.
+        ensure(proof.epoch.0 == certified.epoch, ProofError::OtherField("epoch"))?;
+        let stated = (proof.statement.block_num.0, proof.statement.block_id);
+        ensure(stated == (certified.height, certified.id()), ProofError::OtherField("statement"))?;
+        let mut votes = proof.sections.iter().flat_map(|section| &section.signers);
+        ensure(votes.all(|vote| block.signers.contains(&vote.name)), ProofError::OtherField("sections"))?;
+        self.require_votes(block)
     }
 
     /// Verifies that the block of a proof is final.
     pub fn verify_block(&mut self, proof: &api::FinalBlock) -> Result<Final> {
         self.follow(&proof.epochs)?;
-        self.check(proof.certificate.as_ref(), &proof.headers)
+        let block = self.check(proof.certificate.as_ref(), &proof.headers)?;
+        let stated = (proof.block_num.0, proof.id);
+        ensure(stated == (block.header.height, block.header.id()), ProofError::OtherField("block"))?;
+        self.require_votes(block)
+    }
+
+    fn require_votes(&self, block: Final) -> Result<Final> {
+        let lineage = &self.genesis.lineage;
+        for unvoted in &block.unvoted {
+            let is_accepted = self.accepted.is_some_and(|id| unvoted.is_confirmed_by(id, lineage));
+            if !is_accepted {
+                return Err(ProofError::Unvoted(Box::new(unvoted.clone())));
+            }
+        }
+        Ok(block)
     }
 
     /// Verifies each proof of an epoch and adds it to the known epochs. Skips epochs that are already known.
@@ -159,14 +187,24 @@ impl Anchor {
 
     /// Checks that the first of `headers` is final. Each header must be the parent of the next, and the certificate
     /// must be a finalization of the last one. A block defined by the network file needs no certificate.
+    ///
+    /// Unlike the `verify` methods, this leaves it to the caller to refuse [`Final::unvoted`].
     pub fn check(&self, certificate: Option<&Base64>, headers: &[Base64]) -> Result<Final> {
+        self.check_with_last(certificate, headers).map(|(block, _)| block)
+    }
+
+    fn check_with_last(
+        &self,
+        certificate: Option<&Base64>,
+        headers: &[Base64],
+    ) -> Result<(Final, BlockHeader)> {
         let (header, last, signers) = self.check_chain(certificate, headers)?;
         // The last header decides, because an unvoted committee could sign a descendant of any block.
         let mut unvoted = self.unvoted_up_to(last.epoch);
         if certificate.is_none() && self.block_0 != Some(last.id()) {
             unvoted.push(Unvoted::block(last.height, last.id()));
         }
-        Ok(Final { header, signers, unvoted })
+        Ok((Final { header, signers, unvoted }, last))
     }
 
     /// Returns the first header, the last one, and the names of the signers.

@@ -5,6 +5,7 @@ use dgt_api_types::{Base64, Inclusion, RootKind, StateProof};
 use ledger_types::receipt::Receipt;
 use ledger_types::{Address, BlockHeader, Entry, NetworkId, Transaction};
 use serde::{Deserialize, Serialize};
+use txfamilies::dec::{Tally, Ticket};
 
 use super::anchor::{Anchor, Final};
 use super::check::{Place, check_inclusion, check_state};
@@ -28,7 +29,7 @@ pub struct TransactionProof {
     pub receipt: Inclusion,
 }
 
-/// A committed transaction. Only its receipt says what it did: an approval of a payment, say, may have paid nothing.
+/// A committed transaction. Its receipt shows what it did.
 #[derive(Clone, Debug)]
 pub struct Committed {
     pub transaction: Transaction,
@@ -36,7 +37,8 @@ pub struct Committed {
 }
 
 impl TransactionProof {
-    /// Verifies the proof against the network's current id, which must come from a source that you trust.
+    /// Verifies the proof against the network's current id, which must come from a source that you trust. After a
+    /// relaunch, use [`Anchor::accept_unvoted`] and [`Anchor::verify_committed`] instead.
     pub fn verify(&self, trusted: NetworkId) -> Result<Proven<Committed>> {
         Anchor::with_id(trusted, &self.network)?.verify_committed(&self.transaction, &self.receipt)
     }
@@ -69,7 +71,7 @@ impl Anchor {
         Ok(Proven { fact, block })
     }
 
-    /// Verifies a transaction and its receipt.
+    /// Verifies a transaction and its receipt. Fails for an approval that has not executed its order.
     pub fn verify_committed(
         &mut self,
         transaction: &Inclusion,
@@ -78,9 +80,15 @@ impl Anchor {
         let Proven { fact: transaction, mut block } = self.verify_transaction(transaction)?;
         let Proven { fact: receipt, block: of_receipt } =
             self.verify_receipt(receipt).map_err(|error| ProofError::Receipt(error.into()))?;
-        // A genuine transaction could come with a receipt from a forged block.
+        let is_same_block = of_receipt.header.id() == block.header.id();
+        ensure(is_same_block && receipt.transaction == transaction.id, ProofError::OtherReceipt)?;
         block.rely_on(of_receipt);
-        ensure(receipt.transaction == transaction.id, ProofError::OtherReceipt)?;
+        let header = &transaction.header;
+        let is_order =
+            Ticket::decode(&header.family_name, &header.family_version, &transaction.payload).is_some();
+        if is_order && let Some(Tally { approvals, needed }) = Tally::of(&receipt) {
+            return Err(ProofError::MereApproval { approvals, needed });
+        }
         Ok(Proven { fact: Committed { transaction, receipt }, block })
     }
 

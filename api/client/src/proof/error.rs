@@ -5,6 +5,7 @@ use ledger_types::{NetworkId, ValidatorId};
 use txfamilies::container::LookupError;
 
 use super::check::PathError;
+use super::unvoted::Unvoted;
 
 pub(super) type Result<T, E = ProofError> = std::result::Result<T, E>;
 
@@ -55,6 +56,14 @@ pub enum ProofError {
     #[error("this is not block 0 of the network file")]
     OtherBlock0,
 
+    /// See [`Anchor::accept_unvoted`](super::Anchor::accept_unvoted). The text leaves out the id, because whoever copies
+    /// the id from there has confirmed nothing.
+    #[error(
+        "{0}. This rests only on a rollback record in the network file. If members that you already trust confirm the \
+         relaunch, give accept_unvoted the network id that they name"
+    )]
+    Unvoted(Box<Unvoted>),
+
     #[error("there is no certificate")]
     NoCertificate,
     #[error("invalid certificate: the certificate is for epoch {found}, expected epoch {expected}")]
@@ -82,6 +91,11 @@ pub enum ProofError {
     Receipt(Box<ProofError>),
     #[error("the receipt belongs to another transaction")]
     OtherReceipt,
+    /// `Anchor::verify_transaction` and `Anchor::verify_receipt` prove the approval itself.
+    #[error(
+        "the proof does not show that the order was executed: it is only approval {approvals} of {needed}"
+    )]
+    MereApproval { approvals: usize, needed: usize },
     #[error("the proof belongs to another container or key")]
     OtherRow,
     #[error("the response field `{0}` does not match the proof")]

@@ -11,8 +11,8 @@
 //! An [`Anchor`] takes all four steps. [`check`] implements the last one. It shares no code with the Merkle trees that
 //! generate proofs, so it does not inherit their bugs.
 //!
-//! A rollback record in the network file can stand in for the certificate of step 1 or 2. [`Final::unvoted`] lists where
-//! a proof relies on that.
+//! A rollback record in the network file can stand in for the certificate of step 1 or 2. Such a proof is valid only
+//! after [`Anchor::accept_unvoted`].
 
 mod anchor;
 pub mod check;

@@ -7,8 +7,8 @@ use ledger_types::{BlockId, Epoch, Lineage, NetworkId};
 /// A block that is final only because a rollback record in the network file names it: no certificate was shown.
 ///
 /// A relaunch replaces the committee with such a block. But a rollback record has no signature, so anybody can append
-/// one to a genuine network file, and thereby prove anything under a new network id. Before you rely on a proof that
-/// has one of these, confirm with the members that they agreed on it, and check that with [`Self::is_confirmed_by`].
+/// one to a genuine network file, and thereby prove anything under a new network id. So a proof that has one of these
+/// is invalid, unless [`Anchor::accept_unvoted`](super::Anchor::accept_unvoted) was given an id that covers it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Unvoted {

@@ -1,7 +1,9 @@
 //! An approval is committed like a payment. Nothing that describes transactions may take it for one.
 
+use dgt_client::proof::{ProofError, TransactionProof};
 use serde_json::{Value, json};
 use tests::binary::Ran;
+use tests::gateway::Gateway;
 use tests::money::{Payer, emission, pay, payout};
 use tests::testnet::Testnet;
 use tests::user::assert_says;
@@ -65,6 +67,13 @@ fn a_proof_says_whether_anybody_was_paid() {
     assert_eq!((&claim["outcome"], &claim["executed"]), (&json!(NOTHING_PAID), &json!(false)));
     assert!(claim["summary"].as_str().unwrap().starts_with(&format!("dec: {NOTHING_PAID}: pay 300 ")));
     assert_says(&warning, NOTHING_PAID);
+    assert_eq!(claim["valid"], false);
+    let network = approved.net.lineage(0).current();
+    let in_rust = serde_json::from_value::<TransactionProof>(first.clone()).unwrap().verify(network);
+    assert!(matches!(in_rust, Err(ProofError::MereApproval { approvals: 1, needed: 2 })), "{in_rust:?}");
+    let gateway =
+        Gateway::start(&approved.net.user(), &[approved.net.client(0).url()], "--network net/network.toml");
+    assert_eq!([&first, &last].map(|proof| gateway.app().post("/verify", proof).status), [422, 200]);
 
     let (claim, warning) = approved.verify(&last, 0);
     assert_eq!((&claim["outcome"], &claim["executed"], &*warning), (&json!("paid"), &json!(true), ""));
@@ -75,7 +84,7 @@ fn a_proof_says_whether_anybody_was_paid() {
     assert!(approved.try_verify(&swapped).failed(1).contains("must contain the proof of a transaction"));
 
     first.as_object_mut().unwrap().remove("receipt").unwrap();
-    let (claim, warning) = approved.verify(&first, 0);
+    let (claim, warning) = approved.verify(&first, 4);
     assert_eq!((&claim["outcome"], &claim["executed"]), (&json!("outcome not proven"), &Value::Null));
     assert!(claim["summary"].as_str().unwrap().starts_with("dec: outcome not proven: "), "{claim}");
     assert_says(&warning, "only an approval");

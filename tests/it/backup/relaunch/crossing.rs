@@ -3,7 +3,7 @@
 use ledger_types::setting;
 use tests::binary::run;
 use tests::client::HeadBlock;
-use tests::epochs::{check_offline, network_file};
+use tests::epochs::{accept_unvoted, check_offline, network_file};
 use tests::feed::{digest, feed_command};
 use tests::load::batch;
 use tests::membership::Newcomer;
@@ -51,7 +51,7 @@ fn mirrors_and_archives_follow_their_own_relaunch_and_refuse_a_rival() {
     let [ours, rival] = [0, 1].map(|index| network.home(index).clone());
     let feed = |network: &Testnet, home: &Home, source: usize, database: &str| {
         let mut command = feed_command(home, network.client(source).url(), &postgres.url(database));
-        command.arg("--once");
+        command.arg("--once").arg(accept_unvoted(home));
         command
     };
     let agreed = advance(&network, "agreed");
@@ -60,7 +60,7 @@ fn mirrors_and_archives_follow_their_own_relaunch_and_refuse_a_rival() {
         postgres.create_database(database);
     }
     run(&mut feed(&network, &ours, 0, "current")).ok();
-    ours.on_folder(&archive(&network, 0)).ok();
+    ours.on_relaunched_folder(&archive(&network, 0)).ok();
     network.stop_all();
     [0, 1].into_iter().for_each(|index| keep(&network, &[index], &agreed));
     start(&mut network, &[0, 1]);
@@ -70,17 +70,17 @@ fn mirrors_and_archives_follow_their_own_relaunch_and_refuse_a_rival() {
 
     // With our file, the rival's node is no source.
     assert_says(&run(&mut feed(&network, &ours, 1, "current")).failed(1), "another history");
-    assert_says(&ours.on_folder(&archive(&network, 1)).failed(1), "another history");
+    assert_says(&ours.on_relaunched_folder(&archive(&network, 1)).failed(1), "another history");
 
     run(&mut feed(&network, &ours, 0, "current")).ok();
     run(&mut feed(&network, &ours, 0, "fresh")).ok();
     assert_eq!(digest(&postgres, "current"), digest(&postgres, "fresh"));
     assert_eq!(postgres.psql("current", "SELECT block FROM ledger.cursor"), head.id);
-    ours.on_folder(&archive(&network, 0)).ok();
+    ours.on_relaunched_folder(&archive(&network, 0)).ok();
 
     // The rival's file does not continue what has crossed our relaunch.
     assert_says(&run(&mut feed(&network, &rival, 1, "current")).failed(1), "network");
-    assert_says(&rival.on_folder(&archive(&network, 1)).failed(1), "network");
+    assert_says(&rival.on_relaunched_folder(&archive(&network, 1)).failed(1), "network");
     assert_eq!(postgres.psql("current", "SELECT block FROM ledger.cursor"), head.id);
     let replica_home = Home::new();
     let replica = follow(&replica_home, &ours, ours.scratch("runs")).serve();
@@ -101,7 +101,7 @@ mod long {
         start(&mut network, &[1]);
         let agreed = advance(&network, "agreed");
         advance(&network, "undone");
-        home.on_folder(&archive(&network, 0)).ok();
+        home.on_relaunched_folder(&archive(&network, 0)).ok();
         network.stop_all();
         keep(&network, &[0, 1], &agreed);
 
@@ -110,15 +110,16 @@ mod long {
         let first = network.wait_same_head();
         assert_eq!(first.height, agreed.height + 1);
         let threshold = format!("/state/{}?proof=true", setting::address(setting::APPROVAL_THRESHOLD));
-        let checked = check_offline(&home, "verify-proof", &network.client(1).get(&threshold));
-        assert_says(&checked.stderr, "no certificate shows that a committee voted");
-        checked.ok();
+        let proof = network.client(1).get(&threshold);
+        let refusal = check_offline(&home, "verify-proof", &proof).failed(1);
+        assert_says(&refusal, "no certificate shows that a committee voted");
+        check_offline(&home, &format!("verify-proof {}", accept_unvoted(&home)), &proof).ok();
         let snapshot_home = Home::new();
         let from_snapshot = installed(&snapshot_home, &network);
         let agreed = advance(&network, "between");
         from_snapshot.client().wait_same_head(network.client(0));
         from_snapshot.stop();
-        snapshot_home.on_folder("verify").ok();
+        snapshot_home.on_relaunched_folder("verify").ok();
         network.stop(1);
         network.home(1).on_folder("backup restore --replace older").ok();
         network.start_node(1);
@@ -134,11 +135,11 @@ mod long {
         home.on_folder(&origin.rollback()).ok();
         start(&mut network, &[0]);
         advance(&network, "last");
-        home.on_folder(&archive(&network, 0)).ok();
+        home.on_relaunched_folder(&archive(&network, 0)).ok();
 
         let homes: [Home; 3] = std::array::from_fn(|_| Home::new());
         let newcomer = Newcomer::new(&network, "c1-9", "newcomer");
-        network.user().ok(&newcomer.join);
+        network.user().ok(&format!("{} {}", newcomer.join, accept_unvoted(&home)));
         let followers = [
             follow(&homes[0], &home, network.client(0).url()).serve(),
             follow(&homes[1], &home, home.scratch("runs")).serve(),
@@ -151,13 +152,13 @@ mod long {
         }
         network.stop(0);
         for copy in homes.iter().chain([&home, &newcomer.home]) {
-            copy.on_folder("verify").ok();
+            copy.on_relaunched_folder("verify").ok();
         }
         assert_eq!(homes[0].digests()[1..3], home.digests()[1..3]);
 
         // This backup contains the first relaunch, and ends below the origin.
         home.on_folder("backup restore --replace between").ok();
-        home.on_folder("verify").ok();
+        home.on_relaunched_folder("verify").ok();
     }
 
     #[test]

@@ -101,6 +101,6 @@ fn a_removed_holder_with_the_new_file_gets_no_link_and_the_rest_of_the_full_site
     site.stop_all();
     gamma.user().ok("! grep -ra only-for-two node/data");
     for company in [alpha, beta] {
-        company.on_node("verify").ok();
+        company.on_node(&format!("verify {}", tests::epochs::accept_unvoted(company.home()))).ok();
     }
 }

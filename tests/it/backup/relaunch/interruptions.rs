@@ -50,7 +50,7 @@ fn check_interruptions(action: Action, operations: &[Operation]) {
     start_together([&mut *alpha, &mut *beta]);
     beta.client().commit(&batch("afterwards"));
     consortium.stop_all();
-    consortium.beta.home.on_folder("verify").ok();
+    consortium.beta.home.on_relaunched_folder("verify").ok();
 }
 
 /// 0 if an interrupted relaunch had no effect, 1 if the node refuses to start, and 2 if the relaunch is complete.
@@ -121,6 +121,6 @@ mod long {
         data.fill_but(256);
         assert_says(&user.ok(&command), "relaunched at height");
         data.make_room();
-        home.on_folder("verify").ok();
+        home.on_relaunched_folder("verify").ok();
     }
 }

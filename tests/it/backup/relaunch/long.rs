@@ -34,7 +34,7 @@ fn pruned_and_installed_nodes_are_relaunched_and_keep_their_private_values() {
     }
     for company in [&site.beta, &site.delta] {
         company.stop();
-        company.on_node("verify").ok();
+        company.on_node(&format!("verify {}", tests::epochs::accept_unvoted(company.home()))).ok();
     }
 }
 
@@ -76,5 +76,5 @@ fn one_company_continues_alone_even_after_an_earlier_relaunch() {
     alpha.client().commit(&batch("alone"));
     assert_says(&alpha.as_admin("dgt proposal create sawtooth.publisher.max_batches_per_block=9"), "applied");
     alpha.stop();
-    alpha.home.on_folder("verify").ok();
+    alpha.home.on_relaunched_folder("verify").ok();
 }

@@ -3,13 +3,15 @@
 use std::cell::OnceCell;
 
 use dgt_client::proof::{Anchor, Final};
+use ledger_types::NetworkId;
 use serde_json::{Value, from_value, json};
 use tests::client::Client;
 use tests::gateway::Gateway;
-use tests::user::{User, assert_says};
+use tests::user::User;
 use tests::{tools, workspace};
 
-/// The heights that nobody voted for, each with the validators that it appoints. `None` if the proof is invalid.
+/// The heights that nobody voted for, each with the validators that it appoints. `None` if the proof is invalid
+/// even for those who accept the network id.
 pub(super) type Verdict = Option<Value>;
 
 pub(super) const WARNING: &str = "This rests only on a rollback record";
@@ -18,7 +20,8 @@ const SCRIPT: &str = "
     import { readFileSync } from 'node:fs';
     const { verify, parseTrust } = await import(process.env.LIBRARY);
     const [proof, network, trust] = ['proof.json', 'network.json', 'genesis.txt'].map(it => readFileSync(it, 'utf8'));
-    const { result, claim } = await verify(JSON.parse(proof), JSON.parse(network), parseTrust(trust));
+    const { result, claim } = await verify(JSON.parse(proof), JSON.parse(network),
+        { ...parseTrust(trust), acceptUnvoted: process.argv[2] });
     const unvoted = claim?.unvoted.map(it => [Number(it.height), it.validators]);
     console.log(JSON.stringify(result === 'proven' ? unvoted : null));";
 
@@ -30,8 +33,8 @@ pub(super) struct Checkers {
     /// The output of `dgt genesis show`.
     shown: String,
     node_url: String,
-    /// Started by the first proof that it must check.
-    gateway: OnceCell<Gateway>,
+    /// Without and with `accept_unvoted`. Each is started by the first proof that it must check.
+    gateways: [OnceCell<Gateway>; 2],
 }
 
 impl Checkers {
@@ -46,7 +49,7 @@ impl Checkers {
             anchor,
             shown,
             node_url: node.url().into(),
-            gateway: OnceCell::new(),
+            gateways: Default::default(),
         }
     }
 
@@ -54,44 +57,63 @@ impl Checkers {
     #[track_caller]
     pub(super) fn verdict(&self, proof: &Value) -> Verdict {
         self.user.save("proof.json", proof.to_string());
+        let verdict = self.agreed(proof, Some(self.anchor.network_id()));
+        let is_voted = verdict == Some(json!([]));
+        assert_eq!(self.agreed(proof, None).is_some(), is_voted, "by default");
+        verdict
+    }
+
+    #[track_caller]
+    fn agreed(&self, proof: &Value, accepted: Option<NetworkId>) -> Verdict {
         let is_certificate = proof["data"]["headers"].is_array();
-        let verdict = self.of_command(if is_certificate { "verify-certificate" } else { "verify-proof" });
-        assert_eq!(self.of_rust(proof), verdict, "Rust");
-        assert_eq!(self.of_javascript(), verdict, "JavaScript");
+        let verdict =
+            self.of_command(if is_certificate { "verify-certificate" } else { "verify-proof" }, accepted);
+        assert_eq!(self.of_rust(proof, accepted), verdict, "Rust");
+        assert_eq!(self.of_javascript(accepted), verdict, "JavaScript");
         if !is_certificate {
-            let start = || Gateway::start(&self.user, &[&self.node_url], &format!("--network {}", self.file));
-            let answer = self.gateway.get_or_init(start).app().post("/verify", proof);
-            assert!([200, 422].contains(&answer.status), "{answer:?}");
-            assert_eq!(
-                (answer.status == 200).then(|| listed(&answer.json()["data"])),
-                verdict,
-                "the gateway"
-            );
+            assert_eq!(self.of_gateway(proof, accepted), verdict, "the gateway");
         }
         verdict
     }
 
-    fn of_command(&self, command: &str) -> Verdict {
-        let command = format!("dgt {command} proof.json --network {} -F json", self.file);
-        let ran = self.user.run(&command);
+    fn of_command(&self, command: &str, accepted: Option<NetworkId>) -> Verdict {
+        let flag = accepted.map(|id| format!("--accept-unvoted {id}")).unwrap_or_default();
+        let ran = self.user.run(&format!("dgt {command} proof.json --network {} -F json {flag}", self.file));
+        assert!(!ran.stderr.contains(&self.anchor.network_id().to_string()), "{}", ran.stderr);
         if ran.code == Some(1) {
+            assert_eq!(ran.stdout, "");
             return None;
         }
-        let unvoted = listed(&serde_json::from_str(&ran.clone().ok()).unwrap());
-        let strict = self.user.run(&format!("{command} --strict"));
-        if unvoted == json!([]) {
-            assert_eq!((ran.stderr.as_str(), strict.code), ("", Some(0)));
-        } else {
-            assert_says(&ran.stderr, WARNING);
-            assert!(!ran.stderr.contains(&self.anchor.network_id().to_string()), "{}", ran.stderr);
-            assert_eq!(strict.stdout, "");
-            assert_says(&strict.failed(1), WARNING);
-        }
-        Some(unvoted)
+        assert_eq!(ran.stderr, "");
+        Some(listed(&serde_json::from_str(&ran.ok()).unwrap()))
     }
 
-    fn of_rust(&self, proof: &Value) -> Verdict {
+    fn of_gateway(&self, proof: &Value, accepted: Option<NetworkId>) -> Verdict {
+        let start = || {
+            let flags = format!("--network {} --accept-unvoted {}", self.file, self.anchor.network_id());
+            let mut gateway = Gateway::init(&self.user, &[&self.node_url], &flags);
+            if let Some(id) = accepted {
+                let path = gateway.folder().join("gateway.toml");
+                let settings = std::fs::read_to_string(&path).unwrap();
+                std::fs::write(path, format!("accept_unvoted = \"{id}\"\n{settings}")).unwrap();
+            }
+            gateway.restart();
+            gateway
+        };
+        let gateway = self.gateways[usize::from(accepted.is_some())].get_or_init(start);
+        let answer = gateway.app().post("/verify", proof);
+        if answer.status == 422 {
+            return None;
+        }
+        assert_eq!(answer.status, 200, "{answer:?}");
+        Some(listed(&answer.json()["data"]))
+    }
+
+    fn of_rust(&self, proof: &Value, accepted: Option<NetworkId>) -> Verdict {
         let (mut anchor, data) = (self.anchor.clone(), proof["data"].clone());
+        if let Some(id) = accepted {
+            anchor.accept_unvoted(id);
+        }
         let block: Final = if data["headers"].is_array() {
             anchor.verify_certificate(&from_value(data).unwrap()).ok()?
         } else if proof["receipt"].is_object() {
@@ -104,7 +126,7 @@ impl Checkers {
         Some(block.unvoted.iter().map(|unvoted| json!([unvoted.height, unvoted.validators()])).collect())
     }
 
-    fn of_javascript(&self) -> Verdict {
+    fn of_javascript(&self, accepted: Option<NetworkId>) -> Verdict {
         let genesis = self.anchor.genesis();
         let rollbacks = genesis.lineage.rollbacks().iter();
         let rollbacks =
@@ -116,7 +138,8 @@ impl Checkers {
         self.user.save("genesis.txt", &self.shown);
         self.user.save("check.mjs", SCRIPT);
         let user = self.user.clone().with("LIBRARY", workspace::root().join("api/javascript/src/index.js"));
-        serde_json::from_str(&user.ok("node check.mjs")).unwrap()
+        let id = accepted.map(|id| id.to_string()).unwrap_or_default();
+        serde_json::from_str(&user.ok(&format!("node check.mjs {id}"))).unwrap()
     }
 }
 

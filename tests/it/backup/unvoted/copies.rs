@@ -1,4 +1,4 @@
-//! Mirrors, archives and restores store nothing that nobody voted for before they have warned of it.
+//! Mirrors, archives and restores store nothing that nobody voted for unless the user accepts it.
 
 use genesis::NetworkFile;
 use ledger_types::Rollback;
@@ -7,7 +7,6 @@ use tests::load::batch;
 use tests::node::Home;
 use tests::postgres::Postgres;
 use tests::relaunched::Consortium;
-use tests::user::assert_says;
 
 use super::checkers::WARNING;
 
@@ -29,7 +28,7 @@ fn a_block_without_a_certificate_is_not_stored_until_a_later_one_covers_it() {
     let postgres = Postgres::start();
     postgres.create_database("mirror");
     let copiers = ["dgt archive copy".to_owned(), format!("dgt feed '{}' --once", postgres.url("mirror"))]
-        .map(|copier| format!("{copier} --network new.toml --strict --from blocks"));
+        .map(|copier| format!("{copier} --network new.toml --from blocks"));
 
     let words = format!("no certificate shows that a committee voted for block {}", kept.height);
     for copier in &copiers {
@@ -52,7 +51,7 @@ fn a_block_without_a_certificate_is_not_stored_until_a_later_one_covers_it() {
 
 #[test]
 #[ignore = "slow"]
-fn a_restore_warns_of_a_relaunch_that_the_node_has_not_adopted_before() {
+fn a_restore_refuses_a_relaunch_that_the_node_has_not_adopted_before() {
     let (mut consortium, relaunch) = Consortium::relaunched();
     consortium.alpha.stop();
     consortium.beta.stop();
@@ -61,9 +60,8 @@ fn a_restore_warns_of_a_relaunch_that_the_node_has_not_adopted_before() {
     let restore = "dgt backup restore set --replace --network a1/etc/network.toml";
 
     let old_file = user.read("g1/etc/network.toml");
-    user.refused(&format!("{restore} --home g1 --strict"), WARNING);
+    user.refused(&format!("{restore} --home g1"), WARNING);
     assert_eq!(user.read("g1/etc/network.toml"), old_file);
-    assert_says(&user.run(&format!("{restore} --home g1")).stderr, WARNING);
 
     // The partner's own file names the relaunch, and so does the sealed file in the node's own backup.
     user.ok("cp a1/etc/network.toml new.toml; rm a1/etc/network.toml");

@@ -130,8 +130,15 @@ fn a_made_up_rollback_cannot_hide_the_strangers_committee() {
     for label in ["block_num", "id"] {
         receipt["block"][label] = genuine["data"]["block"][label].clone();
     }
-    assert_eq!(checkers.verdict(&json!({"data": genuine["data"], "receipt": receipt})), unvoted);
+    assert_eq!(checkers.verdict(&json!({"data": genuine["data"], "receipt": receipt})), None);
     assert_eq!(checkers.verdict(&genuine), Some(json!([])));
+
+    let certificate = epochs::certificate(node.client(), node.client().head().id);
+    for (proof, label) in [(&genuine, "/data/block/block_num"), (&certificate, "/data/statement/block_num")] {
+        let mut altered = proof.clone();
+        *altered.pointer_mut(label).unwrap() = json!("777");
+        assert_eq!(checkers.verdict(&altered), None, "{label}");
+    }
 }
 
 #[test]
@@ -149,8 +156,7 @@ fn a_made_up_rollback_cannot_hide_a_block_without_any_committee() {
 
     // An id accepts the block that it names, also after a later rollback, but no other block at that height.
     let accepted = stranger.lineage.clone().then(record(&stranger.block)).current();
-    let verify =
-        format!("dgt verify-proof proof.json --network later.toml --strict --accept-unvoted {accepted}");
+    let verify = format!("dgt verify-proof proof.json --network later.toml --accept-unvoted {accepted}");
     let append = |block| {
         user.save("later.toml", user.read("forged.toml") + &NetworkFile::rollback_toml(&record(block)));
     };
@@ -184,9 +190,8 @@ fn a_node_that_withholds_the_forged_epoch_does_not_get_the_file_adopted() {
     });
 
     let words = "no certificate shows that a committee voted for block 100";
-    user.refused(&format!("dgt genesis show forged.toml --from {forger} --strict"), words);
-    let join =
-        format!("dgt join {forger} --network-id {id} --name new --address 127.0.0.1:1 --home new --strict");
+    user.refused(&format!("dgt genesis show forged.toml --from {forger}"), words);
+    let join = format!("dgt join {forger} --network-id {id} --name new --address 127.0.0.1:1 --home new");
     user.refused(&join, words);
     assert!(!user.file("new").exists());
     let offline = user.run("dgt genesis show forged.toml --strict");

@@ -1,4 +1,4 @@
-//! A committee or a block that nobody voted for is visible as such in every checker.
+//! A committee or a block that nobody voted for is invalid in every checker, unless the user accepts it.
 
 mod checkers;
 mod copies;

@@ -16,7 +16,7 @@ mod long {
 
     #[test]
     #[ignore = "needs Node.js"]
-    fn a_later_proof_needs_the_new_file_and_warns_and_a_rivals_is_refused() {
+    fn a_later_proof_needs_the_new_file_and_its_accepted_id_and_a_rivals_is_refused() {
         let mut consortium = Consortium::create("");
         consortium.start_all();
         let earlier = commit_and_prove(consortium.alpha.client(), "earlier");
@@ -67,18 +67,18 @@ mod long {
             "dgt verify-proof payment.json --network g1/etc/network.toml",
             "not the one that the members agreed",
         );
-        user.ok(&format!("dgt verify-proof payment.json --network-id {new_id}"));
-        user.ok("dgt verify-certificate certificate.json --network a1/etc/network.toml");
-        let strict = format!("dgt verify-proof payment.json --network-id {new_id} --strict");
-        user.refused(&format!("{strict} --accept-unvoted {old_id}"), COMMITTEE);
-        let accepted = user.run(&format!("DGT_ACCEPT_UNVOTED={new_id} {strict}"));
+        user.refused("dgt verify-certificate certificate.json --network a1/etc/network.toml", COMMITTEE);
+        let verify = format!("dgt verify-proof payment.json --network-id {new_id}");
+        user.refused(&verify, WARNING);
+        user.refused(&format!("{verify} --accept-unvoted {old_id}"), COMMITTEE);
+        let accepted = user.run(&format!("DGT_ACCEPT_UNVOTED={new_id} {verify}"));
         assert_eq!(accepted.stderr, "");
         assert_says(&accepted.ok(), "unvoted:");
     }
 
     #[test]
     #[ignore = "needs script and PostgreSQL"]
-    fn whoever_adopts_or_copies_a_relaunched_network_is_warned_first() {
+    fn whoever_adopts_or_copies_a_relaunched_network_must_accept_it() {
         let (mut consortium, relaunch) = Consortium::relaunched();
         let (alpha, id) = (&consortium.alpha, &relaunch.new_id);
         let (user, url) = (alpha.home.user(), alpha.client().url().to_owned());
@@ -86,7 +86,7 @@ mod long {
         let show = format!("dgt genesis show new.toml --from {url}");
         // The relaunch block is still the newest, so no block has a certificate of the new committee.
         assert_says_all(
-            &user.ok(&show),
+            &user.ok(&format!("{show} --accept-unvoted {id}")),
             &["with the validators a1, b1", &format!("unvoted     {COMMITTEE}")],
         );
         alpha.client().commit(&tests::load::batch("later"));
@@ -104,7 +104,7 @@ mod long {
             (deploy, "site"),
             (format!("dgt gateway init gate --url {url} --network-id {id}"), "gate"),
         ] {
-            user.refused(&format!("{command} --strict"), COMMITTEE);
+            user.refused(&command, COMMITTEE);
             assert!(!user.file(written).exists(), "{command}");
             let accepted = user.run(&format!("{command} --accept-unvoted {id}"));
             assert!(
@@ -117,13 +117,11 @@ mod long {
         let postgres = Postgres::start();
         postgres.create_database("mirror");
         let feed = format!("dgt feed '{}' --from {url} --network new.toml --once", postgres.url("mirror"));
-        let check_warns = |command: &str| {
-            user.refused(&format!("{command} --strict"), COMMITTEE);
-            let warned = user.run(command);
-            assert_says(&warned.stderr, COMMITTEE);
-            warned.ok();
+        let check_refuses = |command: &str| {
+            user.refused(command, COMMITTEE);
+            user.ok(&format!("{command} --accept-unvoted {id}"));
         };
-        [&show, &archive, &feed, "dgt verify --home installed"].into_iter().for_each(check_warns);
+        [&show, &archive, &feed, "dgt verify --home installed"].into_iter().for_each(check_refuses);
         let saved =
             user.run(&format!("dgt snapshot save saved --from {url} --block {block} --network new.toml"));
         assert_says(&saved.stderr, COMMITTEE);
@@ -135,7 +133,7 @@ mod long {
         start.serve().await_warning("no committee voted for the validators");
 
         consortium.beta.stop();
-        check_warns("dgt verify --home b1");
+        check_refuses("dgt verify --home b1");
         assert_says(&user.ok(&format!("dgt verify --home b1 --strict --accept-unvoted {id}")), COMMITTEE);
     }
 }

@@ -35,7 +35,7 @@ pub(crate) fn compare(browser: &mut Browser, client: &Client, network_file: &Pat
     }
     let invalid = by_page.iter().filter(|is_valid| !**is_valid).count();
     // Some changed proofs stay valid, because the changed byte is in a field that the proof does not cover, such as the
-    // block number.
+    // number of leaves.
     assert!(invalid > count / 2, "most changed proofs should be invalid, but only {invalid} are");
     println!("the verdicts agree on {count} proofs and their changed copies; {invalid} copies are invalid");
 }
@@ -65,7 +65,7 @@ fn verdicts(browser: &mut Browser, proofs: &[Proof]) -> Vec<bool> {
         const network = (await (await fetch('../network')).json()).data;
         const trust = JSON.parse(Object.values(localStorage)[0]);
         const verdicts = await Promise.all(texts.map(text => verify(attempt(() => JSON.parse(text)), network, trust)));
-        return verdicts.map(verdict => verdict.result === 'proven');
+        return verdicts.map(verdict => verdict.result !== 'invalid');
     }";
     let texts: Value = proofs.iter().map(|proof| proof.text.as_str()).collect();
     serde_json::from_value(browser.eval(&format!("({VERIFY})({texts})"))).unwrap()
@@ -93,7 +93,8 @@ impl Proof {
         let mut process =
             command.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap();
         process.stdin.take().unwrap().write_all(self.text.as_bytes()).unwrap();
-        process.wait().unwrap().success()
+        // 4 is for an order whose proof lacks the receipt.
+        matches!(process.wait().unwrap().code(), Some(0 | 4))
     }
 }
 

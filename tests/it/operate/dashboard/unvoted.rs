@@ -23,7 +23,12 @@ mod long {
         browser.trust(&user.ok("dgt genesis show network.toml"));
         browser.choose_file(certificate.as_bytes()).see("Invalid. This node’s network does not match");
         browser.click("Forget it");
-        browser.trust(&user.ok("dgt genesis show a1/etc/network.toml"));
+        let shown = user.ok("dgt genesis show a1/etc/network.toml");
+        browser.trust(&shown);
+        browser.choose_file(certificate.as_bytes()).see("Invalid. No committee voted");
+        browser.click("Forget it");
+        browser.fill("[name=unvoted]", &relaunch.new_id).fill("textarea", &shown);
+        browser.click("Trust this network").see("checked against this network");
         let height = relaunch.agreed.height + 1;
         browser.choose_file(certificate.as_bytes()).see(&format!(
             "No committee voted for block {height}, or for any validators that it appoints: a1, b1"

@@ -146,7 +146,7 @@ fn a_relaunched_folder_is_read_in_full_and_extended() {
     for sample in Sample::each(7..) {
         sample.take("relaunched", "*");
         sample.assert_digests("relaunched", &[]);
-        sample.home.on_folder("verify").ok();
+        sample.home.on_relaunched_folder("verify").ok();
         let node = start_on_free_ports(Start::new(&sample.home).arg("--trust-vote-store"));
         let user = node.user();
         sample.ask_again(&node, &user, "relaunched");
@@ -160,7 +160,7 @@ fn a_relaunched_folder_is_read_in_full_and_extended() {
         user.ok(&format!("dgt container put notes id=3 {ALICE}"));
         assert_eq!(user.ok("dgt container export notes"), "id\n1\n2\n3\n");
         node.stop();
-        sample.home.on_folder("verify").ok();
+        sample.home.on_relaunched_folder("verify").ok();
     }
 }
 

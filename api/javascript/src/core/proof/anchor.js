@@ -77,6 +77,16 @@ async function checkChain(anchor, encoded, certificate) {
   return { header: headers[0], signers, unvoted };
 }
 
+/**
+ * Whether the network id `confirmed` covers a block. An id does not cover the rollback records that were appended later.
+ * @type {(anchor: Dgt.Anchor, confirmed: string | undefined, block: Dgt.Unvoted) => boolean}
+ */
+export function isConfirmed(anchor, confirmed, { height, id }) {
+  const index = anchor.rollbacks.findIndex(rollback => rollback.network === confirmed);
+  if (index < 0) return false;
+  return index === 0 || agreedBlock({ ...anchor, rollbacks: anchor.rollbacks.slice(index) }, height) === id;
+}
+
 /** @type {(header: Dgt.Header, clusters: Dgt.Topology['clusters']) => Dgt.Unvoted} */
 const unvotedAt = ({ height, id }, clusters) => ({
   height,

@@ -14,6 +14,8 @@ export const reasons = {
   signature: 'A signature does not verify.',
   root: 'The proof does not lead to the root in the block’s header.',
   transaction: 'The proof belongs to another transaction.',
+  label: 'The file was altered.',
+  unvoted: 'No committee voted for this block or its validators. Confirm the network id with the members.',
 };
 
 export class Invalid extends Error {}

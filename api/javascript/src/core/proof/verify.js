@@ -1,9 +1,13 @@
 // Verifies a proof or a certificate by the same rules as `dgt verify-proof` and `dgt verify-certificate`.
 
-import { anchorOf, checkFinal } from './anchor.js';
+import { anchorOf, checkFinal, isConfirmed } from './anchor.js';
 import { Invalid, ensure, reasons } from './ensure.js';
+import { decodeHeader } from './header.js';
 import { checkInclusion } from './inclusion.js';
 import { checkState } from './state.js';
+
+/** The families whose transactions may be mere approvals. */
+const ORDER_FAMILIES = ['dec', 'dgt_trade', 'dgt_run'];
 
 /**
  * @param {any} document A node's response, or the output of `dgt transaction proof`.
@@ -16,16 +20,54 @@ export async function verify(document, network, trust) {
     const anchor = anchorOf(network, trust);
     const claim = await ('certificate' in document.data ? checkFinal : checkProof)(anchor, document.data);
     if (document.receipt) {
-      const { transactionId, values, events, unvoted } = await checkProof(anchor, document.receipt);
+      const { header, transactionId, values, events, unvoted } = await checkProof(anchor, document.receipt);
       ensure(claim.transaction && events && transactionId === claim.transactionId, 'transaction');
+      ensure(header.id === claim.header.id, 'transaction');
       Object.assign(claim, { values, events });
-      // A genuine transaction could come with a receipt from a forged block.
+      // Another committee could have certified the receipt.
       claim.unvoted.push(...unvoted.filter(({ id }) => !claim.unvoted.some(it => it.id === id)));
     }
-    return { result: trust ? 'proven' : 'consistent', claim };
+    checkLabels(document, claim);
+    if (!trust) return { result: 'consistent', claim };
+    for (const block of claim.unvoted) ensure(isConfirmed(anchor, trust.acceptUnvoted, block), 'unvoted');
+    return { result: mayBeMereApproval(claim) ? 'recorded' : 'proven', claim };
   } catch (error) {
     // Any error other than `Invalid` is caused by a missing or malformed field.
     return { result: 'invalid', reason: error instanceof Invalid ? error.message : reasons.encoding };
+  }
+}
+
+/**
+ * Whoever hands out the proof of an approval could remove its receipt.
+ * @type {(claim: Dgt.Claim) => boolean}
+ */
+function mayBeMereApproval({ transaction, events }) {
+  if (!transaction || !ORDER_FAMILIES.includes(transaction.family)) return false;
+  return !events || events.some(event => event.type === 'dec/approval');
+}
+
+/**
+ * No vote covers a label, but a reader may take it from the file. It may be missing.
+ * @type {(shown: unknown, proven: string | bigint) => void}
+ */
+const checkLabel = (shown, proven) => ensure(`${shown ?? proven}` === `${proven}`, 'label');
+
+/** @type {(document: any, claim: Dgt.Claim) => void} */
+function checkLabels({ head, data, receipt }, { header, signers }) {
+  if ('certificate' in data) {
+    const last = decodeHeader(data.headers.at(-1));
+    checkLabel(data.epoch, last.epoch);
+    checkLabel(data.statement?.block_id, last.id);
+    checkLabel(data.statement?.block_num, last.height);
+    for (const section of data.sections ?? []) {
+      for (const vote of section.signers ?? []) ensure(signers.includes(vote.name), 'label');
+    }
+    return;
+  }
+  checkLabel(head, header.id);
+  for (const proof of [data, receipt]) {
+    checkLabel(proof?.block.block_num, header.height);
+    checkLabel(proof?.block.id, header.id);
   }
 }
 
