@@ -128,9 +128,9 @@ impl Mirrored {
         feed
     }
 
-    /// Runs the feed until it has caught up with the node, and returns its output.
+    /// Runs the feed until it has caught up with the node, and returns its output. Tables may refuse rows.
     pub fn sync(&self) -> String {
-        let output = run(self.publishing_feed().arg("--once")).ok();
+        let output = run(self.publishing_feed().args(["--once", "--strict=false"])).ok();
         assert_eq!(self.sql("SELECT block FROM ledger.cursor; TABLE ledger.backlog"), self.client.head().id);
         output
     }
@@ -154,9 +154,9 @@ impl Mirrored {
     /// equals this one.
     pub fn assert_equals_fresh(&self, database: &str, setup: &str) {
         self.postgres.create_database(database);
-        run(self.feed(database).arg("--once")).ok();
+        run(self.feed(database).args(["--once", "--strict=false"])).ok();
         self.postgres.psql(database, setup);
-        run(self.feed(database).arg("--once")).ok();
+        run(self.feed(database).args(["--once", "--strict=false"])).ok();
         assert_eq!(digest(&self.postgres, MIRROR), digest(&self.postgres, database));
     }
 }

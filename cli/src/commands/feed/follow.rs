@@ -15,7 +15,7 @@ use super::plan::FeedPlan;
 use super::post::PostResult;
 use super::publish::Publisher;
 use super::report::FeedReport;
-use crate::ask::{NoDoubt, doubt, tell, warn};
+use crate::ask::{NoDoubt, refuse_incomplete, tell, warn};
 use crate::connection::slowdown;
 use crate::connection::sources::check_copied;
 use crate::output::printable;
@@ -114,7 +114,7 @@ impl<'a, 'out> Following<'a, 'out> {
             match remark {
                 SchemaRemark::Updated(text) => tell(format_args!("note: {text}")),
                 SchemaRemark::Missing(text) => warn(NoDoubt::Certain, text),
-                SchemaRemark::Outdated(text) => doubt(text)?,
+                SchemaRemark::Outdated(text) => refuse_incomplete(text)?,
             }
         }
         let publisher = Publisher::start(&plan.sources, plan.lineage.current())?;
@@ -167,18 +167,18 @@ impl<'a, 'out> Following<'a, 'out> {
         let height = self.mirror.cursor().height;
         self.report.progress(height, height, true)?;
         if !self.has_current_source {
-            doubt(format_args!(
+            refuse_incomplete(format_args!(
                 "there may be blocks after {height} that the mirror lacks, because no source can confirm that it has \
                  the newest block"
             ))?;
         }
-        if self.plan.strict {
-            ensure!(
-                !has_bad_table,
-                "not all rows have arrived in the mirror. The table ledger.problems lists the \
-                 reasons"
-            );
-            ensure!(!has_unpublished, "ledger.outbox contains refused rows: review them, then delete them");
+        if has_bad_table {
+            refuse_incomplete(
+                "not all rows have arrived in the mirror. The table ledger.problems lists the reasons",
+            )?;
+        }
+        if has_unpublished {
+            refuse_incomplete("ledger.outbox contains refused rows: review them, then delete them")?;
         }
         Ok(())
     }

@@ -63,7 +63,7 @@ pub(super) struct Feed {
     #[arg(long, value_name = "FILE")]
     key: Option<PathBuf>,
     /// Exit when the mirror has caught up. With --key, also wait until all published rows are committed or rejected.
-    /// With --strict, then fail if a table has a problem or ledger.outbox has refused rows.
+    /// Then fail if a table has a problem or ledger.outbox has refused rows.
     #[arg(long)]
     once: bool,
     /// Mirror only containers, without blocks, transactions, events and state.
@@ -109,7 +109,6 @@ impl Feed {
             key: self.key.as_deref().map(read_publishing_key).transpose()?,
             once: self.once,
             unvoted: self.unvoted,
-            strict: crate::ask::is_strict(),
         };
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
         runtime.context("starting the runtime")?.block_on(follow::run(&plan, out))

@@ -31,7 +31,6 @@ pub(super) struct FeedPlan {
     pub(super) key: Option<SigningKey>,
     pub(super) once: bool,
     pub(super) unvoted: AcceptUnvoted,
-    pub(super) strict: bool,
 }
 
 impl FeedPlan {

@@ -66,7 +66,7 @@ mod long {
             create("u", "begin LONG, loop LONG, found LONG, into LONG"),
         ]);
         site.postgres.create_database(GROUPED);
-        let catch_up = |site: &Mirrored| run(site.feed(GROUPED).arg("--once")).ok();
+        let catch_up = |site: &Mirrored| run(site.feed(GROUPED).args(["--once", "--strict=false"])).ok();
         catch_up(&site);
         for database in [MIRROR, GROUPED] {
             site.postgres.psql(database, MEMBERS_OBJECTS);

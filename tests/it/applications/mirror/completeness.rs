@@ -45,7 +45,7 @@ mod long {
 
     #[test]
     #[ignore = "needs PostgreSQL and faketime"]
-    fn once_reaches_the_newest_block_despite_a_slow_clock_and_doubts_a_node_without_a_quorum() {
+    fn once_reaches_the_newest_block_despite_a_slow_clock_and_refuses_a_node_without_a_quorum() {
         let (mut network, postgres) = (Testnet::start(1, 2), Postgres::start());
         // A run ends with its epoch, so the feed needs several.
         network.commit(0, &network.rotation(0));
@@ -85,6 +85,6 @@ mod long {
             || network.client(0).try_get("/readyz").unwrap().status,
             |status| *status != 200,
         );
-        assert_says(&run(feed.arg("--strict")).failed(1), "--strict refuses this: there may be blocks after");
+        assert_says(&run(&mut feed).failed(1), "there may be blocks after");
     }
 }

@@ -71,7 +71,7 @@ fn an_older_mirror_gets_the_holders_who_have_not_moved_tokens_since_the_vote() {
         GRANT SELECT ON ALL TABLES IN SCHEMA ledger, public TO analyst;
         REVOKE EXECUTE ON FUNCTION ledger.rows_at FROM PUBLIC",
     );
-    let by_guest = [run(&mut feed_as("guest")), run(feed_as("guest").arg("--strict"))];
+    let by_guest = [run(feed_as("guest").arg("--strict=false")), run(&mut feed_as("guest"))];
     let by_owner = run(feed_as("postgres").arg("--strict"));
     assert_eq!(by_owner.code, Some(0), "{by_owner:?}");
     assert!(by_owner.stderr.lines().all(|line| line.starts_with("note: ")), "{by_owner:?}");
@@ -98,5 +98,5 @@ fn an_older_mirror_gets_the_holders_who_have_not_moved_tokens_since_the_vote() {
     let [lenient, strict] = by_guest;
     assert_says(&lenient.stderr, "may not replace ledger.balances_at");
     lenient.ok();
-    assert_says(&strict.failed(1), "--strict refuses this");
+    assert_says(&strict.failed(1), "may not replace ledger.balances_at");
 }

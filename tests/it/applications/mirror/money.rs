@@ -194,7 +194,7 @@ mod long {
         // Neither a lack of rights nor a name that is taken stops the feed.
         for (role, cause) in [("guest", "permission denied"), ("feed", "\"payments\" already exists")] {
             give(&network, &shop, pay(admin.account, 100));
-            let warning = run(&mut feed_as(role)).stderr;
+            let warning = run(feed_as(role).arg("--strict=false")).stderr;
             assert!(warning.contains("cannot be added") && warning.contains(cause), "{warning}");
             assert_eq!(sql("SELECT block FROM ledger.cursor"), network.client(0).head().id, "{warning}");
         }

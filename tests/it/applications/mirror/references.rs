@@ -144,7 +144,10 @@ mod long {
 
         // Neither a lack of rights nor a long report stops the feed.
         shop.trade("order-2");
-        assert_says_all(&run(&mut feed_as("guest")).stderr, &["payment_references", "permission denied"]);
+        assert_says_all(
+            &run(feed_as("guest").arg("--strict=false")).stderr,
+            &["payment_references", "permission denied"],
+        );
         let report = postgres.hold(MIRROR, "SELECT FROM ledger.payments");
         assert_says_all(
             &run(&mut feed_as("feed")).stderr,

@@ -318,7 +318,7 @@ fn a_released_mirror_is_continued_and_equals_a_fresh_one() {
         let node = sample.start();
         let feed = |database: &str| {
             let mut feed = feed_command(&sample.home, node.client().url(), &postgres.url(database));
-            run(feed.args(["--once", ALICE])).ok();
+            run(feed.args(["--once", "--strict=false", ALICE])).ok();
         };
         let cursor = || postgres.psql("released", "SELECT block FROM ledger.cursor");
         postgres.restore("released", &sample.text("mirror.sql"));
