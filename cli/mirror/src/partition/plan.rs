@@ -10,7 +10,6 @@ pub struct PartitionPlan {
     slice: KeySlice,
     /// Sorted by key range, and never empty.
     partitions: Vec<PlannedPartition>,
-    warnings: Vec<String>,
 }
 
 struct PlannedPartition {
@@ -21,16 +20,12 @@ struct PlannedPartition {
 
 impl PartitionPlan {
     pub fn parse(configuration: &str) -> PartitionResult<Self> {
-        let PartitionFile { sections, warnings, .. } = PartitionFile::parse(configuration)?;
+        let PartitionFile { sections, .. } = PartitionFile::parse(configuration)?;
         let slice = KeySlice::of(&sections)?;
         let partitions = slice.arrange(&sections)?.into_iter().map(|(lowest, section)| {
             Ok(PlannedPartition { name: section.name.to_owned(), lowest, storage: storage::read(section)? })
         });
-        Ok(Self { slice, partitions: partitions.collect::<PartitionResult<_>>()?, warnings })
-    }
-
-    pub fn warnings(&self) -> &[String] {
-        &self.warnings
+        Ok(Self { slice, partitions: partitions.collect::<PartitionResult<_>>()? })
     }
 
     /// The name of the partition into which PostgreSQL puts a key.

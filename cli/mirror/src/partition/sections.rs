@@ -70,7 +70,6 @@ pub(super) struct PartitionFile<'a> {
     /// The values that precede the first section. They apply to every section that does not override them.
     defaults: PartitionSection<'a>,
     pub(super) sections: Vec<PartitionSection<'a>>,
-    pub(super) warnings: Vec<String>,
 }
 
 impl<'a> PartitionFile<'a> {
@@ -85,9 +84,7 @@ impl<'a> PartitionFile<'a> {
             ) {
                 _ if line.is_empty() => Ok(()),
                 (Some(name), _) => file.add_section(name.trim()),
-                (None, Some((key, value))) => {
-                    file.add_value(key.trim(), without_quotes(value.trim()), number)
-                }
+                (None, Some((key, value))) => file.add_value(key.trim(), without_quotes(value.trim())),
                 (None, None) => Err("expected [NAME] or Key = value".to_owned()),
             };
             added.map_err(|reason| PartitionError(format!("line {number}: {reason}")))?;
@@ -121,11 +118,10 @@ impl<'a> PartitionFile<'a> {
         Ok(())
     }
 
-    fn add_value(&mut self, key: &str, value: &'a str, line: usize) -> Result<(), String> {
+    fn add_value(&mut self, key: &str, value: &'a str) -> Result<(), String> {
         let mut known = KEYS.into_iter().chain(self.sections.is_empty().then_some(LIST));
         let Some(key) = known.find(|known| known.eq_ignore_ascii_case(key)) else {
-            self.warnings.push(format!("line {line}: ignoring the unknown key {key:?}"));
-            return Ok(());
+            return Err(format!("unknown key {key:?}: correct it, or begin the line with #"));
         };
         match self.sections.last_mut().unwrap_or(&mut self.defaults).values.insert(key, value) {
             Some(_) => Err(format!("{key} is set twice")),

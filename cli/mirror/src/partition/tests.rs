@@ -24,6 +24,7 @@ fn mistakes_are_rejected_with_the_partition_or_line() {
         ("[a] Home=disk", "an absolute path"),
         ("[a] Home=/disk Host=h", "Home and Host cannot be combined"),
         ("[a] IsRemote=No Host=h", "IsRemote is No"),
+        ("[a] LimitStartPosition=3", r#"line 2: unknown key "LimitStartPosition""#),
         ("[a", "line 1: expected [NAME]"),
         ("[a';]", "line 1: the name"),
         ("Partitions=a;b [a]", r#"lists "b", which has no section"#),
@@ -36,12 +37,9 @@ fn mistakes_are_rejected_with_the_partition_or_line() {
 
 #[test]
 fn order_case_quotes_comments_and_defaults_are_accepted() {
-    let plan =
-        parse("#note limitstartpos=1 [high] MINLIMIT=\"A0\"\t#note ;note [low] MaxLimit=9Z PageSize=4")
-            .unwrap();
+    let plan = parse("#note limitstartpos=1 [high] MINLIMIT=\"A0\"\t#note ;note [low] MaxLimit=9Z").unwrap();
     assert_eq!(
         ["", "x9z", "xa", "xA0", "xé"].map(|key| plan.partition_of(key)),
         ["low", "low", "low", "high", "high"]
     );
-    assert_eq!(plan.warnings(), [r#"line 8: ignoring the unknown key "PageSize""#]);
 }

@@ -13,7 +13,7 @@ use ledger_types::signature::Curve;
 use super::module::Source;
 use super::store::Parts;
 use super::terms::Terms;
-use crate::ask::confirm;
+use crate::ask::confirm_or_refuse;
 use crate::connection::client::UrlFlag;
 use crate::families::{Code, Families, Review};
 use crate::local::local_node::HomeFlag;
@@ -37,6 +37,9 @@ pub(crate) struct Deploy {
     /// Only check the module, and print what would change.
     #[arg(long)]
     dry_run: bool,
+    /// Deploy even if stored rows may become unreadable or hidden, or others can still change adopted rows.
+    #[arg(long)]
+    force: bool,
     /// The private key file that signs the upload of the module. Needed only if the network's roles do not permit the
     /// admin key to store modules.
     #[arg(long, value_name = "FILE")]
@@ -105,16 +108,16 @@ impl Deploy {
             );
         }
         let definition = Definition::contract(name, old, Some(&new));
-        let splits_votes = definition.warn_of_rivals(connection)?;
+        definition.warn_of_rivals(connection)?;
         let Some(admin) = admin else {
             writeln!(out, "dry run: nothing was sent")?;
             return Ok(Report::default());
         };
-        if review.endangers_rows {
-            confirm("Deploy it anyway?")?;
-        }
-        if splits_votes {
-            confirm("Make a second proposal?")?;
+        if review.endangers_rows && !self.force {
+            confirm_or_refuse(
+                "Deploy it anyway?",
+                "this deployment endangers stored rows. To deploy it anyway, add --force",
+            )?;
         }
         parts.store(connection, &code_key.unwrap_or(admin), self.how.wait())?;
         // A proposal that builds on an outdated definition would undo the newer vote.

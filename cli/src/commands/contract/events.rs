@@ -50,10 +50,13 @@ pub(crate) struct FollowEvents {
     #[arg(long, value_name = "POSITION")]
     after: Option<Position>,
     /// Append the lines of `-F json` to this file. If the file already contains lines, continue after the last one
-    /// and ignore --from and --after. If the file was rotated, continue where it ended, unless --from or --after is
-    /// given. Use each file for only one contract and one set of kinds and filters.
+    /// and ignore --from and --after. If the file was rotated, continue where it ended. Use each file for only one
+    /// contract and one set of kinds and filters.
     #[arg(long, value_name = "FILE", conflicts_with = "format")]
     append: Option<PathBuf>,
+    /// Begin a rotated file at --from or --after, even if that repeats or skips events.
+    #[arg(long, requires = "append")]
+    force: bool,
     /// Exit after the block that is currently the newest.
     #[arg(long)]
     once: bool,
@@ -85,11 +88,15 @@ fn pair(text: &str) -> Result<(String, String), &'static str> {
 
 impl FollowEvents {
     pub(super) fn run(mut self, out: &mut dyn Write) -> Result<()> {
-        self.warn_of_slips();
         let nodes = Connection::of(&self.connection.with_fallbacks(&self.fallback, warn_of_retry)?);
         self.from = self.first.as_ref().map(|first| nodes.first_of(first)).transpose()?;
         let first = self.after.map(|it| it.height.saturating_add(1)).or(self.from);
-        let open = |path| Journal::open(path, &self.selectors(), first.map_or(Start::Unknown, Start::At));
+        let start = match first {
+            Some(_) if self.force => Start::Forced,
+            Some(height) => Start::At(height),
+            None => Start::Unknown,
+        };
+        let open = |path| Journal::open(path, &self.selectors(), start);
         let mut journal = self.append.as_deref().map(open).transpose()?;
         let client = self.connection.with_fallbacks(&self.fallback, warn_of_retry)?;
         // If no node answers now, the URL is probably wrong, so these requests do not wait.
@@ -174,24 +181,6 @@ impl FollowEvents {
             }
         }
         Ok(ControlFlow::Break(()))
-    }
-
-    /// A contract may give its events any name, so these kinds are taken as they are.
-    fn warn_of_slips(&self) {
-        let start = format!("contract/{}/", self.name);
-        for kind in &self.kinds {
-            let names = kind.split(',').map(|it| it.trim().trim_start_matches(&start));
-            let meant = Vec::from_iter(names).join(" ");
-            if meant != *kind {
-                warn(
-                    NoDoubt::Certain,
-                    format_args!(
-                        "{kind:?} selects only the type {start}{kind}; did you mean `dgt contract events {} {meant}`?",
-                        self.name
-                    ),
-                );
-            }
-        }
     }
 
     fn selectors(&self) -> Vec<EventSelector> {

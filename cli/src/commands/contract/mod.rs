@@ -17,7 +17,7 @@ use std::io::Write;
 use anyhow::Result;
 use clap::{Args, Subcommand};
 
-use crate::ask::confirm;
+use crate::ask::{confirm_or_refuse, has_person};
 use crate::connection::client::{Connection, UrlFlag};
 use crate::families::{Review, contract_named};
 use crate::local::local_node::HomeFlag;
@@ -108,7 +108,9 @@ impl Switch {
         let connection = &self.url.or(HomeFlag::default());
         let old = contract_named(connection, &self.name)?;
         Review::of_removal(&self.name, &old).print(out)?;
-        confirm("Vote to remove it?")?;
+        if has_person() {
+            confirm_or_refuse("Vote to remove it?", "the removal was not confirmed")?;
+        }
         Definition::contract(&self.name, Some(&old), None).propose(out, connection, &self.how)
     }
 }

@@ -8,7 +8,7 @@ use anyhow::{Context as _, Result, bail, ensure};
 use clap::Args;
 use mirror::partition::PartitionPlan;
 
-use crate::ask::{NoDoubt, doubt, warn};
+use crate::ask::{NoDoubt, warn};
 use crate::output::{Cell, Column, Format, List, ListStyle};
 use dgt::text_file::read_text_file;
 
@@ -40,9 +40,6 @@ impl Partition {
         let path = self.configuration.display();
         let plan =
             PartitionPlan::parse(&read_text_file(&self.configuration)?).with_context(|| path.to_string())?;
-        for warning in plan.warnings() {
-            doubt(format_args!("{path}: {warning}"))?;
-        }
         match (&self.sample, self.container.zip(self.by), self.style.format) {
             (Some(sample), _, format) => try_keys(out, &plan, sample, format),
             (None, Some((container, by)), Format::Default) => {

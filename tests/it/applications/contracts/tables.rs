@@ -110,7 +110,7 @@ mod long {
         "dgt contract build txfamilies/contracts/examples/spare-parts -o then.wasm; cmp old.wasm then.wasm",
     );
         let deploy_old =
-            format!("dgt contract deploy old.wasm --name spare-parts --calls container,dec {ADMIN}");
+            format!("dgt contract deploy old.wasm --name spare-parts --calls container,dec --force {ADMIN}");
         user.ok(&deploy_old);
         user.ok(
             r#"dgt container create parts "id STRING PRIMARY KEY, name STRING, maker STRING, owner STRING,
@@ -128,7 +128,7 @@ mod long {
         call_old(r#"{"register":{"part":"P-1","name":"Pump"}}"#);
 
         user.ok(r#"dgt contract build "$today/examples/spare-parts" -o new.wasm"#);
-        let deploy = format!("dgt contract deploy new.wasm --name spare-parts {ADMIN}");
+        let deploy = format!("dgt contract deploy new.wasm --name spare-parts --force {ADMIN}");
         user.refused(&deploy, "pass --adopt parts");
         user.refused(&format!("{deploy} --adopt part"), "the contract has no such table");
         assert_says(

@@ -43,12 +43,12 @@ fn deploy_despite(user: &User, arguments: &str, warnings: &[&str]) {
     let deploy = format!("dgt contract deploy {arguments} --for-approval {FIRST}");
     let vote =
         format!("dgt proposal vote $(dgt proposal list -F csv | tail -1 | cut -d, -f1) accept {SECOND}");
-    for command in [deploy, vote] {
-        let declined = user.at_terminal(&command, "n\n");
+    assert_says(&user.run(&deploy).failed(2), "endangers stored rows");
+    for command in [&deploy, &vote] {
+        let declined = user.at_terminal(command, "n\n");
         assert_says_all(&declined.stdout, warnings);
         assert_says_all(&declined.stdout, &["anyway? [y/N]", "cancelled"]);
-        let consent = if command.starts_with("dgt proposal") { "--force" } else { "" };
-        assert_says_all(&user.ok(&format!("{command} {consent} 2>&1")), warnings);
+        assert_says_all(&user.ok(&format!("{command} --force 2>&1")), warnings);
     }
 }
 
@@ -109,7 +109,7 @@ fn a_contract_whose_table_a_stranger_has_taken_is_not_called_healthy() {
     let doctor = user.run(&format!("dgt doctor --home $DGT_HOME --api {api} --admin 127.0.0.1:0")).stdout;
     assert_says_all(&doctor, &["calls of the contract c are rejected", "somebody else has created"]);
     user.ok(&format!(
-        "for key in '{FIRST}' '{SECOND}'; do dgt contract deploy c.wasm --name c --adopt t --for-approval $key; done"
+        "for key in '{FIRST}' '{SECOND}'; do dgt contract deploy c.wasm --name c --adopt t --force --for-approval $key; done"
     ));
     assert_eq!(user.json("dgt contract list")[0]["state"], "running");
 }
@@ -119,7 +119,7 @@ fn roles_are_warned_of_and_outlast_an_upgrade() {
     let (_node, user) = network("1");
     save_module(&user, "a.wasm", &["a"]);
     save_module(&user, "b.wasm", &["a", "b"]);
-    let deploy = |arguments: &str| format!("dgt contract deploy {arguments} --name c {FIRST}");
+    let deploy = |arguments: &str| format!("dgt contract deploy {arguments} --name c --force {FIRST}");
     assert_says(&user.run(&deploy("a.wasm --roles")).stderr, "can count as several signers");
     user.ok(&deploy("b.wasm"));
     assert_eq!(user.json("dgt contract show c")["definition"]["roles"], true);
@@ -205,7 +205,7 @@ mod long {
         deploy_despite(&user, "a.wasm --name a --adopt a", &["the owner or writers of the container"]);
 
         let deploy = "dgt contract deploy b.wasm --name b --adopt b";
-        let warning = user.run(&format!("{deploy} {FIRST}")).stderr;
+        let warning = user.run(&format!("{deploy} --force {FIRST}")).stderr;
         user.ok(&format!("{} {FIRST}", warning.split('`').nth(1).unwrap()));
         let said = user.at_terminal(&format!("{deploy} {SECOND}"), "n\n").stdout;
         assert_says_all(&said, &["b, adopted with its rows", "set up the tables"]);
@@ -221,7 +221,8 @@ mod long {
             .commit(&tests::tables::batch(&Vec::from_iter(names.iter().map(|it| create(it, "k LONG")))));
         for (listed, adopted) in [(&names[..16], &names[..16]), (&names[..], &names[16..])] {
             save_module(&user, "c.wasm", listed);
-            let deploy = format!("dgt contract deploy c.wasm --name c --adopt {} {FIRST}", adopted.join(","));
+            let deploy =
+                format!("dgt contract deploy c.wasm --name c --adopt {} --force {FIRST}", adopted.join(","));
             assert_says(&user.ok(&deploy), "set up the tables");
             assert_says(&user.ok(&deploy), "unchanged dgt.contract.c");
         }

@@ -37,9 +37,6 @@ fn the_command_selects_prints_and_resumes_over_tls_with_a_login() {
     ] {
         assert_eq!(events(&format!("--from 0 {words}")).lines().count(), lines, "{words}");
     }
-    for (kinds, meant) in [("stored,other", "stored other"), ("contract/notes/stored", "stored")] {
-        assert_says(&events(&format!("{kinds} 2>&1")), &format!("`dgt contract events notes {meant}`"));
-    }
     let last: Value = serde_json::from_str(events("--from 0 -F json").lines().last().unwrap()).unwrap();
     assert_eq!(events(&format!("--from 0 --after {}", last["position"])), "");
 

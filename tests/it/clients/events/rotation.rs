@@ -64,10 +64,10 @@ impl Subscriber {
         texts(&self.user.run("cat kept log").stdout)
     }
 
-    /// Returns the standard error.
+    /// Accepts that events may be missing, and returns the standard error.
     #[track_caller]
     fn once(&self, words: &str) -> String {
-        self.user.ok(&format!("{APPEND} --once {words} 2>&1"))
+        self.user.ok(&format!("{APPEND} --once --strict=false {words} 2>&1"))
     }
 }
 
@@ -106,7 +106,8 @@ fn between_runs_no_habit_loses_or_repeats_an_event() {
 fn while_it_runs_no_habit_loses_or_repeats_an_event() {
     let subscriber = Subscriber::start();
     let user = &subscriber.user;
-    let _running = Processor::start(&mut user.command(&format!("exec {APPEND} --from 0 2>> said")));
+    let _running =
+        Processor::start(&mut user.command(&format!("exec {APPEND} --strict=false --from 0 2>> said")));
     let catch_up = |habit| {
         subscriber.emit();
         subscriber.emit();
@@ -130,14 +131,18 @@ fn a_file_without_a_position_says_so_and_obeys_its_flags() {
     let user = &subscriber.user;
     subscriber.emit();
     assert_says(&subscriber.once(""), "log has no stored position");
-    assert_says(&user.ok(&format!("rm log .log.position; {APPEND} --once 2>> log; cat log")), "block_id");
+    assert_says(
+        &user.ok(&format!("rm log .log.position; {APPEND} --once --strict=false 2>> log; cat log")),
+        "block_id",
+    );
     for loss in ["rm .log.position", "echo damaged > .log.position"] {
         user.ok(&format!("rm log; {loss}"));
         assert_says(&subscriber.once(""), "log has no stored position");
     }
 
     user.ok("rm log");
-    assert_says(&subscriber.once("--from 0"), "leave out --from");
+    user.refused(&format!("{APPEND} --once --from 0"), "leave out --from");
+    assert_eq!(subscriber.once("--from 0 --force"), "");
     assert_eq!(subscriber.stored(), ["0"]);
     user.ok("rm log");
     assert_says(&subscriber.once("other"), "log has no stored position");
@@ -158,21 +163,19 @@ fn a_file_without_a_position_says_so_and_obeys_its_flags() {
 
 #[test]
 #[ignore = "slow"]
-fn strict_refuses_to_go_on_where_events_may_be_missing() {
+fn it_refuses_to_go_on_where_events_may_be_missing() {
     let subscriber = Subscriber::start();
-    let strict = format!("{APPEND} --once --strict");
+    let (user, append) = (&subscriber.user, format!("{APPEND} --once"));
     subscriber.emit();
-    subscriber.user.refused(&strict, "--strict refuses this: log has no stored position");
-    assert_eq!(subscriber.once("--from 0 --strict"), "");
-    subscriber.user.ok(": > log");
+    user.refused(&append, "log has no stored position");
+    assert_eq!(user.ok(&format!("{append} --from 0 2>&1")), "");
+    user.ok(": > log");
     // A supervisor's restart must not hide the gap.
     for _ in 0..2 {
-        subscriber.user.refused(&strict, "--strict refuses this: log was emptied in place");
+        user.refused(&append, "log was emptied in place");
     }
-    subscriber.user.ok("rm log .log.position; mkdir .log.position");
-    subscriber
-        .user
-        .refused(&format!("{strict} --from 0"), "--strict refuses this: cannot write .log.position");
+    user.ok(&format!("{append} --from 0 --force"));
+    assert_eq!(subscriber.stored(), ["0"]);
 }
 
 #[test]
@@ -183,6 +186,8 @@ fn logrotate_and_kills_under_load_skip_no_event() {
     let page = Page::read("docs/build/events.md");
     let here = |text: &str| text.replace("/var/log/token/", user.file("").to_str().unwrap());
     let [first, service] = page.commands("append").map(|line| here(&line).replace("token", "notes"));
+    // With `copytruncate`, dgt cannot always rule out a gap.
+    let service = format!("{service} --strict=false");
     let rules = here(&page.block("logrotate"));
     user.save("rename", &rules);
     user.save("copy", rules.replace('}', "copytruncate\n}"));

@@ -22,7 +22,7 @@ use serde::Serialize;
 use super::position_file::{PositionFile, Written};
 use super::tail::{BlockLine, Tail};
 use super::watched::WatchedFile;
-use crate::ask::{NoDoubt, confirm, doubt, tell, warn};
+use crate::ask::{NoDoubt, confirm_or_refuse, refuse_incomplete, tell, warn};
 use crate::local::files::is_stream;
 
 /// The time for an editor or logrotate to finish what it has begun.
@@ -47,6 +47,8 @@ pub(super) struct Journal {
 pub(super) enum Start {
     /// The command line, with this height.
     At(u64),
+    /// The command line, whatever the position file contains.
+    Forced,
     /// The position file, if it has a position.
     Unknown,
     /// The lines that this process has seen.
@@ -73,9 +75,9 @@ impl Journal {
         let journal = Self::open_after(&path, mode, &select, start, written)?;
         // A program that compresses a file deletes it, too, with the lines that came after it had read to the end.
         if is_deleted && let Some(Written { position, file: None }) = journal.written {
-            journal.doubt(format_args!(
+            journal.refuse_gap(format_args!(
                 "was deleted while dgt was appending to it. If the rotated copy ends before block {}, events are \
-                 missing. To fetch the missing events, pass the last position in the rotated copy with --after. To \
+                 missing. To fetch the missing events, pass the last position in the rotated copy with --after and --force. To \
                  rotate without loss, see docs/build/events.md",
                 position.height
             ))?;
@@ -138,9 +140,9 @@ impl Journal {
     /// Makes this a first start.
     pub(super) fn forget(&mut self, reason: impl Display) -> Result<()> {
         if let Some(Written { position, .. }) = self.written.take() {
-            self.doubt(format_args!(
-                "had the position {position}, but dgt cannot resume there, because {reason}. dgt starts with the \
-                 next new block instead"
+            self.refuse_gap(format_args!(
+                "had the position {position}, but dgt cannot resume there, because {reason}. Starting with the \
+                 next new block may skip events"
             ))?;
         }
         Ok(())
@@ -196,7 +198,7 @@ impl Journal {
                  missing events are written again"
             )),
             // The line went into the file just after it was emptied.
-            Some((before, true)) if before < height && last.is_first => self.doubt_truncated(before)?,
+            Some((before, true)) if before < height && last.is_first => self.refuse_truncated(before)?,
             _ => {}
         }
         self.has_line(last.position);
@@ -205,19 +207,22 @@ impl Journal {
 
     fn continue_without_lines(&mut self) -> Result<()> {
         match (self.written.take(), self.start) {
-            (None, Start::At(_)) => {}
-            (None, _) => self.doubt(
-                "has no stored position, so it begins with the next block. If this is not the first start, \
-                 events may be missing: begin a new file, and pass your last position with --after",
+            (None, Start::At(_)) | (_, Start::Forced) => {}
+            (None, _) => self.refuse_gap(
+                "has no stored position, so the next block may not be the first that you lack. Pass the first block \
+                 with --from, or your last position with --after",
             )?,
             (Some(Written { position: Position { height, .. }, .. }), Start::At(first)) => {
                 if first != height.saturating_add(1) {
-                    self.warn(NoDoubt::Asked, format_args!(
-                        "had reached block {height}, but is now empty. As you requested, dgt will begin the file \
-                         with block {first}, which is not the following block. To continue where a rotated file \
-                         ended, leave out --from and --after"
-                    ));
-                    confirm("Go on?")?;
+                    let problem = format!(
+                        "{} had reached block {height}, so beginning with block {first} repeats or skips events. To \
+                         continue where the rotated file ended, leave out --from and --after",
+                        self.path.display()
+                    );
+                    confirm_or_refuse(
+                        &format!("{problem}. Begin there anyway?"),
+                        format_args!("{problem}. To begin there anyway, add --force"),
+                    )?;
                 }
             }
             (Some(Written { mut position, file }), _) => {
@@ -225,7 +230,7 @@ impl Journal {
                     // The lines that came between the copy and the truncation are in neither file.
                     match self.end_of_copy() {
                         Some(copied) => position = std::cmp::min_by_key(position, copied, |it| it.height),
-                        None => self.doubt_truncated(position.height)?,
+                        None => self.refuse_truncated(position.height)?,
                     }
                 }
                 if file.is_some() {
@@ -269,16 +274,16 @@ impl Journal {
         file.store(written).with_context(|| format!("writing {}", PositionFile::path(&self.path).display()))
     }
 
-    fn doubt_truncated(&self, height: u64) -> Result<()> {
-        self.doubt(format_args!(
+    fn refuse_truncated(&self, height: u64) -> Result<()> {
+        self.refuse_gap(format_args!(
             "was emptied in place. If the rotated copy ends before block {height}, events are missing. To fetch the \
-             missing events, pass the last position in the rotated copy with --after. To rotate without loss, see \
-             docs/build/events.md"
+             missing events, pass the last position in the rotated copy with --after and --force. To rotate without \
+             loss, see docs/build/events.md"
         ))
     }
 
-    fn doubt(&self, text: impl Display) -> Result<()> {
-        doubt(format_args!("{} {text}", self.path.display()))
+    fn refuse_gap(&self, text: impl Display) -> Result<()> {
+        refuse_incomplete(format_args!("{} {text}", self.path.display()))
     }
 
     fn warn(&self, reason: NoDoubt, text: impl Display) {
@@ -297,11 +302,13 @@ fn position_file(events: &Path, select: &[EventSelector]) -> Result<Option<Posit
     match (!is_stream(events)).then(|| PositionFile::open(events, select)).transpose() {
         Err(error) if error.kind() != ErrorKind::WouldBlock => {
             let path = PositionFile::path(events);
-            doubt(format_args!(
-                "cannot write {}: {error}. Without this position file, dgt may not know where to continue after the \
-                 events file is rotated",
-                path.display()
-            ))?;
+            warn(
+                NoDoubt::Certain,
+                format_args!(
+                    "cannot write {}: {error}. Without this position file, a start after a rotation needs --after",
+                    path.display()
+                ),
+            );
             Ok(None)
         }
         opened => Ok(opened?),
@@ -332,7 +339,7 @@ mod tests {
     }
 
     fn open(path: &Path) -> Result<Journal> {
-        Journal::open(path, &[], Start::At(1))
+        Journal::open(path, &[], Start::Forced)
     }
 
     fn file_with(content: &[u8]) -> (TempDir, PathBuf) {

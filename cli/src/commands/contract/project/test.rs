@@ -13,7 +13,7 @@ use super::build::Builder;
 use super::manifest::Project;
 use super::record::{Outcome, RECORDS_VARIABLE, Record};
 use super::replay::replay;
-use crate::ask::{NoDoubt, doubt, warn};
+use crate::ask::{NoDoubt, tell, warn};
 use crate::families::Needs;
 use crate::output::{printable, python_bytes};
 
@@ -62,7 +62,7 @@ pub(super) fn run(out: &mut dyn Write, project: &Project, arguments: &[String]) 
 
 fn report(out: &mut dyn Write, fuels: &BTreeMap<Kind, u64>, count: usize) -> Result<()> {
     let Some(&highest) = fuels.values().max() else {
-        doubt("no test sent a transaction with TestHost, so the module did not run")?;
+        tell("note: no test sent a transaction with TestHost, so the module did not run");
         return Ok(());
     };
     let mut rows = vec![["SENT AT", "COMMAND", "OUTCOME", "FUEL"].map(String::from)];
