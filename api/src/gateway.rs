@@ -16,7 +16,7 @@ pub use crate::login::TokenLogin;
 pub use crate::metrics::{ConnectionMetrics, RequestMetrics, TlsMetrics};
 use crate::route_table;
 pub use crate::route_table::audit_category;
-use crate::route_types::{COMMON_PARAMETERS, Parameter, Route, Topic, Verb};
+use crate::route_types::{Route, Topic, Verb};
 
 /// A gateway serves routes of its own under these paths.
 const REPLACED: [&str; 3] = ["/docs", "/metrics", "/openapi.json"];
@@ -28,7 +28,7 @@ pub struct RelayedRoute {
     pub path: &'static str,
     /// Whether its usual response is a stream of server-sent events.
     pub is_stream: bool,
-    /// The names of the query parameters that it takes. A node ignores any others.
+    /// The names of the query parameters that it takes.
     pub parameters: Vec<String>,
 }
 
@@ -52,10 +52,7 @@ pub fn relayed_routes() -> Vec<RelayedRoute> {
 
 /// A node's links can contain the parameters of paging even if their route does not list them.
 fn parameter_names(route: &Route) -> Vec<String> {
-    let described =
-        route.parameters.iter().map(Parameter::describe).filter(|parameter| parameter["in"] == "query");
-    let own = described.filter_map(|parameter| parameter["name"].as_str().map(str::to_owned));
-    own.chain(COMMON_PARAMETERS.into_iter().chain(LEADING).map(str::to_owned)).collect()
+    route.parameter_names().into_iter().chain(LEADING.map(str::to_owned)).collect()
 }
 
 /// The request's query parameters, as a node reads them.

@@ -88,7 +88,7 @@ impl Client {
     /// Sends a request to the node in use, with the client's position.
     pub(crate) fn open(&self, request: &Request, fresh: Option<&str>) -> Result<Opened> {
         let seen = self.position().map(|position| position.to_string());
-        // No cache has an answer for a URL that is new, even if it ignores all headers. Nodes ignore the parameter.
+        // No cache has an answer for a URL that is new, even if it ignores all headers. Nodes ignore its value.
         let nonce = fresh.map(|_| format!("{:016x}", RandomState::new().hash_one(SystemTime::now())));
         let added = [("seen", seen.as_deref()), ("fresh", fresh), ("nonce", nonce.as_deref())];
         self.node().open(

@@ -28,14 +28,10 @@ use crate::reading::cursor::REPORT_EVERY;
 use crate::reading::item_scan::{ItemScan, PageEnd};
 use crate::reading::private::Reading;
 use crate::reading::shared::ApiContext;
-use crate::route_types::COMMON_PARAMETERS;
 
 /// Turns blocks into the JSON that one route lists.
 pub(super) trait PageSource: Send + Sync + 'static {
     type Page: Serialize;
-
-    /// The route's query parameters, besides those of all such routes.
-    const PARAMETERS: &[&str];
 
     fn subject(&self) -> Subject;
 
@@ -53,7 +49,6 @@ pub(super) async fn serve<S: PageSource>(
     open: impl FnOnce(&ApiContext, Call) -> ApiResult<S> + Send + 'static,
 ) -> ApiResult {
     let call = Call::of(&request);
-    check_parameters(&call.query, S::PARAMETERS)?;
     let wait = number(&call.query, "wait")?.map_or(Duration::ZERO, Duration::from_secs);
     let page = call.query.page(&shared.limits)?;
     let limit = if page.limit.is_some() { page.items } else { shared.limits.page_max };
@@ -65,17 +60,6 @@ pub(super) async fn serve<S: PageSource>(
     let follower = Follower { shared, source: Arc::new(source), limit, slot, next };
     follower.catch_up().await?;
     if wants_stream(&request.headers) { follower.stream().await } else { follower.poll(&call, wait).await }
-}
-
-/// A misspelt `position` would begin at the next block, and so skip items unnoticed.
-fn check_parameters(query: &Query, own: &[&str]) -> ApiResult<()> {
-    let known = [&["position", "from", "wait", "limit"], own, &COMMON_PARAMETERS].concat();
-    match query.iter().find(|(name, _)| !name.is_empty() && !known.contains(name)) {
-        Some((name, _)) => {
-            Err(ApiError::echo(ErrorKind::SubscriptionInvalid, &format!("unknown parameter {name:?}")))
-        }
-        None => Ok(()),
-    }
 }
 
 fn number(query: &Query, name: &str) -> ApiResult<Option<u64>> {

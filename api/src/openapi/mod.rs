@@ -69,8 +69,10 @@ fn describe(operation: &Route) -> Value {
         false => (&[], &[]),
     };
     let of_block = operation.parameters.iter().flat_map(Parameter::errors_of_block);
+    let of_query: &[ErrorKind] =
+        if operation.refuses_unknown_parameters() { &[ErrorKind::ParameterUnknown] } else { &[] };
     let mut responses: Map<String, Value> =
-        errors(operation.errors.iter().chain(of_body).chain(of_chain).chain(of_block));
+        errors(operation.errors.iter().chain(of_body).chain(of_chain).chain(of_block).chain(of_query));
     let media = operation.answer.media;
     let content = match operation.answer.schema {
         "" => json!({media: {"schema": {"type": "string"}}}),

@@ -129,6 +129,22 @@ pub(crate) fn route<T: 'static>(
 }
 
 impl Route {
+    /// The names of the query parameters that the row describes, and of those that clients add to any request.
+    pub(crate) fn parameter_names(&self) -> Vec<String> {
+        let described =
+            self.parameters.iter().map(Parameter::describe).filter(|parameter| parameter["in"] == "query");
+        let own = described.filter_map(|parameter| parameter["name"].as_str().map(str::to_owned));
+        own.chain(COMMON_PARAMETERS.map(str::to_owned)).collect()
+    }
+
+    /// Clients of Sawtooth and DGT may send any parameter. So may a probe or a browser, where none could change the
+    /// response.
+    pub(crate) fn refuses_unknown_parameters(&self) -> bool {
+        let is_for_legacy_clients = self.is_of_sawtooth || self.path.starts_with("/legacy/");
+        let is_probe_or_page = matches!(self.topic, Topic::Node) && self.parameters.is_empty();
+        !is_for_legacy_clients && !is_probe_or_page
+    }
+
     pub(crate) fn body(self, body: Body) -> Self {
         Self { body: Some(body), ..self }
     }

@@ -4,6 +4,7 @@ mod after;
 mod answers;
 mod chosen_block;
 mod position;
+mod unknown_parameters;
 
 use std::sync::Arc;
 
@@ -34,6 +35,8 @@ pub fn router(state: ApiState, limits: ApiLimits, clients: Option<Arc<dyn Client
     let (mut router, mut legacy) = (Router::new(), Router::new());
     let positions = Arc::new(position::Positions::new(Arc::clone(&shared)));
     for route in route_table::routes() {
+        let refuses_unknown = route.refuses_unknown_parameters();
+        let accepted = unknown_parameters::accepted_by(&route);
         let (mut handler, parameters) = (route.handler, route.parameters);
         let chooser = Chooser {
             shared: Arc::clone(&shared),
@@ -49,6 +52,9 @@ pub fn router(state: ApiState, limits: ApiLimits, clients: Option<Arc<dyn Client
         }
         if route.terms.waits || parameters.contains(&Parameter::After) {
             handler = handler.route_layer(from_fn_with_state(Arc::clone(&shared), after::wait));
+        }
+        if refuses_unknown {
+            handler = handler.route_layer(from_fn_with_state(accepted, unknown_parameters::refuse));
         }
         if route.is_of_sawtooth {
             legacy = legacy.route(route.path, handler.clone());

@@ -61,7 +61,7 @@ async fn a_faulty_question_about_a_transfer_id_is_refused() {
     for (path, kind) in [
         (route.clone(), ErrorKind::TransferIdInvalid),
         (format!("{route}?id="), ErrorKind::TransferIdInvalid),
-        (format!("{route}?tid=rent"), ErrorKind::TransferIdInvalid),
+        (format!("{route}?tid=rent"), ErrorKind::ParameterUnknown),
         (format!("{route}?id={}", "x".repeat(65)), ErrorKind::TransferIdInvalid),
         (format!("{route}?id={}", "%C3%A4".repeat(33)), ErrorKind::TransferIdInvalid),
         // An ä in Latin-1.

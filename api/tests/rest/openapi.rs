@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
+use dgt_api_types::ErrorKind;
 use ledger_types::Batch;
 use serde_json::Value;
 use txfamilies::dec::AccountId;
@@ -15,8 +16,6 @@ use crate::signing::{address, batch};
 
 /// These routes never finish their response, and have their own tests.
 const STREAMS: [&str; 3] = ["/events", "/live", "/subscriptions"];
-/// These routes refuse unknown parameters, because a misspelt position would skip items.
-const STRICT: [&str; 2] = ["/containers/{name}/changes", "/events/json"];
 
 /// Run with `DGT_BLESS=1` to update the golden copy. Review the diff before you commit it.
 #[tokio::test]
@@ -142,8 +141,8 @@ async fn a_route_reads_the_parameters_that_are_described_and_no_others() {
                 && !["wait", "verdict", "receipts", "resumable", "quorum_time", "usage"].contains(&name)
             {
                 exceptions.push(format!("{path} ignores {name}"));
-            } else if !is_described && STRICT.contains(&path) {
-                assert!(is_refused, "{path} should refuse {name}");
+            } else if answer.1 == Some(ErrorKind::ParameterUnknown.code().into()) {
+                assert!(!is_described, "{path} should take {name}");
             } else if !is_described && is_refused && !["after", "seen"].contains(&name) {
                 exceptions.push(format!("{path} refuses {name}"));
             }
@@ -170,6 +169,34 @@ async fn a_route_reads_the_parameters_that_are_described_and_no_others() {
         "/state/{address}/history refuses reverse",
     ];
     assert_eq!(exceptions, expected);
+}
+
+#[tokio::test]
+async fn our_own_routes_refuse_an_unknown_parameter() {
+    let node = Node::start().await;
+    for (method, path, name) in [
+        ("GET", "/dec/accounts?heda=0", "heda"),
+        ("GET", "/network?at=0", "at"),
+        ("GET", "/events?selcet=*", "selcet"),
+        ("GET", "/events/json?select=*&head=0", "head"),
+        ("POST", "/query?privat=true", "privat"),
+    ] {
+        let response = send(node.address, method, path, "", b"").await;
+        let error = response.json()["error"].take();
+        assert_eq!(response.status, 400, "{path}");
+        assert_eq!(error["code"], ErrorKind::ParameterUnknown.code(), "{path}");
+        assert_eq!(error["message"], format!("This route has no query parameter with this name: {name}"));
+    }
+    let head = node.ledger.head().id;
+    for path in [
+        "/blocks?heda=0",
+        "/legacy/gates?any=1",
+        "/healthz?probe=1",
+        "/dag?at=0&resumable=true&fresh=false&nonce=1&stale=true&",
+        &format!("/network?head={head}"),
+    ] {
+        assert_eq!(node.get(path).await.status, 200, "{path}");
+    }
 }
 
 /// The names of an operation's query parameters.

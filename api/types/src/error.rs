@@ -303,4 +303,6 @@ error_table! {
         "The request for a verdict is invalid: "
     PayersRequestInvalid 170 400 "Invalid Payers Request"
         "The request for the payers of a transfer id is invalid: "
+    ParameterUnknown 171 400 "Unknown Parameter"
+        "This route has no query parameter with this name: "
 }

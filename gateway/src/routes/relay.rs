@@ -81,7 +81,7 @@ async fn relay(
     Ok(BodyRead::mark(head.map(|_| Body::from_stream(parts.take_until(end)))))
 }
 
-/// A node would ignore a misspelt parameter, and return other rows or skip events with the status 200.
+/// A node of 0.6.0 ignores a misspelt parameter, and so does any node on Sawtooth's routes.
 fn check_parameters(route: &RelayedRoute, request: &Request) -> Result<(), GatewayError> {
     let mut names = query_parameters(request).into_iter().map(|(name, _)| name);
     match names.find(|name| !name.is_empty() && !route.parameters.contains(name)) {

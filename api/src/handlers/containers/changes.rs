@@ -55,8 +55,6 @@ struct Changes {
 impl PageSource for Changes {
     type Page = ChangePage;
 
-    const PARAMETERS: &[&str] = &["private", "complete"];
-
     fn subject(&self) -> Subject {
         Subject::named(&self.name.to_lowercase())
     }

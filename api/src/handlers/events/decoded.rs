@@ -40,8 +40,6 @@ struct SelectedEvents(Selection);
 impl PageSource for SelectedEvents {
     type Page = EventPage;
 
-    const PARAMETERS: &[&str] = &["select"];
-
     /// An index counts all events of its block, so a position stays valid if the selection changes.
     fn subject(&self) -> Subject {
         Subject::named("/events")
