@@ -10,7 +10,7 @@ use crate::ask::{NoDoubt, doubt, warn};
 use crate::local::node_flags::{NodeFlags, environment};
 use crate::output::{Cell, Column, List, ListStyle};
 use dgt::backup::configuration::{self, MAX_BYTES};
-use dgt::config::{KEYS, ResolvedSettings, Settings, unknown_variables};
+use dgt::config::{KEYS, Settings, check_variables};
 use dgt::home::Home;
 use dgt::home::last_settings::LastSettings;
 use dgt::home::network_file::read_network;
@@ -62,7 +62,10 @@ impl Config {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
         match self.command {
             Command::Show { node, style } => {
-                let resolved = read(&node)?;
+                let resolved = node.resolve()?;
+                if let Err(refusal) = check_variables(environment()) {
+                    warn(NoDoubt::Certain, format_args!("the node would not start: {refusal}"));
+                }
                 let row = |key| {
                     let source = resolved.source(key).to_string();
                     vec![Cell::Text(key.name.to_owned()), Cell::Text(resolved.value(key)), Cell::Text(source)]
@@ -70,7 +73,8 @@ impl Config {
                 List::new(out, style.format, COLUMNS).print_all(&KEYS.iter().map(row).collect::<Vec<_>>())
             }
             Command::Validate { node } => {
-                let (home, settings) = (Home::new(&node.folder.home)?, read(&node)?.settings);
+                check_variables(environment())?;
+                let (home, settings) = (Home::new(&node.folder.home)?, node.resolve()?.settings);
                 check_peers(&home, &settings)?;
                 // The node's service may have flags and variables that this command does not see.
                 if let Err(refusal) = LastSettings::check_login(&home, &settings) {
@@ -133,12 +137,4 @@ fn check_peers(home: &Home, settings: &Settings) -> Result<()> {
         checked => checked?,
     }
     Ok(())
-}
-
-fn read(node: &NodeFlags) -> Result<ResolvedSettings> {
-    let resolved = node.resolve()?;
-    for variable in unknown_variables(environment()) {
-        doubt(format_args!("the environment variable {variable} is not a known setting"))?;
-    }
-    Ok(resolved)
 }

@@ -17,7 +17,7 @@ use crate::local::process::{has_proc, own_program};
 use crate::local::service::{ignore_hangups, raise_limit_of_open_files, stop_at_signals};
 use crate::output::log;
 use crate::output::shell_word;
-use dgt::config::unknown_variables;
+use dgt::config::check_variables;
 use dgt::home::Home;
 use dgt::home::identity::Beginning;
 use dgt::home::keys::KeyFiles;
@@ -52,18 +52,11 @@ pub(super) struct Start {
 
 impl Start {
     pub(super) fn run(self) -> Result<()> {
+        check_variables(environment())?;
         let own = self.node.resolve()?.settings;
         let home = Home::new(&self.node.folder.home)?;
         if self.network.is_none() && own.peers.is_empty() && own.follow.is_empty() && own.join.is_empty() {
             doubt_founding(&home)?;
-        }
-        if !own.login {
-            for variable in unknown_variables(environment()) {
-                doubt(format_args!(
-                    "the environment variable {variable} is not a known setting, and the login is off. If the \
-                     variable was meant to turn the login on, correct its name"
-                ))?;
-            }
         }
         if LastSettings::is_login_unknown(&home, &own) {
             doubt(

@@ -16,6 +16,11 @@ pub enum ConfigError {
     Syntax { place: SettingSource, message: String },
     #[error("{place}: unknown setting {:?}{}", masked(key), suggestion(*nearest))]
     UnknownKey { place: SettingSource, key: String, nearest: Option<&'static str> },
+    #[error(
+        "the environment variable {name} is not a known setting, so correct its name or unset it{}",
+        suggestion(nearest.as_deref())
+    )]
+    UnknownVariable { name: String, nearest: Option<String> },
     #[error("{place}: {key}: expected {expected}, found {found}")]
     Type { place: SettingSource, key: &'static str, expected: &'static str, found: &'static str },
     #[error("{place}: {key} = {:?}: {reason}", masked(value))]

@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use strsim::levenshtein;
+
 use super::error::ConfigError;
 use super::file;
 use super::keys::{KEYS, SettingKey};
@@ -22,6 +24,18 @@ const OTHER_VARIABLES: [&str; 11] = [
     "DGT_STRICT",
     "DGT_TOKEN",
     "DGT_TRUST_CHAIN_TIME",
+];
+
+/// Variables that the Compose files and the mirror's scripts read. A shell that starts a node may have them, too.
+const DEPLOYMENT_VARIABLES: [&str; 8] = [
+    "DGT_BIND",
+    "DGT_CPUS",
+    "DGT_GATEWAY_PORT",
+    "DGT_GATEWAY_USER",
+    "DGT_IMAGE",
+    "DGT_MEMORY",
+    "DGT_MONITORING",
+    "DGT_PARTITION_PASSWORD",
 ];
 
 /// A value from the command line.
@@ -137,10 +151,34 @@ pub fn resolve(
 
 /// Variables that have the `DGT_` prefix but match no setting, most likely because they are misspelt.
 pub fn unknown_variables(environment: impl IntoIterator<Item = (String, String)>) -> Vec<String> {
-    let is_known =
-        |name: &str| OTHER_VARIABLES.contains(&name) || KEYS.iter().any(|key| key.variable() == name);
-    let names = environment.into_iter().map(|(name, _)| name);
-    let mut unknown: Vec<String> = names.filter(|name| name.starts_with("DGT_") && !is_known(name)).collect();
+    let names: Vec<String> =
+        environment.into_iter().map(|(name, _)| name).filter(|name| name.starts_with("DGT_")).collect();
+    let is_known = |name: &str| {
+        OTHER_VARIABLES.contains(&name)
+            || DEPLOYMENT_VARIABLES.contains(&name)
+            || KEYS.iter().any(|key| key.variable() == name)
+            || describes_service(name, &names)
+    };
+    let mut unknown: Vec<String> = names.iter().filter(|name| !is_known(name)).cloned().collect();
     unknown.sort();
     unknown
+}
+
+/// For each Service of a namespace, Kubernetes sets `NAME_SERVICE_HOST`, and others that begin with `NAME_SERVICE_` or
+/// `NAME_PORT`.
+fn describes_service(variable: &str, all: &[String]) -> bool {
+    let services = all.iter().filter_map(|name| name.strip_suffix("_SERVICE_HOST"));
+    let mut endings = services.filter_map(|service| variable.strip_prefix(service));
+    endings.any(|ending| ending.starts_with("_SERVICE_") || ending.starts_with("_PORT"))
+}
+
+/// A misspelt variable would leave its setting at the default, such as a login that is off.
+///
+/// # Errors
+/// If there are [`unknown_variables`]. The error names the first.
+pub fn check_variables(environment: impl IntoIterator<Item = (String, String)>) -> Result<(), ConfigError> {
+    let Some(name) = unknown_variables(environment).into_iter().next() else { return Ok(()) };
+    let similar = KEYS.iter().map(SettingKey::variable).filter(|known| levenshtein(known, &name) <= 3);
+    let nearest = similar.min_by_key(|known| levenshtein(known, &name));
+    Err(ConfigError::UnknownVariable { name, nearest })
 }

@@ -22,7 +22,7 @@ mod tests;
 pub use crate::network::Transport;
 pub use file::{FileValues, file_values, has_password};
 pub use keys::KEYS;
-pub use layers::{Flag, ResolvedSettings, resolve, unknown_variables};
+pub use layers::{Flag, ResolvedSettings, check_variables, resolve, unknown_variables};
 pub use peers::{format_peers, parse_endpoint, parse_peers, parse_validator};
 pub use settings::{JwtSettings, LogFormat, LogSettings, Settings, SqlSettings};
 pub use template::{template, template_with};

@@ -279,9 +279,17 @@ fn invalid_peers_are_named() {
 
 #[test]
 fn misspelt_variables_are_named() {
-    let names = ["DGT_API_ADRESS", "DGT_API_ADDRESS", "DGT_HOME", "PATH", "DGT_A"];
-    let variables = names.map(|name| (name.to_owned(), String::new()));
-    assert_eq!(unknown_variables(variables), ["DGT_A", "DGT_API_ADRESS"]);
+    let names =
+        ["DGT_API_ADRESS", "DGT_API_ADDRESS", "DGT_HOME", "DGT_IMAGE", "PATH", "DGT_A", "DGT_API_PORT"];
+    let of_services = [
+        "DGT_SERVICE_HOST",
+        "DGT_PORT",
+        "DGT_A1_SERVICE_HOST",
+        "DGT_A1_SERVICE_PORT_API",
+        "DGT_A1_PORT_8108_TCP_ADDR",
+    ];
+    let variables = names.into_iter().chain(of_services).map(|name| (name.to_owned(), String::new()));
+    assert_eq!(unknown_variables(variables), ["DGT_A", "DGT_API_ADRESS", "DGT_API_PORT"]);
 }
 
 #[test]

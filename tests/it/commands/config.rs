@@ -78,9 +78,10 @@ fn invalid_settings_are_refused_before_any_file_is_created() {
     assert_says(&home.on_folder("start --config /no/such.toml").failed(1), "/no/such.toml");
     assert_says(&home.on_folder("start --set nonsense").failed(1), "KEY=VALUE");
     assert!(!home.path().join("keys").exists() && !home.data().exists());
-    let ran = home.user().run("DGT_API_ADRESS=x dgt config validate --home c1/dgt1");
-    assert_eq!((ran.code, ran.stdout.as_str()), (Some(0), "the settings are valid\n"));
-    assert!(ran.stderr.contains("DGT_API_ADRESS"), "{ran:?}");
+    home.user().refused(
+        "DGT_API_ADRESS=x dgt config validate --home c1/dgt1",
+        "DGT_API_ADRESS is not a known setting",
+    );
 }
 
 #[test]

@@ -133,13 +133,13 @@ impl Faults {
 
     /// The command line that runs a program with these faults.
     pub fn wrapper(&self) -> Vec<OsString> {
-        wrapper("DGT_FAULT_RULES", &self.rules)
+        wrapper("SHIM_FAULT_RULES", &self.rules)
     }
 }
 
 /// The command line that runs a program and records its writes in the file `log`.
 pub fn recorder(log: &Path) -> Vec<OsString> {
-    wrapper("DGT_FAULT_LOG", log)
+    wrapper("SHIM_FAULT_LOG", log)
 }
 
 fn wrapper(variable: &str, path: &Path) -> Vec<OsString> {

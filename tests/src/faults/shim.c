@@ -1,12 +1,12 @@
 /* A library for LD_PRELOAD that intercepts the file operations of dgt. It makes the system calls named by rules fail,
  * and records all writes to the node's files in order.
  *
- * DGT_FAULT_RULES names a file with lines "FILE OPERATION ACTION SKIP COUNT". The operation on the file succeeds SKIP
+ * SHIM_FAULT_RULES names a file with lines "FILE OPERATION ACTION SKIP COUNT". The operation on the file succeeds SKIP
  * times, then fails COUNT times (0: always). The rules are read again when the file is replaced.
  *   operations: open, read, map, write, sync, and through (a write through a descriptor opened with O_DSYNC)
  *   actions: EIO, ENOSPC, EDQUOT; SHORT: only half is written; KILL: kill -9 before the operation; BUS: the pages of a
  *   map cannot be read, from number SKIP on
- * DGT_FAULT_LOG names a file that gets a record for every write and sync; tests/src/faults/recording.rs reads it.
+ * SHIM_FAULT_LOG names a file that gets a record for every write and sync; tests/src/faults/recording.rs reads it.
  *
  * A lock is held during each call and its record, so the records are in call order. */
 #define _GNU_SOURCE
@@ -92,7 +92,7 @@ static void parse_rule(const char *line) {
 }
 
 static void read_rules(void) {
-    const char *path = getenv("DGT_FAULT_RULES");
+    const char *path = getenv("SHIM_FAULT_RULES");
     struct stat now;
     if (!path || stat(path, &now) || now.st_ino == rules_inode) return;
     rules_inode = now.st_ino;
@@ -147,7 +147,7 @@ static void put(int fd, const void *bytes, size_t len) {
 /* The caller holds the lock. */
 static void record(enum kind kind, int file, uint64_t offset, const struct iovec *parts, int count, size_t len) {
     static int log = -1;
-    const char *path = getenv("DGT_FAULT_LOG");
+    const char *path = getenv("SHIM_FAULT_LOG");
     if (!path) return;
     int saved = errno;
     if (log < 0) log = (int)syscall(SYS_openat, AT_FDCWD, path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0600);
@@ -171,7 +171,7 @@ static void record_answer(const struct iovec *parts, int count) {
         len += parts[i].iov_len;
         found |= memmem(parts[i].iov_base, parts[i].iov_len, word, sizeof word - 1) != NULL;
     }
-    if (!found || !getenv("DGT_FAULT_LOG")) return;
+    if (!found || !getenv("SHIM_FAULT_LOG")) return;
     pthread_mutex_lock(&lock);
     record(ANSWER, ANY, 0, parts, count, len);
     pthread_mutex_unlock(&lock);
@@ -236,7 +236,7 @@ ssize_t sendmsg(int fd, const struct msghdr *message, int flags) {
 /* A node changes the length of its files only by writing, and a recording cannot represent anything else. */
 int ftruncate(int fd, off_t len) {
     int file = number_of_fd(fd);
-    if (file != NO_NAME && file % NAME_COUNT < FOLDERS && getenv("DGT_FAULT_LOG")) abort();
+    if (file != NO_NAME && file % NAME_COUNT < FOLDERS && getenv("SHIM_FAULT_LOG")) abort();
     return (int)syscall(SYS_ftruncate, fd, len);
 }
 int ftruncate64(int fd, off64_t len) { return ftruncate(fd, len); }

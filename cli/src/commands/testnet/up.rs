@@ -14,11 +14,12 @@ use dgt_client::{Client, Request};
 use super::departed;
 use super::site::{Member, Selection};
 use crate::ask::tell;
+use crate::local::node_flags::environment;
 use crate::local::ports::is_taken;
 use crate::local::process;
 use crate::output::{Cell, Column, List, ListStyle, Row};
 use crate::recovery::merged_load::refuse_merged_load;
-use dgt::config::KEYS;
+use dgt::config::{KEYS, unknown_variables};
 use dgt::home::unfinished_switch;
 
 const COLUMNS: &[Column] = &[
@@ -195,9 +196,12 @@ fn start(member: &Member) -> Result<Child> {
     command.arg("start").arg("--home").arg(member.home.path());
     command.current_dir(member.home.path());
     // Pass on only the logging settings from the environment. Any other setting would override each node's own settings
-    // file.
+    // file, and a misspelt one would stop a node to which it does not even apply.
     for key in KEYS.iter().filter(|key| !key.name.starts_with("log.")) {
         command.env_remove(key.variable());
+    }
+    for variable in unknown_variables(environment()) {
+        command.env_remove(variable);
     }
     command.env_remove("DGT_CONFIG").env_remove("DGT_HOME");
     command.stdin(Stdio::null()).stdout(log()?).stderr(log()?).process_group(0);

@@ -45,9 +45,13 @@ fn only_an_explicit_false_turns_the_login_off() {
 }
 
 #[test]
-fn a_strict_start_refuses_a_variable_that_may_be_a_misspelt_login() {
-    let wrapper = ["env".into(), "DGT_API_LOGN=true".into()];
-    assert_says(&Start::under(&Home::new(), &wrapper).arg("--strict").refusal(), "DGT_API_LOGN");
+fn a_start_refuses_a_misspelt_variable() {
+    let home = Home::new();
+    let refusal = Start::under(&home, &["env".into(), "DGT_API_LOGN=true".into()]).refusal();
+    assert_says_all(&refusal, &["DGT_API_LOGN is not a known setting", "did you mean DGT_API_LOGIN?"]);
+    assert!(!home.data().exists());
+    let others = ["env", "DGT_IMAGE=dgt", "DGT_SERVICE_HOST=10.0.0.1", "DGT_PORT=tcp://10.0.0.1:8108"];
+    Start::under(&home, &others.map(Into::into)).serve().stop();
 }
 
 #[test]
