@@ -11,6 +11,7 @@ use ledger_types::Lineage;
 use super::deployment::DeployedNode;
 use super::site::SiteFile;
 use crate::ask::doubt;
+use crate::outcome::{RefusalCode, refusal};
 
 /// The start of the gateway's service, and the lines that `--ipv6` adds to a Compose file and to Helm's values.
 const GATEWAY: &[&str] = &["  gateway:"];
@@ -66,12 +67,15 @@ pub(super) fn check_nodes(site: &Path, files: &[SiteFile], nodes: &[DeployedNode
     if present.is_empty() || added.is_empty() {
         return Ok(());
     }
-    doubt(format_args!(
-        "{} contains only {}, and without --node this command adds {}. A node must never run in two places, so pass \
+    Err(refusal(
+        RefusalCode::Usage,
+        format_args!(
+            "{} contains only {}, and without --node this command adds {}. A node must never run in two places, so pass \
          --node for each node that belongs in this site",
-        site.display(),
-        present.join(", "),
-        added.join(", ")
+            site.display(),
+            present.join(", "),
+            added.join(", ")
+        ),
     ))
 }
 

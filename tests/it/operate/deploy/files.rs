@@ -107,9 +107,12 @@ fn a_forgotten_choice_of_nodes_is_noticed() {
     let home = Home::new();
     let alpha = network(&home, "a1=a.example:8101 a2=a.example:8102");
     for tool in ["compose", "helm"] {
-        let deploy = format!("dgt deploy {tool} {alpha} --out {tool} --force --strict");
+        let deploy = format!("dgt deploy {tool} {alpha} --out {tool} --force");
         home.user().ok(&format!("{deploy} --node a1"));
-        home.user().refused(&deploy, "contains only a1, and without --node this command adds a2");
+        assert_says(
+            &home.user().run(&deploy).failed(2),
+            "contains only a1, and without --node this command adds a2",
+        );
         home.user().ok(&format!("{deploy} --node a1 --node a2; {deploy}; rm -r {tool}; {deploy}"));
     }
 }
