@@ -3,10 +3,10 @@
 use std::io::{IsTerminal as _, Read as _, Write, stdin};
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Context as _, Result, bail, ensure};
 use clap::{Args, Subcommand};
 
-use crate::ask::{NoDoubt, doubt, warn};
+use crate::ask::{NoDoubt, warn};
 use crate::local::node_flags::{NodeFlags, environment};
 use crate::output::{Cell, Column, List, ListStyle};
 use dgt::backup::configuration::{self, MAX_BYTES};
@@ -78,10 +78,10 @@ impl Config {
                 check_peers(&home, &settings)?;
                 // The node's service may have flags and variables that this command does not see.
                 if let Err(refusal) = LastSettings::check_login(&home, &settings) {
-                    doubt(format_args!(
-                        "unless flags or environment variables override these settings, the node would not start: \
-                         {refusal}"
-                    ))?;
+                    bail!(
+                        "the node would not start: {refusal}. If its service sets api.login with a flag or a \
+                         variable, add --set api.login=true to this command"
+                    );
                 }
                 Ok(writeln!(out, "the settings are valid")?)
             }

@@ -7,7 +7,7 @@ use std::time::Duration;
 use anyhow::Result;
 use clap::Args;
 
-use crate::ask::{NoDoubt, confirm, doubt, warn};
+use crate::ask::{NoDoubt, confirm_or_refuse, warn};
 use crate::connection::known_networks::KnownNetworks;
 use crate::connection::url_flag::url_flag;
 use crate::local::default_key;
@@ -37,6 +37,9 @@ pub(super) struct Start {
     /// The network file to use at the first start [default: create a single-node network with this node's keys].
     #[arg(long, env = "DGT_NETWORK_FILE", value_name = "FILE")]
     network: Option<PathBuf>,
+    /// Create a single-node network even if the folder's keys seem to be those of another network's node.
+    #[arg(long)]
+    new_network: bool,
     /// Rebuild state and receipts from the blocks.
     #[arg(long)]
     rebuild: bool,
@@ -55,19 +58,24 @@ impl Start {
         check_variables(environment())?;
         let own = self.node.resolve()?.settings;
         let home = Home::new(&self.node.folder.home)?;
-        if self.network.is_none() && own.peers.is_empty() && own.follow.is_empty() && own.join.is_empty() {
-            doubt_founding(&home)?;
+        let is_alone = own.peers.is_empty() && own.follow.is_empty() && own.join.is_empty();
+        if is_alone && self.network.is_none() && !self.new_network {
+            confirm_founding(&home)?;
         }
-        if LastSettings::is_login_unknown(&home, &own) {
-            doubt(
+        if !own.api.ip().is_loopback() && LastSettings::is_login_unknown(&home, &own) {
+            warn(
+                NoDoubt::Certain,
                 "the node's keys were imported, api.login is not set, and no backup has shown whether the node had a \
                  login, so anybody who reaches it can read the ledger. Set api.login to true or false",
-            )?;
+            );
         } else if let Some(source) = source_with_login(&home, &own) {
-            doubt(format_args!(
-                "this node logs in at {source}, but api.login is not set here. So anybody who reaches this node can read \
-                 the ledger, and use this node's login to post batches. Set api.login to true or false"
-            ))?;
+            warn(
+                NoDoubt::Certain,
+                format_args!(
+                    "this node logs in at {source}, but api.login is not set here. So anybody who reaches this node can \
+                 read the ledger, and use this node's login to post batches. Set api.login to true or false"
+                ),
+            );
         }
         let process_log = log::start(&own.log)?;
         let operator = match (self.restored, self.trust_vote_store) {
@@ -117,7 +125,7 @@ fn is_service() -> bool {
 
 /// Keys that have voted, or that lack an admin key, are probably a validator's whose restore was skipped. The node
 /// itself refuses the keys that an import or a restore has marked; these were copied, or are left of a lost folder.
-fn doubt_founding(home: &Home) -> Result<()> {
+fn confirm_founding(home: &Home) -> Result<()> {
     let has = |key: &str| KeyFiles::new(&home.keys(), key).private.exists();
     let may_have_network = has("vote") && (!has("admin") || home.vote_generation_file().exists());
     let creates_network =
@@ -125,12 +133,12 @@ fn doubt_founding(home: &Home) -> Result<()> {
     if !may_have_network || !creates_network {
         return Ok(());
     }
-    warn(
-        NoDoubt::Asked,
-        "the folder has a node's keys but no network file, so this start creates a NEW network of one. If the \
-         node belongs to a network, run `dgt backup restore` first, or pass --network FILE",
-    );
-    confirm("Create a new network?")
+    let problem = "the folder has a node's keys but no network file, so this start would create a NEW network of one. \
+                   If the node belongs to a network, run `dgt backup restore` first, or pass --network FILE";
+    confirm_or_refuse(
+        &format!("{problem}.\nCreate a new network?"),
+        format_args!("{problem}. To create a new network, add --new-network"),
+    )
 }
 
 /// Exits the process if a graceful shutdown takes too long: after a fault, joining a thread may hang.

@@ -72,7 +72,8 @@ impl NewNode {
     /// # Errors
     /// Fails if a write fails, or if a key file that was missing when the keys were read has since been created.
     pub fn write(&self, home: &Home) -> Result<()> {
-        for (name, key) in [("vote", &self.vote), ("net", &self.net), ("admin", &self.admin)] {
+        // After an interruption, a vote key without an admin key would look like that of another network's node.
+        for (name, key) in [("admin", &self.admin), ("vote", &self.vote), ("net", &self.net)] {
             if self.is_missing(name) {
                 KeyFiles::new(&home.keys(), name).write(key, false)?;
             }

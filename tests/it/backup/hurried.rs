@@ -54,9 +54,9 @@ fn a_replica_of_a_node_with_a_login_must_decide_on_its_own_login() {
     source.save(format!("{} {}\n", source.url, source.add("replica", "write")));
     let home = source.site.home.beside("replica");
     let start = || follow(&home, &source.site.home, &source.url);
-    assert_says(&start().arg("--strict").refusal(), "but api.login is not set here");
     assert_says(&start().serve().stop(), "but api.login is not set here");
-    start().arg("--strict").set(&["api.login=false"]).serve().stop();
+    let printed = start().set(&["api.login=false"]).serve().stop();
+    assert!(!printed.contains("but api.login is not set here"), "{printed}");
 }
 
 #[test]

@@ -82,7 +82,7 @@ fn a_mistaken_single_node_network_can_be_replaced_only_while_it_is_empty() {
     let file = network.path().join("network.toml");
     std::fs::remove_file(home.path().join("etc/network.toml")).unwrap();
     let alone = || Start::new(home).arg("--set").arg("network.peers=").arg("--set").arg("network.address=");
-    let mistaken = alone().serve();
+    let mistaken = alone().arg("--new-network").serve();
     assert_ne!(network_of(&mistaken), id_of(home, &file));
     mistaken.stop();
     let right = as_settled(home).arg("--network").arg(&file).serve();
@@ -108,7 +108,7 @@ fn a_mistaken_single_node_network_can_be_replaced_only_while_it_is_empty() {
             }
         }
     }
-    let node = lone.start();
+    let node = Start::new(&lone).arg("--new-network").serve();
     node.user().ok("dgt bgt set alice 1");
     node.stop();
     let settings = std::fs::read_to_string(network.home(1).path().join("etc/dgt.toml")).unwrap();

@@ -152,7 +152,7 @@ fn nothing_is_overwritten_without_a_flag_and_a_damaged_state_changes_nothing() {
     ] {
         user.refused(&format!("dgt testnet restore net {name} --discard"), cause);
     }
-    user.refused("dgt testnet states net --strict", "escaping is not listed");
+    user.refused("dgt testnet states net", "escaping is not listed");
     assert_eq!([1, 2].map(|node| network.files_of(node)), before);
 
     user.ok(

@@ -10,7 +10,6 @@ use ledger_types::hash::sha256;
 use super::deployment::{DeployedNode, Deployment};
 use super::gateway_service::GatewayService;
 use super::site::SiteFile;
-use crate::ask::doubt;
 use crate::local::compose_file::{FILE, container_anchors, literal};
 use dgt::home::network_file::read_network;
 
@@ -28,7 +27,10 @@ pub(super) fn files(
     if let Err(error) = &old
         && present.exists()
     {
-        doubt(format_args!("cannot check whether the site's network file has a later rollback: {error:#}"))?;
+        bail!(
+            "cannot check whether the site's network file has a later rollback: {error:#}. Repair or delete {}",
+            present.display()
+        );
     }
     ensure!(
         !old.is_ok_and(|old| new != old.lineage() && new.is_begin_of(&old.lineage())),

@@ -9,7 +9,7 @@ use ledger_types::{NetworkId, PublicKey, Topology};
 use txfamilies::topology::TopologyChange;
 
 use super::flags::DeployFlags;
-use crate::ask::{NoDoubt, doubt, warn};
+use crate::ask::{NoDoubt, warn};
 use crate::connection::client::Connection;
 use crate::joining::{NewValidator, ServedNetwork, peers};
 use crate::membership::{cautions, check_addresses, read_changeable};
@@ -150,7 +150,7 @@ impl Deployment {
         let mut change = TopologyChange::default();
         for (node, deployed) in own.iter().zip(&self.nodes) {
             if is_listed(&served.committee, node)? {
-                warn_of_outdated_bundle(flags, node, &served.committee)?;
+                warn_of_outdated_bundle(flags, node, &served.committee);
             } else {
                 let CompanyNode { name, vote_key, net_key, .. } = (*node).clone();
                 if served.committee.validators().any(|(_, validator)| validator.name == name) {
@@ -255,17 +255,11 @@ fn is_listed(committee: &Topology, node: &CompanyNode) -> Result<bool> {
 }
 
 /// The member's file keeps a node's first vote key, so only the bundle tells whether a restored node could vote.
-fn warn_of_outdated_bundle(flags: &DeployFlags, node: &CompanyNode, committee: &Topology) -> Result<()> {
+fn warn_of_outdated_bundle(flags: &DeployFlags, node: &CompanyNode, committee: &Topology) {
     let path = flags.bundle(&node.name);
     let listed = committee.find_by_net_key(&node.net_key).and_then(|id| committee.validator(id));
-    let bundle = match KeyBundle::read_file(&path) {
-        Ok(bundle) => bundle,
-        Err(error) if path.exists() => {
-            return doubt(format_args!("cannot check whether the bundle is outdated: {error:#}"));
-        }
-        // The site can be written on a machine that has no secrets.
-        Err(_) => return Ok(()),
-    };
+    // The site can be written by a user who cannot read the secrets, or on a machine that has none.
+    let Ok(bundle) = KeyBundle::read_file(&path) else { return };
     if listed.is_some_and(|listed| !bundle.has(listed.vote_key)) {
         warn(
             NoDoubt::Certain,
@@ -280,7 +274,6 @@ fn warn_of_outdated_bundle(flags: &DeployFlags, node: &CompanyNode, committee: &
             ),
         );
     }
-    Ok(())
 }
 
 fn warn_of_loopback(url: &str, shown: &str) {

@@ -10,7 +10,6 @@ use ledger_types::Lineage;
 
 use super::deployment::DeployedNode;
 use super::site::SiteFile;
-use crate::ask::doubt;
 use crate::outcome::{RefusalCode, refusal};
 
 /// The start of the gateway's service, and the lines that `--ipv6` adds to a Compose file and to Helm's values.
@@ -31,21 +30,25 @@ pub(super) fn check(site: &Path, files: &[SiteFile]) -> Result<()> {
             );
         }
         if drops(IPV6) {
-            doubt(format_args!(
-                "{} was written with --ipv6, and without that flag the node stops listening on IPv6",
-                path.display()
-            ))?;
+            return Err(refusal(
+                RefusalCode::Usage,
+                format_args!(
+                    "{} was written with --ipv6, and without that flag the node stops listening on IPv6. Pass --ipv6 \
+                 again. To turn IPv6 off, delete that file first",
+                    path.display()
+                ),
+            ));
         }
         if let Some((old, new)) = lineage_in_values(&old).zip(lineage_in_values(new))
             && new != old
             && new.is_begin_of(&old)
         {
-            doubt(format_args!(
+            bail!(
                 "{} was written with a rollback that is missing from the given network file, so the given file is \
                  outdated, and a restored node could return to the abandoned chain. Pass the newer file with \
                  --network, and its network id with --network-id",
                 path.display()
-            ))?;
+            );
         }
     }
     Ok(())

@@ -13,13 +13,14 @@ use dgt::home::network_file::read_network_text;
 use dgt::text_file::write_whole;
 use dgt_client::api::History;
 use dgt_client::proof::Anchor;
-use dgt_client::url::base;
+use dgt_client::url::{base, is_own_machine, masked};
 use gateway::settings::{DEFAULT_ADDRESS, NETWORK_FILE, SettingsFile, check_nodes};
 use ledger_types::NetworkId;
 
 use super::new_caller::CallerFlags;
-use crate::ask::{doubt, tell};
+use crate::ask::tell;
 use crate::connection::client::Connection;
+use crate::outcome::{RefusalCode, refusal};
 use crate::output::shell_word;
 use crate::proof::unvoted::{AcceptUnvoted, unvoted_at_node};
 
@@ -33,7 +34,7 @@ pub(crate) struct Init {
     /// The trusted network file [default: download it from the node].
     #[arg(long, value_name = "FILE")]
     network: Option<PathBuf>,
-    /// Fail unless the network has this id.
+    /// Fail unless the network has this id. A node on another machine needs this flag or --network.
     #[arg(long, env = "DGT_NETWORK_ID", hide_env_values = true, value_name = "ID")]
     network_id: Option<NetworkId>,
     #[command(flatten)]
@@ -128,11 +129,30 @@ impl Init {
         }
     }
 
+    /// Whoever controls this machine's own node can replace the gateway's files, too. Any other node could send the
+    /// file of a network of its own.
+    fn require_id_for_remote_node(&self, urls: &[String]) -> Result<()> {
+        if self.network_id.is_none()
+            && let Some(url) = urls.iter().find(|url| !is_own_machine(url))
+        {
+            return Err(refusal(
+                RefusalCode::Usage,
+                format_args!(
+                    "{} is not on loopback, so the gateway needs the network's id. Add --network-id ID. \
+                 `dgt genesis id FILE` prints the id from your copy of the network file",
+                    masked(url)
+                ),
+            ));
+        }
+        Ok(())
+    }
+
     /// The text of the network file, and the network that it defines.
     fn network_file(&self, urls: &[String]) -> Result<(String, Anchor)> {
         let (text, source) = match &self.network {
             Some(path) => (read_network_text(path)?, path.display().to_string()),
             None => {
+                self.require_id_for_remote_node(urls)?;
                 let history = self.caller.connect(urls, None)?.data::<History>("/network", &[]);
                 let history = history
                     .context("cannot download the network file; without a node, pass --network FILE")?;
@@ -146,14 +166,6 @@ impl Init {
             "{source} belongs to network {found}, which is not the network that you trust. Do not copy the id from this \
              message: confirm the right id with the members"
         );
-        // Whoever controls this machine's own node can replace the gateway's files, too.
-        let is_from_afar = !urls.iter().all(|url| dgt_client::url::is_own_machine(url));
-        if self.network.is_none() && self.network_id.is_none() && is_from_afar {
-            doubt(format_args!(
-                "the network file comes from a node on another machine. Compare the id {found} with another member's, or \
-                 pass --network FILE or --network-id ID"
-            ))?;
-        }
         Ok((text, anchor))
     }
 }

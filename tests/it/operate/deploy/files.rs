@@ -81,7 +81,7 @@ fn another_network_file_changes_the_service_so_that_compose_restarts_it() {
     let helm = deploy.replace("compose", "helm").replace("--out site", "--out values");
     home.user().ok("dgt deploy helm alpha --network site/network.toml --out values \
          --network-id $(dgt genesis id site/network.toml)");
-    home.user().refused(&format!("{helm} --strict"), "was written with a rollback that is missing");
+    home.user().refused(&helm, "was written with a rollback that is missing");
 }
 
 #[test]
@@ -96,9 +96,8 @@ fn a_site_can_listen_on_ipv6() {
 
     for tool in ["compose", "helm"] {
         let without_flag = format!("dgt deploy {tool} {alpha} --out site --force");
-        home.user().refused(&format!("{without_flag} --strict"), "was written with --ipv6");
-        home.user().ok(&format!("{without_flag} --ipv6 --strict"));
-        assert_says(&home.user().ok(&format!("{without_flag} 2>&1")), "stops listening on IPv6");
+        assert_says(&home.user().run(&without_flag).failed(2), "was written with --ipv6");
+        home.user().ok(&format!("{without_flag} --ipv6"));
     }
 }
 
@@ -236,6 +235,8 @@ fn a_gateway_adds_only_its_service_and_leaves_its_keys_outside_the_site() {
         &format!("{deploy} --out site --gateway shop"),
         "shop/gateway.toml, which `dgt gateway init`",
     );
+    let unpinned = user.run("dgt gateway init shop --url http://a.example:8108").failed(2);
+    assert_says(&unpinned, "so the gateway needs the network's id");
     user.ok("dgt gateway init 'sh$op' --url http://a.example:8108 --network network.toml; cp -r 'sh$op' a:b");
     user.refused(&format!("{deploy} --out site --gateway a:b"), "without a colon");
     assert!(!home.scratch("site").exists());

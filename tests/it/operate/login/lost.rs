@@ -31,7 +31,8 @@ fn only_an_explicit_false_turns_the_login_off() {
     let user = user_in(&home);
     assert_says_all(&home.refusal(), &[LOST, "api.login = false"]);
     assert_says(&user.run("dgt doctor").stdout, LOST);
-    user.refused("dgt config validate --strict", LOST);
+    user.refused("dgt config validate", LOST);
+    user.ok("dgt config validate --set api.login=true");
     // Either file is enough, and a damaged one does not open the node.
     user.ok("mv $DGT_HOME/keys/last-settings.toml record");
     assert_says(&home.refusal(), LOST);
@@ -102,24 +103,13 @@ fn a_failed_restore_does_not_drop_the_login_of_its_backup() {
 }
 
 #[test]
-fn a_strict_start_with_imported_keys_must_know_whether_there_was_a_login() {
+fn a_first_start_with_imported_keys_on_loopback_needs_no_choice_of_a_login() {
     let home = backed_up(&[]);
     let network = home.path().join("etc/network.toml");
-    let strict = |home: &Home| Start::new(home).arg("--strict").arg("--network").arg(&network);
     let unrestored = home.beside("unrestored");
     user_in(&unrestored).ok("dgt keys import node.keys");
-    assert_says(&strict(&unrestored).refusal(), "Set api.login to true or false");
-    strict(&unrestored).set(&["api.login=false"]).serve().stop();
-
-    // Without the keys, a restore cannot read the backup's settings.
-    let keyless = home.beside("keyless");
-    user_in(&keyless).ok("dgt backup restore set --network network.toml; dgt keys import node.keys");
-    assert_says(&strict(&keyless).refusal(), "Set api.login to true or false");
-
-    let restored = home.beside("restored");
-    user_in(&unrestored).ok("rm -r set; dgt backup create set");
-    user_in(&restored).ok(RESTORE);
-    strict(&restored).serve().stop();
+    let printed = Start::new(&unrestored).arg("--strict").arg("--network").arg(&network).serve().stop();
+    assert!(!printed.contains("keys were imported"), "{printed}");
 }
 
 #[test]

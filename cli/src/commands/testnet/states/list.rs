@@ -8,7 +8,7 @@ use clap::Args;
 
 use super::super::site;
 use super::shelf::Shelf;
-use crate::ask::doubt;
+use crate::ask::refuse_incomplete;
 use crate::output::{Cell, Column, List, ListStyle};
 use dgt::clock;
 
@@ -41,7 +41,7 @@ impl States {
                     Cell::Text(clock::utc(manifest.saved_ms)),
                     Cell::Id(manifest.head.map(|head| head.id.to_string()).unwrap_or_default()),
                 ]),
-                Err(error) => doubt(format_args!("the state {name} is not listed: {error:#}"))?,
+                Err(error) => refuse_incomplete(format_args!("the state {name} is not listed: {error:#}"))?,
             }
         }
         List::new(out, self.style.format, COLUMNS).print_all(&rows)
