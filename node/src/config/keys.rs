@@ -131,8 +131,8 @@ pub const KEYS: &[SettingKey] = &[
     ),
     SettingKey::text(
         "api.jwt.refuse_bound",
-        "Whether JWTs of api.jwt.issuer that are bound to a certificate or a DPoP key are refused. Set it unless a \
-         proxy verifies the binding, because the node cannot.",
+        "Whether JWTs of api.jwt.issuer that are bound to a certificate or a DPoP key are refused. Turn it off only \
+         if a proxy verifies the binding, because the node cannot.",
         |settings| Field::Switch(&mut settings.jwt.refuse_bound),
     ),
     SettingKey::number("api.limits.body_bytes", "The request body limit, in bytes.", 1..=1024 * MIB, |it| {

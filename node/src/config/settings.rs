@@ -86,7 +86,7 @@ pub struct JwtSettings {
     pub(crate) roles: String,
     /// How long the provider's keys stay in use if they cannot be reloaded.
     pub(crate) keys_max_age_hours: usize,
-    /// Whether tokens with the claim `cnf` are refused. By default they are not, since a proxy may verify the binding.
+    /// Whether tokens with the claim `cnf` are refused. Only a proxy can verify such a binding.
     pub(crate) refuse_bound: bool,
     /// Further issuers. Of the fields above, only `keys_max_age_hours` applies to them.
     pub(crate) issuers: Issuers,
@@ -100,7 +100,7 @@ impl Default for JwtSettings {
             keys: String::new(),
             roles: "/roles".into(),
             keys_max_age_hours: 24,
-            refuse_bound: false,
+            refuse_bound: true,
             issuers: Issuers::default(),
         }
     }

@@ -55,8 +55,10 @@ fn others(key: &SettingKey) -> [String; 3] {
         }
         "private.accept" => ["beta", "beta=10GB, *=1GB", "*=0"],
         "api.cors" => ["any", "https://a.example", "https://a.example,http://b.example:1"],
-        "api.dashboard" | "query.enabled" | "snapshots.serve" => ["false", "false", "false"],
-        "containers.sweep" | "api.login" | "api.jwt.refuse_bound" => ["true", "true", "true"],
+        "api.dashboard" | "query.enabled" | "snapshots.serve" | "api.jwt.refuse_bound" => {
+            ["false", "false", "false"]
+        }
+        "containers.sweep" | "api.login" => ["true", "true", "true"],
         "query.concurrent" | "query.answer_mib" => ["3", "4", "5"],
         "log.format" => ["json", "json", "json"],
         "network.transport" => ["quic", "quic", "quic"],

@@ -1,6 +1,6 @@
 //! Assigns a JWT to one of the node's identity providers, and checks it with that provider's keys and rules alone.
 
-use std::sync::{Arc, Once};
+use std::sync::Arc;
 
 use anyhow::{Context as _, Result, ensure};
 use api::{KnownClient, LoginError, Metrics};
@@ -18,7 +18,6 @@ pub(super) struct IdentityProviders(pub(super) Vec<IdentityProvider>);
 pub(super) struct IdentityProvider {
     pub(super) issuer: Issuer,
     pub(super) keys: Arc<ProviderKeys>,
-    binding_warning: Once,
 }
 
 impl IdentityProviders {
@@ -30,7 +29,7 @@ impl IdentityProviders {
         );
         let open = |issuer: Issuer| {
             let keys = Arc::new(ProviderKeys::open(&issuer, settings.keys_max_age_hours)?);
-            Ok(IdentityProvider { issuer, keys, binding_warning: Once::new() })
+            Ok(IdentityProvider { issuer, keys })
         };
         settings.all_issuers().into_iter().map(open).collect::<Result<_>>().map(Self)
     }
@@ -104,15 +103,9 @@ impl IdentityProvider {
             return Ok(());
         }
         let setting = self.issuer.setting("refuse_bound");
-        let problem = format!("is bound to a certificate or a DPoP key, and {setting} is set");
-        require(!self.issuer.refuse_bound, &problem, claims, "cnf")?;
-        self.binding_warning.call_once(|| {
-            tracing::warn!(
-                "a JWT is bound to a certificate or a DPoP key, but was accepted as a bearer token, because the node \
-                 does not verify such a binding. Unless a proxy verifies the binding, set {setting} = true to refuse \
-                 such tokens"
-            );
-        });
-        Ok(())
+        let problem = format!(
+            "is bound to a certificate or a DPoP key, which the node cannot verify; if a proxy does, set {setting} = false"
+        );
+        require(!self.issuer.refuse_bound, &problem, claims, "cnf")
     }
 }

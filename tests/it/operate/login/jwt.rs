@@ -341,15 +341,15 @@ fn a_silent_provider_ends_the_wait_with_503() {
 
 #[test]
 #[ignore = "needs openssl"]
-fn bound_tokens_cause_one_warning_and_a_setting_refuses_them() {
+fn bound_tokens_are_refused_unless_a_setting_accepts_them() {
     let home = Home::new();
     let key = TestKey::p256(&home, "p256");
     let tokens = ["x5t#S256", "jkt"].map(|method| key.sign(&json!({"cnf": {method: "dGVzdA"}})));
-    let node = with_keys(home.clone(), &[&key.jwk], &[]);
+    let node = with_keys(home.clone(), &[&key.jwk], &["api.jwt.refuse_bound=false"]);
     assert_eq!(tokens.each_ref().map(|token| node.send("GET /status", token).status), [200, 200]);
-    assert_eq!(node.site.node.stop().matches("set api.jwt.refuse_bound").count(), 1);
+    assert!(!node.site.node.stop().contains("refuse_bound"));
 
-    let node = with_keys(home, &[&key.jwk], &["api.jwt.refuse_bound=true"]);
+    let node = with_keys(home, &[&key.jwk], &[]);
     for token in &tokens {
         let answer = node.send("GET /status", token);
         assert!(answer.status == 401 && answer.text.contains("is bound to"), "{answer:?}");
