@@ -2,12 +2,13 @@
 
 use std::collections::BTreeSet;
 use std::fmt;
+use std::num::NonZeroU64;
 use std::str::FromStr;
 use std::sync::Arc;
 
 use ledger_types::Address;
 use serde::{Deserialize, Serialize};
-use txfamilies::container::Identifier;
+use txfamilies::container::{Definition, Identifier};
 
 /// The owner of a valid token.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -99,10 +100,51 @@ impl Grant {
     }
 }
 
+/// One container, as opposed to the others that have had its name or will have it.
+///
+/// It is written `notes` for the first container of that name, `notes@2` for the one after the first drop, and so on.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct BoundContainer {
+    pub name: Identifier,
+    /// How many earlier containers of this name were dropped.
+    pub drops: u64,
+}
+
+impl BoundContainer {
+    pub(crate) fn of(definition: &Definition) -> Self {
+        Self { name: definition.name.clone(), drops: definition.drops }
+    }
+}
+
+impl FromStr for BoundContainer {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let (name, number) = text.split_once('@').unwrap_or((text, "1"));
+        let name: Identifier = name.parse()?;
+        let Ok(number) = number.parse::<NonZeroU64>() else {
+            return Err(format!("{name}@ must be followed by a number from 1 on"));
+        };
+        Ok(Self { name, drops: number.get() - 1 })
+    }
+}
+
+impl fmt::Display for BoundContainer {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.drops {
+            0 => write!(f, "{}", self.name),
+            drops => write!(f, "{}@{}", self.name, drops + 1),
+        }
+    }
+}
+
 /// The containers to which a grant is limited: at least one. Names are compared without regard to case.
+///
+/// The login checks only the name in a request. Each handler must also check the definition that it reads, because the
+/// name can belong to another container at another block.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(try_from = "Vec<String>", into = "Vec<String>")]
-pub struct ContainerNames(Arc<BTreeSet<Identifier>>);
+pub struct ContainerNames(Arc<BTreeSet<BoundContainer>>);
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ContainerNamesError {
@@ -115,17 +157,17 @@ pub enum ContainerNamesError {
 }
 
 impl ContainerNames {
-    pub fn iter(&self) -> impl Iterator<Item = &Identifier> {
+    pub fn iter(&self) -> impl Iterator<Item = &BoundContainer> {
         self.0.iter()
     }
 
     pub fn contains(&self, name: &str) -> bool {
-        name.parse().is_ok_and(|name: Identifier| self.0.contains(&name))
+        self.iter().any(|container| container.name.matches(name))
     }
 
     /// Whether the address is that of a definition or a row of one of these containers.
     pub fn covers(&self, address: &Address) -> bool {
-        self.iter().any(|name| name.prefix().covers(address))
+        self.iter().any(|container| container.name.prefix().covers(address))
     }
 }
 
@@ -143,13 +185,13 @@ impl TryFrom<Vec<String>> for ContainerNames {
 
 impl From<ContainerNames> for Vec<String> {
     fn from(names: ContainerNames) -> Self {
-        names.iter().map(Identifier::to_string).collect()
+        names.iter().map(BoundContainer::to_string).collect()
     }
 }
 
 impl fmt::Display for ContainerNames {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&Vec::from_iter(self.iter().map(Identifier::as_str)).join(", "))
+        f.write_str(&Vec::from(self.clone()).join(", "))
     }
 }
 
@@ -167,6 +209,10 @@ impl Scope {
             Self::Ledger => None,
             Self::Containers(names) => Some(names),
         }
+    }
+
+    pub(crate) fn permits(&self, definition: &Definition) -> bool {
+        self.containers().is_none_or(|limit| limit.0.contains(&BoundContainer::of(definition)))
     }
 
     fn includes(&self, other: &Self) -> bool {
@@ -202,6 +248,11 @@ impl ReadScope {
     /// The containers to which the request as a whole is limited, if it is.
     pub(crate) fn limit(&self) -> Option<&ContainerNames> {
         self.private.as_ref().unwrap_or(&self.public).containers()
+    }
+
+    /// Whether the request as a whole may read this container.
+    pub(crate) fn permits(&self, definition: &Definition) -> bool {
+        self.private.as_ref().unwrap_or(&self.public).permits(definition)
     }
 
     pub(crate) fn includes(&self, other: &Self) -> bool {

@@ -37,8 +37,8 @@ pub use dgt_api_types::{
 };
 pub use dgt_api_types::{DeclineCause, PrivateUsage, StoredRows};
 pub use grants::{
-    Claimed, ClientRole, ContainerNames, ContainerNamesError, Grant, KnownClient, LimitedWriter, ReadScope,
-    Scope,
+    BoundContainer, Claimed, ClientRole, ContainerNames, ContainerNamesError, Grant, KnownClient,
+    LimitedWriter, ReadScope, Scope,
 };
 pub use handlers::dec::orders::order_shape;
 pub use http::audit::{AuditCategory, AuditEvent, AuditSink, AuditedPort};

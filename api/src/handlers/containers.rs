@@ -2,6 +2,7 @@
 
 pub(crate) mod changes;
 pub(crate) mod history;
+pub(super) mod limit;
 mod object;
 mod page;
 mod position;
@@ -58,6 +59,7 @@ pub(crate) async fn fetch(State(shared): State<Arc<ApiContext>>, call: Call) -> 
         .heavy(move |shared| {
             let (pin, state) = shared.state_at(call.query.head()?)?;
             let definition = records::existing(state, call.last_segment())?;
+            limit::check(&call.scope, &definition)?;
             Ok(envelope::pinned(records::shape(&definition), &call, pin.id))
         })
         .await
@@ -84,6 +86,7 @@ fn read_rows(shared: &ApiContext, call: &Call, reading: &Reading) -> ApiResult<P
     }
     let (pin, state) = reading.state_at(shared, call.query.head()?)?;
     let name: String = call.id_before_last()?;
+    limit::check_name(&call.scope, state, &name)?;
     let linked = call.percent_encoded();
     let reverse = call.query.order("default")? == SortOrder::Reversed;
     let [key, from, to] = ["key", "from", "to"].map(|name| call.query.get(name));

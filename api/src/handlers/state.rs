@@ -8,12 +8,14 @@ use dgt_api_types::{Base64, StateValue};
 use ledger::reader::{ReadError, StateQuery};
 use ledger_types::{Address, AddressPrefix};
 
+use crate::handlers::containers::limit::check_address;
 use crate::handlers::proofs;
 use crate::http::call::Call;
 use crate::http::envelope;
 use crate::http::error::{ApiResult, ErrorKind};
 use crate::http::paging::{Listed, Page};
 use crate::http::query::{PageRequest, SortOrder, parse_prefix};
+use crate::reading::committed::StateAtHeight;
 use crate::reading::shared::{ApiContext, Pin};
 
 /// How many values are read from the ledger at a time. Kept small, because a value may be as large as 1 MiB and a page
@@ -83,6 +85,7 @@ pub(crate) async fn fetch(State(shared): State<Arc<ApiContext>>, call: Call) -> 
     let prefix = parse_prefix(call.last_segment())?;
     // An incomplete address is reported as `StateNotFound` rather than as an invalid address.
     let address = Address(prefix.as_bytes().try_into().map_err(|_| ErrorKind::StateNotFound)?);
+    check_address(&call.scope, StateAtHeight { reader: &shared.api.reader, height: pin.height }, &address)?;
     if call.query.asks_for("proof") {
         return proofs::of_state(shared, call, address, pin).await;
     }

@@ -2,16 +2,18 @@
 
 use std::io::Write;
 use std::path::PathBuf;
+use std::time::Duration;
 
 use anyhow::{Result, anyhow};
-use api::{AdminError, ClientRole, ContainerNames, SafeName};
+use api::{AdminError, BoundContainer, ClientRole, ContainerNames, SafeName};
 use clap::{Args, Subcommand};
 use dgt_client::Expiry;
 use serde_json::json;
-use txfamilies::container::Identifier;
+use txfamilies::container::{DefinitionSlot, Identifier};
 
-use crate::ask::{NoDoubt, warn};
-use crate::local::local_node::existing_home;
+use crate::ask::{NoDoubt, tell, warn};
+use crate::connection::client::Connection;
+use crate::local::local_node::{Port, existing_home};
 use crate::local::node_flags::settings_of;
 use crate::output::{Cell, Column, Format, List, ListStyle, Row};
 use crate::parties::expiry::{expiry, token_expiry};
@@ -30,6 +32,7 @@ const COLUMNS: &[Column] = &[
 ];
 /// Scripts from before there were limits may split a line of CSV or of a table into exactly this many fields.
 const COLUMNS_WITHOUT_LIMITS: usize = 3;
+const LOOKUP_TIMEOUT: Duration = Duration::from_secs(10);
 
 #[derive(Debug, Subcommand)]
 pub(super) enum Clients {
@@ -108,7 +111,8 @@ impl Clients {
 impl NewClient {
     fn add(self, home: &Home, file: &ClientFile, out: &mut dyn Write) -> Result<()> {
         let Self { name, role, private, containers, expires } = self;
-        let containers = Vec::from_iter(containers.iter().map(Identifier::to_string));
+        let containers = containers.into_iter().map(|name| bind(home, name).to_string());
+        let containers: Vec<String> = containers.collect();
         let containers =
             (!containers.is_empty()).then(|| ContainerNames::try_from(containers)).transpose()?;
         let expires = expires.map(token_expiry).transpose()?.flatten();
@@ -143,6 +147,29 @@ impl NewClient {
         eprintln!("Added {terms}. Save the token: it is shown only once.");
         Ok(())
     }
+}
+
+/// The container that has this name now, or else the next one to get it.
+fn bind(home: &Home, name: Identifier) -> BoundContainer {
+    let drops = drops_of(home, &name).unwrap_or_else(|error| {
+        // Tokens are also issued before a node's first start. The first container can never be a successor.
+        tell(format_args!(
+            "note: the limit is to the first container that has had the name {name}: {error:#}"
+        ));
+        0
+    });
+    BoundContainer { name, drops }
+}
+
+fn drops_of(home: &Home, name: &Identifier) -> Result<u64> {
+    let connection = Connection::local(home, Port::Rest.url_in(home, true)?);
+    let Some(value) = connection.probe(LOOKUP_TIMEOUT, |node| node.state(&name.address()))? else {
+        return Ok(0);
+    };
+    Ok(match DefinitionSlot::decode(&value).map_err(anyhow::Error::msg)? {
+        DefinitionSlot::Live(definition) => definition.drops,
+        DefinitionSlot::Dropped { drops, .. } => drops,
+    })
 }
 
 fn list(clients: &[ListedClient], format: Format, out: &mut dyn Write) -> Result<()> {

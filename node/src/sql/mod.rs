@@ -157,7 +157,9 @@ impl SqlSource for SqlService {
     ) -> SqlFuture<'_, SqlAnswer> {
         let SqlSettings { rows, answer_mib, memory_mib, .. } = self.settings;
         let limits = AnswerLimits { rows, bytes: answer_mib << 20 };
-        let names = |scope: &Scope| scope.containers().cloned().map(Vec::from);
+        let names = |scope: &Scope| -> Option<Vec<(String, u64)>> {
+            Some(scope.containers()?.iter().map(|bound| (bound.name.to_string(), bound.drops)).collect())
+        };
         let visible =
             ContainerLimit { public: names(&scope.public), private: scope.private.as_ref().and_then(names) };
         let private = scope.private.is_some();

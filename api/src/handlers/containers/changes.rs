@@ -20,7 +20,8 @@ use txfamilies::container::{
 };
 
 use super::object::with_object;
-use super::records;
+use super::{limit, records};
+use crate::grants::ReadScope;
 use crate::handlers::following::{self, PageSource};
 use crate::http::call::Call;
 use crate::http::error::{ApiError, ApiResult, ErrorKind};
@@ -72,13 +73,17 @@ impl PageSource for Changes {
             .filter(|slot| slot.name() == name)
             .ok_or_else(|| ApiError::with_reason(ErrorKind::ContainerNotFound, name))?
             .definition_of(name);
+        let scope = &self.call.scope;
+        if let Some(current) = &current {
+            limit::check(scope, current)?;
+        }
         let private = self.private_values(shared, reading, current, head)?;
         let definition = match scan.start.height.checked_sub(1) {
             Some(height) => slot_at(head, name, height)?.and_then(|slot| slot.definition_of(name)),
             None => None,
         };
 
-        let mut decoder = ChangeDecoder { reader, name, definition, private };
+        let mut decoder = ChangeDecoder { reader, name, scope, definition, private };
         let (data, end) = scan.run(|block, page| decoder.visit(block, page))?;
 
         let statuses = data.iter().filter_map(|change| change.private_status);
@@ -159,6 +164,7 @@ impl PrivateValues<'_> {
 struct ChangeDecoder<'a> {
     reader: &'a Reader,
     name: &'a Identifier,
+    scope: &'a ReadScope,
     /// As of the last change that the client has, or that is on the page.
     definition: Option<Definition>,
     private: PrivateValues<'a>,
@@ -215,9 +221,11 @@ impl ChangeDecoder<'_> {
         let name = self.name;
         let steps = committed.into_iter().filter(|change| change.name() == name).flat_map(Step::split);
         for (index, step) in (first_index..).zip(steps) {
-            let flow = page.offer(index, || self.describe(origin, &step))?;
-            if flow.is_break() {
-                return Ok(flow);
+            if self.is_within_limit(&step) {
+                let flow = page.offer(index, || self.describe(origin, &step))?;
+                if flow.is_break() {
+                    return Ok(flow);
+                }
             }
             match step {
                 Step::Define(definition) => self.definition = Some(*definition),
@@ -226,6 +234,14 @@ impl ChangeDecoder<'_> {
             }
         }
         Ok(ControlFlow::Continue(()))
+    }
+
+    /// A limited token gets no change of another container that has had the name.
+    fn is_within_limit(&self, step: &Step) -> bool {
+        match step {
+            Step::Define(new) => self.scope.permits(new),
+            _ => self.definition.as_ref().is_none_or(|definition| self.scope.permits(definition)),
+        }
     }
 
     fn describe(&self, origin: Origin<'_>, step: &Step) -> ApiResult<ContainerChange> {

@@ -13,7 +13,7 @@ use ledger_types::receipt::Receipt;
 use txfamilies::container::{ContainerChange, Definition, StoredRow, find_row, row_to_json, row_version};
 
 use super::page::response_bytes;
-use super::records;
+use super::{limit, records};
 use crate::handlers::revisions::{DEFAULT_REVISIONS, MOST_REVISIONS};
 use crate::http::call::Call;
 use crate::http::envelope;
@@ -53,6 +53,7 @@ pub(crate) async fn list(State(shared): State<Arc<ApiContext>>, call: Call) -> A
             let start = request.start().map_or(Some(first), parse_start);
             let start = start.filter(|it| it.0 <= pin.height).ok_or(ErrorKind::PagingInvalid)?;
             let definition = records::existing(state, call.segment_before_last())?;
+            limit::check(&call.scope, &definition)?;
             let address = address_of(&definition, call.query.get("key"))?;
             let row = RowHistory { reader, definition: &definition, address, order };
 

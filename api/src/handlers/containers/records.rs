@@ -39,12 +39,12 @@ pub(super) fn list(
         let slot = slot?;
         let ends_page = match &slot {
             _ if examined == EXAMINED_VALUES => true,
-            DefinitionSlot::Live(definition) => {
+            DefinitionSlot::Live(definition) if scope.permits(definition) => {
                 let usage = usage.map(|usage| usage(definition)).transpose()?;
                 let container = Container { usage, ..shape(definition) };
                 !page.try_add(response_bytes(&json!(container)), container)
             }
-            DefinitionSlot::Dropped { .. } => false,
+            DefinitionSlot::Live(_) | DefinitionSlot::Dropped { .. } => false,
         };
         if ends_page {
             return Ok(page.finish(Some(slot.name().to_string())));
@@ -59,7 +59,7 @@ fn named_slots(
     names: &ContainerNames,
     start: Address,
 ) -> impl Iterator<Item = Result<DefinitionSlot, ReadError>> {
-    let addresses = BTreeSet::from_iter(names.iter().map(Identifier::address)).split_off(&start);
+    let addresses = BTreeSet::from_iter(names.iter().map(|bound| bound.name.address())).split_off(&start);
     addresses.into_iter().filter_map(move |address| {
         let value = state.reader.proven_state(&address, state.height).transpose()?;
         Some(value.and_then(|value| DefinitionSlot::decode(&value).map_err(damaged)))

@@ -10,6 +10,7 @@ use std::collections::BTreeSet;
 use rusqlite::Connection;
 use rusqlite::hooks::{AuthAction, AuthContext};
 use serde::{Deserialize, Serialize};
+use txfamilies::container::Definition;
 
 use super::error::SelectError;
 use crate::lexer::split;
@@ -20,20 +21,21 @@ const JSON_TABLES: [&str; 4] = ["json_each", "json_tree", "jsonb_each", "jsonb_t
 /// SQLite accepts a string as a table's name, but not after one of these.
 const COMPARISONS: [&str; 5] = ["=", "<", ">", "LIKE", "GLOB"];
 
-/// The containers that a query may read. `None` stands for all.
+/// The containers that a query may read, each as its name and the number of earlier drops of that name. `None` stands
+/// for all.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct ContainerLimit {
-    pub public: Option<Vec<String>>,
+    pub public: Option<Vec<(String, u64)>>,
     /// The containers whose private values the query may read, if it has a source of bodies.
-    pub private: Option<Vec<String>>,
+    pub private: Option<Vec<(String, u64)>>,
 }
 
 impl ContainerLimit {
-    pub(super) fn shows(&self, container: &str) -> bool {
+    pub(super) fn shows(&self, container: &Definition) -> bool {
         includes(self.public.as_deref(), container)
     }
 
-    pub(super) fn shows_private(&self, container: &str) -> bool {
+    pub(super) fn shows_private(&self, container: &Definition) -> bool {
         includes(self.private.as_deref(), container)
     }
 
@@ -41,6 +43,7 @@ impl ContainerLimit {
     pub(super) fn explain(&self, error: SelectError) -> SelectError {
         match (error, &self.public) {
             (SelectError::Invalid(reason), Some(names)) if reason.starts_with("no such table: ") => {
+                let names: Vec<&str> = names.iter().map(|(name, _)| name.as_str()).collect();
                 SelectError::Invalid(format!(
                     "{reason}; the token is limited to the containers {}",
                     names.join(", ")
@@ -51,8 +54,9 @@ impl ContainerLimit {
     }
 }
 
-fn includes(names: Option<&[String]>, container: &str) -> bool {
-    names.is_none_or(|names| names.iter().any(|name| name.eq_ignore_ascii_case(container)))
+fn includes(limit: Option<&[(String, u64)]>, container: &Definition) -> bool {
+    let Some(limit) = limit else { return true };
+    limit.iter().any(|(name, drops)| container.name.matches(name) && container.drops == *drops)
 }
 
 /// The tables of the file that a limited query may read.

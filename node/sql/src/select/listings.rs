@@ -27,7 +27,7 @@ pub(super) fn query(
         }
         _ => return Ok(None),
     };
-    let entry = if visible.shows(&name) { CatalogEntry::named(db, &name)? } else { None };
+    let entry = CatalogEntry::named(db, &name)?.filter(|entry| visible.shows(&entry.definition));
     let Some(CatalogEntry { definition, .. }) = entry else {
         return Err(SelectError::Invalid(format!(
             "no such table: {}; SHOW TABLES lists them",
@@ -46,10 +46,11 @@ pub(super) fn query(
 }
 
 /// A query for those of the names that exist. A limited query cannot read the catalog itself.
-fn existing(db: &Connection, names: &[String]) -> Result<String, SelectError> {
+fn existing(db: &Connection, names: &[(String, u64)]) -> Result<String, SelectError> {
     let mut found = Vec::new();
-    for name in names {
-        found.extend(CatalogEntry::named(db, name)?.map(|entry| entry.definition.name));
+    for (name, drops) in names {
+        let entry = CatalogEntry::named(db, name)?.filter(|entry| entry.definition.drops == *drops);
+        found.extend(entry.map(|entry| entry.definition.name));
     }
     found.sort();
     let list = serde_json::Value::from_iter(found.iter().map(Identifier::as_str));

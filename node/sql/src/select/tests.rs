@@ -56,7 +56,7 @@ impl Sample {
         sql: &str,
         parameters: &[Json],
     ) -> Result<ResultSet, SelectError> {
-        let public = Some(containers.iter().copied().map(str::to_owned).collect());
+        let public = Some(containers.iter().map(|&name| (name.to_owned(), 0)).collect());
         let limits = AnswerLimits { rows: 1000, bytes: 1 << 20 };
         select_with(self.0.path(), sql, parameters, limits, None, &ContainerLimit { public, private: None })
     }

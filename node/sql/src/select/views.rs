@@ -40,8 +40,9 @@ pub(super) fn create(
     let names = query.iter().enumerate().filter(|(index, _)| !is_call(*index));
     let names: BTreeSet<Identifier> = names.filter_map(|(_, lexeme)| lexeme.name()?.parse().ok()).collect();
     let mut containers = NamedContainers::default();
-    for name in names.into_iter().filter(|name| visible.shows(name.as_str())) {
-        let reason = match CatalogEntry::named(db, name.as_str())? {
+    for name in names {
+        let entry = CatalogEntry::named(db, name.as_str())?.filter(|entry| visible.shows(&entry.definition));
+        let reason = match entry {
             None => continue,
             Some(CatalogEntry { definition, number: Some(number), copy_from: None, .. }) => {
                 let mut more = Vec::new();
@@ -50,7 +51,7 @@ pub(super) fn create(
                         definition: definition.clone(),
                         number,
                         index: containers.private.len(),
-                        is_permitted: visible.shows_private(name.as_str()),
+                        is_permitted: visible.shows_private(&definition),
                     };
                     more.extend(
                         table.columns().iter().map(|(name, _, value)| format!("{value} AS \"{name}\"")),

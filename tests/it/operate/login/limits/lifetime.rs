@@ -169,3 +169,51 @@ fn an_expiry_in_the_file_may_be_a_text_or_a_toml_date() {
         user.refused("dgt client list", "the expiry must be a time");
     }
 }
+
+#[test]
+fn a_limit_does_not_follow_a_name_across_a_drop() {
+    let node = Closed::start(&["query.wait_ms=60000"]);
+    let user = node.site.node.operator();
+    let create = |text: &str| {
+        user.ok(&format!(
+            "dgt container create notes 'id LONG PRIMARY KEY, text STRING' --key owner.priv
+            dgt container put notes id=1 text={text} --key owner.priv"
+        ));
+        let token = node.add(text, "read --container notes");
+        let page = node.send("GET /containers/notes/rows", &token).json();
+        let [head, row] =
+            [&page["head"], &page["data"][0]["address"]].map(|id| id.as_str().unwrap().to_owned());
+        (token, head, row)
+    };
+    user.ok("dgt keygen owner --key-dir .");
+    let (old, old_head, old_row) = create("earlier");
+    user.ok("dgt container drop notes --force --key owner.priv");
+    let (new, new_head, new_row) = create("later");
+    // The first entry is as 0.6.0 wrote it.
+    let file = std::fs::read_to_string(list_of(&node.site.home)).unwrap();
+    assert_says_all(&file, &["containers = [\"notes\"]", "containers = [\"notes@2\"]"]);
+
+    for (own, other, head, row) in [(&old, &new, &old_head, &old_row), (&new, &old, &new_head, &new_row)] {
+        for target in [
+            format!("/containers/notes?head={head}"),
+            format!("/containers/notes/rows?head={head}"),
+            format!("/containers/notes/rows?head={head}&key=1&proof=true"),
+            format!("/containers/notes/history?head={head}&key=1"),
+            format!("/state/{row}?head={head}"),
+        ] {
+            let statuses = [own, other].map(|token| node.send(&format!("GET {target}"), token).status);
+            assert_eq!(statuses, [200, 403], "{target}");
+        }
+    }
+    assert_eq!(node.send(&format!("GET /state/{old_row}"), &new).status, 403);
+    assert_eq!(node.send("GET /containers", &old).json()["data"], json!([]));
+    assert_says(&node.send("GET /containers/notes/changes?from=0", &old).text, "this one is notes@2");
+    let changes = node.send("GET /containers/notes/changes?from=0", &new).text;
+    assert!(changes.contains("later") && !changes.contains("earlier"), "{changes}");
+
+    let query = "dgt query -F csv 'SELECT text FROM notes'";
+    node.save(format!("{} {new}", node.url));
+    assert_eq!(node.user().ok(query), "text\nlater\n");
+    node.save(format!("{} {old}", node.url));
+    node.user().refused(query, "no such table");
+}
