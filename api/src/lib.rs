@@ -24,6 +24,7 @@ mod route_table;
 mod route_types;
 mod router;
 pub mod service;
+mod stops;
 
 pub use admin::{
     AdminError, AdminServices, Authentication, BackupOptions, BackupStore, CreatedBackup, LogLevels,
@@ -69,3 +70,4 @@ pub use reading::members::{NameCache, member_record, unless_imitation};
 pub use reading::shared::ApiState;
 pub use reading::{moment, render, scan};
 pub use router::{audited, router};
+pub use stops::only_stops_orders;

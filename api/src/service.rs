@@ -23,6 +23,7 @@ pub use crate::http::closing::Closing;
 pub use crate::http::connection::accept_connections;
 pub use crate::http::error::ApiError;
 use crate::http::error::ApiResult;
+use crate::http::full_log;
 use crate::http::limits::ApiLimits;
 pub use crate::http::places::{Occupant, Place, Places, Work};
 use crate::http::query::{PageRequest, SortOrder};
@@ -193,6 +194,14 @@ impl ClientService {
     ) -> ApiResult<T> {
         let status =
             |outcome: &ApiResult<T>| outcome.as_ref().map_or_else(|error| error.kind.row().1, |_| 200);
-        observe_component(&self.audit, (category, self.client, name), work, status).await
+        let is_blocked = self.audit.is_full() && self.audit.is_enabled(category);
+        let is_lookup = matches!(name, "status" | "state get");
+        let screened = move |note: AuditNote| async move {
+            if is_blocked {
+                full_log::screen(&note, category, is_lookup)?;
+            }
+            work(note).await
+        };
+        observe_component(&self.audit, (category, self.client, name), screened, status).await
     }
 }

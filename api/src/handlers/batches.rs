@@ -18,6 +18,7 @@ use crate::http::audit::AuditNote;
 use crate::http::call::Call;
 use crate::http::envelope;
 use crate::http::error::{ApiError, ApiResult, ErrorKind};
+use crate::http::full_log;
 use crate::http::wire::submessages;
 use crate::node::intake::{ForwardMark, IntakeError};
 use crate::reading::listing::{page_of_chain, page_of_ids};
@@ -114,6 +115,7 @@ fn with_name(shared: &ApiContext, mut error: IntakeError) -> IntakeError {
 pub(super) fn decode_permitted(shared: &ApiContext, list: Bytes, note: &AuditNote) -> ApiResult<Vec<Batch>> {
     let batches = decode(list, shared.limits.batches_per_list)?;
     note.signers(&batches);
+    full_log::check_batches(note, &batches)?;
     let now_ms = shared.api.status.time_ms();
     for (at, batch) in batches.iter().enumerate() {
         let Some(denial) = shared.permissions.denial(batch, now_ms)? else { continue };

@@ -49,6 +49,11 @@ pub trait AuditSink: Send + Sync + 'static {
     /// Called before a request is handled.
     fn is_enabled(&self, category: AuditCategory) -> bool;
 
+    /// Whether so many lines wait to be written that those of further requests might be dropped.
+    fn is_full(&self) -> bool {
+        false
+    }
+
     fn record(&self, event: &AuditEvent);
 }
 
@@ -94,6 +99,18 @@ struct HandlerFields {
     /// Whether `client` has a role here. Some identity providers give a valid token to anybody.
     #[serde(skip)]
     has_role: bool,
+    #[serde(skip)]
+    room: LogRoom,
+}
+
+/// What the audit log's backlog means for a request.
+#[derive(Debug, Default, PartialEq, Eq)]
+enum LogRoom {
+    #[default]
+    Free,
+    Full,
+    /// The request was refused because the log is full, and gets no line.
+    Refused,
 }
 
 impl HandlerFields {
@@ -138,6 +155,18 @@ impl AuditNote {
     /// Records what an admin request changes, or what is simulated, when that is not evident from the path.
     pub fn detail(&self, detail: &str) {
         self.update(|fields| fields.detail = Some(truncated(detail)));
+    }
+
+    pub(super) fn mark_log_full(&self) {
+        self.update(|fields| fields.room = LogRoom::Full);
+    }
+
+    pub(super) fn is_log_full(&self) -> bool {
+        self.0.as_ref().is_some_and(|fields| fields.lock().room == LogRoom::Full)
+    }
+
+    pub(super) fn omit(&self) {
+        self.update(|fields| fields.room = LogRoom::Refused);
     }
 
     fn update(&self, change: impl FnOnce(&mut HandlerFields)) {
@@ -244,6 +273,9 @@ impl Drop for PendingEvent {
         let Self { sink, event, note, began, is_wanted, strangers } = self;
         event.ms = began.elapsed().as_millis();
         note.update(|fields| event.fields = std::mem::take(fields));
+        if event.fields.room == LogRoom::Refused {
+            return;
+        }
         // Successful requests to this route are not recorded, because a progress bar polls it several times a second.
         if !*is_wanted || (event.path.as_str(), event.status) == ("/backup_progress", Some(200)) {
             return;

@@ -18,8 +18,8 @@ use tower_http::compression::CompressionLayer;
 use self::chosen_block::Chooser;
 use crate::handlers::{health, json_writes, metrics, pages};
 use crate::http::audit::{self, AuditCategory, AuditSink, AuditedPort};
-use crate::http::error;
 use crate::http::limits::ApiLimits;
+use crate::http::{error, full_log};
 use crate::login::{self, Login};
 use crate::node::clients::ClientDirectory;
 use crate::reading::shared::{ApiContext, ApiState};
@@ -94,6 +94,10 @@ pub fn audited(router: Router, port: AuditedPort, sink: Arc<dyn AuditSink>) -> R
             "/spare" | "/legacy/spare" => None,
             _ => route_table::terms_of(request).audit.and(Some(AuditCategory::Admin)),
         },
+    };
+    let router = match port {
+        AuditedPort::Rest => router.layer(from_fn_with_state(Arc::clone(&sink), full_log::guard)),
+        AuditedPort::Admin => router,
     };
     audit::observed(router, category_of, sink)
 }

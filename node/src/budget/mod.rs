@@ -121,7 +121,7 @@ impl Budgets {
         let draw = |key| Draw::of(key, batch.encoded_len());
         Ok(NewBatch(match self.billing_of(batch)? {
             Some(billing) => {
-                let stopper = billing.payer.filter(|_| usage::only_stops_orders(batch));
+                let stopper = billing.payer.filter(|_| api::only_stops_orders(batch));
                 let stop = stopper.map(|member| Draw::of_stops(&member, batch));
                 Request::Billed { billing, draw: governor.map(draw).or(stop) }
             }

@@ -147,6 +147,10 @@ impl AuditSink for AuditLog {
         }
     }
 
+    fn is_full(&self) -> bool {
+        self.lines.as_ref().is_some_and(LogQueue::is_backlogged)
+    }
+
     fn record(&self, event: &AuditEvent) {
         self.write(clock::wall_ms(), event, event.is_important());
     }

@@ -67,6 +67,12 @@ impl LogQueue {
         self.0.changed.notify_all();
     }
 
+    /// Whether half of the queue is used. The other half is for the lines of requests that are already running.
+    pub(super) fn is_backlogged(&self) -> bool {
+        let queue = self.0.queue.lock();
+        queue.waiting.dropped > 0 || queue.waiting.bytes.len() >= WAITING_BYTES / 2
+    }
+
     /// Waits until all lines are written, but for at most a second.
     pub fn flush(&self) {
         let is_busy = |queue: &mut Queue| queue.is_writing || !queue.waiting.is_empty();

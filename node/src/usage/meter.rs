@@ -26,7 +26,7 @@ pub(crate) struct Debit {
     /// [`Payer::Shared`] if the batch was rejected again.
     pub(crate) payer: Payer,
     pub(crate) kind: BatchKind,
-    /// Whether the batch [only stops orders](super::only_stops_orders).
+    /// Whether the batch [only stops orders](api::only_stops_orders).
     pub(crate) is_stop: bool,
     pub(crate) cost: u64,
     pub(crate) verdict: Verdict,

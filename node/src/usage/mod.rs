@@ -21,7 +21,6 @@ mod payers;
 mod recent;
 mod report;
 mod signers;
-mod stops;
 mod store;
 mod tables;
 #[cfg(test)]
@@ -34,6 +33,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Instant;
 
+use api::only_stops_orders;
 use dgt_client::api::{UsageTotals, ValidatorService};
 use ledger::execute::{Charge, Executed};
 use ledger::{Ledger, Pool, Reader};
@@ -44,7 +44,6 @@ pub(crate) use bookkeeper::Bookkeeper;
 pub(crate) use meter::{Debit, Meter};
 pub(crate) use payers::{Payer, Payers};
 use recent::Recent;
-pub(crate) use stops::only_stops_orders;
 use store::Store;
 use totals::{Day, DayTotals};
 

@@ -12,9 +12,11 @@ use rustix::fs::{OFlags, fcntl_getfl, fcntl_setfl};
 use rustix::process::{Pid, Signal, kill_process};
 use rustix::pty::{OpenptFlags, grantpt, ioctl_tiocgptpeer, openpt, unlockpt};
 use tests::client::Client;
-use tests::load::batch;
+use tests::load::{batch, raw, signed};
 use tests::node::Home;
+use tests::user::assert_says;
 use tests::wait::wait;
+use txfamilies::settings::propose;
 
 /// The shutdown timeout, long enough for a busy machine.
 const STOP: Duration = Duration::from_secs(20);
@@ -46,7 +48,7 @@ impl Unread {
         wait("the node responds", || self.client.try_get("/healthz").map_err(|error| error.to_string()));
         self.client.commit(&batch("before"));
         // Each change to the log level makes the node log a long line.
-        let level = format!("debug,{}=info", "x".repeat(1_000));
+        let level = format!("debug,audit=info,{}=info", "x".repeat(1_000));
         (0..REQUESTS).for_each(|_| _ = ureq::put(&self.admin).send(&level).unwrap());
         self.client.commit(&batch("after"));
         assert_eq!(self.client.head().height, 2);
@@ -100,6 +102,31 @@ fn a_node_reports_how_many_log_lines_a_slow_reader_missed() {
     let count = report.split_once("lines=").unwrap().1.split_whitespace().next().unwrap();
     assert!(count.parse::<u64>().unwrap() > 0, "{count}");
     assert!(report.contains("SIGTERM: stopping"), "logging did not resume");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_full_audit_log_refuses_audited_requests_but_not_governance() {
+    let home = Home::new();
+    let (mut reader, writer) = full_pipe();
+    let node = Unread::start(&home, &writer.into());
+    node.check_progress();
+    let status = |path: &str| node.client.try_get(path).unwrap().status;
+    assert_says(
+        &node.client.try_get("/containers/notes/rows?private=true").unwrap().text,
+        "audit log is full",
+    );
+    assert_eq!(status("/blocks"), 200);
+
+    ureq::put(&node.admin).send("info,audit=debug").unwrap();
+    assert_eq!(["/blocks", "/healthz", "/readyz", "/status"].map(status), [503, 200, 200, 200]);
+    let lists = [signed(&[raw("dec", "1.0", "payment")]), signed(&[propose("app.flag", "1", "")])];
+    assert_eq!(lists.map(|list| node.client.try_submit(&[list]).unwrap().status), [503, 202]);
+
+    let read = std::thread::spawn(move || reader.read_to_end(&mut Vec::new()).unwrap());
+    tests::wait::until("the log has room again", || status("/blocks"), |status| *status == 200);
+    node.stop();
+    read.join().unwrap();
 }
 
 mod long {

@@ -1,5 +1,5 @@
 //! Recognizes the batches that only stop orders. Budgets admit a few of them from a member in debt, whose pending orders
-//! and open offers could otherwise still pay.
+//! and open offers could otherwise still pay. They also pass while the audit log is full.
 
 use ledger_types::{Batch, Transaction};
 use txfamilies::dec::Ticket;
@@ -7,7 +7,7 @@ use txfamilies::dec::Ticket;
 const VERB: &[u8] = b"cancel";
 
 /// Whether every transaction rejects or cancels a transfer id.
-pub(crate) fn only_stops_orders(batch: &Batch) -> bool {
+pub fn only_stops_orders(batch: &Batch) -> bool {
     batch.transactions.iter().all(stops_order)
 }
 
