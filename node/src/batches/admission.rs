@@ -151,10 +151,10 @@ impl Admission {
         let (mut seen, mut new) = (HashSet::new(), Vec::new());
         for batch in batches.filter(|batch| seen.insert(batch.id) && !self.pool.contains(&batch.id)) {
             if !self.is_closed(batch).map_err(unreadable)? {
-                let governor = self.governors.of(batch).map_err(unreadable)?;
-                new.push(budgets.classify(batch, governor).map_err(unreadable)?);
+                new.push((batch, self.governors.of(batch).map_err(unreadable)?));
             }
         }
+        let new = budgets.classify(&new, self.pool.held(PoolQueue::Governance)).map_err(unreadable)?;
         budgets.check(new, &self.pool.estimates()).map(Some).map_err(IntakeError::OverBudget)
     }
 

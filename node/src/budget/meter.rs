@@ -114,9 +114,12 @@ impl Meter {
     pub(super) fn check(&self, list: &[Request], pending: &Estimates, now: Now) -> Result<Permit, Denial> {
         let time_ms = self.clock.time_ms(now);
         let (mut permit, mut denials) = (Permit::default(), Vec::new());
-        let mut over_budget: BTreeMap<PublicKey, (u64, Denial)> = BTreeMap::new();
-        let mut needs_allowance =
-            |draw: Draw, denial| over_budget.entry(draw.key).or_insert((0, denial)).0 += draw.batches;
+        let mut over_budget: BTreeMap<PublicKey, (Draw, Denial)> = BTreeMap::new();
+        let mut needs_allowance = |draw: Draw, denial| {
+            let (total, _) = over_budget.entry(draw.key).or_insert((Draw { batches: 0, ..draw }, denial));
+            total.batches += draw.batches;
+            total.rewrite = total.rewrite.max(draw.rewrite);
+        };
         for request in list {
             match *request {
                 Request::OfVoteKey(draw) => {
@@ -140,8 +143,10 @@ impl Meter {
                 }
             }
         }
-        for (key, (batches, denial)) in over_budget {
-            match self.allowances.get(&key).copied().unwrap_or_default().wait_ms(batches, time_ms) {
+        for (key, (Draw { batches, rewrite, .. }, denial)) in over_budget {
+            // Other members decide how large the open proposals are, so one rewrite need not be covered in advance (B4).
+            let needed = if denial.budget == Budget::Suspended { batches } else { batches - rewrite };
+            match self.allowances.get(&key).copied().unwrap_or_default().wait_ms(needed, time_ms) {
                 Some(0) => _ = permit.allowances.insert(key, batches),
                 wait_ms => denials
                     .push(Denial { wait_ms: wait_ms.into_iter().chain(denial.wait_ms).min(), ..denial }),

@@ -23,7 +23,8 @@
 //!   the period, one list per node, and what was underestimated.
 //! - **B2** Budgets change no verdict, receipt or root, and delay no admitted batch.
 //! - **B3** One member's debt refuses no other member's list, and costs no view.
-//! - **B4** Every admin key gets a governance batch of up to 20 kB through each minute.
+//! - **B4** Every admin key that is not suspended gets a vote or a proposal of up to 20 kB through each minute, whatever
+//!   others have proposed.
 //! - **B5** Nobody can shift cost to another member.
 //!
 //! `meter` has the decisions, and `tests/network.rs` checks the invariants on several meters in virtual time. This file
@@ -33,6 +34,7 @@ mod account;
 mod allowance;
 mod clock;
 mod meter;
+mod proposals;
 mod table;
 #[cfg(test)]
 mod tests;
@@ -44,7 +46,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use dgt_client::api::{BudgetStatus, OverBudget};
 use ledger::Reader;
 use ledger::execute::{BatchKind, Origin};
-use ledger::pool::{Billing, Estimates, PayerId};
+use ledger::pool::{Billing, Estimates, PayerId, PoolSize};
 use ledger::reader::ReadError;
 use ledger_types::{Batch, PublicKey};
 use parking_lot::Mutex;
@@ -54,6 +56,7 @@ use crate::usage::{self, Debit, Payer, Payers};
 use allowance::Draw;
 pub(crate) use meter::Permit;
 use meter::{Cost, Denial, Meter, Request};
+use proposals::{ProposalsSize, ballots};
 use table::BudgetTable;
 
 pub(crate) struct Budgets {
@@ -116,9 +119,32 @@ impl Budgets {
         Ok((payer.is_some() || is_repeat).then(|| Billing { payer: payer.flatten(), is_payment, is_repeat }))
     }
 
-    /// `governor` is the id of the key that governs with this batch, if it is governance of known keys.
-    pub(crate) fn classify(&self, batch: &Batch, governor: Option<PublicKey>) -> Result<NewBatch, ReadError> {
-        let draw = |key| Draw::of(key, batch.encoded_len());
+    /// Each batch comes with the id of the key that governs with it, if it is governance of known keys. `governance` is
+    /// the pool's queue of that name.
+    pub(crate) fn classify(
+        &self,
+        list: &[(&Batch, Option<PublicKey>)],
+        governance: PoolSize,
+    ) -> Result<Vec<NewBatch>, ReadError> {
+        let mut proposals = ProposalsSize::default();
+        if list.iter().any(|(batch, _)| ballots(batch).next().is_some()) {
+            proposals = ProposalsSize::read(&self.reader, governance)?;
+        }
+        let mut new = Vec::with_capacity(list.len());
+        for &(batch, governor) in list {
+            proposals.add(batch);
+            new.push(self.request(batch, governor, proposals)?);
+        }
+        Ok(new)
+    }
+
+    fn request(
+        &self,
+        batch: &Batch,
+        governor: Option<PublicKey>,
+        proposals: ProposalsSize,
+    ) -> Result<NewBatch, ReadError> {
+        let draw = |key| Draw::of(key, batch.encoded_len()).with_rewrites(batch, proposals);
         Ok(NewBatch(match self.billing_of(batch)? {
             Some(billing) => {
                 let stopper = billing.payer.filter(|_| api::only_stops_orders(batch));

@@ -7,7 +7,7 @@ use futures_util::future::join_all;
 use ledger::BatchSource;
 use ledger::pool::Estimates;
 use ledger_types::budget::{DEFAULT_KEY, key_of};
-use ledger_types::{Batch, Verified, batch_list};
+use ledger_types::{Batch, Verified, batch_list, setting};
 use txfamilies::client::batch_of;
 use txfamilies::settings::propose;
 use txfamilies::{UnsignedTransaction, sign_batch};
@@ -99,15 +99,38 @@ async fn forgeries_and_repeats_leave_a_suspended_members_allowance_whole() {
 
 #[tokio::test]
 async fn large_governance_takes_more_of_the_allowance() {
+    for signer in [ADMIN, VOTE_KEY] {
+        let bench = Bench::new();
+        let intake = intake(&bench, &Links::none());
+        bench.set(DEFAULT_KEY, "0");
+        let large =
+            |number: u32| signed(signer, propose("app.flag", &"x".repeat(100_000), &number.to_string()));
+        // Each counts 6 for its size, and 13 for each large proposal up to itself. Then a small one counts 27.
+        post(&intake, &[large(0), large(1)]).await.unwrap();
+        post(&intake, &[proposal(signer, 0)]).await.unwrap();
+        post(&intake, &[proposal(signer, 1)]).await.unwrap_err();
+    }
+}
+
+#[tokio::test]
+async fn small_governance_pays_for_rewriting_the_open_proposals() {
+    const DEBTOR: u8 = 201;
     let bench = Bench::new();
     let intake = intake(&bench, &Links::none());
-    bench.set(DEFAULT_KEY, "0");
-    for signer in [ADMIN, VOTE_KEY] {
-        let large =
-            |number: u32| signed(signer, propose("app.flag", &"x".repeat(900_000), &number.to_string()));
-        post(&intake, &[large(0), large(1)]).await.unwrap();
-        post(&intake, &[large(2)]).await.unwrap_err();
-        post(&intake, &[proposal(signer, 0)]).await.unwrap();
+    let [suspended, debtor] = [ADMIN, DEBTOR].map(|signer| key(signer).public_key());
+    bench.set(setting::AUTHORIZED_KEYS, &format!("{suspended},{debtor}"));
+    bench.set(&key_of(Some(&suspended)), "0");
+    bench.set(&key_of(Some(&debtor)), "1kB/day 1kB");
+    bench.set(setting::APPROVAL_THRESHOLD, "2");
+    bench.decide(signed(DEBTOR, propose("app.large", &"x".repeat(150_000), "")));
+
+    // Each proposal stores 400 kB, and so counts 21 times. Only the suspended key must have all of that in advance.
+    for (signer, admitted, waits_ms) in [(ADMIN, 4, 240_000..=300_000), (DEBTOR, 5, 1..=60_000)] {
+        for number in 0..admitted {
+            post(&intake, &[proposal(signer, number)]).await.unwrap();
+        }
+        let wait_ms = post(&intake, &[proposal(signer, admitted)]).await.unwrap_err().wait_ms.unwrap();
+        assert!(waits_ms.contains(&wait_ms), "{signer}: {wait_ms}");
     }
 }
 
