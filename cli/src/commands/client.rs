@@ -90,11 +90,14 @@ impl Clients {
         let (Self::Add { node, .. } | Self::List { node, .. } | Self::Remove { node, .. }) = &self;
         let home = existing_home(&node.home)?;
         let file = ClientFile::of(&home);
-        let mut is_limited = false;
         match self {
             Self::Add { client, .. } => {
-                is_limited = !client.containers.is_empty();
+                let (is_limited, is_private) = (!client.containers.is_empty(), client.private);
                 client.add(&home, &file, out)?;
+                // Private values need a token even without the login.
+                if is_limited || !is_private {
+                    warn_if_open(&home, is_limited);
+                }
             }
             Self::List { style, .. } => list(&file.read()?.unwrap_or_default(), style.format, out)?,
             Self::Remove { name, .. } => {
@@ -103,7 +106,6 @@ impl Clients {
                 writeln!(out, "{name}: removed")?;
             }
         }
-        warn_if_open(&home, is_limited);
         Ok(())
     }
 }
@@ -201,10 +203,9 @@ fn audit(home: &Home, command: &str, detail: String) {
 }
 
 fn warn_if_open(home: &Home, is_limited: bool) {
-    let settings = settings_of(home).inspect_err(|error| {
-        warn(NoDoubt::TooLate, format_args!("cannot determine whether the login is turned on: {error:#}"));
-    });
-    if let Some(settings) = settings.ok().filter(|settings| !settings.login) {
+    if let Ok(settings) = settings_of(home)
+        && !settings.login
+    {
         let but = if settings.private_member.is_some() { "except for private values, " } else { "" };
         let consequence = if is_limited {
             ". Until then, the limit does not keep this client from reading the whole ledger"
