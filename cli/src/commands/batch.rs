@@ -14,7 +14,7 @@ use dgt_client::{CallResult, KeyState, api, check_idempotency_key};
 use serde_json::{Value, json};
 use txfamilies::dec::Label;
 
-use crate::ask::doubt;
+use crate::ask::refuse_incomplete;
 use crate::connection::client::Connection;
 use crate::connection::pages::{Window, path_of, read_list};
 use crate::outcome::Report;
@@ -140,7 +140,7 @@ impl Batch {
                 let status = key_status(&signer, &idempotency_key)?;
                 if status["status"] != json!(api::KeyStatus::Done) {
                     let roles = RoleKeys::read(connection, user, signer.id(), &idempotency_key)?;
-                    roles.describe_use(&idempotency_key).map_or(Ok(()), doubt)?;
+                    roles.describe_use(&idempotency_key).map_or(Ok(()), refuse_incomplete)?;
                 }
                 print_document(out, style.format, &status).map(Report::from)
             }

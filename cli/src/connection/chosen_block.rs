@@ -6,7 +6,7 @@ use clap::Args;
 use dgt_client::api::{ErrorKind, Vertex, omits_end_of_day};
 use ledger_types::BlockId;
 
-use crate::ask::{doubt, tell};
+use crate::ask::{refuse_incomplete, tell};
 use crate::connection::client::Connection;
 use dgt::clock::utc;
 
@@ -57,7 +57,7 @@ pub(crate) fn find(connection: &Connection, text: &str) -> Result<BlockId> {
     Ok(id)
 }
 
-/// Raises a doubt if the end of a period looks like the end of a day, but is not.
+/// Fails if the end of a period looks like the end of a day, but is not.
 pub(crate) fn check_end(text: &str) -> Result<()> {
     if !omits_end_of_day(text) {
         return Ok(());
@@ -66,7 +66,7 @@ pub(crate) fn check_end(text: &str) -> Result<()> {
     let zone = text.find('[').map_or("", |start| &text[start..]);
     let other =
         if zone.is_empty() { format!(" in UTC, or {day}[Europe/Berlin] in a zone") } else { String::new() };
-    doubt(format_args!(
+    refuse_incomplete(format_args!(
         "{text} omits the rest of the day. Block times have milliseconds, so a block can be later than this time and \
          still belong to that day. To include the whole day, write {day}{zone}{other}"
     ))

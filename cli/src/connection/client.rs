@@ -14,7 +14,7 @@ use parking_lot::Mutex;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-use crate::ask::{NoDoubt, confirm, warn};
+use crate::ask::{confirm_or_refuse, tell};
 use crate::connection::decodable::is_decodable;
 use crate::connection::url_flag::url_flag;
 use crate::connection::{credentials, freshness, network_pin, slowdown};
@@ -25,6 +25,8 @@ use dgt::home::Home;
 
 /// Lifts the limit of [`Client::now_ms`].
 const TRUST_VARIABLE: &str = "DGT_TRUST_CHAIN_TIME";
+/// A lead of the chain's time that a wrong time zone cannot explain, and that needs the user's consent.
+const LONG_LEAD: Duration = Duration::from_hours(24);
 /// The request timeout. The time that a request asks the node to wait is added to it, and the time that its bytes earn.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(30);
 
@@ -255,21 +257,26 @@ impl Connection {
         }
         let told_ms = self.believed_ms()?;
         if let Some(ahead_ms) = time_ahead_ms(wall_ms(), told_ms) {
-            warn(
-                NoDoubt::Asked,
-                format_args!(
-                    "dgt is signing with the node's time, which is {} ahead of this machine's clock. If the node's \
-                     time is wrong, the transaction will become valid later than you intend, or stay valid for longer",
-                    crate::duration::format(Duration::from_secs(ahead_ms / 1000))
-                ),
-            );
-            confirm("Sign by the node's time?")?;
+            let lead = Duration::from_secs(ahead_ms / 1000);
+            tell(format_args!(
+                "note: dgt is signing with the node's time, which is {} ahead of this machine's clock",
+                crate::duration::format(lead)
+            ));
+            if lead > LONG_LEAD && !trusts_chain_time() {
+                confirm_or_refuse(
+                    "If that time is wrong, the transaction stays valid for longer than you intend. Sign it?",
+                    format_args!(
+                        "nothing was signed, because the node's time is over a day ahead. If other nodes confirm that \
+                         time, set {TRUST_VARIABLE}=1"
+                    ),
+                )?;
+            }
         }
         Ok(*TOLD_MS.get_or_init(|| told_ms))
     }
 
     fn believed_ms(&self) -> Result<u64> {
-        if std::env::var_os(TRUST_VARIABLE).is_some_and(|value| value == "1") {
+        if trusts_chain_time() {
             return self.now_ms();
         }
         self.ask(Client::now_ms).map_err(|error| match error.downcast_ref() {
@@ -317,6 +324,10 @@ impl Connection {
     pub(crate) fn require_known_protocol(&self, problem: impl Display) -> Result<()> {
         self.exact_protocol()?.map(drop).with_context(|| problem.to_string())
     }
+}
+
+fn trusts_chain_time() -> bool {
+    std::env::var_os(TRUST_VARIABLE).is_some_and(|value| value == "1")
 }
 
 fn read_protocol(node: &Client) -> Result<Result<Protocol, UnknownProtocol>, Error> {

@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use dgt_client::{Builder, Error, Session};
 use parking_lot::Mutex;
 
-use crate::ask::{doubt, is_strict};
+use crate::ask::{NoDoubt, warn};
 
 /// By URL. A command builds many clients, and some commands compare nodes.
 static SESSIONS: Mutex<BTreeMap<String, Session>> = Mutex::new(BTreeMap::new());
@@ -31,11 +31,10 @@ pub(crate) fn of_command(builder: Builder, url: &str) -> Builder {
     if is_examining() {
         return builder.without_position();
     }
-    let warn = |error: &Error| {
+    let unconfirmed = |error: &Error| {
         IS_UNCONFIRMED.store(true, Ordering::Relaxed);
-        // Under --strict, the session fails the read instead of calling this, so the doubt cannot be refused here.
-        let _ = doubt(format_args!("the data that this command reads may be out of date. {error}"));
+        warn(NoDoubt::Certain, format_args!("the data that this command reads may be out of date. {error}"));
     };
-    let open = || if is_strict() { Session::strict() } else { Session::opening_fresh(warn) };
+    let open = || Session::opening_fresh(unconfirmed);
     builder.session(SESSIONS.lock().entry(url.to_owned()).or_insert_with(open).clone())
 }

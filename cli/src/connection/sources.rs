@@ -3,12 +3,12 @@
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-use anyhow::{Result, ensure};
+use anyhow::{Result, bail, ensure};
 use clap::Args;
 use genesis::Genesis;
 use ledger_types::BlockId;
 
-use crate::ask::{NoDoubt, doubt, warn};
+use crate::ask::{NoDoubt, warn};
 use crate::connection::client::certificate_hint;
 use crate::connection::network_pin::read_pinned_network;
 use dgt::clock::wall_ms;
@@ -141,15 +141,15 @@ impl Confirmation {
 
 /// Compares the checkpoint with `own`, the block that an archive or a mirror has already copied at its height.
 pub(crate) fn check_copied(Cursor { height, block }: Cursor, own: Option<BlockId>) -> Result<()> {
-    match own {
-        Some(own) => ensure!(
-            own == block,
-            "this copy has another history: block {height} is {own} here, but the checkpoint is {block}"
-        ),
-        None => doubt(format_args!(
-            "this copy no longer has block {height}, which the checkpoint names. The copy therefore cannot be \
-             compared with the checkpoint"
-        ))?,
-    }
+    let Some(own) = own else {
+        bail!(
+            "this copy no longer has block {height}, so it cannot be compared with the checkpoint. Give --checkpoint a \
+             newer block, or remove the flag if an earlier run has checked it"
+        );
+    };
+    ensure!(
+        own == block,
+        "this copy has another history: block {height} is {own} here, but the checkpoint is {block}"
+    );
     Ok(())
 }

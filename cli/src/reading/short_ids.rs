@@ -4,7 +4,6 @@ use anyhow::{Result, bail};
 use dgt_client::api::{Batch, StateValue, Transaction, Vertex};
 use serde::de::DeserializeOwned;
 
-use crate::ask::doubt;
 use crate::connection::client::Connection;
 use crate::connection::pages::{Window, read_list};
 
@@ -13,8 +12,6 @@ const ID_CHARS: usize = 128;
 const ADDRESS_CHARS: usize = 70;
 /// The minimum length of an abbreviated id. Anything shorter is more likely a typo.
 const FEWEST_CHARS: usize = 4;
-/// Tables print this many characters of an id. No two ids have them in common by chance.
-const UNIQUE_CHARS: usize = 16;
 /// How many of the newest items are searched.
 const SEARCHED: u64 = 10_000;
 
@@ -77,8 +74,7 @@ fn is_beginning(given: &str, whole: usize) -> bool {
     (FEWEST_CHARS..whole).contains(&given.len()) && given.bytes().all(is_hex)
 }
 
-/// The ids that begin with `given`, among the newest items of a list. Raises a doubt if the only match may not be the
-/// only one in the whole list.
+/// The ids that begin with `given`, among the newest items of a list. An id is abbreviated from a table of those.
 fn search<T: DeserializeOwned>(
     connection: &Connection,
     list: &str,
@@ -86,16 +82,10 @@ fn search<T: DeserializeOwned>(
     id: fn(&T) -> String,
 ) -> Result<Vec<String>> {
     let mut found = Vec::new();
-    let end = read_list(connection, list, &[], &Window::first(SEARCHED), |items: Vec<T>| {
+    let _ = read_list(connection, list, &[], &Window::first(SEARCHED), |items: Vec<T>| {
         found.extend(items.iter().map(id).filter(|id| id.starts_with(given)));
         Ok(())
     })?;
-    if found.len() == 1 && given.len() < UNIQUE_CHARS && !end.is_whole() {
-        doubt(format_args!(
-            "older items were not searched, so another id may also begin with {given}. To rule that out, give \
-             {UNIQUE_CHARS} characters of the id"
-        ))?;
-    }
     Ok(found)
 }
 

@@ -175,7 +175,7 @@ fn a_retry_without_its_role_is_neither_executed_nor_reported_as_unused() {
     shop.expect(&format!("{call} k --as clerk"), "0 committed");
     let retry = shop.expect(&format!("{call} k"), "5 refused not_comparable");
     assert_says(retry["message"].as_str().unwrap(), "--as clerk may be missing");
-    let status = shop.user.run("dgt batch key-status k --key ann.priv --strict").failed(1);
+    let status = shop.user.run("dgt batch key-status k --key ann.priv").failed(1);
     assert_says(&status, "--as clerk may be missing");
     shop.expect("batch cancel-key k", "1 refused too_late");
     assert_eq!(shop.counted(), 1);
