@@ -16,7 +16,7 @@ export interface ClientOptions {
   timeoutMs?: number;
   /** Bounds the requests under way at each node; by default 448. Further ones wait for their turn. */
   connections?: number;
-  /** Refuses a row whose public text looks like its private values, and fails if it cannot finish a check. */
+  /** Unless this is false, a stale read or a check that cannot be finished is an error. */
   strict?: boolean;
   /**
    * Pins the network: the client signs only for this id, and skips the nodes of any other. If none is left, it throws

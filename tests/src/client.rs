@@ -79,7 +79,8 @@ impl Client {
                 .without_position()
                 .danger_accept_any_certificate()
                 .build()
-                .expect("a valid URL"),
+                .expect("a valid URL")
+                .lenient(),
         )
     }
 
@@ -89,7 +90,8 @@ impl Client {
                 .timeout(patience)
                 .without_position()
                 .build()
-                .expect("a valid URL"),
+                .expect("a valid URL")
+                .lenient(),
         )
     }
 

@@ -142,6 +142,7 @@ impl Client {
     }
 
     /// A client whose reads of private columns fail with [`Error::Incomplete`] if values are missing or invalid.
+    /// That is the default, unless the client is [lenient](Self::lenient).
     #[must_use]
     pub fn complete(&self) -> Self {
         Self { needs_complete: true, ..self.clone() }
@@ -149,10 +150,16 @@ impl Client {
 
     /// A client that fails instead of giving a result that lacks something. It is [complete](Self::complete), and a list
     /// that the node cannot follow to its beginning fails with [`Error::Truncated`]. It also fails if it cannot finish a
-    /// check. For private rows, see [`SealedPut::strict`](crate::SealedPut::strict).
+    /// check. That is the default.
     #[must_use]
     pub fn strict(&self) -> Self {
         Self { is_strict: true, ..self.complete() }
+    }
+
+    /// The opposite of [`Self::strict`]: a client that accepts a stale or incomplete result.
+    #[must_use]
+    pub fn lenient(&self) -> Self {
+        Self { is_strict: false, needs_complete: false, ..self.clone() }
     }
 
     /// The URL of the node in use, without any password.
@@ -525,8 +532,8 @@ impl Builder {
             on_retry: self.rules.on_retry,
             head: None,
             after: None,
-            needs_complete: false,
-            is_strict: false,
+            needs_complete: true,
+            is_strict: true,
             is_fresh: false,
             shares_reads: false,
             seeks_holder: false,

@@ -16,7 +16,7 @@ use crate::users::EnrolmentRequest;
 /// A `member` is given by its name, its id or a later admin key.
 impl Client {
     /// What families see as this signer: the member's id for a later admin key, and otherwise the key itself. If
-    /// `/names` is not served, that is the key itself, or for a [strict](Client::strict) client an error.
+    /// `/names` is not served, that is an error, or for a [lenient](Client::lenient) client the key itself.
     pub fn id_of(&self, key: &PublicKey) -> Result<PublicKey> {
         let names = match self.names(&[*key]) {
             // A proxy may pass only some routes.

@@ -69,7 +69,7 @@ impl StatementRequest {
     }
 
     /// Ends with this day, instant or block. `23:59:59` includes that whole second. `23:59:59.000` omits the day's last
-    /// payments, so a [strict](Client::strict) client refuses it.
+    /// payments, so only a [lenient](Client::lenient) client accepts it.
     pub fn to(self, last: impl Display) -> Self {
         Self { request: self.request.query("to", last), ..self }
     }

@@ -43,32 +43,8 @@ impl SealedPut {
     ///
     /// The put replaces whole rows, and nothing compares them with the stored ones. [`Put`](crate::Put) does that.
     ///
-    /// It fails on a certain [`Slip`], and logs a warning of the first possible one.
+    /// It fails on a [`Slip`].
     pub fn new(container: &Definition, rows: Vec<Row>, now_ms: u64) -> io::Result<Self> {
-        let mut possible = None;
-        for (at, row) in rows.iter().enumerate() {
-            match container.slip_in(row, false) {
-                Some(Slip::Certain(slip)) => return Err(invalid(slip)),
-                Some(Slip::Possible(slip)) => _ = possible.get_or_insert((at, slip)),
-                None => {}
-            }
-        }
-        if let Some((at, slip)) = possible {
-            let warning = format!(
-                "rows[{at}]: {slip}. If you intend to publish the value, use SealedPut::publishing. With \
-                 SealedPut::strict, this warning becomes an error"
-            );
-            tracing::warn!("{warning}");
-            // The value is public for ever, so a program without a log must not miss this.
-            if tracing::dispatcher::get_default(tracing::Dispatch::is::<tracing::subscriber::NoSubscriber>) {
-                let _ = io::Write::write_fmt(&mut io::stderr(), format_args!("warning: {warning}\n"));
-            }
-        }
-        Self::publishing(container, rows, now_ms)
-    }
-
-    /// Like [`SealedPut::new`], but it fails on a possible slip, too.
-    pub fn strict(container: &Definition, rows: Vec<Row>, now_ms: u64) -> io::Result<Self> {
         for (at, row) in rows.iter().enumerate() {
             if let Some(Slip::Certain(slip) | Slip::Possible(slip)) = container.slip_in(row, false) {
                 let reason = format!(
@@ -79,6 +55,11 @@ impl SealedPut {
             }
         }
         Self::publishing(container, rows, now_ms)
+    }
+
+    /// Another name for [`SealedPut::new`].
+    pub fn strict(container: &Definition, rows: Vec<Row>, now_ms: u64) -> io::Result<Self> {
+        Self::new(container, rows, now_ms)
     }
 
     /// Like [`SealedPut::new`], whatever the public values look like.
@@ -140,7 +121,8 @@ impl Client {
 
     /// Like [`Client::query`], with the private columns and `_private`.
     pub fn private_query(&self, sql: &str, parameters: &[Value]) -> Result<ResultSet> {
-        let result = self.select(Request::sql(sql, parameters).query("private", true))?;
+        let request = Request::sql(sql, parameters).query("private", true).query("complete", false);
+        let result = self.select(request)?;
         self.check_complete(result.unreadable_rows.unwrap_or(0)).map(|()| result)
     }
 

@@ -143,7 +143,7 @@ impl Request {
     }
 
     /// A query that runs for as long as its node lets it.
-    pub(crate) fn sql(sql: &str, parameters: &[Value]) -> Self {
+    pub fn sql(sql: &str, parameters: &[Value]) -> Self {
         Self {
             time: TimeLimit::WhileAlive,
             ..Self::post("/query", &json!({"sql": sql, "parameters": parameters}))

@@ -173,7 +173,7 @@ export class Client {
     }
     this.#nodes = new Failover(endpoints, session, timeoutMs);
     this.#trustsChainTime = trustChainTime;
-    this.#isStrict = !!options.strict;
+    this.#isStrict = options.strict ?? true;
   }
 
   /** The highest block that this client has seen, in answers and events. */

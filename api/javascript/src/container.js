@@ -3,7 +3,7 @@
 import { checkChanges, outstanding } from './alterations.js';
 import { definitionOf, integerOf, timeOf } from './answers.js';
 import { signBatch, signTransaction } from './batch.js';
-import { getShared, isStrict, requirePin, requireProtocol, signingNetwork, signingTime } from './client.js';
+import { getShared, requirePin, requireProtocol, signingNetwork, signingTime } from './client.js';
 import { containerAddress } from './core/addresses.js';
 import { concat, fromHex, toHex } from './core/codec/bytes.js';
 import { decodeCbor } from './core/codec/cbor.js';
@@ -168,7 +168,7 @@ export class Container {
     }
     const definition = await this.#current(rows.some(isConditional));
     const rowsPrefix = definition.privateColumns.length ? await this.#rowsPrefix(definition) : undefined;
-    const encoded = encodeRows(definition, rows, { rowsPrefix, publish, replace, strict: isStrict(this.#client) });
+    const encoded = encodeRows(definition, rows, { rowsPrefix, publish, replace });
     const [cells, sealed] = [encoded.map(row => row.cells), encoded.flatMap(row => row.sealed ?? [])];
     const parts = partsOf(cells).map(Rows => ({ Of: definition.id, Rows }));
     /** @type {Expected[]} */

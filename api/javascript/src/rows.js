@@ -19,16 +19,14 @@ const BYTES_IN_TRANSACTION = 1_000_000;
  * The cells of each row, and its body if the container has private columns, which need `rowsPrefix`.
  * @param {Dgt.Definition} definition
  * @param {Dgt.Row[]} rows
- * @param {{ rowsPrefix?: Uint8Array, publish: boolean, replace: boolean, strict: boolean }} options
+ * @param {{ rowsPrefix?: Uint8Array, publish: boolean, replace: boolean }} options
  * @returns {{ key: Cell[], cells: Cell[], sealed?: import('./private.js').Sealed }[]}
  */
-export function encodeRows(definition, rows, { rowsPrefix, publish, replace, strict }) {
+export function encodeRows(definition, rows, { rowsPrefix, publish, replace }) {
   const keyNames = definition.key.map(it => it.name);
   /** @type {Map<string, number>} */
   const firstWithKey = new Map();
-  /** @type {string | undefined} */
-  let warning;
-  const encoded = rows.map((row, index) =>
+  return rows.map((row, index) =>
     within(`rows[${index}]`, () => {
       const cells = cellsOf(definition, row, replace);
       const byName = new Map([...cells].map(([{ name }, cell]) => [name, cell]));
@@ -43,15 +41,12 @@ export function encodeRows(definition, rows, { rowsPrefix, publish, replace, str
 
       const slip = publish ? undefined : slipIn(cells, keyNames);
       if (slip?.isCertain) throw new RangeError(`${slip.reason}; separate the values, or set publish`);
-      if (slip && strict) throw new RangeError(`${slip.reason}; if you intend it, set publish`);
-      if (slip) warning ??= `dgt: rows[${index}]: ${slip.reason}; if you intend it, set publish`;
+      if (slip) throw new RangeError(`${slip.reason}; if you intend it, set publish`);
       const sealed = seal({ id: definition.id, rowsPrefix }, key, pick(definition.privateColumns));
       byName.set(COMMITMENT, sealed.commitment);
       return { key, cells: pick(definition.columns), sealed };
     }),
   );
-  if (warning) console.warn(`${warning} (a client with the option strict refuses this)`);
-  return encoded;
 }
 
 /**

@@ -151,7 +151,7 @@ async function checkLabel(client, { key, member, label }) {
     if (searched++ === SEARCHED_USERS) {
       const doubt = `only the first ${SEARCHED_USERS} users were searched for the label ${label}`;
       if (isStrict(client)) throw new UserError(doubt);
-      console.warn(`dgt: ${doubt} (a client with the option strict refuses this)`);
+      console.warn(`dgt: ${doubt}`);
       return;
     }
     const isColleague = other.member === member && !other.removed && other.key !== key;

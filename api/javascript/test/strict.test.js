@@ -10,13 +10,13 @@ const account = dgt.accountOf(key.publicKey);
 
 test('the account of a key is not guessed if a proxy bars the names', async context => {
   const { url } = await serve(context, response => response.writeHead(403).end('Forbidden'));
-  assert.equal(await dgt.idOf(new dgt.Client(url), key.publicKey), key.publicKey);
-  await assert.rejects(dgt.idOf(new dgt.Client(url, { strict: true }), key.publicKey), { status: 403 });
+  assert.equal(await dgt.idOf(new dgt.Client(url, { strict: false }), key.publicKey), key.publicKey);
+  await assert.rejects(dgt.idOf(new dgt.Client(url), key.publicKey), { status: 403 });
 });
 
 test('a statement must not end just before midnight', async context => {
   const { url } = await serve(context, response => response.writeHead(403).end('Forbidden'));
-  const wallet = new dgt.Wallet(new dgt.Client(url, { strict: true }), undefined, { account });
+  const wallet = new dgt.Wallet(new dgt.Client(url), undefined, { account });
   const dates = [new Date(2026, 11, 31, 23, 59, 59), new Date(Date.UTC(2026, 11, 31, 23, 59))];
   for (const to of [...dates, '2026-12-31T23:59:59.000+01:00']) {
     await assert.rejects(wallet.statement({ to }), /omits the rest of that day/);
@@ -42,5 +42,5 @@ test('a search for a label that is cut short enrols nobody', async context => {
     response.writeHead(404).end(JSON.stringify({ error: { code: 75, title: 'State Not Found', message: 'none' } }));
   });
   const request = `dgt-request desk ${applicant} ${key.publicKey} ${network} 1 ${'0'.repeat(128)}`;
-  await assert.rejects(dgt.enrol(new dgt.Client(url, { strict: true }), key, request), /users were searched/);
+  await assert.rejects(dgt.enrol(new dgt.Client(url), key, request), /users were searched/);
 });

@@ -223,17 +223,6 @@ def test_private_values_are_compared_only_with_the_first_attempts(node, client, 
         table.put([ROW], idempotency_key="row")
 
 
-def test_warnings_name_the_callers_line(client, key, name):
-    table = dgt.Container(client, name, key)
-    columns = [dgt.Column("id", "STRING"), dgt.Column("price", "LONG", private=True)]
-    table.create(columns, ["id"], holders=[MEMBER.public])
-    with pytest.warns(dgt.SlipWarning) as of_put:
-        table.put([{"id": "2024|0017"}], idempotency_key="put")
-    with pytest.warns(dgt.ErasureWarning) as of_delete:
-        table.delete(["2024|0017"], idempotency_key="delete")
-    assert [warning.filename for warning in [*of_put, *of_delete]] == [__file__] * 2
-
-
 def test_a_record_that_cannot_be_trusted_leaves_the_outcome_unknown(client, proxy, key, name):
     table = new_table(client, name, key)
     table.put([ROW], idempotency_key="row")

@@ -98,12 +98,12 @@ def test_a_later_admin_key_has_the_account_of_the_id(node: Node, proxy: Any, key
         assert dgt.Wallet(client, later).pay(dgt.account_of(key.public), 1, transfer_id=transfer_id).payer == account
     assert (dgt.Wallet(client, later).balance(), len(routes(proxy, "/names"))) == (1, 1)
     proxy.faults["/names"] = iter([lambda it: it.reply(404)])
-    assert dgt.Wallet(client, key).balance() == 2
+    assert dgt.Wallet(dgt.Client(proxy.url, strict=False), key).balance() == 2
 
 
 def test_a_strict_client_does_not_guess_the_account_of_a_key(node: Node, proxy: Any) -> None:
     proxy.faults["/names"] = iter([lambda request: request.reply(403)])
-    wallet = dgt.Wallet(dgt.Client(proxy.url, strict=True), dgt.Key.load(node.folder / "later.priv"))
+    wallet = dgt.Wallet(dgt.Client(proxy.url), dgt.Key.load(node.folder / "later.priv"))
     with pytest.raises(dgt.Risky, match="later admin key"):
         wallet.balance()
 
@@ -116,7 +116,7 @@ def test_a_search_for_a_label_that_is_cut_short_is_reported(
     monkeypatch.setattr(dgt._users, "_SEARCHED_USERS", 0)
     request = dgt.enrolment_request(client, key, "alpha", "twin")
     with pytest.raises(dgt.Risky, match="users were searched"):
-        dgt.enrol(dgt.Client(node.url, strict=True), admin, request)
-    with pytest.warns(dgt.UncheckedWarning, match="users were searched") as caught:
         dgt.enrol(client, admin, request)
+    with pytest.warns(dgt.UncheckedWarning, match="users were searched") as caught:
+        dgt.enrol(dgt.Client(node.url, strict=False), admin, request)
     assert caught[0].filename == __file__

@@ -109,13 +109,13 @@ def test_a_statement_lies_between_its_balances(payer, payee):
 
 
 def test_a_statement_that_ends_just_before_midnight_is_a_doubt(node: Node, payer: dgt.Wallet) -> None:
-    strict = dgt.Wallet(dgt.Client(node.url, strict=True), account=payer.account)
+    strict = dgt.Wallet(dgt.Client(node.url), account=payer.account)
     local = datetime(2999, 12, 31, 23, 59, 59, tzinfo=timezone(timedelta(hours=1)))
     for last in (local, local.replace(second=0), "2999-12-31T23:59:59.000Z"):
         with pytest.raises(dgt.Risky, match="omits the rest of that day"):
             strict.statement(last=last)
     with pytest.warns(dgt.PeriodWarning), pytest.raises(dgt.NodeError, match="code 161"):
-        payer.statement(last=local)
+        dgt.Wallet(dgt.Client(node.url, strict=False), account=payer.account).statement(last=local)
     for last in (local.date(), local.replace(microsecond=999_000), local.replace(hour=22), "2999-12-31T23:59:59Z"):
         with pytest.raises(dgt.NodeError, match="code 161"):
             strict.statement(last=last)

@@ -190,10 +190,10 @@ def test_a_hold_that_co_signers_could_not_join_is_not_begun(proxy, owners):
     assert list(owners[0].pending()) == []
 
 
-def test_a_history_that_ends_at_the_base_warns(proxy, payer):
+def test_a_history_that_ends_at_the_base_fails(proxy, payer):
     proxy.faults["/dec"] = iter([answering({"data": [], "paging": {"base": "7"}})])
-    with pytest.warns(dgt.PrunedWarning, match="up to block 7"):
-        assert list(payer.history()) == []
+    with pytest.raises(dgt.Risky, match="up to block 7"):
+        list(payer.history())
 
 
 @pytest.mark.parametrize("status", [403, 404])

@@ -53,11 +53,9 @@ def test_private_values_are_read_only_on_request(client, deals, key, name):
     assert (result.rows, result.unreadable_rows) == ([("D-17", "ok")], 0)
     with pytest.raises(dgt.NodeError, match="price"):
         client.query(f"SELECT price FROM {name}")
-    with pytest.warns(dgt.ErasureWarning, match="of 1 row of"):
-        deals.delete(["D-17"])
+    deals.delete(["D-17"])
     assert deals.get("D-17", private=True) is None
-    with pytest.warns(dgt.ErasureWarning, match="of 1 row of"):
-        deals.drop()
+    deals.drop()
 
 
 def test_slips_are_those_of_the_vectors(client, name):
@@ -71,9 +69,8 @@ def test_slips_are_those_of_the_vectors(client, name):
             with pytest.raises(ValueError, match=words):
                 table.put(rows)
         elif verdict == "warn":
-            with pytest.warns(dgt.SlipWarning, match=words):
+            with pytest.raises(dgt.Risky, match=words):
                 table.put(rows)
-            assert table.get(cells[0])["name"] == cells[1]
         table.put(rows, publish=verdict != "accept")
         assert table.get(cells[0])["name"] == cells[1]
     table.drop(erase=True)
@@ -162,19 +159,22 @@ def test_a_retry_posts_the_same_bytes(node, client, proxy, deals, key, name):
     assert deals.get("a", private=True)["price"] == 7
 
 
-def test_a_row_without_its_body_is_missing(client, deals, key, name):
+def test_a_row_without_its_body_is_missing(node, client, deals, key, name):
     verb = {"Verb": "put", "Name": name, "Rows": [["a", None, bytes(32)]]}
     client.call(key, "container", "1.0", cbor2.dumps(verb))
+    lenient = dgt.Client(node.url, token=node.token, strict=False)
     for read, expected in [
-        (lambda **options: deals.get("a", **options)["_private"], "missing"),
-        (lambda **options: [row["price"] for row in deals.rows(**options)], [None]),
-        (lambda **options: client.query(f"SELECT price FROM {name}", **options).unreadable_rows, 1),
+        (lambda reader, **options: dgt.Container(reader, name).get("a", **options)["_private"], "missing"),
+        (lambda reader, **options: [row["price"] for row in dgt.Container(reader, name).rows(**options)], [None]),
+        (lambda reader, **options: reader.query(f"SELECT price FROM {name}", **options).unreadable_rows, 1),
     ]:
+        with pytest.raises(dgt.Incomplete):
+            read(client, private=True)
         with pytest.warns(dgt.IncompleteWarning, match="of 1 row are missing") as caught:
-            assert read(private=True) == expected
+            assert read(lenient, private=True) == expected
         assert caught[0].filename == __file__
         with pytest.raises(dgt.Incomplete):
-            read(private=True, complete=True)
+            read(lenient, private=True, complete=True)
 
 
 def test_a_row_whose_body_the_node_lacks_is_not_erased_unnoticed(client: Any, deals: Any, key: Any) -> None:
@@ -210,17 +210,11 @@ def test_the_readme(node, key, capsys):
     assert capsys.readouterr().out == "950000\n[(950000,)]\n"
 
 
-def test_a_strict_client_refuses_instead_of_warning(node, deals, key, name):
+def test_a_lenient_client_neither_publishes_nor_erases_by_mistake(node, deals, key, name):
     deals.put([{"id": "a", "price": 7}])
-    strict = dgt.Container(dgt.Client(node.url, token=node.token, strict=True), name, key)
-    for risky, category in [
-        (lambda: strict.put([{"id": "2024|0017"}]), dgt.SlipWarning),
-        (lambda: strict.put([{"id": "a", "note": "forgot the price"}]), dgt.ErasureWarning),
-        (lambda: strict.delete(["a"]), dgt.ErasureWarning),
-        (strict.drop, dgt.ErasureWarning),
-    ]:
+    lenient = dgt.Container(dgt.Client(node.url, token=node.token, strict=False), name, key)
+    for row, category in [({"id": "2024|0017"}, dgt.SlipWarning), ({"id": "a", "note": "x"}, dgt.ErasureWarning)]:
         with pytest.raises(dgt.Risky) as refusal:
-            risky()
+            lenient.put([row])
         assert refusal.value.category is category
-    assert [(row["id"], row["price"]) for row in strict.rows(private=True)] == [("a", 7)]
-    strict.delete(["a"], erase=True)
+    assert [(row["id"], row["price"]) for row in lenient.rows(private=True)] == [("a", 7)]

@@ -81,12 +81,12 @@ def test_a_position_that_does_not_fit_is_an_error(node, client):
         client.subscribe({"type": "*", "where": {"id": "7"}})
 
 
-def test_a_history_that_ends_at_a_base_warns(client, proxy, key, name):
+def test_a_history_that_ends_at_a_base_fails(client, proxy, key, name):
     dgt.Container(client, name, key).create([dgt.Column("k", "LONG")], ["k"])
     page = json.dumps({"data": [], "oldest_state": "0", "paging": {"base": "7"}}).encode()
     proxy.faults["/containers"] = iter([Relay.forward, lambda relay: relay.reply(200, body=page)])
-    with pytest.warns(dgt.PrunedWarning, match="up to block 7"):
-        assert list(dgt.Container(dgt.Client(proxy.url), name).history(1)) == []
+    with pytest.raises(dgt.Risky, match="up to block 7"):
+        list(dgt.Container(dgt.Client(proxy.url), name).history(1))
 
 
 def test_the_example_stores_each_event_once(node, name, say, tmp_path):

@@ -5,16 +5,22 @@ use std::sync::Arc;
 use axum::extract::{Request, State};
 use axum::http::header::ACCEPT;
 use axum::response::IntoResponse as _;
+use bytes::Bytes;
 use dgt_api_types::{SqlRequest, UNREADABLE_ROWS_HEADER, run_headers};
+use ledger::Reader;
+use ledger::reader::ReadError;
+use ledger_types::receipt::Receipt;
+use ledger_types::{Address, PublicKey};
 
 use crate::body;
 use crate::http::audit::AuditNote;
 use crate::http::call::Call;
 use crate::http::claimant::Claimant;
 use crate::http::error::{ApiError, ApiResult, ErrorKind};
-use crate::http::private::{asks_for_private, check_complete};
+use crate::http::private::asks_for_private;
 use crate::node::sql::{SqlError, SqlFormat};
 use crate::reading::access::PrivateAccess;
+use crate::reading::committed::block_at;
 use crate::reading::shared::ApiContext;
 
 /// `POST /query`.
@@ -47,12 +53,45 @@ pub(crate) async fn select(State(shared): State<Arc<ApiContext>>, request: Reque
         }
         answer => answer?,
     };
-    check_complete(&call.query, answer.unreadable_rows.unwrap_or(0))?;
+    // Unlike a list of rows, a sum does not show that values are missing.
+    let accepts_gaps = call.query.get("complete").is_some_and(|value| value.eq_ignore_ascii_case("false"));
+    if !accepts_gaps && let Some((address, row)) = answer.first_unreadable {
+        let (rows, height) = (answer.unreadable_rows.unwrap_or(1), answer.height);
+        // The node may have pruned the block.
+        let writer = Arc::clone(&shared)
+            .heavy(move |shared| Ok(writer_of(&shared.api.reader, &address, height)?))
+            .await;
+        let by = match writer {
+            Ok(Some(key)) => format!(", written by {key}"),
+            Ok(None) | Err(_) => String::new(),
+        };
+        let reason =
+            format_args!("{rows}. The first is {row}{by}. With complete=false, the values count as NULL");
+        return Err(ApiError::with_reason(ErrorKind::ResultIncomplete, reason));
+    }
     let unreadable = answer.unreadable_rows.map(|rows| [(UNREADABLE_ROWS_HEADER, rows.to_string())]);
     let content = [("content-type", media), ("x-content-type-options", "nosniff")];
     let block =
         [(run_headers::HEIGHT, answer.height.to_string()), (run_headers::HEAD, answer.head.to_string())];
     Ok((content, block, unreadable, answer.body).into_response())
+}
+
+/// The signer of the last transaction up to this height that wrote to the address.
+fn writer_of(reader: &Reader, address: &Address, height: u64) -> Result<Option<PublicKey>, ReadError> {
+    let Some(revision) = reader.revision(address, height)? else { return Ok(None) };
+    let mut last_write = None;
+    reader.for_each_receipt(revision.height, |encoded| {
+        if let Ok(receipt) = Receipt::decode(Bytes::copy_from_slice(encoded))
+            && receipt.state_changes.iter().any(|change| change.address == *address)
+        {
+            last_write = Some(receipt.transaction);
+        }
+        Ok::<_, ReadError>(())
+    })?;
+    let block = block_at(reader, revision.height)?;
+    let mut transactions = block.batches().flat_map(|batch| &batch.transactions);
+    let found = transactions.find(|transaction| Some(transaction.id) == last_write);
+    Ok(found.map(|transaction| transaction.signer))
 }
 
 /// The SQL file knows members only by their ids.

@@ -4,7 +4,7 @@ use std::future::Future;
 use std::pin::Pin;
 
 use dgt_api_types::SqlRequest;
-use ledger_types::BlockId;
+use ledger_types::{Address, BlockId};
 use serde::{Deserialize, Serialize};
 
 use super::private::PrivateError;
@@ -45,6 +45,8 @@ pub struct SqlAnswer {
     pub head: BlockId,
     /// Of a private query: in how many rows the private values were missing or invalid.
     pub unreadable_rows: Option<u64>,
+    /// The address of the first of those rows, and its description for a person.
+    pub first_unreadable: Option<(Address, String)>,
     pub body: Vec<u8>,
 }
 

@@ -309,7 +309,8 @@ impl Parameter {
             }
             Complete => {
                 let schema = json!({"type": "string", "enum": ["true", "false"]});
-                let description = "Return an error if any private values are missing or invalid.";
+                let description = "Whether to return an error if any private values are missing or invalid. The default \
+                                   is `true` for a query, and `false` for rows, which each have a status.";
                 ("query", "complete", false, schema, description)
             }
             Dropped => {

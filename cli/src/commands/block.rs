@@ -82,7 +82,7 @@ impl Block {
                 let end = read_list(&self.connection, "/blocks", &[], &window, |blocks| {
                     list.print(&Vec::from_iter(blocks.iter().map(row)))
                 })?;
-                end.finish(list)
+                end.finish_blocks(list)
             }
             Command::Show { block, key, style } => {
                 let mut found = find(&self.connection, &block)?;

@@ -5,15 +5,17 @@ use std::io::Write;
 
 use anyhow::{Context as _, Result, anyhow};
 use clap::{Args, Subcommand};
-use dgt_client::Client;
-use dgt_client::api::{Container, Position, ResultSet};
+use dgt_client::Request;
+use dgt_client::api::{Container, ErrorKind, Position, ResultSet};
 use serde_json::{Value, json};
 use txfamilies::container::{Identifier, timestamp};
 
+use crate::ask::accepts_incomplete;
 use crate::connection::admin_client::AdminConnection;
 use crate::connection::client::Connection;
+use crate::outcome::Report;
 use crate::output::{Cell, Format, Formulas, FormulasFlag, List, ListStyle, printable};
-use crate::parties::holders::warn_of_unreadable;
+use crate::parties::holders::refuse_unreadable;
 use dgt::text_file::read_text;
 
 /// The maximum allowed value of the setting `query.request_bytes`.
@@ -38,7 +40,7 @@ pub(super) struct Query {
     /// reading private values.
     #[arg(long)]
     private: bool,
-    /// Fail if private values are missing or invalid, instead of counting them as NULL with a warning.
+    /// Fail if private values are missing or invalid, even with --strict=false.
     #[arg(long, requires = "private")]
     complete: bool,
     /// Print one JSON object with `columns`, `rows` and `position`. To follow changes to the result, read the events
@@ -74,18 +76,28 @@ impl Query {
         };
 
         let parameters: Vec<Value> = self.parameters.into_iter().map(parameter).collect();
-        let query = if self.private { Client::private_query } else { Client::query };
-        let answer = self.block.pin(&self.connection)?.ask(|node| match self.complete {
-            true => query(&node.complete(), &sql, &parameters),
-            false => query(node, &sql, &parameters),
-        });
-        let answer = answer.map_err(|error| {
+        let connection = self.block.pin(&self.connection)?;
+        let mut request = Request::sql(&sql, &parameters);
+        if let Some(block) = connection.chosen_block() {
+            request = request.query("head", block);
+        }
+        if self.private {
+            // Only the node's own refusal names a row and its writer.
+            request =
+                request.query("private", true).query("complete", self.complete || !accepts_incomplete());
+        }
+        let answer = connection.ask(|node| node.call::<ResultSet>(&request)).map_err(|error| {
+            let is_incomplete =
+                Report::client_error(&error).is_some_and(|cause| cause.is(ErrorKind::ResultIncomplete));
+            if is_incomplete && !self.complete {
+                return anyhow!("{error}. In this command, add --strict=false for that");
+            }
             if self.private || !lacks_private_column(&self.connection, &sql, &error.to_string()) {
                 return error;
             }
             anyhow!("{error}; it is a private column. To read private columns, add --private")
         })?;
-        warn_of_unreadable(answer.unreadable_rows.unwrap_or(0))?;
+        refuse_unreadable(answer.unreadable_rows.unwrap_or(0))?;
         if self.with_position {
             let position = Position { height: answer.height, block: answer.head, network: None };
             let mut document = json!(answer);

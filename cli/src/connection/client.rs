@@ -191,10 +191,9 @@ impl Connection {
     /// `options` apply unless the connection is [`Self::of`] a client.
     pub(crate) fn client_with(&self, options: impl FnOnce(Builder) -> Builder) -> Result<Client> {
         let built = || {
-            options(self.builder()?)
-                .build()
-                .map(|it| if self.fresh { it.fresh() } else { it })
-                .map_err(Into::into)
+            // A command judges the gaps in its results itself, and names its own flag.
+            let client = options(self.builder()?).build()?.lenient();
+            anyhow::Ok(if self.fresh { client.fresh() } else { client })
         };
         self.client.clone().map_or_else(built, Ok)
     }

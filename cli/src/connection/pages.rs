@@ -6,7 +6,7 @@ use dgt_client::api::{ErrorKind, Query, StateValue};
 use dgt_client::{Error, Items, Page};
 use serde::de::DeserializeOwned;
 
-use crate::ask::{NoDoubt, doubt, warn};
+use crate::ask::{NoDoubt, refuse_incomplete, tell, warn};
 use crate::connection::chosen_block::BlockFlag;
 use crate::connection::client::Connection;
 use crate::output::{Format, List, printable, terminal_width};
@@ -118,16 +118,27 @@ impl End {
             eprintln!("more items: use --start {}", printable(next));
             return Ok(());
         }
-        self.pruning().map_or(Ok(()), doubt)
+        self.pruning().map_or(Ok(()), refuse_incomplete)
     }
 
-    /// Raises a doubt unless the list was read to its end. `items` names them, as in "containers".
+    /// Like [`Self::finish`], for blocks. Their heights show where the list ends, so it may end at the node's base.
+    pub(crate) fn finish_blocks(mut self, list: List<'_>) -> Result<()> {
+        let base = self.base.take();
+        let is_at_end = self.next.is_none();
+        self.finish(list)?;
+        if is_at_end && let Some(base) = base {
+            tell(format_args!("note: this node no longer has the blocks up to {base}"));
+        }
+        Ok(())
+    }
+
+    /// Fails unless the list was read to its end. `items` names them, as in "containers".
     pub(crate) fn whole(self, items: &str) -> Result<()> {
         self.warn_unless_snapshot();
-        self.gap(items).map_or(Ok(()), doubt)
+        self.gap(items).map_or(Ok(()), refuse_incomplete)
     }
 
-    /// The text of that doubt, for a caller that adds advice or whose change has already taken effect.
+    /// The text of that error, for a caller that adds advice or whose change has already taken effect.
     #[must_use]
     pub(crate) fn gap(&self, items: &str) -> Option<String> {
         let cut = self.next.is_some().then(|| format!("only the first {} {items} were searched", self.count));

@@ -9,7 +9,7 @@ use dgt_client::confirmed_members;
 use ledger_types::PublicKey;
 use txfamilies::member::{self, MemberRecord};
 
-use crate::ask::doubt;
+use crate::ask::refuse_incomplete;
 use crate::connection::client::Connection;
 use crate::output::rows_text;
 use dgt::home::company::Company;
@@ -74,13 +74,14 @@ pub(crate) fn confirmations(reports: &[HolderReport]) -> (Vec<&str>, Vec<String>
     (have, lack)
 }
 
-pub(crate) fn warn_of_unreadable(rows: u64) -> Result<()> {
+/// Fails if a result lacks the private values of any rows, unless the user has accepted that.
+pub(crate) fn refuse_unreadable(rows: u64) -> Result<()> {
     if rows == 0 {
         return Ok(());
     }
-    doubt(format_args!(
-        "the private values of {} are missing or invalid, and count as NULL; see `dgt private status`, or add --complete \
-         to make this an error. That includes rows that the node declines, which `dgt private usage` shows",
+    refuse_incomplete(format_args!(
+        "the private values of {} are missing or invalid, and count as NULL; see `dgt private status`. That includes \
+         rows that the node declines, which `dgt private usage` shows",
         rows_text(rows)
     ))
 }

@@ -25,7 +25,7 @@ pub(crate) fn record(node: &Connection, key: &PublicKey) -> Result<Option<UserRe
     node.state(&user::address(key))?.map(|value| decode(&value)).transpose()
 }
 
-/// Passes up to `limit` records to `take`, as of one block. Returns how many there were. More are a doubt.
+/// Passes up to `limit` records to `take`, as of one block. Returns how many there were. More are an error.
 pub(crate) fn scan(node: &Connection, limit: u64, mut take: impl FnMut(UserRecord)) -> Result<u64> {
     let mut count = 0;
     let end = scan_until(node, limit, |record| {

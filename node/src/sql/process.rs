@@ -58,10 +58,10 @@ impl WorkerProcess {
             }
             match serde_json::from_str(&line)? {
                 JobOutcome::Failed(error) => return Ok(Err(refusal.unwrap_or(error))),
-                JobOutcome::Answered { height, head, unreadable_rows, body_bytes } => {
+                JobOutcome::Answered { height, head, unreadable_rows, first_unreadable, body_bytes } => {
                     let mut body = vec![0; body_bytes];
                     self.socket.read_exact(&mut body).await?;
-                    return Ok(Ok(SqlAnswer { height, head, unreadable_rows, body }));
+                    return Ok(Ok(SqlAnswer { height, head, unreadable_rows, first_unreadable, body }));
                 }
                 JobOutcome::Wants(request) => {
                     // A worker runs untrusted SQL, so it is not believed that the job is private.

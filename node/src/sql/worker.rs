@@ -8,7 +8,7 @@ use std::sync::{Arc, mpsc};
 
 use anyhow::Result;
 use api::{ResultSet, SqlFormat, SqlRequest};
-use ledger_types::BlockId;
+use ledger_types::{Address, BlockId};
 use parking_lot::Mutex;
 use query::{AnswerLimits, BodyRequest, BodySource, ContainerLimit, SelectError};
 use serde::{Deserialize, Serialize};
@@ -34,7 +34,13 @@ pub(super) struct SqlJob {
 
 #[derive(Serialize, Deserialize)]
 pub(super) enum JobOutcome {
-    Answered { height: u64, head: BlockId, unreadable_rows: Option<u64>, body_bytes: usize },
+    Answered {
+        height: u64,
+        head: BlockId,
+        unreadable_rows: Option<u64>,
+        first_unreadable: Option<(Address, String)>,
+        body_bytes: usize,
+    },
     Failed(SelectError),
     Wants(BodyRequest),
 }
@@ -93,6 +99,7 @@ fn answer(file: &Path, job: &SqlJob, bodies: Option<BodySource>) -> Result<(JobO
         Err(error) => return Ok((JobOutcome::Failed(error), String::new())),
     };
     let query::ResultSet { height, head, unreadable_rows, .. } = result;
+    let first_unreadable = result.first_unreadable.clone();
     let body = match job.format {
         SqlFormat::Json => {
             let query::ResultSet { columns, rows, types, .. } = result;
@@ -101,5 +108,8 @@ fn answer(file: &Path, job: &SqlJob, bodies: Option<BodySource>) -> Result<(JobO
         }
         SqlFormat::Csv => result.to_csv(),
     };
-    Ok((JobOutcome::Answered { height, head, unreadable_rows, body_bytes: body.len() }, body))
+    Ok((
+        JobOutcome::Answered { height, head, unreadable_rows, first_unreadable, body_bytes: body.len() },
+        body,
+    ))
 }

@@ -90,6 +90,6 @@ fn a_later_admin_key_enrols_and_pays_a_role_which_pays_a_contract_once() {
 fn a_strict_client_does_not_guess_the_id_behind_a_key() {
     let barring = front::serve(|_| front::response("403 Forbidden"));
     let (client, key) = (Client::builder(&barring).no_proxy().build().unwrap(), alice().public_key());
-    assert_eq!(client.id_of(&key).unwrap(), key);
-    assert!(matches!(client.strict().id_of(&key), Err(Error::Http { .. })));
+    assert_eq!(client.lenient().id_of(&key).unwrap(), key);
+    assert!(matches!(client.id_of(&key), Err(Error::Http { .. })));
 }

@@ -120,7 +120,7 @@ impl Company {
     /// authorities from the environment, which the tests of a process share.
     pub fn client(&self) -> Client {
         let builder = Client::builder(&self.url()).token(&self.token()).no_proxy();
-        builder.danger_accept_any_certificate().build().expect("a valid URL")
+        builder.danger_accept_any_certificate().build().expect("a valid URL").lenient()
     }
 
     /// The node's folder. With Compose, this is a new copy of the volumes, so changes do not reach the node.

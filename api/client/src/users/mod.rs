@@ -58,7 +58,7 @@ pub enum UserError {
     Outdated,
     #[error("two keys would have the label {0}: remove the old key first, or choose another label")]
     LabelTaken(String),
-    /// Only a [strict](Client::strict) client fails for this. Others log a warning.
+    /// A [lenient](Client::lenient) client logs a warning instead.
     #[error(
         "the label may already be in use, because only the first {SEARCHED_USERS} users were searched for the label"
     )]
@@ -113,7 +113,7 @@ impl Signer {
                 if self.client.is_strict {
                     return Err(UserError::LabelUnchecked);
                 }
-                tracing::warn!("{}; a strict client refuses this", UserError::LabelUnchecked);
+                tracing::warn!("{}", UserError::LabelUnchecked);
             }
             Ok(())
         })

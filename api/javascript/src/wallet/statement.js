@@ -16,7 +16,7 @@ export async function statementOf(client, account, { from, to, token }) {
   if (isJustBeforeMidnight(to)) {
     const doubt = 'a period that ends at 23:59 or 23:59:59 omits the rest of that day; give the day alone';
     if (isStrict(client)) throw new RangeError(doubt);
-    console.warn(`dgt: ${doubt} (a client with the option strict refuses this)`);
+    console.warn(`dgt: ${doubt}`);
   }
   /** @type {Dgt.StatementLine[]} */
   const lines = [];

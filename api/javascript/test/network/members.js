@@ -55,7 +55,7 @@ export async function aLaterAdminKeyHasTheAccountOfTheId({ nodes, member, later 
   }
   equal(requests.filter(it => it.route === 'GET /names').length, 1);
   const withoutNames = (url, pass) => (url.pathname === '/names' ? new Response('', { status: 404 }) : pass());
-  equal(await dgt.idOf(watched(nodes, withoutNames).client, key.publicKey), key.publicKey);
+  equal(await dgt.idOf(watched(nodes, withoutNames).client, key.publicKey).catch(error => error.status), 404);
 }
 
 export async function aRequestIsThatOfTheCommand({ nodes, leaver, request }) {

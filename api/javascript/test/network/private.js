@@ -38,20 +38,12 @@ export async function anIncompleteResultIsAnError({ nodes, member }) {
 export async function slipsAreThoseOfTheVectors({ nodes, member, slips }) {
   const columns = { id: 'STRING', name: 'STRING', price: 'STRING PRIVATE', v: 'STRING PRIVATE' };
   const table = await newContainer(new Client(nodes[0]), columns, ['id'], { holders: [member] });
-  const [{ warn }, warnings] = [console, []];
-  console.warn = text => warnings.push(text);
-  try {
-    const put = ([[id, name, price, v]], options) => table.put([{ id, name, price, v }], options);
-    for (const slip of slips.id) {
-      const [, verdict, words] = slip;
-      await (verdict === 'refuse' ? fails(put(slip), new RegExp(`RangeError: .*${words}`)) : put(slip));
-      equal(warnings.splice(0).map(it => it.includes(words)), verdict === 'warn' ? [true] : []);
-    }
-    equal((await Promise.all(slips.id.map(it => put(it, { publish: true })))).length > 0, true);
-    equal(warnings, []);
-  } finally {
-    console.warn = warn;
+  const put = ([[id, name, price, v]], options) => table.put([{ id, name, price, v }], options);
+  for (const slip of slips.id) {
+    const [, verdict, words] = slip;
+    await (verdict === 'accept' ? put(slip) : fails(put(slip), new RegExp(`RangeError: .*${words}`)));
   }
+  equal((await Promise.all(slips.id.map(it => put(it, { publish: true })))).length > 0, true);
 }
 
 export async function aNodeThatIsNoHolderGetsNoValues({ nodes, member }) {
@@ -63,7 +55,7 @@ export async function aNodeThatIsNoHolderGetsNoValues({ nodes, member }) {
 }
 
 export async function aStrictClientPublishesNothingByASlip({ nodes, member }) {
-  const client = new Client(nodes[0], { strict: true });
+  const client = new Client(nodes[0]);
   const deals = await newContainer(client, { id: 'STRING', price: 'LONG PRIVATE' }, ['id'], { holders: [member] });
   await fails(deals.put([{ id: '2024|0017', price: null }]), /if you intend it, set publish/);
   equal(await all(deals.rows()), []);

@@ -108,9 +108,8 @@ class Client:
     `now_ms`. With `use_proxy`, requests follow the proxy variables, such as `HTTPS_PROXY` and `NO_PROXY`. With
     `gather`, the batches that threads commit at the same time share a request; each waits up to 15 ms for that, or
     250 ms at a busy node, and up to 2 s for the verdicts of the others.
-    `connections` bounds the requests under way at each node. With `strict`, a call raises `Risky` or `Incomplete`
-    instead of warning that it will publish or erase private values, that its result lacks something, or that it could
-    not finish a check.
+    `connections` bounds the requests under way at each node. A call raises `Risky` or `Incomplete` if its result or a
+    search would be incomplete. With `strict=False`, it warns instead.
 
     With `network_id`, the client signs only for that network, and skips the nodes of any other. If none is left, it
     raises `OtherNetwork`. A rollback changes a network's id. Signing needs `network_id` unless all URLs are loopback
@@ -131,7 +130,7 @@ class Client:
         use_proxy: bool = False,
         gather: bool = False,
         connections: int = DEFAULT_CONNECTIONS,
-        strict: bool = False,
+        strict: bool = True,
         network_id: str | None = None,
     ) -> None:
         urls = [urls] if isinstance(urls, str) else list(urls)
@@ -427,15 +426,15 @@ class Client:
     ) -> Result:
         """Runs a SELECT on the containers, with a parameter for each `?`. `private` adds the private columns.
 
-        Private values that are missing or invalid count as NULL, with an `IncompleteWarning`. With `complete`, they
-        raise `Incomplete`.
+        Private values that are missing or invalid raise `Incomplete`. With `strict=False` and without `complete`, they
+        count as NULL, with an `IncompleteWarning`.
         """
         if isinstance(parameters, str | bytes) or not isinstance(parameters, Sequence):
             raise TypeError("the parameters must be a list or a tuple")
         body = json.dumps({"sql": sql, "parameters": [to_parameter(value) for value in parameters]}).encode()
         # A proxy may drop the positions.
         lowest, _ = self._session.newest
-        query = self._freshness() | ({"private": "true"} if private else {})
+        query = self._freshness() | ({"private": "true", "complete": "false"} if private else {})
 
         def attempt(node: Node, deadline: Limit) -> Result:
             answer = node.ask(deadline, "/query", query, ("application/json", body))

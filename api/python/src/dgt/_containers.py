@@ -20,9 +20,9 @@ import cbor2
 from ._alterations import Changes, ListChange, StoredColumn
 from ._client import Client
 from ._errors import (
-    ErasureWarning,
     PrunedWarning,
     Rejected,
+    Risky,
     SlipWarning,
     WouldErase,
     reading_answer,
@@ -51,10 +51,6 @@ _BYTES_IN_TRANSACTION = 1_000_000
 _VALID_MS = 3_600_000
 # With private values, a node refuses more than an hour, and clocks differ.
 _PRIVATE_VALID_MS = 1_800_000
-# The frames that `KeyedWrite.run` puts between the caller's line and a warning.
-_KEYED_DEPTH = 2
-# Before a drop, counting stops here.
-_COUNTED_ROWS = 100_000
 
 
 @dataclass(frozen=True)
@@ -273,11 +269,8 @@ class Container:
         return bool(fields)
 
     def drop(self, *, erase: bool = False) -> None:
-        """Removes the container with all its rows. Without `erase`, private values get an `ErasureWarning` first."""
+        """Removes the container with all its rows and their private values. `erase` has no effect."""
         definition = self.definition()
-        if definition.private_columns and not erase:
-            stored = self._client.states(self._rows_prefix(definition).hex(), head=definition.head)
-            self._warn_of_erasure(sum(1 for _ in islice(stored, _COUNTED_ROWS + 1)))
         self._submit("drop", [{"Of": definition.id}])
 
     def definition(self, *, head: Moment | None = None) -> Definition:
@@ -345,7 +338,7 @@ class Container:
 
         Private columns need a holder's node, and a token with the right to private values. Without `publish`, a public
         text with `NAME=` of an empty private column is a `ValueError`, and one that only looks like private values
-        gives a `SlipWarning`.
+        raises `Risky`.
 
         With an `idempotency_key`, the put takes effect at most once, and returns `Written`. Repeat it with the same key
         and rows after `OutcomeUnknown` or a crash. It may raise an `IdempotencyError`.
@@ -362,7 +355,7 @@ class Container:
                     self._write(self._guarded(encode()))
                     return None
                 keyed = KeyedWrite(self._client, self._signer(), idempotency_key)
-                return keyed.run(lambda: self._request(encode(depth=_KEYED_DEPTH)))
+                return keyed.run(lambda: self._request(encode()))
             except Rejected as rejection:
                 if not _has_lost_race(rejection, given, if_absent=if_absent) or time.monotonic() >= deadline:
                     raise
@@ -389,9 +382,7 @@ class Container:
         erase: bool,
         replace: bool,
         if_absent: bool,
-        depth: int = 0,
     ) -> _RowWrite:
-        """`depth` is added to the `stacklevel` of warnings."""
         definition = self._current(if_absent or any(isinstance(row, Mapping) and _VERSION in row for row in rows))
         expected: list[list[Any]] = []
         conditional: list[int] = []
@@ -406,7 +397,6 @@ class Container:
             else [column for column in columns if not (erase and column.private)]
         )
         omissions: list[_Omission] = []
-        warning = None
         for index, row in enumerate(rows):
             if not isinstance(row, Mapping):
                 raise TypeError("expected a list of rows, each a dict from column names to values")
@@ -447,14 +437,12 @@ class Container:
                 if slip and not publish:
                     if slip.is_certain:
                         raise ValueError(f"rows[{index}]: {slip.reason}; separate the values, or pass publish=True")
-                    warning = warning or f"rows[{index}]: {slip.reason}; if you intend it, pass publish=True"
+                    raise Risky(f"rows[{index}]: {slip.reason}; if you intend it, pass publish=True", SlipWarning)
                 body = secrets.token_bytes(SALT_BYTES) + cbor2.dumps([encoded[column] for column in private])
                 address = rows_prefix + _row_suffix(key)
                 sealed.append(SealedRow(address, body, commitment_of(definition.id, address, body)))
                 encoded[_COMMITMENT] = sealed[-1].commitment
             cells.append([encoded[column] for column in definition.columns])
-        if warning:
-            report_risk(warning, SlipWarning, strict=self._client._is_strict, stacklevel=3 + depth)
         places = _Places(definition.primary_key, list(first_with_key), conditional)
         return _RowWrite("put", definition, cells, expected, places, sealed, omissions)
 
@@ -543,31 +531,27 @@ class Container:
     ) -> Written | None:
         """Deletes all these rows or none, and ignores absent ones. A key of several columns is a tuple.
 
-        Without `erase`, an `ErasureWarning` comes first if the container has private columns. `if_versions` has for
-        each key the `_version` that its row must still have, as for `put`. So is `idempotency_key`.
+        `if_versions` has for each key the `_version` that its row must still have, as for `put`. So is
+        `idempotency_key`. `erase` has no effect.
         """
         if isinstance(keys, str | bytes | Mapping):
             raise TypeError("expected a list of keys")
         versions = None if if_versions is None else [checked(version, _VERSION_FORM) for version in listed(if_versions)]
-        encode = functools.partial(self._encode_delete, _at_most_a_batch(keys), versions, erase=erase)
+        encode = functools.partial(self._encode_delete, _at_most_a_batch(keys), versions)
         if idempotency_key is None:
             require_protocol(self._client)
             self._write(encode())
             return None
         keyed = KeyedWrite(self._client, self._signer(), idempotency_key)
-        return keyed.run(lambda: self._request(encode(depth=_KEYED_DEPTH)))
+        return keyed.run(lambda: self._request(encode()))
 
-    def _encode_delete(
-        self, keys: Sequence[Value | tuple[Value, ...]], versions: Sequence[str] | None, *, erase: bool, depth: int = 0
-    ) -> _RowWrite:
+    def _encode_delete(self, keys: Sequence[Value | tuple[Value, ...]], versions: Sequence[str] | None) -> _RowWrite:
         definition = self._current(versions is not None)
         cells = []
         for key in keys:
             cells.append([_cell(*pair) for pair in _paired(definition, key if isinstance(key, tuple) else (key,))])
         if versions is not None and len(versions) != len(cells):
             raise ValueError("`if_versions` must have one version for each key")
-        if definition.private_columns and not erase:
-            self._warn_of_erasure(len(cells), stacklevel=4 + depth)
         expected = [list(pair) for pair in zip(cells, versions or (), strict=False)]
         places = _Places(definition.primary_key, cells, range(len(expected)))
         return _RowWrite("delete", definition, cells, expected, places)
@@ -602,7 +586,7 @@ class Container:
         """The rows in key order, as of one block. `first` and `last` are inclusive bounds of the key's first column.
 
         `private` adds the private columns, and `_private`: "ok", or else "missing", "declined" or "invalid" with None.
-        The first such row comes with an `IncompleteWarning`. With `complete`, it raises `Incomplete`.
+        Such a row raises `Incomplete`, or with `strict=False` and without `complete` gives an `IncompleteWarning`.
         `version` adds `_version`, with which `put` takes the row back only if nobody has changed it.
         `allow_newer` lets a list that outlives its block's state go on at a newer one, with a `NoSnapshotWarning`.
         """
@@ -616,7 +600,7 @@ class Container:
     def history(self, *key: Value, head: Moment | None = None) -> Iterator[RowChange]:
         """The changes to the row with this key, newest first, also if it is deleted. They have no private values.
 
-        If the node has pruned, a `PrunedWarning` follows the last one.
+        If the node has pruned, `Risky` is raised after the last one.
         """
         definition = self.definition(head=head)
         return self._changes(definition, {"key": _key_text(definition, key), "head": definition.head, "limit": "100"})
@@ -631,15 +615,6 @@ class Container:
         if oldest:
             lack = f"the node may no longer have the changes up to block {oldest}"
             report_risk(lack, PrunedWarning, strict=self._client._is_strict, stacklevel=2)
-
-    def _warn_of_erasure(self, count: int, stacklevel: int = 3) -> None:
-        rows = (
-            "1 row" if count == 1 else f"more than {_COUNTED_ROWS} rows" if count > _COUNTED_ROWS else f"{count} rows"
-        )
-        what = f"all holders will erase the private values of {rows} of {self.name} permanently"
-        if count:
-            risk = f"{what}; pass erase=True to confirm and silence this warning"
-            report_risk(risk, ErasureWarning, strict=self._client._is_strict, stacklevel=stacklevel)
 
     def _current(self, is_conditional: bool) -> Definition:
         """A conditional write reads it fresh, so that its outcome does not depend on a node that is behind.

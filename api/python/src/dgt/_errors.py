@@ -327,7 +327,7 @@ class UserError(Error):
 
 
 class Incomplete(Error):
-    """A complete result was asked for, but the private values of so many rows are missing or invalid."""
+    """The private values of so many rows are missing or invalid."""
 
     def __init__(self, unreadable_rows: int) -> None:
         super().__init__(unreadable_rows)
@@ -339,7 +339,7 @@ class Incomplete(Error):
 
 
 class Risky(Error):
-    """A strict client has refused what another would only warn of. `category` is the class of that warning."""
+    """A result would be incomplete, or a write would lose or publish values. `category` is the kind of risk."""
 
     def __init__(self, reason: str, category: type[Warning]) -> None:
         super().__init__(reason, category)
@@ -385,18 +385,18 @@ class BehindWarning(UserWarning):
 
 
 class ErasureWarning(UserWarning):
-    """All holders are about to erase private values, which nothing brings back."""
+    """The `category` of `WouldErase`."""
 
 
 class SlipWarning(UserWarning):
-    """A text that looks like private values is about to become public for ever."""
+    """The `category` of a `Risky` put whose public text looks like private values."""
 
 
 def report_risk(reason: str, category: type[Warning], *, strict: bool, stacklevel: int) -> None:
     """`stacklevel` is as for `warnings.warn` in the caller."""
     if strict:
-        raise Risky(reason, category)
-    warnings.warn(f"{reason} (a client with strict=True refuses this)", category, stacklevel + 1)
+        raise Risky(f"{reason}; to accept that, use a client with strict=False", category)
+    warnings.warn(reason, category, stacklevel + 1)
 
 
 def report_unreadable(rows: int, *, complete: bool, stacklevel: int) -> None:
@@ -404,7 +404,7 @@ def report_unreadable(rows: int, *, complete: bool, stacklevel: int) -> None:
     if rows and complete:
         raise Incomplete(rows)
     if rows:
-        warnings.warn(f"{Incomplete(rows)}; complete=True makes this an error", IncompleteWarning, stacklevel + 1)
+        warnings.warn(str(Incomplete(rows)), IncompleteWarning, stacklevel + 1)
 
 
 @contextmanager

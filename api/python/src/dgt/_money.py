@@ -168,7 +168,7 @@ class Wallet:
         """The statement of the coins or of a token, from the `first` day, instant or block to the `last`.
 
         By default, the period begins with the chain and ends with the newest block. A text includes its whole
-        minute or second, but a `datetime` is exact, so one at 23:59 or 23:59:59 gives a `PeriodWarning`.
+        minute or second, but a `datetime` is exact, so one at 23:59 or 23:59:59 is `Risky`.
         """
         if is_just_before_midnight(last):
             doubt = f"a period that ends at {last} omits the rest of that day; give the day alone, such as 2026-12-31"

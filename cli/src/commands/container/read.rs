@@ -10,7 +10,7 @@ use serde_json::Value;
 use txfamilies::container::{BodyStatus, COMMITMENT, Identifier, STATUS_COLUMN};
 
 use super::edit::{VALUE_ONLY, names_column, no_row};
-use crate::ask::is_strict;
+use crate::ask::accepts_incomplete;
 use crate::connection::chosen_block::BlockFlag;
 use crate::connection::client::{Connection, typed};
 use crate::connection::pages::{End, Window, read_list};
@@ -18,7 +18,7 @@ use crate::output::{
     Cell, DocumentFormat, DocumentStyle, Format, Formulas, FormulasFlag, List, ListStyle, Row,
     print_document, printable,
 };
-use crate::parties::holders::warn_of_unreadable;
+use crate::parties::holders::refuse_unreadable;
 use crate::parties::names::Names;
 
 /// How long rows are kept, in the largest unit that gives a whole number.
@@ -160,14 +160,14 @@ impl ChosenRows {
     fn print(&self, out: &mut dyn Write, format: Format, mut view: RowView, window: &Window) -> Result<()> {
         let mut list = view.list(out, format);
         self.read(&mut view, window, |rows| list.print(rows))?.finish(list)?;
-        warn_of_unreadable(view.unreadable)
+        refuse_unreadable(view.unreadable)
     }
 }
 
 /// What becomes of a row whose private values the node cannot read.
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum Gaps {
-    /// The column `_private` and a warning say so.
+    /// The column `_private` marks it, and the command fails after the last row.
     Marked,
     Refused,
     /// The output has no such column, so its NULLs could be taken for the values.
@@ -233,7 +233,7 @@ pub(crate) struct ListRows {
     /// Print only this column's value, without formatting: the bytes of a blob, or the text of any other value.
     #[arg(long, value_name = "COLUMN", requires = "row", conflicts_with = "proof")]
     raw: Option<Identifier>,
-    /// Fail at a row whose private values are missing or invalid, instead of showing them as NULL with a warning.
+    /// Stop at the first row whose private values are missing or invalid, even with --strict=false.
     #[arg(long, requires = "private")]
     complete: bool,
     /// Add the column `_version`, for the --if-version of `put` and `delete`.
@@ -250,7 +250,6 @@ impl ListRows {
         let Self { chosen, row, proof, raw, complete, versions, mut window, style: ListStyle { format } } =
             self;
         let (container, head) = chosen.container(window.block.head.as_deref())?;
-        let complete = complete || (chosen.private && is_strict());
         let gaps = if complete { Gaps::Refused } else { Gaps::Marked };
         let mut view = chosen.view(&container, raw.as_ref().map_or(gaps, |_| Gaps::Impossible))?;
         view.has_versions = versions;
@@ -261,7 +260,9 @@ impl ListRows {
         let key = key_text(&container, &row)?;
         let mut query = [&chosen.query()[..], &[("key", key.as_str()), ("head", &head)]].concat();
         query.extend(proof.then_some(("proof", "true")));
-        query.extend((proof && complete).then_some(("complete", "true")));
+        if proof && chosen.private && (complete || !accepts_incomplete()) {
+            query.push(("complete", "true"));
+        }
         if proof {
             return print_document(
                 out,
@@ -282,7 +283,7 @@ impl ListRows {
         }
         let cells = view.cells(found)?;
         view.list(out, format).print_all(&[cells])?;
-        warn_of_unreadable(view.unreadable)
+        refuse_unreadable(view.unreadable)
     }
 }
 

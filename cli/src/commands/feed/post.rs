@@ -41,7 +41,7 @@ impl PostTarget {
             .stall_timeout(STALL_TIMEOUT)
             .response_bytes(RESPONSE_BYTES)
             .without_position();
-        Some(Self { name: source.to_string(), client: builder.build() })
+        Some(Self { name: source.to_string(), client: builder.build().map(|client| client.lenient()) })
     }
 
     /// Fails until the node has the protocol that writes need.

@@ -128,9 +128,10 @@ fn run_query(
         };
         match private.after_run(&db)? {
             Then::Again(next) => copies = next,
-            Then::Answer { unreadable_rows } => {
+            Then::Answer { unreadable_rows, first_unreadable } => {
                 let mut result = result?;
                 result.unreadable_rows = Some(unreadable_rows);
+                result.first_unreadable = first_unreadable;
                 return Ok(result);
             }
         }

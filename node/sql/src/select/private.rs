@@ -74,7 +74,7 @@ pub(super) type Copies = Vec<(PrivateTable, BTreeSet<usize>)>;
 /// What follows a run of a query.
 pub(super) enum Then {
     Again(Copies),
-    Answer { unreadable_rows: u64 },
+    Answer { unreadable_rows: u64, first_unreadable: Option<(Address, String)> },
 }
 
 pub(super) struct PrivateValues(Arc<Mutex<Reader>>);
@@ -95,6 +95,7 @@ impl PrivateValues {
             tables: tables.iter().map(reading).collect(),
             bodies: Bodies::new(source, height),
             unreadable: BTreeMap::new(),
+            first_unreadable: None,
             end: None,
         }));
         let shared = reader.clone();
@@ -112,6 +113,7 @@ impl PrivateValues {
         let failed = || SelectError::Invalid(UNREADABLE.to_owned());
         let reader = &mut *self.0.lock().map_err(|_| failed())?;
         let unreadable = std::mem::take(&mut reader.unreadable);
+        let first_unreadable = reader.first_unreadable.take();
         let lacking = unreadable.iter().filter(|(_, status)| **status == BodyStatus::Missing.name());
         let lacking = Vec::from_iter(lacking.map(|(row, _)| *row).take(FETCHED_ROWS + 1));
         let may_fetch = (1..=FETCHED_ROWS).contains(&lacking.len()) && reader.bodies.fetches() < FETCHES;
@@ -128,7 +130,7 @@ impl PrivateValues {
                 reader.tables[index].plan_copy(db, reader.bodies.memory_bytes())?;
             }
             None if may_fetch && reader.bodies.fetch(lacking).ok_or_else(failed)? => {}
-            None => return Ok(Then::Answer { unreadable_rows: unreadable.len() as u64 }),
+            None => return Ok(Then::Answer { unreadable_rows: unreadable.len() as u64, first_unreadable }),
         }
         reader.tables.iter_mut().for_each(|it| (it.last, it.reads) = (None, 0));
         let copied = reader.tables.iter().filter(|it| it.copy == Copying::Now);
@@ -143,6 +145,7 @@ struct Reader {
     bodies: Bodies,
     /// The rows whose values this run could not read, with their status.
     unreadable: BTreeMap<Version, &'static str>,
+    first_unreadable: Option<(Address, String)>,
     /// Why the function has ended this run.
     end: Option<End>,
 }
@@ -211,10 +214,8 @@ impl Reader {
             .key_columns()
             .enumerate()
             .map(|(at, column)| key_value(column.kind, argument(3 + at)?));
-        let row = (
-            row_address_beside(reading.first, &key.collect::<Option<Row>>()?),
-            Hash(commitment.try_into().ok()?),
-        );
+        let key = key.collect::<Option<Row>>()?;
+        let row = (row_address_beside(reading.first, &key), Hash(commitment.try_into().ok()?));
         if reading.last.as_ref().is_none_or(|(last, ..)| *last != row) {
             reading.reads += 1;
             if reading.is_rereading() {
@@ -229,6 +230,7 @@ impl Reader {
             let status = if body.is_some_and(<[u8]>::is_empty) { DECLINED } else { status.name() };
             if status != BodyStatus::Ok.name() {
                 self.unreadable.insert(row, status);
+                self.first_unreadable.get_or_insert_with(|| (row.0, describe_row(container, &key)));
             }
             reading.last = Some((row, values, status));
         }
@@ -240,6 +242,12 @@ impl Reader {
             None => Stored::Text((*status).to_owned()),
         })
     }
+}
+
+fn describe_row(container: &Definition, key: &[Value]) -> String {
+    let columns = container.schema.key_columns().zip(key);
+    let values: Vec<String> = columns.map(|(column, value)| column.kind.to_json(value).to_string()).collect();
+    format!("the row {} of {}", values.join(", "), container.name)
 }
 
 fn key_value(kind: ColumnType, value: ValueRef<'_>) -> Option<Value> {

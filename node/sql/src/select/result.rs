@@ -1,6 +1,6 @@
 //! The result of a query.
 
-use ledger_types::BlockId;
+use ledger_types::{Address, BlockId};
 use rusqlite::Statement;
 use rusqlite::types::ValueRef;
 use serde::{Deserialize, Serialize};
@@ -32,6 +32,8 @@ pub struct ResultSet {
     pub head: BlockId,
     /// Of a private query: in how many rows the private values were missing or invalid.
     pub unreadable_rows: Option<u64>,
+    /// The address of the first of those rows, and its description for a person.
+    pub first_unreadable: Option<(Address, String)>,
     /// The name of each column's type, if it has only one.
     pub types: Vec<Option<&'static str>>,
     /// The positions of the columns whose strings are decimals.
@@ -89,6 +91,7 @@ impl ResultSet {
             height: position.height,
             head: position.head,
             unreadable_rows: None,
+            first_unreadable: None,
             types,
             decimals,
         })

@@ -76,7 +76,12 @@ impl Members {
 
     pub(super) fn client(&self, node: usize) -> Client {
         let token = Credentials::file(self.network.home(node).path().join("keys/own-token"));
-        Client::builder(self.network.client(node).url()).credentials(token).no_proxy().build().unwrap()
+        Client::builder(self.network.client(node).url())
+            .credentials(token)
+            .no_proxy()
+            .build()
+            .unwrap()
+            .lenient()
     }
 
     pub(super) fn admin_url(&self, node: usize) -> String {

@@ -42,7 +42,7 @@ fn declined_rows_are_visible_to_everybody_and_are_fetched_once_accepted() {
 
     members.wait_counts(1, [0, 0, 0]);
     assert_eq!(members.note(1, "D-1"), (Value::Null, "declined".into()));
-    let query = "dgt query --private -F csv 'SELECT _private, count(note), count(*) FROM deals GROUP BY 1'";
+    let query = "dgt query --private --strict=false -F csv 'SELECT _private, count(note), count(*) FROM deals GROUP BY 1'";
     let asked = holder.run(query);
     assert_says(&asked.stderr, "declines");
     assert_says(&asked.ok(), "\ndeclined,0,2\n");

@@ -45,7 +45,7 @@ fn a_deleted_value_is_in_no_file_and_no_new_set_and_an_old_set_does_not_bring_it
     members.network.start_with(1, &[]);
     members.wait_counts(1, [1, 0, 0]);
     assert_says(
-        &members.at(1).ok(&format!("dgt container rows deals D-1 --private --head {old}")),
+        &members.at(1).ok(&format!("dgt container rows deals D-1 --private --strict=false --head {old}")),
         "missing",
     );
     members.at(1).ok(PURGE);
@@ -153,10 +153,10 @@ fn a_halted_store_hides_what_it_cannot_erase_yet() {
     members.network.start_with(0, &["--trust-vote-store"]);
     members.wait_counts(0, [5, 0, 0]);
 
-    let rows = format!("dgt container rows deals --private --head {head}");
+    let rows = format!("dgt container rows deals --private --strict=false --head {head}");
     let sql = format!("SELECT _private_value(0, 0, x'{}', 'D-1'), count(*) FROM deals", commitment.trim());
     let shows = |script: &str| members.at(0).ok(script).contains(MARKER);
-    let query = format!("dgt query --private \"{sql}\"");
+    let query = format!("dgt query --private --strict=false \"{sql}\"");
     assert!(shows(&rows) && shows(&query));
     members.at(0).ok("dgt container delete deals D-1 --key m0.priv");
     assert_eq!(members.marked_files(0), [STORE]);
@@ -168,7 +168,10 @@ fn a_deleted_value_is_hidden_while_a_draft_keeps_it() {
     let members = Members::with_deals(1, "");
     let put = sealed(&members.definition(0, "deals"), [("D-1".to_owned(), MARKER.to_owned())]);
     members.commit(&put);
-    let rows = format!("dgt container rows deals --private --head {}", members.network.client(0).head().id);
+    let rows = format!(
+        "dgt container rows deals --private --strict=false --head {}",
+        members.network.client(0).head().id
+    );
     let failing = Payload::new("none".parse().unwrap(), Verb::Drop).transaction();
     let again = fresh(&members.key(0), [put.payload.transaction(), failing]);
     members.client(0).deliver(&Request::with_bodies(&[again], &put.bodies)).unwrap();

@@ -64,7 +64,7 @@ fn commands_refuse_what_cannot_be_undone() {
         let row = vec![Value::Text(id.to_owned()), Value::Null, Value::Null];
         SealedPut::new(&members.definition(0, "deals"), vec![row], 0).is_ok()
     };
-    assert_eq!(["D-2,note=x", "2024|0017"].map(seal), [false, true]);
+    assert_eq!(["D-2,note=x", "2024|0017"].map(seal), [false, false]);
     members.at(0).ok("dgt container put deals id=D-2,note=x --publish --key m0.priv");
 
     members.at(0).ok("dgt member set m0 --no-nodes --key m0.priv");

@@ -88,7 +88,7 @@ fn a_replaced_value_stays_readable_at_its_block_until_a_purge() {
     members.put("D-1", MARKER);
     let old = members.network.wait_same_head();
     members.wait_counts(1, [1, 0, 0]);
-    let rows = format!("dgt container rows deals D-1 --private --head {}", old.id);
+    let rows = format!("dgt container rows deals D-1 --private --strict=false --head {}", old.id);
     assert_says(&members.at(0).ok(&rows), MARKER);
     members.at(0).ok("dgt container delete deals D-1 --key m0.priv");
     [0, 1].into_iter().for_each(|node| members.wait_counts(node, [0, 0, 0]));
@@ -110,7 +110,7 @@ fn a_node_reports_no_purge_while_it_keeps_a_value_for_a_reader() {
     members.put("D-1", MARKER);
     members.wait_counts(0, [1, 0, 0]);
     let old = members.network.client(0).head();
-    let rows = format!("dgt container rows deals --private --head {}", old.id);
+    let rows = format!("dgt container rows deals --private --strict=false --head {}", old.id);
     members.at(0).ok(&format!("{rows}; dgt container delete deals D-1 --key m0.priv"));
     until("no file has the value", || members.marked_files(0), Vec::is_empty);
     members.put("D-2", "later");
@@ -140,11 +140,13 @@ fn a_purge_ends_a_query_that_has_an_erased_value() {
 }
 
 #[test]
-fn every_form_of_an_incomplete_result_says_so_or_fails_on_request() {
+fn every_form_of_an_incomplete_result_fails_unless_it_is_accepted() {
     let members = Members::with_deals(1, "");
     members.put("D-1", MARKER);
     let sql = "SELECT count(note) FROM deals";
-    let complete = members.client(0).complete();
+    let token = dgt_client::Credentials::file(members.network.home(0).path().join("keys/own-token"));
+    let builder = dgt_client::Client::builder(members.network.client(0).url());
+    let complete = builder.credentials(token).no_proxy().build().unwrap();
     assert_says_all(
         &ask(&members, "/query?private=true&complete=true", Some(sql)),
         &["200 OK", "dgt-unreadable-rows: 0"],
@@ -154,9 +156,13 @@ fn every_form_of_an_incomplete_result_says_so_or_fails_on_request() {
     let withheld = sealed(&members.definition(0, "deals"), [("D-2".to_owned(), MARKER.to_owned())]);
     members.network.commit(0, &members.sign(0, &withheld));
     assert_says_all(
-        &ask(&members, "/query?private=true", Some(sql)),
+        &ask(&members, "/query?private=true&complete=false", Some(sql)),
         &["200 OK", "dgt-unreadable-rows: 1", "\n1\n"],
     );
+    let row = format!("of deals, written by {}", members.key(0).public_key());
+    assert_says_all(&ask(&members, "/query?private=true", Some(sql)), &["409 Conflict", "D-2", &row]);
+    let refusal = members.at(0).fails(&format!("dgt query --private '{sql}'"));
+    assert_says_all(&refusal, &["D-2", &row, "--strict=false"]);
     for (path, more) in [("/query", Some(sql)), ("/containers/deals/rows", None)] {
         let answer = ask(&members, &format!("{path}?private=true&complete=true"), more);
         assert_says_all(&answer, &["409 Conflict", "\"code\": 146", "invalid is: 1"]);
@@ -164,6 +170,8 @@ fn every_form_of_an_incomplete_result_says_so_or_fails_on_request() {
     for format in ["default", "csv", "json", "yaml"] {
         for command in [format!("dgt query '{sql}'"), "dgt container rows deals".to_owned()] {
             let command = format!("{command} --private -F {format}");
+            members.at(0).refused(&command, "are missing or invalid");
+            let command = format!("{command} --strict=false");
             let ran = members.at(0).run(&command);
             assert_says(&ran.stderr, "warning: the private values of 1 row are missing");
             ran.ok();

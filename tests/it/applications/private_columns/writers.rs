@@ -20,7 +20,8 @@ fn a_withheld_body_delays_no_other_row() {
         members.wait_counts(node, [1, 1, 0]);
         assert_eq!(members.note(node, "withheld"), (serde_json::Value::Null, "missing".into()));
     }
-    let asked = members.at(1).run("dgt query --private -F csv 'SELECT count(note) FROM deals'");
+    let asked =
+        members.at(1).run("dgt query --private --strict=false -F csv 'SELECT count(note) FROM deals'");
     assert_says(&asked.stderr, "missing");
     assert!(asked.ok().ends_with("\n1\n"));
     members.at(1).refused("dgt container export deals --private", "missing");

@@ -300,8 +300,10 @@ impl Pruned<'_> {
         let lacks = format!("this node no longer has the blocks up to {}", self.base);
         let histories =
             [format!("state history {}", intkey::address("old")), format!("dec history {account}")];
-        for line in ["block list", "batch list", "transaction list", &histories[0], &histories[1]] {
-            let ran = self.user.run(&format!("dgt {line}"));
+        assert_says(&self.user.ok("dgt block list 2>&1"), &lacks);
+        for line in ["batch list", "transaction list", &histories[0], &histories[1]] {
+            self.user.refused(&format!("dgt {line}"), &lacks);
+            let ran = self.user.run(&format!("dgt {line} --strict=false"));
             assert_says(&ran.stderr, &lacks);
             ran.ok();
         }

@@ -64,7 +64,7 @@ impl Deals {
 
     /// The values that a node at the newest block can read. Fails if its rows are not the current ones.
     fn read(&self, machine: &Machine) -> Result<Values, String> {
-        let ran = machine.asker().run("dgt container rows deals --private -F json");
+        let ran = machine.asker().run("dgt container rows deals --private --strict=false -F json");
         let rows: Vec<serde_json::Value> =
             serde_json::from_str(&ran.stdout).map_err(|_| format!("{ran:?}"))?;
         let shown =

@@ -114,7 +114,7 @@ fn put_deal(alpha: &Company, key: &str, wait: u32) -> String {
 
 fn a6_values_wait_for_the_operators(site: &FullSite) {
     let FullSite { alpha, beta, gamma, .. } = site;
-    let read = "dgt container rows deals --private";
+    let read = "dgt container rows deals --private --strict=false";
     put_deal(alpha, "voted", 3);
     assert_says_all(&alpha.user().wait_for(read, "of-voted"), &[DEALS[0].1, "of-third"]);
     assert!(!beta.user().wait_for(read, "missing").contains("of-voted"));

@@ -76,7 +76,7 @@ fn try_with_real_data(site: &FullSite) {
     }
     let in_trial = copies[1].operator();
     in_trial.ok("dgt bgt set tried 1");
-    assert!(!in_trial.ok("dgt container rows own --private").contains(OWN));
+    assert!(!in_trial.ok("dgt container rows own --private --strict=false").contains(OWN));
     takes_part(&site.beta);
     site.beta.user().fails("dgt bgt show tried");
 }
