@@ -30,6 +30,15 @@ impl Request {
         self.head.split(' ').nth(1).unwrap_or_default()
     }
 
+    /// The same request with `stale=true`, so that a node serves it whether or not it has noticed that it is cut off.
+    #[must_use]
+    pub fn accepting_stale(&self) -> Self {
+        let target = self.target();
+        let separator = if target.contains('?') { '&' } else { '?' };
+        let head = self.head.replacen(target, &format!("{target}{separator}stale=true"), 1);
+        Self { head, body: self.body.clone() }
+    }
+
     pub fn posts_batches(&self) -> bool {
         self.head.starts_with("POST /batches ") || self.head.starts_with("POST /batches?")
     }

@@ -1,4 +1,4 @@
-//! Leaves a node that says that it is not ready, if another one is. Such a node still answers, but may be far behind.
+//! Leaves a node that says that it is not ready, if another one is. Such a node serves some reads, but may be far behind.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -27,7 +27,7 @@ impl Readiness {
         self.is_unready.store(answer.is_from_unready_node(), Ordering::Relaxed);
     }
 
-    fn is_unready(&self) -> bool {
+    pub(crate) fn is_unready(&self) -> bool {
         self.is_unready.load(Ordering::Relaxed)
     }
 

@@ -183,7 +183,7 @@ impl Request {
         Duration::from_secs(waits.filter_map(|(_, seconds)| seconds.parse().ok()).max().unwrap_or(0))
     }
 
-    fn route(&self) -> &str {
+    pub(crate) fn route(&self) -> &str {
         self.path.split_once('?').map_or(&self.path, |(route, _)| route)
     }
 

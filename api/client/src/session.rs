@@ -8,7 +8,7 @@ use std::hash::{BuildHasher as _, RandomState};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, SystemTime};
 
-use dgt_api_types::{ErrorKind, Position};
+use dgt_api_types::{ErrorKind, Position, refuses_stale_reads};
 use ureq::http::StatusCode;
 
 use crate::client::{Client, Hook};
@@ -18,6 +18,8 @@ use crate::request::{Request, Response};
 
 /// How long a node may take to confirm the first read of a [`Session::opening_fresh`], in seconds.
 const OPENING: &str = "2";
+/// The same for a [`Session::strict`], which should outlast the start of a node.
+const STRICT_OPENING: &str = "5";
 
 /// What the clients that share it have seen.
 #[derive(Clone, Default)]
@@ -104,8 +106,20 @@ impl Client {
         let is_demanded = self.is_fresh && may_be_fresh;
         let session = self.session.as_ref().filter(|_| may_be_fresh);
         let opening = session.and_then(|it| it.lock().opening.clone()).filter(|_| !is_demanded);
-        let opened =
-            self.open(request, if is_demanded { Some("true") } else { opening.as_ref().map(|_| OPENING) })?;
+        let is_session_strict = session.is_some_and(|session| session.lock().is_strict);
+        let patience = if is_session_strict { STRICT_OPENING } else { OPENING };
+        let fresh = if is_demanded { Some("true") } else { opening.as_ref().map(|_| patience) };
+        let may_be_stale = !self.is_strict
+            && !is_session_strict
+            && fresh.is_none()
+            && !request.query.contains_key("fresh")
+            && !request.query.contains_key("stale")
+            && refuses_stale_reads(request.route());
+        // A node of 0.6.0 refuses the parameter from a limited token, so a ready node never gets it.
+        if may_be_stale && self.node().readiness.is_unready() {
+            return self.exchange(&request.clone().query("stale", true));
+        }
+        let opened = self.open(request, fresh)?;
         let position = opened.header::<Position>(Position::HEADER);
         let is_fresh = opened.header(Position::FRESH_HEADER) == Some(true);
         let response = opened.read()?;
@@ -113,8 +127,11 @@ impl Client {
         self.learn(position, error.as_ref());
 
         let is = |kind| error.as_ref().is_some_and(|error| error.is(kind));
-        if is(ErrorKind::FreshUnconfirmed) && session.is_some_and(|it| it.lock().is_strict) {
+        if is(ErrorKind::FreshUnconfirmed) && is_session_strict {
             return Ok((response, position));
+        }
+        if is(ErrorKind::FreshUnconfirmed) && may_be_stale {
+            return self.exchange(&request.clone().query("stale", true));
         }
         let is_unconfirmed =
             opening.is_some() && (is(ErrorKind::FreshUnconfirmed) || is(ErrorKind::FreshUnsupported));

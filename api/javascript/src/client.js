@@ -174,6 +174,7 @@ export class Client {
     this.#nodes = new Failover(endpoints, session, timeoutMs);
     this.#trustsChainTime = trustChainTime;
     this.#isStrict = options.strict ?? true;
+    session.acceptsStale = !this.#isStrict;
   }
 
   /** The highest block that this client has seen, in answers and events. */

@@ -42,6 +42,7 @@ export class Endpoint {
   #token;
   #transport;
   #session;
+  #isUnready = false;
   /** @type {import('./gathering.js').Gathering | undefined} */
   gathering;
 
@@ -84,7 +85,9 @@ export class Endpoint {
     // The URL may lead to a fork since the last check, and a post cannot be taken back. The pin is no header, because
     // the CORS rules of nodes forbid that.
     const pin = { [NETWORK_PARAMETER]: hasBatches(path, body) ? this.#session.pinnedNetwork : null };
-    const answer = await this.#send(limit, path, { seen: this.#session.position, nonce, ...query, ...pin }, body);
+    // A node of 0.6.0 refuses this parameter from a limited token, so a ready node never gets it.
+    const stale = this.#session.acceptsStale && this.#isUnready ? true : null;
+    const answer = await this.#send(limit, path, { seen: this.#session.position, nonce, stale, ...query, ...pin }, body);
     const { ok, headers } = answer.response;
     const position = headers.get(POSITION_HEADER);
     const ignoresFresh = query.fresh && !position;
@@ -143,6 +146,7 @@ export class Endpoint {
       isHeld: (query.wait ?? query.verdict) != null,
     });
     limit.isUnready = answer.response.headers.get(READY_HEADER) === 'false';
+    this.#isUnready = limit.isUnready;
     return answer;
   }
 

@@ -36,6 +36,8 @@ export class Session {
   newest = { height: 0n };
   /** How many rollbacks the client has noticed. */
   rollbacks = 0;
+  /** Whether a node that is not ready may serve reads. */
+  acceptsStale = false;
   /**
    * The first network that a node has named, or what a rollback has made of it.
    * @type {string | undefined}

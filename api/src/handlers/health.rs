@@ -25,7 +25,7 @@ pub(crate) async fn alive() -> Response {
     envelope::ok(&Health { status: "ok".to_owned() })
 }
 
-/// `GET /readyz`: 200 if a write to this node can be committed, otherwise 503 with the reason. Reads work in both cases.
+/// `GET /readyz`: 200 if a write to this node can be committed, otherwise 503 with the reason.
 pub(crate) async fn ready(
     State(shared): State<Arc<ApiContext>>,
     anonymous: Option<Extension<Anonymous>>,
@@ -38,7 +38,7 @@ pub(crate) async fn ready(
     }
 }
 
-/// Marks the answers of a node that is not ready. Its reads still succeed, so a client would not know to look elsewhere.
+/// Marks the answers of a node that is not ready. Some reads still succeed, so a client would not know to look elsewhere.
 pub(crate) async fn mark_unready(
     State(shared): State<Arc<ApiContext>>,
     request: Request,

@@ -39,7 +39,7 @@ impl BaseUrl {
     pub(crate) fn link(&self, path: &str, query: &Query, changes: &[(&str, &str)]) -> String {
         let mut parameters: BTreeMap<&str, &str> = query.iter().collect();
         // These are about one request, and a link is for the next.
-        parameters.retain(|name, _| !["seen", "fresh"].contains(name));
+        parameters.retain(|name, _| !["seen", "fresh", "stale"].contains(name));
         parameters.extend(changes.iter().copied());
         let leading: Vec<_> =
             LEADING.into_iter().filter_map(|name| Some((name, parameters.remove(name)?))).collect();

@@ -10,7 +10,7 @@ use ledger_types::Address;
 use crate::grants::{ContainerNames, ReadScope};
 use crate::http::query::Query;
 
-/// Clients add these to any request. They only decide how current a read must be.
+/// Clients add these to any request. They only decide how recent the response must be.
 pub(crate) const COMMON_PARAMETERS: [&str; 5] = ["after", "fresh", "nonce", "seen", "stale"];
 /// Replaces the cause of the node's trouble, which can describe other clients' work and quote a processor.
 pub(crate) const HIDDEN_CAUSE: &str = "the cause is not shown to a token that is limited to containers";

@@ -64,6 +64,7 @@ pub(crate) enum Parameter {
     After,
     Seen,
     Fresh,
+    Stale,
 }
 
 use Parameter::*;
@@ -346,6 +347,12 @@ impl Parameter {
                 let description = "With `true`, the node first waits up to 5 s for every block that is final now, \
                                    so the read is current. A number sets another limit in seconds. Needs protocol 5.";
                 ("query", "fresh", false, text("^(true|false|[0-9]{1,9})$"), description)
+            }
+            Stale => {
+                let schema = json!({"type": "string", "enum": ["true", "false"]});
+                let description = "With `true`, a node that is not ready serves its newest containers, accounts and \
+                                   query results, which may be out of date, instead of returning error 153.";
+                ("query", "stale", false, schema, description)
             }
             LastEventId => {
                 let schema = text("^[0-9]+(:[0-9a-f]{128}(:[0-9a-f]{64})?)?$");

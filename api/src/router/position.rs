@@ -2,7 +2,8 @@
 //!
 //! Every answer has the node's position, taken after the read. `seen=POSITION` makes a read wait until the node has that
 //! block, and `fresh=true` until it has every block that was final when the request arrived. A client that returns the
-//! highest position which it has got needs no sticky sessions.
+//! highest position which it has got needs no sticky sessions. A node that is not ready serves its newest state on our
+//! own routes only if it can confirm that state, or with `stale=true`.
 //!
 //! # Invariants
 //!
@@ -25,11 +26,11 @@ use axum::http::header::CONNECTION;
 use axum::http::{HeaderValue, Method};
 use axum::middleware::Next;
 use axum::response::{IntoResponse as _, Response};
-use dgt_api_types::Position;
+use dgt_api_types::{Position, refuses_stale_reads};
 use ledger::reader::Head;
 use ledger_types::{Protocol, Rule, setting};
 use parking_lot::Mutex;
-use tokio::time::{Instant, timeout};
+use tokio::time::{Instant, sleep, timeout};
 
 use crate::http::error::{ApiError, ApiResult, ErrorKind};
 use crate::http::query::Query;
@@ -43,6 +44,9 @@ use crate::route_types::{HIDDEN_CAUSE, is_limited};
 const SEEN_PATIENCE: Duration = Duration::from_secs(2);
 const DOUBT_PATIENCE: Duration = Duration::from_millis(500);
 const FRESH_PATIENCE: Duration = Duration::from_secs(5);
+/// How long a read waits at a node that is not ready, as just after its start. A client may have a better node to try.
+const READY_PATIENCE: Duration = Duration::from_secs(2);
+const READY_PAUSE: Duration = Duration::from_millis(100);
 /// A node that is ready lacks no block that is this old. A replica stays ready the longest.
 const READY_WITHIN: Duration = Duration::from_secs(35);
 const REMEMBERED: usize = 256;
@@ -56,6 +60,7 @@ pub(super) struct Positions {
 
 pub(super) async fn keep(State(positions): State<Arc<Positions>>, request: Request, next: Next) -> Response {
     let (query, reads_chain) = (Query::of(request.uri()), route_table::terms_of(&request).reads_chain);
+    let needs_ready = reads_newest_state(request.uri().path(), &query);
     let network = positions.shared.api.description.lineage.current();
     let in_headers = request.headers().get(Position::NETWORK_HEADER).map(HeaderValue::as_bytes);
     // A browser cannot send the header, because a node's CORS rules may forbid it.
@@ -65,7 +70,7 @@ pub(super) async fn keep(State(positions): State<Arc<Positions>>, request: Reque
     let admitted = if is_for_other_network {
         Err(ApiError::with_reason(ErrorKind::PositionForeign, network))
     } else {
-        positions.admit(&query, reads_chain).await
+        positions.admit(&query, reads_chain, needs_ready).await
     };
     let admitted = admitted.map_err(|error| match error.kind {
         ErrorKind::FreshUnconfirmed if is_limited(&request) => {
@@ -100,6 +105,13 @@ pub(super) async fn keep(State(positions): State<Arc<Positions>>, request: Reque
     response
 }
 
+fn reads_newest_state(path: &str, query: &Query) -> bool {
+    let has_end = path.ends_with("/statement") && query.get("to").is_some();
+    let names_block = has_end || query.get("head").is_some() || query.get("at").is_some();
+    // A proof names its block too.
+    refuses_stale_reads(path) && !names_block && !query.asks_for("proof")
+}
+
 impl Positions {
     pub(super) fn new(shared: Arc<ApiContext>) -> Self {
         let fresh = Arc::clone(&shared.api.fresh);
@@ -107,7 +119,7 @@ impl Positions {
     }
 
     /// Waits until the request may be served. Returns whether it is then fresh.
-    async fn admit(&self, query: &Query, reads_chain: bool) -> ApiResult<bool> {
+    async fn admit(&self, query: &Query, reads_chain: bool, needs_ready: bool) -> ApiResult<bool> {
         let invalid = |reason: &str| ApiError::with_reason(ErrorKind::ConsistencyInvalid, reason);
         let seen = query.get("seen").map(str::parse::<Position>).transpose().map_err(invalid)?;
         if let Some(seen) = &seen {
@@ -128,13 +140,38 @@ impl Positions {
                 text.parse().map_err(|_| invalid("fresh must be true, false or a number of seconds"))?,
             ),
         };
+        let accepts_stale = query.asks_for("stale");
+        if !accepts_stale && query.get("stale").is_some_and(|text| !text.eq_ignore_ascii_case("false")) {
+            return Err(invalid("stale must be true or false"));
+        }
         if let Some(seen) = seen {
             self.await_seen(seen).await?;
         }
         if !patience.is_zero() {
             self.await_fresh(patience.min(self.shared.limits.wait_max)).await?;
+        } else if needs_ready && !accepts_stale {
+            self.await_ready().await?;
         }
         Ok(!patience.is_zero())
+    }
+
+    /// Costs a ready node nothing. Another may still have every block, as a validator that has lost its vote key does.
+    async fn await_ready(&self) -> ApiResult<()> {
+        let readiness = &self.shared.readiness;
+        let current = async {
+            while !readiness.is_ready().await {
+                if let Ok(height) = self.rounds.confirm().await {
+                    return self.reach(height).await;
+                }
+                sleep(READY_PAUSE).await;
+            }
+        };
+        if timeout(READY_PATIENCE, current).await.is_ok() {
+            return Ok(());
+        }
+        let Some(reason) = readiness.judge() else { return Ok(()) };
+        let reason = format_args!("{reason}. To accept data that may be out of date, add stale=true");
+        Err(ApiError::with_reason(ErrorKind::FreshUnconfirmed, reason))
     }
 
     /// Fails unless the node has every block that is final now, and none is overdue.

@@ -272,7 +272,7 @@ error_table! {
     FreshUnsupported 154 409 "Protocol Too Old"
         "Fresh reads and conditional writes need dgt.protocol 5: "
     ConsistencyInvalid 155 400 "Invalid Consistency"
-        "The 'seen' or 'fresh' query parameter is invalid: "
+        "The 'seen', 'fresh' or 'stale' query parameter is invalid: "
     TransferIdInvalid 156 400 "Invalid Transfer Id"
         "The 'id' query parameter must be a transfer id: 1 to 64 bytes of UTF-8, percent-encoded."
     TokenIdInvalid 157 400 "Invalid Token Id"

@@ -117,5 +117,5 @@ pub use verdicts::{OrderVerdict, Verdict, VerdictCall, VerdictRequest};
 #[doc(hidden)]
 pub use self::{
     error::LINKS_FULL, error::NOT_FORWARDED, private::BODIES_FIELD, private::UNREADABLE_ROWS_HEADER,
-    query::run_headers, transfer_ids::is_unambiguous_id,
+    query::run_headers, status::refuses_stale_reads, transfer_ids::is_unambiguous_id,
 };

@@ -14,6 +14,16 @@ use crate::scalars::{Hex, U64, words};
 /// The header with the value `false` in the answers of a node that is not ready, so that clients can prefer another.
 pub const READY_HEADER: &str = "dgt-ready";
 
+/// Whether a node that may be behind refuses a read of this path, unless it names a block or has `stale=true`. The
+/// status of an id is not refused: a payment stays paid, and clients read any other status fresh.
+pub fn refuses_stale_reads(path: &str) -> bool {
+    let segments: Vec<&str> = path.split('/').skip(1).collect();
+    let is_status =
+        matches!(segments[..], ["dec", "accounts", _, "transfer" | "run" | "verdict"] | ["dec", "payers"]);
+    let is_feed = matches!(segments[..], ["containers", _, "changes"]);
+    matches!(segments[..], ["containers" | "dec" | "query", ..]) && !is_status && !is_feed
+}
+
 /// The response to a probe: `ok` or `ready`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Health {

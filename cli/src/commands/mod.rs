@@ -255,6 +255,8 @@ fn parse() -> Result<(Command, Invocation), clap::Error> {
     let invocation = Invocation::of(&program, &matches);
     if invocation.is_write {
         network_pin::pin_named_folder();
+    } else {
+        crate::connection::freshness::note_read(&matches);
     }
     let Cli { command, strict } =
         Cli::from_arg_matches_mut(&mut matches).map_err(|error| error.format(&mut program))?;

@@ -7,7 +7,7 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, anyhow, ensure};
 use bytes::Bytes;
 use clap::Args;
-use dgt_client::api::{Data, NodeState, time_ahead_ms};
+use dgt_client::api::{Data, ErrorKind, NodeState, time_ahead_ms};
 use dgt_client::{Builder, Client, Credentials, Error, Request, StatusCode, url};
 use ledger_types::{Address, BlockId, NetworkId, Protocol, UnknownProtocol, setting};
 use parking_lot::Mutex;
@@ -65,7 +65,7 @@ pub(crate) struct Connection {
     home: HomeFlag,
     #[command(flatten)]
     given: UrlFlag,
-    /// Fail instead of warning if the node cannot confirm that its data is up to date.
+    /// Fail unless the node confirms for each request that its data is up to date.
     #[arg(long, global = true)]
     fresh: bool,
     #[arg(skip)]
@@ -201,7 +201,13 @@ impl Connection {
     /// Makes requests, and explains their failure in the words of the command line.
     pub(crate) fn ask<T>(&self, requests: impl FnOnce(&Client) -> Result<T, Error>) -> Result<T> {
         let client = self.client()?;
-        requests(&client).map_err(|error| explained(error, &client))
+        requests(&client).map_err(|error| {
+            if error.is(ErrorKind::FreshUnconfirmed) && freshness::refuses_stale() && !self.fresh {
+                return anyhow::Error::new(error)
+                    .context("the data may be out of date; to accept that, add --strict=false");
+            }
+            explained(error, &client)
+        })
     }
 
     /// Like [`Self::ask`], for a health check. Uses `patience` as the timeout, and bypasses any proxy.

@@ -110,6 +110,33 @@ fn a_quiet_stream_begins_at_once_and_has_a_comment_within_ten_seconds() {
     }
 }
 
+#[test]
+#[ignore = "slow"]
+fn a_node_without_a_quorum_serves_its_newest_state_only_on_request() {
+    let mut network = Testnet::create(1, 2);
+    network.start_node(0);
+    let url = network.client(0).url().to_owned();
+    let status = |route: &str| header(&url, route, &[], "dgt-ready").0;
+    until("the node is not ready", || status("GET /readyz"), |status| *status == 503);
+    assert_eq!(status("GET /containers"), 503);
+    for served in ["/containers?stale=true", "/containers?head=0", "/state", "/blocks", "/network"] {
+        assert_eq!(status(&format!("GET {served}")), 200, "{served}");
+    }
+
+    let client = dgt_client::Client::builder(&url).no_proxy().build().unwrap();
+    let request = dgt_client::Request::get("/containers");
+    let refusal = client.call::<serde_json::Value>(&request).unwrap_err();
+    assert!(refusal.is_temporary(), "{refusal}");
+    assert_eq!(client.lenient().call::<serde_json::Value>(&request).unwrap()["data"], serde_json::json!([]));
+    let user = network.user();
+    user.refused("dgt container list", "add --strict=false");
+    user.ok("dgt container list --strict=false");
+
+    network.start_node(1);
+    network.wait_ready();
+    assert_eq!(status("GET /containers"), 200);
+}
+
 mod long {
     use super::*;
 

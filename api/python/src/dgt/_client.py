@@ -109,7 +109,7 @@ class Client:
     `gather`, the batches that threads commit at the same time share a request; each waits up to 15 ms for that, or
     250 ms at a busy node, and up to 2 s for the verdicts of the others.
     `connections` bounds the requests under way at each node. A call raises `Risky` or `Incomplete` if its result or a
-    search would be incomplete. With `strict=False`, it warns instead.
+    search would be incomplete. With `strict=False`, it warns instead, and also reads from a node that is not ready.
 
     With `network_id`, the client signs only for that network, and skips the nodes of any other. If none is left, it
     raises `OtherNetwork`. A rollback changes a network's id. Signing needs `network_id` unless all URLs are loopback
@@ -135,6 +135,7 @@ class Client:
     ) -> None:
         urls = [urls] if isinstance(urls, str) else list(urls)
         self._session = Session(None if network_id is None else checked(network_id, NETWORK))
+        self._session.accepts_stale = not strict
         if isinstance(token, Mapping) and any(url not in urls for url in token):
             raise ValueError("a token was given for a URL that is not one of the client's node URLs")
         if type(connections) is not int or connections < 1:

@@ -121,6 +121,7 @@ class Node:
         if parts.username is not None:
             self._headers["Authorization"] = basic(parts.username, parts.password)
         self.name = f"{parts.scheme}://{parts.netloc.rpartition('@')[2]}{self._path}"
+        self._is_unready = False
         self.is_loopback = _is_own_machine(host)
         is_secret = token is not None or _TOKEN_IN_URL.search(parts.netloc)
         if is_secret and not self._tls and not self.is_loopback:
@@ -176,6 +177,9 @@ class Node:
         query = dict(request.query)
         if request.in_session and (seen := self._session.position):
             query = {"seen": seen, **query}
+        if self._session.accepts_stale and self._is_unready:
+            # A node of 0.6.0 refuses the parameter from a limited token, so a ready node never gets it.
+            query["stale"] = "true"
         if request.body is None and (request.is_fresh or request.path == "/batch_statuses"):
             # A cache may be set up to ignore `Cache-Control`.
             query["nonce"] = secrets.token_hex(8)
@@ -270,7 +274,7 @@ class Node:
     def _check(self, limit: Limit, request: Request, answer: http.client.HTTPResponse) -> None:
         """Learns from the head of an answer, and raises unless it is a success."""
         self._session.check_position(self.name, answer.getheader(POSITION_HEADER))
-        limit.is_unready = answer.getheader(_READY_HEADER) == "false"
+        limit.is_unready = self._is_unready = answer.getheader(_READY_HEADER) == "false"
         refusal = None if 200 <= answer.status < 300 else refusal_of(answer)
         if request.in_session:
             self._learn(answer, refusal, request.is_fresh)

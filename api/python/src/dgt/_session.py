@@ -36,6 +36,7 @@ class Session:
 
     def __init__(self, pinned_network: str | None = None) -> None:
         self.pinned_network = pinned_network
+        self.accepts_stale = False
         # The one for which the client signs: the first that it saw, unless a rollback has changed that one's id.
         self.own_network = pinned_network
         # Whether the network is known to run protocol 7 or later.

@@ -105,7 +105,8 @@ fn no_command_believes_a_node_that_is_cut_off() {
         }
     });
     user.ok("dgt container import plain rows.csv --dry-run --key m0.priv --wait 1");
-    let printed = user.run("dgt query 'SELECT v FROM plain' -F json");
+    user.refused("dgt query 'SELECT v FROM plain'", unconfirmed);
+    let printed = user.run("dgt query 'SELECT v FROM plain' -F json --strict=false");
     assert_says_all(&printed.stderr, &["may be out of date", unconfirmed]);
     assert_says(&printed.ok(), "1");
     user.refused("dgt query 'SELECT v FROM plain' --fresh", unconfirmed);

@@ -109,7 +109,7 @@ impl Gateway {
             }
             "drips" if reads_rows => return Some(trickle(&request.pass_to(url("current")), 1, client)),
             "unready" if target.starts_with("/readyz") => unready(&nodes_error(ErrorKind::NodeNotReady)),
-            "unready" => unready(&request.pass_to(url("stale"))),
+            "unready" => unready(&request.accepting_stale().pass_to(url("stale"))),
             "ends idle streams" => return Some(pass_until_idle(request, url("restored"), client)),
             "never decides unknown batches" if is_batch => {
                 *self.posted.lock() += &String::from_utf8_lossy(&request.body);

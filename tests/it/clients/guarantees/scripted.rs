@@ -106,7 +106,10 @@ pub(super) fn play(
     let hidden = match backend {
         "drops the headers of dgt" => "\r\ndgt-".to_owned(),
         // When it notices that it is cut off must not decide a scenario.
-        "stale" if !request.target().starts_with("/events") => format!("\r\n{READY_HEADER}"),
+        "stale" if !request.target().starts_with("/events") => {
+            request = request.accepting_stale();
+            format!("\r\n{READY_HEADER}")
+        }
         _ => return request.pipe(url, client),
     };
     let mut answer = request.pass_to(url);
