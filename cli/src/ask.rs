@@ -1,8 +1,8 @@
-//! Talks to the user on standard error, and decides what becomes of a step that is probably a mistake: a person is asked,
-//! a script goes on, and `--strict` refuses.
+//! Prompts, refusals and warnings on standard error.
 //!
-//! Only this file prints warnings, which `tests/quick/house` checks. If a lookup failed, a search was cut short or data
-//! may be stale, call [`doubt`]. [`warn`] is for the few cases that [`NoDoubt`] lists.
+//! A step that is ambiguous, or that loses something which the command line does not name, goes through
+//! [`confirm_or_refuse`]. A stale or incomplete result goes through [`refuse_incomplete`]. Only this file prints
+//! warnings, which `tests/quick/house` checks, and [`NoDoubt`] lists the few cases in which one is enough.
 
 use std::fmt::Display;
 use std::io::{BufRead as _, IsTerminal as _, Read as _, Write as _, stderr, stdin};
@@ -15,12 +15,10 @@ use crate::outcome::{RefusalCode, refusal};
 /// The longest answer that is read.
 const ANSWER_BYTES: u64 = 1_024;
 
-static IS_STRICT: AtomicBool = AtomicBool::new(false);
 static ACCEPTS_INCOMPLETE: AtomicBool = AtomicBool::new(false);
 
 /// `strict` is the value of `--strict`, if the user has given one.
 pub(super) fn set_strict(strict: Option<bool>) {
-    IS_STRICT.store(strict == Some(true), Ordering::Relaxed);
     ACCEPTS_INCOMPLETE.store(strict == Some(false), Ordering::Relaxed);
 }
 
@@ -41,21 +39,9 @@ pub(super) fn refuse_incomplete(problem: impl Display) -> Result<()> {
     Ok(())
 }
 
-pub(super) fn is_strict() -> bool {
-    IS_STRICT.load(Ordering::Relaxed)
-}
-
 /// Prints a line. Unlike `eprintln!`, it does not panic if nobody reads it, which would make a payment look failed.
 pub(super) fn tell(line: impl Display) {
     let _ = writeln!(stderr(), "{line}");
-}
-
-/// Asks a person at a terminal, and fails unless the answer is yes. A script is not asked.
-pub(super) fn confirm(question: &str) -> Result<()> {
-    if is_strict() || !has_person() {
-        return unasked(question);
-    }
-    ask_person(question)
 }
 
 /// Prompts a person at a terminal, and refuses a script. `message` names the flag that takes the place of the prompt.
@@ -85,24 +71,6 @@ fn read_answer() -> Result<Option<bool>> {
     })
 }
 
-/// Like [`confirm`], for a step that is no mistake but cannot be undone. A script is told nothing, so that cron sends no mail.
-pub(super) fn confirm_routine(question: &str) -> Result<()> {
-    if is_strict() || has_person() { confirm(question) } else { Ok(()) }
-}
-
-/// Like [`confirm`], but a script is refused too. For a command that has the flag `--yes`, if that was not given.
-pub(super) fn require_yes(question: &str) -> Result<()> {
-    if has_person() && !is_strict() {
-        return confirm(question);
-    }
-    Err(refusal(
-        if is_strict() { RefusalCode::Strict } else { RefusalCode::Usage },
-        format_args!(
-            "nothing was sent, because nobody has confirmed the prompt \"{question}\" To confirm, add --yes"
-        ),
-    ))
-}
-
 /// Asks a person at a terminal until `parse` accepts the answer. Returns `None` for an empty answer, and in a script.
 pub(super) fn question<T, E: Display>(
     question: &str,
@@ -127,64 +95,35 @@ pub(super) fn has_person() -> bool {
     stdin().is_terminal() && stderr().is_terminal()
 }
 
-/// Like [`confirm`], but not even a person is asked. A dry run calls this, so that it fails where the real one would.
-pub(super) fn unasked(question: &str) -> Result<()> {
-    let question = question.replace('\n', " ");
-    if is_strict() {
-        return refuse(format_args!("--strict refuses to continue at the prompt \"{question}\""));
-    }
-    tell(format_args!(
-        "note: continuing without the prompt \"{question}\"; with --strict, dgt would stop here"
-    ));
-    Ok(())
-}
-
-/// Warns that the command goes on with incomplete knowledge: data may be misread, stale or missing, or a check could not
-/// finish. `--strict` refuses instead. Nobody is asked.
-pub(super) fn doubt(warning: impl Display) -> Result<()> {
-    if is_strict() {
-        return refuse(format_args!("--strict refuses this: {warning}"));
-    }
-    tell(format_args!("warning: {warning} (--strict refuses this)"));
-    Ok(())
-}
-
-/// Why `--strict` need not refuse at a warning. If none of these is true, the warning is a [`doubt`].
+/// Why a warning is enough. If none of these is true, the command must refuse or fail instead.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum NoDoubt {
-    /// The warning states a fact or a consequence that was fully checked.
+    /// The warning states a fact that cannot cost the user anything.
     Certain,
-    /// The caller goes on to [`confirm`] or [`unasked`], where `--strict` refuses.
-    Asked,
     /// The command has already taken effect or failed. An error now would misreport that, and invite a retry.
     TooLate,
     /// The command retries or takes another way, and so still ends with the whole result or with an error.
     Recovering,
 }
 
-/// Prints a warning that `--strict` does not refuse. The reason is not printed: it makes the author rule out a [`doubt`].
+/// Prints a warning. The reason is not printed: it makes the author rule out a refusal.
 pub(super) fn warn(_reason: NoDoubt, warning: impl Display) {
     tell(format_args!("warning: {warning}"));
 }
 
-fn refuse(reason: impl Display) -> Result<()> {
-    Err(refusal(RefusalCode::Strict, format_args!("{reason}. To continue anyway, add --strict=false")))
-}
-
 /// Parses the value of a flag that is on by default. An empty value is probably an unset variable of the shell.
 pub(super) fn flag_value(text: &str) -> Result<bool, &'static str> {
-    if text.is_empty() {
-        Err("expected true or false")
-    } else {
-        switch(text).map_err(|_| "expected true or false")
+    match text.to_ascii_lowercase().as_str() {
+        "true" | "1" | "yes" | "on" => Ok(true),
+        "false" | "0" | "no" | "off" => Ok(false),
+        _ => Err("expected true or false"),
     }
 }
 
 /// Parses the value of `--strict` or its variable. An empty variable counts as unset, but a typo must not.
 pub(super) fn switch(text: &str) -> Result<bool, &'static str> {
-    match text.to_ascii_lowercase().as_str() {
-        "true" | "1" | "yes" | "on" => Ok(true),
-        "false" | "0" | "no" | "off" | "" => Ok(false),
-        _ => Err("expected true or false, or 1 or 0, also in DGT_STRICT"),
+    if text.is_empty() {
+        return Ok(true);
     }
+    flag_value(text).map_err(|_| "expected true or false, or 1 or 0, also in DGT_STRICT")
 }

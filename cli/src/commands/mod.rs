@@ -76,7 +76,7 @@ use dgt::sql_worker;
 struct Cli {
     #[command(subcommand)]
     command: Command,
-    /// Fail instead of prompting for confirmation, and instead of warning that data may be misread or incomplete.
+    /// On by default. With --strict=false, accept a stale or incomplete read or backup.
     #[arg(long, global = true, env = "DGT_STRICT", hide_env_values = true, value_name = "BOOL")]
     #[arg(action = ArgAction::Set, num_args = 0..=1, require_equals = true, value_parser = ask::switch)]
     #[arg(default_missing_value = "true", display_order = 900)]

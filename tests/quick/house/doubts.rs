@@ -1,4 +1,4 @@
-//! A command can warn only through `ask.rs`, which makes its author decide whether `--strict` must refuse.
+//! A command can warn only through `ask.rs`, which makes its author state why a warning is enough, and no refusal is due.
 
 use std::path::PathBuf;
 
@@ -29,7 +29,7 @@ fn only_ask_prints_warnings() {
         let lines = code.lines().zip(1..).filter(|(line, _)| warns(line));
         found.extend(lines.map(|(_, number)| format!("{}:{number}", path.display())));
     }
-    assert!(found.is_empty(), "call ask::doubt, or ask::warn with its reason: {found:#?}");
+    assert!(found.is_empty(), "fail, or call ask::warn with its reason: {found:#?}");
 }
 
 #[test]
