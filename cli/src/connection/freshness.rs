@@ -16,7 +16,7 @@ static IS_UNCONFIRMED: AtomicBool = AtomicBool::new(false);
 static IS_EXAMINING: AtomicBool = AtomicBool::new(false);
 static IS_REPORT: AtomicBool = AtomicBool::new(false);
 
-/// Notes whether a command that writes nothing reports the newest rows or balances. The other commands must keep
+/// Notes whether a command that writes nothing reports the newest state. The other commands must keep
 /// working without a quorum, because they examine or repair the network.
 pub(crate) fn note_read(matches: &ArgMatches) {
     let Some((group, mut command)) = matches.subcommand() else { return };
@@ -29,7 +29,7 @@ pub(crate) fn note_read(matches: &ArgMatches) {
         command.ids().any(|id| id == name) && command.value_source(name) == Some(ValueSource::CommandLine)
     };
     let names_block = is_given("head") || is_given("proof");
-    let is_of_state = ["container", "dec", "query"].contains(&group);
+    let is_of_state = ["bgt", "container", "contract", "dec", "query", "state"].contains(&group);
     IS_REPORT.store(is_of_state && !is_status && !names_block, Ordering::Relaxed);
 }
 

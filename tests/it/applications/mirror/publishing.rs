@@ -42,7 +42,7 @@ fn rows_wait_in_the_outbox_during_a_suspension_and_then_follow_the_budget() {
         |words: &str| site.node.as_ref().unwrap().operator().ok(&format!("dgt member budget {words}"));
     let publish = || run(site.publishing_feed().arg("--once"));
     site.sql("INSERT INTO stage VALUES (1)");
-    budget("set --default 0");
+    budget("set --default 0 --force");
     let ran = publish();
     assert_eq!(ran.code, Some(1), "{ran:?}");
     assert_says(&ran.stderr, "is suspended");
