@@ -111,6 +111,8 @@ fn a_full_audit_log_refuses_audited_requests_but_not_governance() {
     let (mut reader, writer) = full_pipe();
     let node = Unread::start(&home, &writer.into());
     node.check_progress();
+    let operator = home.user().asking(&node.client).with("DGT_HOME", home.path());
+    operator.ok("dgt keygen teller --key-dir . && dgt member enrol teller.priv");
     let status = |path: &str| node.client.try_get(path).unwrap().status;
     assert_says(
         &node.client.try_get("/containers/notes/rows?private=true").unwrap().text,
@@ -122,6 +124,17 @@ fn a_full_audit_log_refuses_audited_requests_but_not_governance() {
     assert_eq!(["/blocks", "/healthz", "/readyz", "/status"].map(status), [503, 200, 200, 200]);
     let lists = [signed(&[raw("dec", "1.0", "payment")]), signed(&[propose("app.flag", "1", "")])];
     assert_eq!(lists.map(|list| node.client.try_submit(&[list]).unwrap().status), [503, 202]);
+
+    let list = |query: &str| status(&format!("/state?{query}"));
+    let governed = ["address=000000", "address=00001d00", "address=00d001", "address=00d002"];
+    assert_eq!(governed.map(list), [200; 4]);
+    let exports = ["", "address=00", "address=c2939e", "address=c2939e&address=00d002"];
+    assert_eq!(exports.map(list), [503; 4]);
+    let removal = operator.run("dgt member remove teller");
+    let is_removal = |line: &str| line.starts_with("removed ") && line.contains("/teller: ");
+    assert!(removal.stdout.lines().any(is_removal), "{removal:?}");
+    // The list of what the user leaves open is an audited read like any other.
+    assert_says(&removal.failed(5), "audit log is full");
 
     let read = std::thread::spawn(move || reader.read_to_end(&mut Vec::new()).unwrap());
     tests::wait::until("the log has room again", || status("/blocks"), |status| *status == 200);
