@@ -21,7 +21,6 @@ const PATIENCE: Duration = Duration::from_secs(2);
 const TIME_PATIENCE: Duration = Duration::from_millis(5_500);
 const OTHER_NETWORK: &str = "the source has another network id";
 
-#[derive(Clone)]
 pub(super) struct SourceRounds {
     pub(super) targets: Arc<[ForwardTarget]>,
     pub(super) status: Arc<FollowerStatus>,
@@ -31,64 +30,71 @@ pub(super) struct SourceRounds {
 }
 
 /// What a replica wants to know from one source. The error is the problem with that source.
-type Question = fn(&SourceRounds, &RemoteNode) -> Result<u64, String>;
+type Question = fn(&RemoteNode, NetworkId) -> Result<u64, String>;
 
 impl SourceRounds {
     fn begin(&self, question: Question) -> Confirmation {
-        let (rounds, (answer, answered)) = (self.clone(), oneshot::channel());
-        // A blocking thread of tokio would delay a shutdown.
-        let asking = thread::detach("confirm", move || _ = answer.send(rounds.ask(question)));
+        let start = self.first.load(Ordering::Relaxed);
+        let targets: Vec<_> = (start..self.targets.len())
+            .chain(0..start)
+            .filter(|at| self.status.is_working(self.targets[*at].index))
+            .map(|at| (at, self.targets[at].clone()))
+            .collect();
+        let (network, first) = (self.network, self.first.clone());
+        let (answer, answered) = oneshot::channel();
+        // A blocking thread of tokio would delay a shutdown. This one may outlive the node, so it must not hold
+        // `status`, which keeps the ledger locked.
+        let asking =
+            thread::detach("confirm", move || _ = answer.send(ask(&targets, network, &first, question)));
         Box::pin(async move {
             asking.map_err(|error| error.to_string())?;
             answered.await.map_err(|error| error.to_string())?
         })
     }
+}
 
-    fn ask(&self, question: Question) -> Result<u64, String> {
-        let mut failure = "this node does not vote, and none of its sources is a working node".to_owned();
-        let (first, count) = (self.first.load(Ordering::Relaxed), self.targets.len());
-        for at in (first..count).chain(0..first).filter(|at| self.status.is_working(self.targets[*at].index))
-        {
-            let ForwardTarget { name, node, .. } = &self.targets[at];
-            match question(self, node) {
-                Ok(confirmed) => {
-                    self.first.store(at, Ordering::Relaxed);
-                    return Ok(confirmed);
-                }
-                Err(problem) => failure = format!("its source {name}: {problem}"),
+/// Tries the targets in order, and stores in `first` the position of the one that confirms.
+fn ask(
+    targets: &[(usize, ForwardTarget)],
+    network: NetworkId,
+    first: &AtomicUsize,
+    question: Question,
+) -> Result<u64, String> {
+    let mut failure = "this node does not vote, and none of its sources is a working node".to_owned();
+    for (at, ForwardTarget { name, node, .. }) in targets {
+        match question(node, network) {
+            Ok(confirmed) => {
+                first.store(*at, Ordering::Relaxed);
+                return Ok(confirmed);
             }
+            Err(problem) => failure = format!("its source {name}: {problem}"),
         }
-        Err(failure)
     }
+    Err(failure)
+}
 
-    fn height_at(&self, source: &RemoteNode) -> Result<u64, String> {
-        let position =
-            source.ask(|client| client.confirm_within(PATIENCE)).map_err(|failure| failure.message)?;
-        if position.network == Some(self.network) {
-            Ok(position.height)
-        } else {
-            Err(OTHER_NETWORK.to_owned())
-        }
-    }
+fn height_at(source: &RemoteNode, network: NetworkId) -> Result<u64, String> {
+    let position = source.ask(|client| client.confirm_within(PATIENCE)).map_err(|failure| failure.message)?;
+    if position.network == Some(network) { Ok(position.height) } else { Err(OTHER_NETWORK.to_owned()) }
+}
 
-    fn time_at(&self, source: &RemoteNode) -> Result<u64, String> {
-        let request = Request::get("/status").query("quorum_time", true).timeout(Some(TIME_PATIENCE));
-        let response = source.ask(|client| client.call::<Data<Status>>(&request));
-        let status = response.map_err(|failure| failure.message)?.data.node;
-        if status.network_id != self.network {
-            return Err(OTHER_NETWORK.to_owned());
-        }
-        let time_ms = status.quorum_time_ms.ok_or("the source's status has no quorum_time_ms")?;
-        Ok(time_ms.0)
+fn time_at(source: &RemoteNode, network: NetworkId) -> Result<u64, String> {
+    let request = Request::get("/status").query("quorum_time", true).timeout(Some(TIME_PATIENCE));
+    let response = source.ask(|client| client.call::<Data<Status>>(&request));
+    let status = response.map_err(|failure| failure.message)?.data.node;
+    if status.network_id != network {
+        return Err(OTHER_NETWORK.to_owned());
     }
+    let time_ms = status.quorum_time_ms.ok_or("the source's status has no quorum_time_ms")?;
+    Ok(time_ms.0)
 }
 
 impl FreshSource for SourceRounds {
     fn confirm(&self) -> Confirmation {
-        self.begin(Self::height_at)
+        self.begin(height_at)
     }
 
     fn quorum_time(&self) -> Confirmation {
-        self.begin(Self::time_at)
+        self.begin(time_at)
     }
 }
