@@ -74,7 +74,8 @@ impl NodeBuilder {
     }
 
     /// Calls `hook` when the node begins to stop after a fault. One of its threads may hang then, and only the end of
-    /// the process frees the folder, so this is the place to set a deadline. The hook must not block.
+    /// the process frees the folder, so this is the place to set a deadline. The hook must not block. A restart after a
+    /// full disk calls it only if its shutdown takes too long, and is then abandoned.
     pub fn on_failure(self, hook: impl FnOnce() + Send + 'static) -> Self {
         Self { on_failure: Box::new(hook), ..self }
     }

@@ -9,7 +9,9 @@
 use std::any::Any;
 use std::io;
 use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::thread::{Builder, JoinHandle};
+use std::time::Duration;
 
 use futures_util::FutureExt as _;
 
@@ -73,6 +75,32 @@ pub(crate) fn at_low_priority<T: Send>(name: &str, work: impl FnOnce() -> T + Se
     })
 }
 
+/// Runs `work` on this thread, and returns `held` if it ends within `limit`. Otherwise, another thread passes `held` to
+/// `overdue` at that moment, and the result is an error. `work` runs even if that thread cannot be started.
+pub(crate) fn with_deadline<T: Send>(
+    limit: Duration,
+    held: T,
+    overdue: impl FnOnce(T) + Send,
+    work: impl FnOnce(),
+) -> anyhow::Result<T> {
+    std::thread::scope(|scope| {
+        let (working, ended) = channel::<()>();
+        let watch = move || {
+            if ended.recv_timeout(limit) == Err(RecvTimeoutError::Timeout) {
+                overdue(held);
+                anyhow::bail!("it took more than {} s", limit.as_secs());
+            }
+            Ok(held)
+        };
+        let watcher = Builder::new().name("deadline".to_owned()).spawn_scoped(scope, watch);
+        work();
+        drop(working);
+        watcher?
+            .join()
+            .map_err(|panic| anyhow::anyhow!("the thread deadline panicked: {}", message(&*panic)))?
+    })
+}
+
 /// Lowers the priority of the calling thread. Only Linux can: elsewhere, the call would slow the whole process.
 pub(crate) fn lower_priority(niceness: i32) {
     if cfg!(target_os = "linux") {
@@ -105,5 +133,23 @@ impl Drop for Joined {
     fn drop(&mut self) {
         // The result of `join` can be ignored, because the thread catches its own panics.
         let _ = self.0.take().map(JoinHandle::join);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::mpsc::channel;
+    use std::time::Duration;
+
+    use super::with_deadline;
+
+    #[test]
+    fn a_deadline_fires_only_while_the_work_runs() {
+        let (sender, fired) = channel();
+        let overdue = |held: u8| sender.send(held).unwrap();
+        assert_eq!(with_deadline(Duration::from_secs(60), 1, overdue, || {}).unwrap(), 1);
+        let hang = || assert_eq!(fired.recv_timeout(Duration::from_secs(60)), Ok(2));
+        let error = with_deadline(Duration::ZERO, 2, overdue, hang).unwrap_err();
+        assert_eq!(error.to_string(), "it took more than 0 s");
     }
 }

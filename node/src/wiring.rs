@@ -4,6 +4,7 @@ use std::net::SocketAddr;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use api::{AdminServices, ApiState, ClientDirectory, Metrics, NodeDescription, SeatStatus};
@@ -49,6 +50,9 @@ use crate::thread;
 use crate::tls::PortsTls;
 use crate::usage::{Accounts, Bookkeeper};
 use crate::validator::RunningValidator;
+
+/// How long the shutdown before a restart may take. After that, it is a final one.
+const STOP_BEFORE_RESTART: Duration = Duration::from_secs(20);
 
 #[derive(Clone)]
 pub(crate) struct NodeSettings {
@@ -117,14 +121,14 @@ pub struct Started<'a> {
 }
 
 /// Runs a node until a request to stop or a fatal fault, then shuts it down gracefully. Calls `started` once the API is
-/// listening, and `failing` before a final shutdown that follows a fault.
+/// listening, and `failing` as soon as a shutdown that follows a fault is known to be final.
 ///
 /// A node that a full disk has stopped is shut down once there is room, and opened again from its files. Nothing in
 /// memory outlives the failed write, so for consensus this is an ordinary crash and restart.
 pub(crate) fn run_node(
     mut settings: NodeSettings,
     started: impl FnOnce(&Started<'_>) -> Result<()>,
-    failing: impl FnOnce(),
+    mut failing: impl FnOnce() + Send,
 ) -> Result<()> {
     let (stopper, mut stops) = Stopper::new();
     let mut started = Some(started);
@@ -150,11 +154,33 @@ pub(crate) fn run_node(
                 return served.and(stopped);
             }
         };
-        // This returns the fault of the full disk. But the last sync may have added a worse one.
-        let _ = node.stop();
-        anyhow::ensure!(!fault.is_fatal(), "{}", fault.get().unwrap_or_default());
+        let mut stopped = Ok(());
+        let (listeners, uncalled) =
+            thread::with_deadline(STOP_BEFORE_RESTART, (listeners, failing), abandon_restart, || {
+                stopped = node.stop();
+            })
+            .context("stopping after a full disk")?;
+        failing = uncalled;
+        // `stopped` has the fault of the full disk, or a worse one from the last sync.
+        if fault.is_fatal() {
+            return stopped;
+        }
+        if let Ok(reason) = stops.try_recv() {
+            tracing::info!("{reason}: stopping");
+            return stopped;
+        }
         opened = OpenNode::open(settings.clone(), Some(listeners)).context("restarting after a full disk")?;
     }
+}
+
+/// Joining a thread may hang after a fault. Clients must not wait at the kept ports meanwhile.
+fn abandon_restart((listeners, failing): (Listeners, impl FnOnce())) {
+    drop(listeners);
+    failing();
+    tracing::error!(
+        "shutdown is taking more than {} s, so the node will not restart",
+        STOP_BEFORE_RESTART.as_secs()
+    );
 }
 
 impl OpenNode {
