@@ -293,6 +293,7 @@ The message of code 15 is only the reason. An unknown route returns 404 with the
             (168, 400),
             (169, 400),
             (170, 400),
+            (171, 400),
         ];
         let rows: Vec<_> = ErrorKind::ALL.iter().map(|kind| kind.row()).collect();
         assert!(rows.iter().map(|row| (row.0, row.1)).eq(expected));
