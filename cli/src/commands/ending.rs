@@ -98,6 +98,7 @@ fn report_once(invocation: &Invocation, result: Result<Report>, printed: &[u8]) 
 
 fn report(invocation: &Invocation, result: Result<Report>, printed: &[u8]) -> u8 {
     let batches = outcome::batch_log().batches();
+    let result = result.and_then(|report| Conclusion::unless_stale(invocation, report, &batches));
     let (conclusion, error) = match result {
         Ok(report) => (Conclusion::of_success(invocation, report, batches), None),
         Err(error) => (Conclusion::of_failure(invocation, &error, batches), Some(error)),

@@ -1,11 +1,12 @@
 //! Decides the outcome of a command from its report and its batches, and the exit code from that outcome.
 
-use anyhow::Error;
+use anyhow::{Error, Result, anyhow};
 use dgt_client::api::{BatchState, RejectionCode, WaitingCode};
 use dgt_client::{Delivery, LoggedBatch};
 use serde_json::{Value, json};
 
 use super::{Invocation, Outcome, RefusalCode, Report};
+use crate::connection::freshness;
 
 /// All that is known when a command ends.
 pub(crate) struct Conclusion<'a> {
@@ -17,6 +18,25 @@ pub(crate) struct Conclusion<'a> {
 }
 
 impl<'a> Conclusion<'a> {
+    /// Fails a write that has found nothing to do at a node that may be behind, because the network may have changed
+    /// since. A paid transfer id or a used idempotency key is final at any node.
+    pub(crate) fn unless_stale(
+        invocation: &Invocation,
+        report: Report,
+        batches: &[LoggedBatch],
+    ) -> Result<Report> {
+        let claims_effect = invocation.is_write && invocation.has_outcome && !invocation.only_prepares;
+        let has_posted = batches.iter().any(|batch| batch.delivery != Delivery::Unsent);
+        let is_final = report.is_id_checked && report.outcome != Some(Outcome::AwaitingApproval);
+        if !claims_effect || has_posted || is_final || !freshness::is_unconfirmed() {
+            return Ok(report);
+        }
+        Err(Report::of(Outcome::Unknown).failing(anyhow!(
+            "nothing was sent, because the node's data shows nothing to do, but that data may be out of date. Retry, \
+             or use another node"
+        )))
+    }
+
     pub(crate) fn of_success(invocation: &'a Invocation, report: Report, batches: Vec<LoggedBatch>) -> Self {
         // A rejected batch was then tried again, or did not matter.
         let outcome = match report.outcome {

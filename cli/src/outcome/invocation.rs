@@ -28,6 +28,8 @@ pub(crate) struct Invocation {
     /// The format of the object that the command owes its caller, however it ends.
     pub(crate) format: Option<DocumentFormat>,
     pub(super) is_for_approval: bool,
+    /// Whether the command posts nothing in any case, and so claims no effect.
+    pub(super) only_prepares: bool,
     pub(super) waits: bool,
     pub(crate) shows_batches: bool,
     pub(super) transfer_id: Option<Label>,
@@ -59,6 +61,8 @@ impl Invocation {
             has_outcome: true,
             format,
             is_for_approval: value(matches, FOR_APPROVAL).unwrap_or(false),
+            only_prepares: value::<bool>(matches, "dry_run").unwrap_or(false)
+                || matches!(path[..], ["dec", "exchange", "offer" | "accept"]),
             waits,
             shows_batches: value(matches, SHOW_BATCHES).unwrap_or(false),
             // A rejection may have its ids in a file.

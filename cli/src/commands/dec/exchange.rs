@@ -184,7 +184,7 @@ fn is_settled(node: Lookup<'_>, transfer: &proto::Transaction, payment: &proto::
 
 fn already_settled(out: &mut dyn Write, payment: &proto::Transaction) -> Result<Report> {
     writeln!(out, "already settled: {}", SignedCommand::of(payment)?.request().done(None))?;
-    Ok(Report::of(Outcome::AlreadyDone))
+    Ok(Report::of(Outcome::AlreadyDone).id_checked())
 }
 
 /// `None` if the node has pruned the blocks that could have the transaction.

@@ -103,6 +103,10 @@ fn no_command_believes_a_node_that_is_cut_off() {
                 assert_says_all(&ran.stderr, &["nothing was written", unconfirmed]);
             });
         }
+        scope.spawn(|| {
+            let create = "dgt container create plain 'id LONG PRIMARY KEY, v LONG' --key m0.priv --wait 1";
+            assert_says(&user.run(create).failed(3), "shows nothing to do, but that data may be out of date");
+        });
     });
     user.ok("dgt container import plain rows.csv --dry-run --key m0.priv --wait 1");
     user.refused("dgt query 'SELECT v FROM plain'", unconfirmed);
