@@ -107,7 +107,7 @@ fn refuse_contract(node: Lookup<'_>, payee: AccountId, what: &str) -> Result<()>
 }
 
 /// A rejection succeeds with any id, so a mistyped one would pass for the end of an order or a trade.
-/// Returns the prompt for a person, if the id is free while others are open.
+/// Describes that risk, if the id is free while others are open.
 pub(super) fn of_mistyped_id(node: Lookup<'_>, payer: Payer, tid: &Label) -> Option<String> {
     let Payer::Account(account) = payer else { return None };
     // No lookup may keep anybody from stopping a payment.
@@ -120,7 +120,7 @@ pub(super) fn of_mistyped_id(node: Lookup<'_>, payer: Payer, tid: &Label) -> Opt
     }
     Some(format!(
         "{account} has no pending order and no open offer under {tid}, so this rejection stops no order or offer. \
-         These transfer ids are pending or open: {}\n{GO_ON}",
+         These transfer ids are pending or open: {}",
         printable(&live.join(", "))
     ))
 }

@@ -92,20 +92,26 @@ impl RejectIds {
         let reject = if self.used { reject.used() } else { reject };
         let before = tids.iter().map(|tid| wallet.node.transfer(payer, tid)).collect::<Result<Vec<_>>>()?;
         let checked = if self.used {
-            before_sealing(wallet.node, payer, &before, self.yes)
+            before_sealing(wallet.node, payer, &before, self.yes).map(|()| None)
         } else {
             before_rejecting(wallet.node, payer, &before)
         };
-        checked.map_err(|error| Report::default().id_checked().failing(error))?;
+        let gap = checked.map_err(|error| Report::default().id_checked().failing(error))?;
 
         let with_order: BTreeSet<Label> =
             before.into_iter().filter(has_order).map(|transfer| transfer.tid).collect();
         let is_guessed = self.owner.by.is_none() && !self.owner.payout && with_order.is_empty();
         let unless_other_order = |report: Report| {
             let order = if is_guessed { other_candidate(wallet.node, &wallet.key, &tids[0])? } else { None };
-            match order {
-                Some(order) => {
-                    Err(Report::of(Outcome::Incomplete).id_checked().or(report).failing(anyhow!(order)))
+            let unchecked = gap.as_ref().map(|gap| {
+                format!(
+                    "the rejection was sent, but an id without an order may be a line or a hold of a pending order, \
+                     which can still pay. The search of the pending orders is incomplete: {gap}"
+                )
+            });
+            match order.or(unchecked) {
+                Some(problem) => {
+                    Err(Report::of(Outcome::Incomplete).id_checked().or(report).failing(anyhow!(problem)))
                 }
                 None => Ok(report),
             }

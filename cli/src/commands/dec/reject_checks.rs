@@ -7,7 +7,7 @@ use super::cautions::{self, confirm_at_terminal};
 use super::lookup::Lookup;
 use super::namesakes::{PendingNames, has_order, open_hold};
 use super::standing;
-use crate::ask::{confirm_or_refuse, has_person, tell};
+use crate::ask::{confirm_or_refuse, tell};
 use crate::outcome::{self, RefusalCode};
 use crate::parties::names::with_names;
 use crate::writing::signing::ProtocolTooOld;
@@ -30,8 +30,13 @@ pub(super) fn advise_withdrawal(error: Error) -> Error {
 }
 
 /// Refuses a text that names something which its rejection would not stop as the user expects. Then shows what is about
-/// to be rejected, and asks a person.
-pub(super) fn before_rejecting(node: Lookup<'_>, payer: Payer, transfers: &[Transfer]) -> Result<()> {
+/// to be rejected, and asks a person. Returns why an id without an order may still be part of a pending one.
+pub(super) fn before_rejecting(
+    node: Lookup<'_>,
+    payer: Payer,
+    transfers: &[Transfer],
+) -> Result<Option<String>> {
+    let mut gap = None;
     let unknown = Vec::from_iter(transfers.iter().filter(|transfer| !has_order(transfer)));
     if let Payer::Account(account) = payer
         && !unknown.is_empty()
@@ -44,15 +49,16 @@ pub(super) fn before_rejecting(node: Lookup<'_>, payer: Payer, transfers: &[Tran
                 bail!("nothing was sent: {meant}");
             }
         }
+        gap = pending.gap;
     }
     if let [transfer] = transfers
-        && has_person()
-        && let Some(question) = cautions::of_mistyped_id(node, payer, &transfer.tid)
+        && let Some(risk) = cautions::of_mistyped_id(node, payer, &transfer.tid)
     {
-        return confirm_at_terminal(&question);
+        tell(format_args!("note: {risk}"));
     }
     show_pending(node, transfers);
-    confirm_closing(payer, transfers)
+    confirm_closing(payer, transfers)?;
+    Ok(gap)
 }
 
 /// A pending order has not paid, so its id is in a list of paid ids either by mistake or because the order is a duplicate.

@@ -285,6 +285,22 @@ fn names_inside_pending_orders_are_not_rejected_and_pending_ids_are_not_sealed_u
     bank.says("dgt dec approve G --file may.csv --by firm.pub --key bank2.priv");
     assert_eq!(outcome(&user, &reject("g-2")).0, "5 incomplete done");
 
+    let mistyped = bank.exits(0, &format!("dgt dec {}", reject("c")));
+    assert_says_all(
+        &mistyped,
+        &["note: ", "stops no order or offer. These transfer ids are pending or open"],
+    );
+    let node = bank.0.client(0).url().to_owned();
+    let without_lists = serve(move |request| {
+        if request.target().starts_with("/dec/pending") {
+            return tests::front::response_with("404 Not Found", "{}");
+        }
+        request.pass_to(&node)
+    });
+    let unchecked = bank.exits(5, &format!("dgt dec {} --url {without_lists}", reject("unseen")));
+    assert_says(&unchecked, "The search of the pending orders is incomplete");
+    assert_eq!(user.json("dgt dec transfer unseen --by firm.pub")["void"], true);
+
     let (words, object) = outcome(&user, &reject("H typo"));
     assert_eq!((&*words, &object["without_order"]), ("0 committed", &json!(["typo"])));
     assert_eq!(outcome(&user, &reject("--used --yes C")).0, "0 committed used");
