@@ -257,6 +257,16 @@ impl Connection {
 
     /// The chain's time, for the deadline of something that is signed.
     pub(crate) fn signing_ms(&self) -> Result<u64> {
+        self.told_ms(true)
+    }
+
+    /// Like [`Self::signing_ms`], for a command that stops a payment or removes a user, which no prompt may hold up.
+    /// Later calls of either function reuse this time.
+    pub(crate) fn stopping_ms(&self) -> Result<u64> {
+        self.told_ms(false)
+    }
+
+    fn told_ms(&self, needs_consent: bool) -> Result<u64> {
         if let Some(told_ms) = TOLD_MS.get() {
             return Ok(wall_ms().max(*told_ms));
         }
@@ -267,7 +277,7 @@ impl Connection {
                 "note: dgt is signing with the node's time, which is {} ahead of this machine's clock",
                 crate::duration::format(lead)
             ));
-            if lead > LONG_LEAD && !trusts_chain_time() {
+            if needs_consent && lead > LONG_LEAD && !trusts_chain_time() {
                 confirm_or_refuse(
                     "If that time is wrong, the transaction stays valid for longer than you intend. Sign it?",
                     format_args!(

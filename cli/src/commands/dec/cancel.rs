@@ -36,7 +36,8 @@ impl Cancel {
         let wallet =
             self.owner.choose_payer(self.owner.key.wallet_to_withdraw()?, std::slice::from_ref(&self.tid))?;
         let wallet = Wallet { tid: Some(self.tid.clone()), ..wallet };
-        match wallet.writer()?.withdraw_at(wallet.payer(), &self.tid, wallet.node.0.signing_ms()?) {
+        let now_ms = wallet.node.0.stopping_ms()?;
+        match wallet.writer()?.withdraw_at(wallet.payer(), &self.tid, now_ms) {
             Ok(transfer) => print_withdrawal(out, &wallet, &transfer),
             Err(PaymentError::Unknown { .. }) if print_if_pending(out, wallet.wait)? => {
                 Ok(Report::default().and("nothing is withdrawn until the batch is committed"))

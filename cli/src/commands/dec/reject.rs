@@ -116,6 +116,7 @@ impl RejectIds {
                 None => Ok(report),
             }
         };
+        wallet.node.0.stopping_ms()?;
         let mut closures = Closures::new(wallet.node, self.used, tids.len(), with_order);
         let error = match wallet.writer()?.close_all(&reject, &tids, |parts| closures.add(parts)) {
             Ok(()) if !wallet.wait.is_zero() => return unless_other_order(closures.print(out)?),

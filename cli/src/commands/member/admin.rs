@@ -114,7 +114,8 @@ impl Admin {
         let member = id_of(&node, &key)?;
         let text = member.to_string();
         let name = Names::of(&node, [&text]).get(&text).unwrap_or_else(|| format!("{text:.16}"));
-        let (now_ms, wait) = (node.signing_ms()?, Duration::from_secs(flags.wait));
+        let now_ms = if only_removes { node.stopping_ms()? } else { node.signing_ms()? };
+        let wait = Duration::from_secs(flags.wait);
         let plan = UserPlan { member, members, now_ms, changes: Vec::new() };
         Ok(Self { node, name, plan, protocol, key, wait })
     }

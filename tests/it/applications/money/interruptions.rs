@@ -106,6 +106,15 @@ fn a_node_cannot_postdate_a_command_unnoticed() {
     let declined = bank.0.user().at_terminal(&format!("{SEND} --url {}", postdating(&bank)), "n\n");
     assert!(declined.code == Some(1) && declined.stdout.contains("cancelled"), "{declined:?}");
     assert_eq!(bank.balance("alice"), "1000");
+    for stop in ["reject R", "cancel W --withdraw"] {
+        let url = postdating(&bank);
+        let ran = bank
+            .0
+            .user()
+            .run(&format!("dgt dec {stop} --by alice.pub --key alice.priv --wait 0 --url {url}"));
+        assert_says(&ran.stderr, "signing with the node's time");
+        assert!(!ran.stderr.contains("nothing was signed"), "{ran:?}");
+    }
 }
 
 #[test]
