@@ -35,7 +35,7 @@ pub(super) fn run(out: &mut dyn Write, path: &Path) -> Result<()> {
 }
 
 /// Only a node that has started as a validator stores an incarnation in its vote store.
-fn is_from_validator(set: &StoredSet) -> Result<bool> {
+pub(super) fn is_from_validator(set: &StoredSet) -> Result<bool> {
     let Some(votes) = set.manifest.files.iter().find(|file| file.file.kind == FileKind::Consensus) else {
         return Ok(false);
     };

@@ -51,6 +51,9 @@ fn verify_notices_that_a_validators_backup_has_lost_its_configuration() {
     user.ok("dgt backup create set --compress; dgt backup verify set; rm set/configuration.sealed");
     user.refused("dgt backup verify set", "no configuration.sealed");
     assert_says(&user.ok("dgt backup verify set --strict=false 2>&1"), "no configuration.sealed");
+    let new = on_new_machine(&user, "new");
+    new.refused(RESTORE, "was not restored: the backup contains none");
+    new.ok(&format!("{RESTORE} --replace --strict=false"));
 }
 
 #[test]
@@ -81,6 +84,11 @@ fn what_a_restore_cannot_bring_back_is_named() {
 
     let at = |folder: &str| user.clone().with("DGT_HOME", user.file(folder));
     assert_says(&warnings(&at("keyless")), "Run `dgt keys import`, and then restore again; add --no-ledger");
+    // Only a new folder is taken for a trial.
+    let refusal = at("early").run(&format!("mkdir early; {RESTORE}")).failed(1);
+    assert_says_all(&refusal, &["was not restored", "Run `dgt keys import`", "--strict=false"]);
+    at("early").ok("dgt verify --quick");
+    at("early").refused(&format!("{RESTORE} --no-ledger"), "was not restored");
     let late = on_new_machine(&user, "keyless");
     assert_says(&late.ok(&format!("{RESTORE} --no-ledger; dgt verify --quick; dgt client list")), "teller");
     at("other").ok("dgt member init beta --node b1=b.example:1; dgt keys import beta/b1.keys");
@@ -94,7 +102,7 @@ fn what_a_restore_cannot_bring_back_is_named() {
     user.refused("dgt backup verify set", "configuration.sealed: damaged");
     sealed.truncate(sealed.len() - 32);
     user.save(file, [&sealed[..], &sha256(&[&sealed]).0].concat());
-    assert_says(&warnings(&on_new_machine(&user, "forged")), "the file was changed");
+    on_new_machine(&user, "forged").refused(RESTORE, "the file was changed");
     user.ok("test -z \"$(find other forged -name clients.toml)\"");
 }
 

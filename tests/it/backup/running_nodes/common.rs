@@ -6,7 +6,9 @@ use tests::binary::Ran;
 use tests::node::Home;
 
 pub(crate) fn restore(set: &Path, home: &Home) -> Ran {
-    home.on_folder(&format!("backup restore --replace {}", set.display()))
+    // A folder without keys cannot get the configuration.
+    let has_keys = home.path().join("keys/net.priv").exists();
+    home.on_folder(&format!("backup restore --replace --strict={has_keys} {}", set.display()))
 }
 
 /// Creates a node folder that contains only a copy of `home`'s network file.

@@ -297,7 +297,10 @@ fn each_fetched_set_has_the_private_values_of_its_own_night() {
 
     let other = elsewhere(&site.home);
     other
-        .on_folder(&format!("backup restore --private set {}", site.home.scratch("sets/tuesday").display()))
+        .on_folder(&format!(
+            "backup restore --private set --strict=false {}",
+            site.home.scratch("sets/tuesday").display()
+        ))
         .ok();
     other.user().ok("grep -q on-tuesday c1/dgt1/data/private-01.lmdb");
 }

@@ -87,7 +87,8 @@ impl Sample {
 
     pub(super) fn restore(&self, set: &str) {
         self.home.dgt(["backup", "verify", set]).ok();
-        self.home.on_folder(&format!("backup restore {set}")).ok();
+        // Some tests restore without the keys, and so without the configuration.
+        self.home.on_folder(&format!("backup restore {set} --strict=false")).ok();
     }
 
     /// Starts the validator. An unpacked vote file is a copy, with which a node votes only if it is told to.

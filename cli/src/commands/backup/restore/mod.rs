@@ -23,6 +23,7 @@ use self::private::{Maker, PrivateChoice, PrivateStore};
 use super::create::{home_around, open_existing};
 use super::report::{print_manifest, with_progress};
 use super::unpack::Unpacked;
+use super::verify::is_from_validator;
 use crate::ask::{NoDoubt, refuse_incomplete, tell, warn};
 use crate::local::node_flags::settings_of;
 use crate::local::place::{Place, committee_in, next_start};
@@ -84,6 +85,8 @@ impl Restore {
             data.display()
         );
         let home = home_around(&data);
+        // This is how the manual verifies a backup without any key, and nobody starts that folder.
+        let is_trial = self.network.is_some() && home.as_ref().is_some_and(|home| !home.path().exists());
         if let Some(home) = &home {
             mark_keys(home);
             mark_unfinished(home, UnfinishedRestore::NoSet);
@@ -92,7 +95,7 @@ impl Restore {
             }
         }
         let set = self.unpack(&data, home.as_ref())?;
-        self.restore(out, &set, &data, home.as_ref()).map_err(|error| match set.explain(error) {
+        self.restore(out, &set, &data, home.as_ref(), is_trial).map_err(|error| match set.explain(error) {
             error if reason(&error).contains(&format!("{PRIVATE_FILE}.dump")) => {
                 anyhow!("{}. To restore everything except that dump, pass `--private node`", reason(&error))
             }
@@ -112,7 +115,14 @@ impl Restore {
         Unpacked::of(&self.set, &folder.join("unpack.tmp"))
     }
 
-    fn restore(&self, out: &mut dyn Write, set: &Unpacked, data: &Path, home: Option<&Home>) -> Result<()> {
+    fn restore(
+        &self,
+        out: &mut dyn Write,
+        set: &Unpacked,
+        data: &Path,
+        home: Option<&Home>,
+        is_trial: bool,
+    ) -> Result<()> {
         let failure = || format!("{}: nothing was restored", set.name());
         let saved = self.saved(set.folder(), home)?;
         if let Some(home) = home.filter(|_| saved.as_ref().is_ok_and(Configuration::shows_login)) {
@@ -133,8 +143,26 @@ impl Restore {
             refuse_incomplete(problem).with_context(failure)?;
         }
         self.check_no_blocks_left_out(set.folder(), staged.manifest()).with_context(failure)?;
-        for gap in self.not_restored(set.folder(), staged.manifest(), &saved, home) {
-            warn(NoDoubt::Certain, printable(&gap));
+        let mut omissions = not_restored(set.folder(), staged.manifest(), &saved);
+        let mut loss = None;
+        if let Err(cause) = &saved
+            && (self.no_ledger || home.is_none_or(|home| Configuration::in_folder(home.path()).is_bare()))
+        {
+            let problem = format!(
+                "the node's configuration (settings, tokens, certificates) was not restored: {}",
+                reason(cause)
+            );
+            let is_for_this_node = !is_trial && !cause.is::<OtherNode>();
+            if is_for_this_node
+                && home.is_some_and(|home| self.had_configuration(set.folder(), staged.manifest(), home))
+            {
+                loss = Some(problem);
+            } else {
+                omissions.insert(0, problem);
+            }
+        }
+        for omission in omissions {
+            warn(NoDoubt::Certain, printable(&omission));
         }
         if let Some(note) = note_on_origin(network.as_ref()) {
             tell(format_args!("note: {note}"));
@@ -180,7 +208,19 @@ impl Restore {
         notes.iter().try_for_each(|note| writeln!(out, "{note}"))?;
         gaps.extend(home.into_iter().flat_map(gaps::of));
         gaps.iter().for_each(|gap| warn(NoDoubt::TooLate, printable(gap)));
-        network.filter(|_| !self.no_ledger).map_or(Ok(()), |network| advise(out, data, &network.genesis))
+        network.filter(|_| !self.no_ledger).map_or(Ok(()), |network| advise(out, data, &network.genesis))?;
+        loss.map_or(Ok(()), |loss| refuse_incomplete(printable(&loss)))
+    }
+
+    /// Whether the backed-up node had settings, tokens or certificates, or may have had them.
+    fn had_configuration(&self, set: &Path, manifest: &Manifest, home: &Home) -> bool {
+        if let Ok(Some(sealed)) = StoredSet::configuration_in(set) {
+            return !Configuration::open(&sealed, home).is_ok_and(|saved| saved.is_bare());
+        }
+        if self.dumps {
+            return !Configuration::in_folder(set).is_bare();
+        }
+        is_from_validator(&StoredSet { folder: set.to_owned(), manifest: manifest.clone() }).unwrap_or(true)
     }
 
     fn saved(&self, set: &Path, home: Option<&Home>) -> Result<Saved> {
@@ -282,43 +322,22 @@ impl Restore {
         }
         Ok(())
     }
+}
 
-    /// What the set has, or should have had, that did not reach the node.
-    fn not_restored(
-        &self,
-        set: &Path,
-        manifest: &Manifest,
-        saved: &Saved,
-        home: Option<&Home>,
-    ) -> Vec<String> {
-        let mut gaps = match saved {
-            Ok(saved) => {
-                Vec::from_iter(saved.omitted.iter().map(|what| format!("the backup is missing {what}")))
-            }
-            Err(cause)
-                if self.no_ledger
-                    || home.is_none_or(|home| Configuration::in_folder(home.path()).is_bare()) =>
-            {
-                vec![format!(
-                    "the node's configuration (settings, tokens, certificates) was not restored: {}",
-                    reason(cause)
-                )]
-            }
-            Err(_) => Vec::new(),
-        };
-        let entries = std::fs::read_dir(set).and_then(Iterator::collect::<Result<Vec<_>, _>>);
-        gaps.extend(
-            entries.as_ref().err().map(|error| format!("the backup's files cannot be listed: {error}")),
-        );
-        let names = entries.iter().flatten().map(|entry| entry.file_name().to_string_lossy().into_owned());
-        let others = names.filter(|name| {
-            name.contains(".lmdb") && !is_private_dump(name) && manifest.names().all(|own| own != name)
-        });
-        gaps.extend(
-            others.map(|name| format!("{name} is not a dump of one of the node's files, so it was left out")),
-        );
-        gaps
-    }
+/// What the set has, or should have had, that did not reach the node.
+fn not_restored(set: &Path, manifest: &Manifest, saved: &Saved) -> Vec<String> {
+    let omitted = saved.iter().flat_map(|saved| &saved.omitted);
+    let mut gaps = Vec::from_iter(omitted.map(|what| format!("the backup is missing {what}")));
+    let entries = std::fs::read_dir(set).and_then(Iterator::collect::<Result<Vec<_>, _>>);
+    gaps.extend(entries.as_ref().err().map(|error| format!("the backup's files cannot be listed: {error}")));
+    let names = entries.iter().flatten().map(|entry| entry.file_name().to_string_lossy().into_owned());
+    let others = names.filter(|name| {
+        name.contains(".lmdb") && !is_private_dump(name) && manifest.names().all(|own| own != name)
+    });
+    gaps.extend(
+        others.map(|name| format!("{name} is not a dump of one of the node's files, so it was left out")),
+    );
+    gaps
 }
 
 /// If the restore fails, a script or a service may still start the node. That must not create a network with its keys.
