@@ -28,8 +28,10 @@ pub(crate) fn note_read(matches: &ArgMatches) {
     let is_given = |name: &str| {
         command.ids().any(|id| id == name) && command.value_source(name) == Some(ValueSource::CommandLine)
     };
-    let names_block = is_given("head") || is_given("proof");
-    let is_of_state = ["bgt", "container", "contract", "dec", "query", "state"].contains(&group);
+    let names_block = is_given("head") || is_given("proof") || (group == "export" && is_given("to"));
+    let is_of_state =
+        ["bgt", "container", "contract", "dec", "export", "identity", "query", "settings", "state"]
+            .contains(&group);
     IS_REPORT.store(is_of_state && !is_status && !names_block, Ordering::Relaxed);
 }
 

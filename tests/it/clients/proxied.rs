@@ -130,7 +130,13 @@ fn a_node_without_a_quorum_serves_its_newest_state_only_on_request() {
     assert_eq!(client.lenient().call::<serde_json::Value>(&request).unwrap()["data"], serde_json::json!([]));
     let user = network.user();
     user.refused("dgt container list", "add --strict=false");
-    user.ok("dgt container list --strict=false");
+    std::thread::scope(|scope| {
+        for read in ["export blocks", "settings list", "identity role list"] {
+            let (user, url) = (&user, &url);
+            scope.spawn(move || user.refused(&format!("dgt {read} --url {url}"), "add --strict=false"));
+        }
+    });
+    user.ok(&format!("dgt container list --strict=false; dgt export blocks --to 0 --url {url}"));
 
     network.start_node(1);
     network.wait_ready();

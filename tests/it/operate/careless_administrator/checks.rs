@@ -68,7 +68,7 @@ impl Witness {
             false => machine.home.on_folder(&format!("export blocks {flags}")),
         };
         let from = machine.height.take().unwrap_or(0);
-        let mut ran = export(machine, &format!("--from {from}"));
+        let mut ran = export(machine, &format!("--from {from} --strict=false"));
         if let Some((_, rest)) = ran.stderr.split_once("no longer has the blocks up to ") {
             machine.base = Some(rest.split(';').next().unwrap().parse().unwrap());
             machine.height = machine.base;
