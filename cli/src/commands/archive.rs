@@ -8,7 +8,7 @@ use anyhow::{Result, anyhow, ensure};
 use clap::Args;
 use ledger_types::Epoch;
 
-use crate::ask::{refuse_incomplete, tell};
+use crate::ask::refuse_incomplete;
 use crate::connection::sources::{Confirmation, NetworkChoice, SourceTracker, check_copied};
 use crate::local::block_0::execute_block_0;
 use crate::proof::unvoted::{AcceptUnvoted, UnvotedRuns};
@@ -25,7 +25,7 @@ pub(super) struct Archive {
     #[arg(value_name = "DIR")]
     folder: PathBuf,
     /// The sources to copy from, separated by commas. Each is a node's URL or another archive's folder. If no source
-    /// stores block 1, a new archive begins with the oldest available block.
+    /// stores block 1, a new archive needs --strict=false, and begins with the oldest available block.
     #[arg(long, required = true, value_delimiter = ',', value_name = "SOURCE")]
     from: Vec<ChainSource>,
     /// Keep running, and start a new archive file periodically. Each file is finished TIME (such as 20s or 1h) after
@@ -56,10 +56,10 @@ impl Archive {
                 "the checkpoint cannot be verified, because no source stores the blocks up to {height}. Choose a \
                  later block as the checkpoint"
             );
-            tell(format_args!(
-                "note: no source stores the blocks up to {height}, so the archive begins at block {}",
+            refuse_incomplete(format_args!(
+                "no source stores the blocks up to {height}, so the archive would begin at block {}",
                 height + 1
-            ));
+            ))?;
             archive.begin_above(base)?;
         }
         if let Some(passed) = checkpoint.filter(|it| it.height <= archive.cursor().height) {

@@ -53,8 +53,10 @@ mod long {
         // The source that does not answer may have the older blocks.
         archive(&format!("new --from {url},missing")).failed(1);
         for words in [format!("new --from {url} --checkpoint {recent}"), "copy --from new".to_owned()] {
-            let ran = archive(&words);
-            assert_says(&ran.stderr, &format!("the archive begins at block {}", base + 1));
+            let gap = format!("the archive would begin at block {}", base + 1);
+            assert_says(&archive(&words).failed(1), &gap);
+            let ran = archive(&format!("{words} --strict=false"));
+            assert_says(&ran.stderr, &gap);
             assert_says(&ran.ok(), &whole);
         }
         user.save("new/base.json", "{");
