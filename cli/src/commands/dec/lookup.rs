@@ -13,8 +13,7 @@ use txfamilies::dec::{
     Token, TokenId, Transfer, Violation,
 };
 
-use super::cautions::confirm_at_terminal;
-use crate::ask::{has_person, tell};
+use crate::ask::{confirm_or_refuse, has_person, tell};
 use crate::connection::client::Connection;
 use crate::connection::pages::{End, Window, read_values};
 use crate::outcome::{RefusalCode, refusal};
@@ -157,6 +156,15 @@ impl Lookup<'_> {
 
     /// Resolves an account that is given something: coins, tokens or a role. A slip here cannot be undone.
     pub(super) fn party(self, name: &str) -> Result<AccountId> {
+        self.party_or_payee(name, false)
+    }
+
+    /// Like [`Self::party`], for one that gets coins or tokens. Unlike an owner's, its key is expected to have an account.
+    pub(super) fn payee(self, name: &str) -> Result<AccountId> {
+        self.party_or_payee(name, true)
+    }
+
+    fn party_or_payee(self, name: &str, is_payee: bool) -> Result<AccountId> {
         if let Some(name) = self.contract(name)? {
             let defined = ContractSetting::find(&name, |address| self.0.state(address))?;
             if !defined.is_some_and(|it| it.calls.contains(&Callee::Dec)) {
@@ -189,12 +197,17 @@ impl Lookup<'_> {
         self.check_owned(id)?;
         if let Some(key) = bare_key {
             account_of(&key)?;
-            // A script copies a key, and only a person mistypes one.
-            if has_person() && !self.has_account(id)? {
-                confirm_at_terminal(&format!(
-                    "The key {key} has no account yet; it would be {id}. A key has no checksum, and if it is \
-                     mistyped, nobody owns that account.\nIs the key right?"
-                ))?;
+            if (is_payee || has_person()) && !self.has_account(id)? {
+                let risk = "A key has no checksum, and if it is mistyped, nobody owns that account";
+                confirm_or_refuse(
+                    &format!(
+                        "The key {key} has no account yet; it would be {id}. {risk}.\nIs the key right?"
+                    ),
+                    format_args!(
+                        "nothing was sent: the key {key} has no account yet. {risk}. To pay it anyway, write the \
+                         account's id, {id}"
+                    ),
+                )?;
             }
         }
         Ok(id)

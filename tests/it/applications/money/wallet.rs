@@ -231,8 +231,12 @@ fn what_cannot_be_anybodys_key_is_refused_in_every_role() {
     assert_says(&bank.refuses(emission), "this is not a valid");
     assert_eq!(bank.balance("alice"), "1000");
 
-    assert_eq!(bank.says(&format!("dgt dec send {} 1 --tid T --key alice.priv", bank.key("bob"))), "");
-    assert_eq!(bank.balance("bob"), "1");
+    let (key, account) = (bank.key("bob"), bank.account("bob"));
+    let by_key = format!("dgt dec send {} 1 --tid K --key alice.priv", key.trim());
+    assert_says(&bank.0.user().run(&by_key).failed(2), &format!("write the account's id, {account}"));
+    bank.says(&format!("dgt dec send {account} 1 --tid T --key alice.priv"));
+    assert_eq!(bank.says(&by_key), "");
+    assert_eq!(bank.balance("bob"), "2");
 }
 
 mod long {

@@ -106,7 +106,7 @@ impl BackOffice {
                 user.ok(&format!("dgt keygen {key} --key-dir ."));
                 let public = user.read(&format!("{key}.pub"));
                 site.alpha.user().ok(&format!(
-                    "dgt dec payout sale {FUNDS} --to {public} --tid {key} --key alpha/admin.priv"
+                    "dgt dec payout sale {FUNDS} --to $(dgt dec account id {public}) --tid {key} --key alpha/admin.priv"
                 ));
             }
             let log = format!("{}.log", keys.replace(' ', "-"));

@@ -103,7 +103,13 @@ signers = { needed = 1, members = ["id.pub"] }
         }
         for company in holders {
             let teller = company.user().read(".dgt/keys/default.pub");
-            by(&site.alpha, &format!("dgt dec payout sale 10000 --to {teller} --tid {}", company.name()));
+            by(
+                &site.alpha,
+                &format!(
+                    "dgt dec payout sale 10000 --to $(dgt dec account id {teller}) --tid {}",
+                    company.name()
+                ),
+            );
         }
         by(&site.alpha, "dgt container create tills 'id LONG PRIMARY KEY' --writer 'member:*:teller'");
         by(&site.alpha, "dgt container alter deals --writer 'member:*:teller'");
