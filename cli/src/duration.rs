@@ -38,8 +38,8 @@ pub(crate) fn format(duration: Duration) -> String {
 }
 
 fn span(text: &str) -> Result<Span, DurationError> {
-    // The library would take a time of day, such as 12:30:00, for a duration.
-    if text.contains(':') {
+    // The library would take a time of day, such as 12:30:00, for a duration, and 8,760h for 8.76 hours.
+    if text.contains([':', ',']) {
         return Err(DurationError::Invalid);
     }
     // `M` means months, as in ISO 8601 and systemd.
@@ -80,7 +80,7 @@ mod tests {
         for text in ["6m", "6 m", "1y6m"] {
             assert_eq!(parse(text), Err(DurationError::Ambiguous), "{text}");
         }
-        for text in ["", "17", "-1d", "1h ago", "12:30:00", "2030-01-31", "99999y"] {
+        for text in ["", "17", "-1d", "1h ago", "12:30:00", "8,760h", "2030-01-31", "99999y"] {
             assert_eq!(parse(text), Err(DurationError::Invalid), "{text}");
         }
         assert_eq!(parse_short("6m"), Ok(Duration::from_secs(360)));
