@@ -210,7 +210,7 @@ impl<'a> CsvTable<'a> {
         let (mut extras, mut joins) = (ExtraWatch::default(), JoinWatch::default());
         let mut units = vec![UnitWatch::default(); columns.len()];
         let mut zeros = vec![CellTally::default(); columns.len()];
-        let (mut multiline, mut gap) = (None, None);
+        let (mut multiline, mut gap, mut escaped) = (None, None, None);
         let known_extras = file.extras.clone();
         let mut next_line = self.layout.header.record.as_ref().map_or(1, |header| header.line + 1);
         for record in self.layout.records(file)? {
@@ -241,6 +241,9 @@ impl<'a> CsvTable<'a> {
                     }
                 }
             }
+            if escaped.is_none() && self.has_escaped_text(&record) {
+                escaped = Some(record.line);
+            }
             ignored.add(&self.layout, &record, self.options);
             if known_extras.is_none() {
                 extras.add(&self.layout, &record, numbers);
@@ -261,11 +264,24 @@ impl<'a> CsvTable<'a> {
             reader.notation = clues.conclude(&column.name, &all, &mut self.notes)?;
         }
         self.notes.extend(multiline.map(|line| format!("a quoted cell in line {line} spans several lines")));
+        if let Some(line) = escaped {
+            self.notes.push(format!(
+                "an apostrophe before =, +, - or @, as in line {line}, is taken for the escape of a formula and removed; \
+                 to keep it, add --formulas keep"
+            ));
+        }
         // Only here could an empty line have been meant as a row of NULL.
         let gap = gap.filter(|_| self.numbered.is_some() && self.layout.uses.len() == 1);
         self.notes.extend(gap.map(|line| format!("empty lines, such as line {line}, do not become rows")));
         self.notes.extend(self.extras.notes());
         Ok(())
+    }
+
+    fn has_escaped_text(&self, record: &CsvRecord) -> bool {
+        self.has_escapes
+            && self
+                .cells(record)
+                .any(|(at, _, text)| self.kind(at) == ColumnType::String && unescape_formulas(text).is_some())
     }
 
     /// Says which lines and columns are left out. Fails if one of the lines could be a row.

@@ -49,7 +49,9 @@ fn csv_has_no_formula_and_an_import_restores_the_text() {
     let exact = "id,note\n1,=1+1\n2,'=1+1\n3,x;@A1\n4,+49 30 123-456\n5,-12.50\n";
     let escaped = "id,note\n1,'=1+1\n2,''=1+1\n3,x;'@A1\n4,+49 30 123-456\n5,-12.50\n";
     user.save("exact.csv", exact);
-    user.ok("dgt container import t exact.csv --formulas keep");
+    assert!(!user.ok("dgt container import t exact.csv --formulas keep 2>&1").contains("apostrophe"));
+    let noted = user.ok("dgt container export t | dgt container import t - 2>&1");
+    assert_eq!(noted.matches("as in line 2, is taken for the escape of a formula").count(), 1, "{noted}");
     for read in
         ["container export t", "container rows t -F csv", "query -F csv 'SELECT * FROM t ORDER BY id'"]
     {
