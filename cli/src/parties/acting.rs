@@ -34,7 +34,7 @@ pub(crate) fn receiving_role(node: &Connection, text: &str) -> Result<Option<Pub
     let (Some(key), Some(group)) = (role_named(node, text)?, names::group(node, text)?) else {
         return Ok(None);
     };
-    if !names::has_users(node, &group)? {
+    if names::lacks_users(node, &group, u64::MAX)? {
         let message = format!(
             "{text} has no user, so nothing was sent. `dgt member users` lists the roles; to create a role, enrol a \
              user with that role first"

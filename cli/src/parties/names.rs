@@ -220,23 +220,20 @@ pub(crate) fn new_group(node: &Connection, text: &str) -> Result<Option<Group>> 
     let Some(group) = group(node, text)? else { return Ok(None) };
     group.member.iter().try_for_each(|key| voting_member(node, &key.to_string()).map(drop))?;
     tell_meaning(text, &group);
-    if !has_users(node, &group)? {
+    if lacks_users(node, &group, users::COUNTED)? {
         tell(format_args!("note: {text} has no user yet; `dgt member users` lists the roles"));
     }
     Ok(Some(group))
 }
 
-/// A group without a role always has its admin key.
-pub(crate) fn has_users(node: &Connection, group: &Group) -> Result<bool> {
-    let Some(role) = &group.role else { return Ok(true) };
+/// Whether a search of up to `limit` users proves that the group has none. One without a role always has its admin key.
+pub(crate) fn lacks_users(node: &Connection, group: &Group, limit: u64) -> Result<bool> {
+    let Some(role) = &group.role else { return Ok(false) };
     let mut has_any = false;
-    let end = users::scan_until(node, users::COUNTED, |it| {
+    let end = users::scan_until(node, limit, |it| {
         has_any |= !it.removed && it.roles.contains(role) && group.member.is_none_or(|key| key == it.member);
     })?;
-    if !has_any {
-        end.whole("users")?;
-    }
-    Ok(has_any)
+    Ok(!has_any && end.is_whole())
 }
 
 /// A name that its member has not recorded, such as after a change of its key, may be another member's.

@@ -16,7 +16,7 @@ use txfamilies::dec::{AccountId, Coin, DecRecord, Payer, RecordName, Signers};
 use super::names::{self, Names};
 use super::record_lists::accounts_of_owners;
 use super::users;
-use crate::ask::{confirm_or_refuse, refuse_incomplete};
+use crate::ask::confirm_or_refuse;
 use crate::connection::client::Connection;
 
 /// How many payers or users a message names. Anybody can open accounts that have a member's roles as owners.
@@ -30,9 +30,13 @@ pub(crate) struct SoleApproval {
     pub(crate) is_allowed: bool,
 }
 
-/// For each such user's key, the payers whose orders it can approve alone.
 #[derive(Default)]
-pub(crate) struct SoleControl(BTreeMap<PublicKey, Vec<Payer>>);
+pub(crate) struct SoleControl {
+    /// For each such user's key, the payers whose orders it can approve alone.
+    found: BTreeMap<PublicKey, Vec<Payer>>,
+    /// Why payers may be missing.
+    pub(crate) gap: Option<String>,
+}
 
 /// A payer that needs several approvals.
 struct SharedPayer {
@@ -49,7 +53,7 @@ impl SoleControl {
         // A key is only one owner by itself, so it needs a role to be two.
         let users = Vec::from_iter(users.into_iter().filter(|user| !user.removed && !user.roles.is_empty()));
         let roles = BTreeSet::from_iter(users.iter().flat_map(|user| role_accounts(user)));
-        let shared = shared_payers(node, &roles)?;
+        let (shared, gap) = shared_payers(node, &roles)?;
         let mut found = BTreeMap::new();
         for user in users {
             let own = accounts_of(user);
@@ -60,16 +64,18 @@ impl SoleControl {
                 found.insert(user.key, payers);
             }
         }
-        Ok(Self(found))
+        let gap =
+            gap.map(|gap| format!("cannot check whether one key can act as both maker and checker: {gap}"));
+        Ok(Self { found, gap })
     }
 
     pub(crate) fn payers(&self, key: &PublicKey) -> &[Payer] {
-        self.0.get(key).map_or(&[], Vec::as_slice)
+        self.found.get(key).map_or(&[], Vec::as_slice)
     }
 
     /// The end of a sentence about the key, unless it controls nothing.
     pub(crate) fn in_words(&self, node: &Connection, key: &PublicKey) -> Option<String> {
-        let payers = self.0.get(key)?;
+        let payers = self.found.get(key)?;
         Some(format!("can give all the approvals that are needed to pay from {}", named(node, payers)))
     }
 }
@@ -121,7 +127,7 @@ fn controlling_keys(node: &Connection, signers: &Signers) -> Result<Vec<PublicKe
     }
     let (members, now_ms) = (users::members(node)?, node.now_ms()?);
     let (owners, mut keys) = (BTreeSet::from_iter(signers.members.iter().copied()), Vec::new());
-    users::scan(node, users::COUNTED, |user| {
+    users::scan(node, |user| {
         let is_active = members.lapse(&user, now_ms).is_none();
         if is_active && owners.intersection(&accounts_of(&user)).count() >= signers.needed {
             keys.push(user.key);
@@ -148,19 +154,18 @@ fn role_accounts(user: &UserRecord) -> impl Iterator<Item = AccountId> {
     user.roles.iter().map(|role| AccountId::of_key(&role_key(&user.member, role)))
 }
 
-/// The payers that need several approvals, among them at least all that one of the `roles` owns.
-fn shared_payers(node: &Connection, roles: &BTreeSet<AccountId>) -> Result<Vec<SharedPayer>> {
+/// The payers that need several approvals, among them at least all that one of the `roles` owns. Also returns why the
+/// list may be incomplete.
+fn shared_payers(
+    node: &Connection,
+    roles: &BTreeSet<AccountId>,
+) -> Result<(Vec<SharedPayer>, Option<String>)> {
     if roles.is_empty() {
-        return Ok(Vec::new());
+        return Ok((Vec::new(), None));
     }
-    let Some(coin) = node.state(&RecordName::Coin.address())? else { return Ok(Vec::new()) };
+    let Some(coin) = node.state(&RecordName::Coin.address())? else { return Ok((Vec::new(), None)) };
     let coin: Coin = DecRecord::decode_as(&coin)?;
     let (accounts, gap) = accounts_of_owners(node, roles)?;
-    if let Some(gap) = gap {
-        refuse_incomplete(format_args!(
-            "cannot check whether one key can act as both maker and checker: {gap}"
-        ))?;
-    }
     let charter = &coin.charter;
     let mut shared = vec![
         SharedPayer::new(Payer::Pools, charter.issuers.needed, &charter.issuers.members),
@@ -172,7 +177,7 @@ fn shared_payers(node: &Connection, roles: &BTreeSet<AccountId>) -> Result<Vec<S
         shared.push(SharedPayer::new(account.id.into(), owners.needed, owners.terms.keys()));
     }
     shared.retain(|payer| payer.needed > 1);
-    Ok(shared)
+    Ok((shared, gap))
 }
 
 impl SharedPayer {

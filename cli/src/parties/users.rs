@@ -25,18 +25,12 @@ pub(crate) fn record(node: &Connection, key: &PublicKey) -> Result<Option<UserRe
     node.state(&user::address(key))?.map(|value| decode(&value)).transpose()
 }
 
-/// Passes up to `limit` records to `take`, as of one block. Returns how many there were. More are an error.
-pub(crate) fn scan(node: &Connection, limit: u64, mut take: impl FnMut(UserRecord)) -> Result<u64> {
-    let mut count = 0;
-    let end = scan_until(node, limit, |record| {
-        count += 1;
-        take(record);
-    })?;
-    end.whole("users")?;
-    Ok(count)
+/// Passes all records to `take`, as of one block.
+pub(crate) fn scan(node: &Connection, take: impl FnMut(UserRecord)) -> Result<()> {
+    scan_until(node, u64::MAX, take)?.whole("users")
 }
 
-/// Like [`scan`], for a caller that itself reports a list that was cut short.
+/// Like [`scan`], but stops after `limit` records. The caller reports a list that was cut short.
 pub(crate) fn scan_until(node: &Connection, limit: u64, mut take: impl FnMut(UserRecord)) -> Result<End> {
     read_values(node, user::NAMESPACE, &Window::first(limit), |values| {
         values.iter().try_for_each(|value| decode(&value.data.0).map(&mut take))
@@ -46,7 +40,7 @@ pub(crate) fn scan_until(node: &Connection, limit: u64, mut take: impl FnMut(Use
 /// All records that one admin key has made, also of removed users.
 pub(crate) fn of_member(node: &Connection, member: &PublicKey) -> Result<Vec<UserRecord>> {
     let mut records = Vec::new();
-    scan(node, u64::MAX, |record| records.extend(Some(record).filter(|it| it.member == *member)))?;
+    scan(node, |record| records.extend(Some(record).filter(|it| it.member == *member)))?;
     Ok(records)
 }
 

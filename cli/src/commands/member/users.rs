@@ -51,7 +51,7 @@ impl ListUsers {
             refuse_incomplete("the node is not ready, so it may not know the newest changes")?;
         }
         let mut records = Vec::new();
-        users::scan(node, u64::MAX, |record| records.extend(Some(record).filter(is_wanted)))?;
+        users::scan(node, |record| records.extend(Some(record).filter(is_wanted)))?;
         let (members, now_ms) = (users::members(node)?, node.now_ms()?);
         let voting = BTreeSet::from_iter(records.iter().map(|it| it.member))
             .into_iter()
@@ -63,6 +63,7 @@ impl ListUsers {
         };
         let active = records.iter().filter(|record| members.lapse(record, now_ms).is_none());
         let control = SoleControl::find(node, active)?;
+        control.gap.iter().try_for_each(refuse_incomplete)?;
         let columns = match format {
             Format::Json | Format::Yaml => COLUMNS,
             Format::Default | Format::Csv => &COLUMNS[..PLAIN_COLUMNS],
