@@ -128,9 +128,12 @@ impl Mirrored {
         feed
     }
 
-    /// Runs the feed until it has caught up with the node, and returns its output. Tables may refuse rows.
+    /// Runs the feed until it has caught up with the node, and returns its output. Tables and the outbox may have
+    /// refused rows.
     pub fn sync(&self) -> String {
-        let output = run(self.publishing_feed().args(["--once", "--strict=false"])).ok();
+        let ran = run(self.publishing_feed().args(["--once", "--strict=false"]));
+        let has_refused_rows = ran.stderr.contains("ledger.outbox contains refused rows");
+        let output = if has_refused_rows { ran.stdout } else { ran.ok() };
         assert_eq!(self.sql("SELECT block FROM ledger.cursor; TABLE ledger.backlog"), self.client.head().id);
         output
     }

@@ -22,6 +22,7 @@ use crate::output::printable;
 use dgt::home::signing_key::SigningKey;
 use dgt::runs::Cursor;
 
+const REFUSED_ROWS: &str = "ledger.outbox contains refused rows: review them, then delete them";
 const RECONNECT: Duration = Duration::from_millis(500);
 /// How often the feed polls for work, in case a connection pooler drops notifications. The connection's watchdog
 /// relies on this traffic.
@@ -166,6 +167,8 @@ impl<'a, 'out> Following<'a, 'out> {
         self.report.inspected(found, true);
         let height = self.mirror.cursor().height;
         self.report.progress(height, height, true)?;
+        // These rows are lost writes, which --strict=false must not hide from the feed that publishes them.
+        ensure!(!has_unpublished || self.plan.key.is_none(), REFUSED_ROWS);
         if !self.has_current_source {
             refuse_incomplete(format_args!(
                 "there may be blocks after {height} that the mirror lacks, because no source can confirm that it has \
@@ -178,7 +181,7 @@ impl<'a, 'out> Following<'a, 'out> {
             )?;
         }
         if has_unpublished {
-            refuse_incomplete("ledger.outbox contains refused rows: review them, then delete them")?;
+            refuse_incomplete(REFUSED_ROWS)?;
         }
         Ok(())
     }

@@ -201,7 +201,7 @@ mod long {
             &site.sql("SELECT refusal FROM ledger.outbox WHERE fields[1] = '50' AND height IS NULL"),
             reason,
         );
-        let again = publish().failed(1);
+        let again = run(site.publishing_feed().args(["--once", "--strict=false"])).failed(1);
         assert!(
             again.contains("ledger.outbox contains refused rows") && !again.contains("warning"),
             "{again}"
