@@ -10,7 +10,7 @@ use crate::scalars::{Base64, U64};
 pub struct Snapshot {
     /// The height in `header`, which the requests for state chunks name.
     pub block_num: U64,
-    /// The block's own finalization. There is none if the network was last rolled back to this block.
+    /// The block's own finalization. It may be absent only if the network was last rolled back to this block.
     pub certificate: Option<Base64>,
     pub header: Base64,
     /// The state manifest, which lists the state chunks.

@@ -144,13 +144,14 @@ impl Builder {
                 self.shared.wait();
                 continue;
             };
-            if self.origin == Some(Rollback { height, block: header.id() }) {
-                return Ok((header, None));
-            }
             if let Some(own) =
                 finalization(self.ledger.consensus(), height)?.filter(|it| it.finalizes(&header))
             {
                 return Ok((header, Some(own)));
+            }
+            // This comes second, because without a certificate the receiver needs --accept-unvoted.
+            if self.origin == Some(Rollback { height, block: header.id() }) {
+                return Ok((header, None));
             }
             height += 1;
         }
