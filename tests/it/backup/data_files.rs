@@ -112,7 +112,8 @@ fn a_node_with_the_vote_key_of_a_running_node_is_refused() {
     let node = home.start();
     std::fs::create_dir_all(other.path()).unwrap();
     std::os::unix::fs::symlink(home.path().join("keys"), other.path().join("keys")).unwrap();
-    assert_says_all(&other.refusal(), &["vote.lock", &node.pid().to_string()]);
+    let refusal = Start::new(&other).arg("--new-network").refusal();
+    assert_says_all(&refusal, &["vote.lock", &node.pid().to_string()]);
     node.stop();
 }
 

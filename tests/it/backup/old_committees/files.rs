@@ -29,6 +29,7 @@ fn exports_dumps_backups_and_rebuilds_keep_all_epochs() {
     assert_eq!(home.on_folder("export blocks").ok(), exported);
 
     let digests = home.digests();
+    home.on_folder("keys export rotated.keys").ok();
     home.on_folder("backup create set").ok();
     assert_says(&std::fs::read_to_string(home.scratch("set/manifest.json")).unwrap(), "\"record_format\": 7");
     Start::new(&home).arg("--rebuild").serve().stop();

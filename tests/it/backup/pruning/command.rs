@@ -31,6 +31,7 @@ fn blocks_go_only_if_the_rules_allow_it_and_the_archive_has_them() {
     let first_file = archive(network.home(0), "old", client.url());
     let archived = client.head().height;
     network.stop(0);
+    network.home(0).on_folder("keys export rotated.keys").ok();
     network.home(0).on_folder("backup create early").ok();
     assert_says(&network.home(0).on_folder(PRUNE_ALL).ok(), "nothing to prune: all blocks are in the pair");
 

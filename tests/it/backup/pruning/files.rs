@@ -80,6 +80,7 @@ mod long {
         );
         assert!(home.file(MERKLE).exists(), "a refused rebuild must delete nothing");
 
+        home.on_folder("keys export rotated.keys").ok();
         home.on_folder("backup create full").ok();
         network.start_node(0);
         add_blocks(network.client(0), 2);

@@ -63,6 +63,7 @@ fn the_nightly_dumps_load_after_each_command_that_changes_the_files() {
         head.id
     ));
     network.stop(0);
+    user.ok("dgt keys export rotated.keys");
     let round_trip = |after: &str| {
         user.ok(&format!("{}rm -rf new; mkdir new; cp -a $DGT_HOME/dumps new", dump_loop()));
         operator(&home.beside("new")).ok(&load_loop());
