@@ -49,6 +49,11 @@ pub(super) fn confirm_or_refuse(question: &str, message: impl Display) -> Result
     if has_person() { ask_person(question) } else { Err(refusal(RefusalCode::Usage, message)) }
 }
 
+/// Prompts a person. A script has consented by giving the command.
+pub(super) fn confirm_at_terminal(question: &str) -> Result<()> {
+    if has_person() { ask_person(question) } else { Ok(()) }
+}
+
 /// Prompts a person at a terminal for a choice that has no safe default. Any input but yes or no ends the command.
 pub(super) fn choose(question: &str) -> Result<bool> {
     eprint!("{question} [y/n] ");

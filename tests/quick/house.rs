@@ -106,7 +106,8 @@ const WITHOUT_LOOPS: [&str; 9] = [
 ];
 
 /// The modules of the command line, from the bottom up. Each may use only those before it.
-const COMMAND_LINE_LAYERS: [&str; 16] = [
+const COMMAND_LINE_LAYERS: [&str; 17] = [
+    "duration",
     "output",
     "outcome",
     "ask",

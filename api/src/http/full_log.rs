@@ -3,64 +3,12 @@
 //! Health checks and the admin port never come here. Governance and stops pass, with the lookups that their commands
 //! make, because a node's disk must not keep a member from ending a fraud.
 
-use std::sync::Arc;
-
-use axum::extract::{Request, State};
-use axum::http::Uri;
-use axum::http::header::CONNECTION;
-use axum::middleware::Next;
-use axum::response::{IntoResponse as _, Response};
 use ledger_types::identity::is_governance_under;
-use ledger_types::{Batch, Protocol, identity, setting, user};
-use txfamilies::member;
+use ledger_types::{Batch, Protocol};
 
-use super::audit::{AuditCategory, AuditNote, AuditSink};
+use super::audit::{AuditCategory, AuditNote};
 use super::error::{ApiError, ApiResult, ErrorKind};
-use super::query::Query;
-use crate::route_table::audit_category;
 use crate::stops::only_stops_orders;
-
-/// How the paths begin that commands read to govern or to stop a payment.
-const LOOKUPS: [&str; 11] = [
-    "/batch_statuses",
-    "/dag",
-    "/dec/",
-    "/names",
-    "/network",
-    "/outcomes",
-    "/receipts",
-    "/signer",
-    "/state/",
-    "/status",
-    "/topology",
-];
-
-/// The parts of the state that commands list to govern. A list of any other part could be an export.
-const LISTED: [&str; 4] = [identity::NAMESPACE, member::NAMESPACE, setting::NAMESPACE, user::NAMESPACE];
-
-/// The layer of the REST interface. It must be inside the layer that observes requests.
-pub(crate) async fn guard(State(sink): State<Arc<dyn AuditSink>>, request: Request, next: Next) -> Response {
-    if sink.is_full()
-        && let Some(category) = audit_category(&request)
-        && sink.is_enabled(category)
-        && let Err(error) = screen(&AuditNote::of(request.extensions()), category, is_lookup(request.uri()))
-    {
-        // The body stays unread, so the connection cannot take another request.
-        return ([(CONNECTION, "close")], error).into_response();
-    }
-    next.run(request).await
-}
-
-fn is_lookup(uri: &Uri) -> bool {
-    let path = uri.path();
-    if path == "/state" {
-        let query = Query::of(uri);
-        let prefix = query.get("address").unwrap_or_default();
-        return LISTED.iter().any(|namespace| prefix.starts_with(namespace));
-    }
-    let is_record_of_payments = path.ends_with("/history") || path.ends_with("/statement");
-    !is_record_of_payments && LOOKUPS.iter().any(|start| path.starts_with(start))
-}
 
 /// Decides on an audited request that has found the log full. A write is left to [`check_batches`].
 pub(crate) fn screen(note: &AuditNote, category: AuditCategory, is_lookup: bool) -> ApiResult<()> {

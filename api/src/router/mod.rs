@@ -2,6 +2,7 @@
 
 mod after;
 mod answers;
+mod audit_guard;
 mod chosen_block;
 mod position;
 mod unknown_parameters;
@@ -18,8 +19,8 @@ use tower_http::compression::CompressionLayer;
 use self::chosen_block::Chooser;
 use crate::handlers::{health, json_writes, metrics, pages};
 use crate::http::audit::{self, AuditCategory, AuditSink, AuditedPort};
+use crate::http::error;
 use crate::http::limits::ApiLimits;
-use crate::http::{error, full_log};
 use crate::login::{self, Login};
 use crate::node::clients::ClientDirectory;
 use crate::reading::shared::{ApiContext, ApiState};
@@ -96,7 +97,7 @@ pub fn audited(router: Router, port: AuditedPort, sink: Arc<dyn AuditSink>) -> R
         },
     };
     let router = match port {
-        AuditedPort::Rest => router.layer(from_fn_with_state(Arc::clone(&sink), full_log::guard)),
+        AuditedPort::Rest => router.layer(from_fn_with_state(Arc::clone(&sink), audit_guard::guard)),
         AuditedPort::Admin => router,
     };
     audit::observed(router, category_of, sink)

@@ -9,8 +9,8 @@ use parking_lot::Mutex;
 
 use crate::ask::{NoDoubt, has_person, tell, warn};
 use crate::connection::client::certificate_hint;
-use crate::connection::network_pin;
 use crate::connection::url_flag::url_flag;
+use crate::connection::{freshness, network_pin};
 use crate::local::own_node::OwnNode;
 use crate::outcome::{self, Conclusion, Invocation, Outcome, RefusalCode, Report, interruption};
 use crate::output::{Stdout, log, print_document, shell_word};
@@ -98,7 +98,9 @@ fn report_once(invocation: &Invocation, result: Result<Report>, printed: &[u8]) 
 
 fn report(invocation: &Invocation, result: Result<Report>, printed: &[u8]) -> u8 {
     let batches = outcome::batch_log().batches();
-    let result = result.and_then(|report| Conclusion::unless_stale(invocation, report, &batches));
+    let may_be_behind = freshness::is_unconfirmed();
+    let result =
+        result.and_then(|report| Conclusion::unless_stale(invocation, report, &batches, may_be_behind));
     let (conclusion, error) = match result {
         Ok(report) => (Conclusion::of_success(invocation, report, batches), None),
         Err(error) => (Conclusion::of_failure(invocation, &error, batches), Some(error)),

@@ -6,7 +6,6 @@ use dgt_client::{Delivery, LoggedBatch};
 use serde_json::{Value, json};
 
 use super::{Invocation, Outcome, RefusalCode, Report};
-use crate::connection::freshness;
 
 /// All that is known when a command ends.
 pub(crate) struct Conclusion<'a> {
@@ -24,11 +23,12 @@ impl<'a> Conclusion<'a> {
         invocation: &Invocation,
         report: Report,
         batches: &[LoggedBatch],
+        may_be_behind: bool,
     ) -> Result<Report> {
         let claims_effect = invocation.is_write && invocation.has_outcome && !invocation.only_prepares;
         let has_posted = batches.iter().any(|batch| batch.delivery != Delivery::Unsent);
         let is_final = report.is_id_checked && report.outcome != Some(Outcome::AwaitingApproval);
-        if !claims_effect || has_posted || is_final || !freshness::is_unconfirmed() {
+        if !claims_effect || has_posted || is_final || !may_be_behind {
             return Ok(report);
         }
         Err(Report::of(Outcome::Unknown).failing(anyhow!(

@@ -9,7 +9,7 @@ use txfamilies::dec::{
 use super::claim;
 use super::lookup::Lookup;
 use super::wallet::Wallet;
-use crate::ask::{NoDoubt, confirm_or_refuse, has_person, tell, warn};
+use crate::ask::{NoDoubt, confirm_or_refuse, tell, warn};
 use crate::outcome::{RefusalCode, refusal};
 use crate::output::printable;
 use crate::parties::contract_keys;
@@ -22,11 +22,6 @@ const NAMED: usize = 10;
 const COINS: &str = "coins. To pay as part of a call, use `dgt contract call --pay`";
 const TOKENS: &str = "tokens, and keeps them unless its code transfers them";
 const HELD_COINS: &str = "coins. To take them back, use `dgt dec refund` once the hold has ended";
-
-/// Prompts a person. A script has consented by giving the command.
-pub(super) fn confirm_at_terminal(question: &str) -> Result<()> {
-    if has_person() { confirm_or_refuse(question, "cancelled") } else { Ok(()) }
-}
 
 pub(super) fn check_order(wallet: &Wallet<'_>, instruction: &Instruction) -> Result<()> {
     let (node, account) = (wallet.node, wallet.account());

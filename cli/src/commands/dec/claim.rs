@@ -13,10 +13,9 @@ use ledger_types::user::Group;
 use ledger_types::{PublicKey, Rule};
 use txfamilies::dec::{AccountId, ClaimPayload, ClaimVerb, PendingClaim, SideRecord, Signers, Tally};
 
-use super::cautions::confirm_at_terminal;
 use super::lookup::Lookup;
 use super::standing::awaiting;
-use crate::ask::{NoDoubt, tell, warn};
+use crate::ask::{NoDoubt, confirm_at_terminal, tell, warn};
 use crate::connection::pages::{Window, read_values};
 use crate::connection::settings::require_rule;
 use crate::outcome::{Outcome, Report};

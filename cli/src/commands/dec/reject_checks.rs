@@ -3,11 +3,11 @@
 use anyhow::{Error, Result, bail};
 use txfamilies::dec::{Label, Payer, Transfer, TransferStatus};
 
-use super::cautions::{self, confirm_at_terminal};
+use super::cautions;
 use super::lookup::Lookup;
 use super::namesakes::{PendingNames, has_order, open_hold};
 use super::standing;
-use crate::ask::{confirm_or_refuse, tell};
+use crate::ask::{confirm_at_terminal, confirm_or_refuse, tell};
 use crate::outcome::{self, RefusalCode};
 use crate::parties::names::with_names;
 use crate::writing::signing::ProtocolTooOld;

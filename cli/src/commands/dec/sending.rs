@@ -16,6 +16,7 @@ use super::guards::check_payer;
 use super::outcome::{Request, has_price, is_payment};
 use super::standing::{self, acceptance_line, command_line};
 use super::wallet::{Given, Wallet};
+use crate::ask::confirm_at_terminal;
 use crate::outcome::{self, Outcome, RefusalCode, Report};
 use crate::reading::readable::events_of;
 use crate::writing::commit::{Sent, commit, print_if_pending};
@@ -144,7 +145,7 @@ impl Wallet<'_> {
             check_payer(self.node, &self.key, std::slice::from_ref(tid))?;
         }
         cautions::check_order(self, command)?;
-        self.question.map_or(Ok(()), cautions::confirm_at_terminal)
+        self.question.map_or(Ok(()), confirm_at_terminal)
     }
 
     /// Identifies a payment without its id. The notes of 0.6.0 are named after the same text.

@@ -11,7 +11,7 @@ use super::left_out;
 use super::progress::Progress;
 use super::reused_ids::LASTING;
 use super::review::{Review, faults_in};
-use crate::commands::dec::cautions::confirm_at_terminal;
+use crate::ask::confirm_at_terminal;
 use crate::commands::dec::claim;
 use crate::commands::dec::standing::{awaiting, command_line};
 use crate::commands::dec::wallet::Wallet;
