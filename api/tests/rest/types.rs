@@ -138,7 +138,8 @@ async fn a_query_has_every_described_parameter() {
         to: text(),
         wait: Some(1),
     };
-    // The client adds these two by itself.
-    let described = Vec::from_iter(described.into_iter().filter(|name| !["fresh", "seen"].contains(name)));
+    // The client adds these by itself.
+    let added = ["fresh", "seen", "stale"];
+    let described = Vec::from_iter(described.into_iter().filter(|name| !added.contains(name)));
     assert_eq!(Vec::from_iter(query.pairs().into_iter().map(|(name, _)| name)), described);
 }

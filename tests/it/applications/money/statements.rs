@@ -109,9 +109,9 @@ fn every_route_that_reads_state_answers_for_the_chosen_block_or_refuses() {
     let (description, mut checked) = (node.get("/openapi.json"), 0);
     for (path, methods) in description["paths"].as_object().unwrap() {
         for (method, route) in methods.as_object().unwrap() {
-            let takes_head =
-                route["parameters"].as_array().into_iter().flatten().any(|it| it["name"] == "head");
-            if !takes_head {
+            let parameters = route["parameters"].as_array().map_or(&[][..], Vec::as_slice);
+            let takes = |name: &str| parameters.iter().any(|parameter| parameter["name"] == name);
+            if !takes("head") {
                 assert!(STATELESS.split_whitespace().any(|it| it == path), "{method} {path} ignores head");
                 continue;
             }
@@ -136,7 +136,8 @@ fn every_route_that_reads_state_answers_for_the_chosen_block_or_refuses() {
                 let request = if needs_id { request.query("id", "a") } else { request };
                 let needs_signer = path == "/idempotency_key";
                 let request = if needs_signer { request.query("signer", "1".repeat(64)) } else { request };
-                let answer = client.send(&request.query("key", 1).query("head", head)).unwrap();
+                let request = if takes("key") { request.query("key", 1) } else { request };
+                let answer = client.send(&request.query("head", head)).unwrap();
                 let answer = String::from_utf8_lossy(&answer.body);
                 let is_right = match serde_json::from_str::<Value>(&answer) {
                     Ok(answer) => answer["head"] == chosen.id || answer["error"]["code"] == 163,

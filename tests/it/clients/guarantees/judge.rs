@@ -36,7 +36,7 @@ use self::rows::{History, over_rest, verdict};
 use self::surroundings::{Entrance, Party, Surroundings};
 use self::unsure::{Scripts, set_clock_ahead};
 use super::customer::Customer;
-use super::drivers::{self, CLIENTS, Kind, LIBRARIES, Options};
+use super::drivers::{self, CLIENTS, Driver, Kind, LIBRARIES, Options};
 
 const NODES: usize = 4;
 /// Longer than any fault.
@@ -244,6 +244,12 @@ fn judge(clocks: Clocks) {
         drivers::start(Kind::Rust, &user, &Options { urls: url(0).into(), ..Options::default() });
     history.change(&mut writer, keys, (0, Value::Null)).unwrap();
     assert_eq!(history.read(&mut at_cut_off, keys, true), None, "C3");
-    history.read(&mut at_cut_off, keys, false).unwrap();
-    assert_eq!(verdict(&history.calls()), "Illegal", "a plain read at a node that is cut off");
+    // The node may have noticed the cut by now, and then refuses a strict client.
+    let mut lenient: Driver = Box::new(move |order| {
+        let mut order = order.clone();
+        order["lenient"] = json!(true);
+        at_cut_off(&order)
+    });
+    history.read(&mut lenient, keys, false).unwrap();
+    assert_eq!(verdict(&history.calls()), "Illegal", "a lenient read at a node that is cut off");
 }

@@ -97,6 +97,7 @@ impl Performer {
 
     fn perform(&self, client: &Client, order: &Value) -> Result<Value, Error> {
         let reader = if order["fresh"] == true { client.fresh() } else { client.clone() };
+        let reader = if order["lenient"] == true { reader.lenient() } else { reader };
         let reader = if order["no_retry"] == true { reader.retrying_for(Duration::ZERO) } else { reader };
         let (table, id) = (order["table"].as_str().unwrap_or("plain"), order["key"].as_i64().unwrap_or(0));
         let number = |name: &str| order[name].as_u64().unwrap();
