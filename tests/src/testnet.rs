@@ -238,7 +238,11 @@ impl Testnet {
     pub fn stop_all(&mut self) {
         let running: Vec<Node> = self.seats.iter_mut().filter_map(|seat| seat.node.take()).collect();
         running.iter().for_each(|node| node.signal(Signal::TERM));
-        running.into_iter().for_each(|node| drop(node.stop()));
+        // A second signal could fail, because a wrapper such as `faketime` reaps its node at once.
+        for node in running {
+            let ended = node.await_end();
+            assert_eq!(ended.code, Some(0), "{ended:?}");
+        }
     }
 
     /// Kills all running nodes with `kill -9`.
