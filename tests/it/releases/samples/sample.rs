@@ -86,7 +86,9 @@ impl Sample {
     }
 
     pub(super) fn restore(&self, set: &str) {
-        self.home.dgt(["backup", "verify", set]).ok();
+        // The first releases did not back up the configuration.
+        let is_complete = self.user.file(set).join("configuration.sealed").exists();
+        self.user.ok(&format!("dgt backup verify {set} --strict={is_complete}"));
         // Some tests restore without the keys, and so without the configuration.
         self.home.on_folder(&format!("backup restore {set} --strict=false")).ok();
     }

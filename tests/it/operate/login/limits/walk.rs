@@ -348,7 +348,7 @@ fn without_a_login_a_limit_still_protects_private_values() {
     user.refused("dgt private status deals", "needs the right without a limit");
     // This function takes a row's commitment, which is public, but looks for it only in the query's private containers.
     let forged = "SELECT _private_value(0, 0, wages.commitment, wages.id) AS pay FROM wages, deals";
-    let ran = user.run(&format!("dgt query --private '{forged}'"));
+    let ran = user.run(&format!("dgt query --private --strict=false '{forged}'"));
     assert!(ran.stdout.contains("pay") && !is_marked(format!("{ran:?}").as_bytes()), "{ran:?}");
     user.refused(
         "dgt container rows wages --private",
