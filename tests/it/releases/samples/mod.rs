@@ -272,7 +272,8 @@ fn a_replica_follows_a_released_archive() {
         let Release { early, last, .. } = sample.release;
         sample.take(early, "etc");
         let replica = sample.follow_archive();
-        sample.assert_answers(&replica, last);
+        // A replica that follows only a folder cannot confirm that it has the newest block.
+        sample.assert_answers_for(&replica, &replica.user().with("DGT_STRICT", "false"), last);
         replica.stop();
         sample.assert_digests(last, OWN);
     }

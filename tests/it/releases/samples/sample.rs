@@ -117,8 +117,12 @@ impl Sample {
 
     /// Asks what the release was asked when its folder was `name`.
     pub(super) fn assert_answers(&self, node: &Node, name: &str) {
-        self.ask_again(node, &node.user(), name);
-        let rows = node.user().ok(r#"dgt query -F csv "$(cat expected/query.sql)""#);
+        self.assert_answers_for(node, &node.user(), name);
+    }
+
+    pub(super) fn assert_answers_for(&self, node: &Node, user: &User, name: &str) {
+        self.ask_again(node, user, name);
+        let rows = user.ok(r#"dgt query -F csv "$(cat expected/query.sql)""#);
         assert_eq!(rows, self.text(&format!("expected/{name}.query.csv")));
     }
 
