@@ -34,7 +34,15 @@ pub(crate) fn parse_short(text: &str) -> Result<Duration, DurationError> {
 }
 
 pub(crate) fn format(duration: Duration) -> String {
-    SpanPrinter::new().unsigned_duration_to_string(&duration)
+    let print = |duration| SpanPrinter::new().unsigned_duration_to_string(&duration);
+    // The library's largest unit for a duration is the hour.
+    let days = duration.as_secs() / 86_400;
+    let rest = duration - Duration::from_secs(days * 86_400);
+    match (days, rest.is_zero()) {
+        (0, _) => print(rest),
+        (_, true) => format!("{days}d"),
+        (_, false) => format!("{days}d {}", print(rest)),
+    }
 }
 
 fn span(text: &str) -> Result<Span, DurationError> {
@@ -85,5 +93,6 @@ mod tests {
         }
         assert_eq!(parse_short("6m"), Ok(Duration::from_secs(360)));
         assert_eq!(format(Duration::from_secs(7_195)), "1h 59m 55s");
+        assert_eq!([71, 72].map(|hours| format(Duration::from_hours(hours))), ["2d 23h", "3d"]);
     }
 }

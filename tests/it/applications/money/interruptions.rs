@@ -102,7 +102,7 @@ fn a_node_cannot_postdate_a_command_unnoticed() {
     let hold = "dgt dec hold order bob.pub 2 --until 1h --tid H --key alice.priv";
     let error = bank.0.user().run(&format!("{hold} --url {}", postdating(&bank))).failed(2);
     assert!(error.contains("set DGT_TRUST_CHAIN_TIME=1"), "{error}");
-    assert_eq!(error.matches("signing with the node's time, which is 7").count(), 1, "{error}");
+    assert_eq!(error.matches("signing with the node's time, which is 2d 23h").count(), 1, "{error}");
     let declined = bank.0.user().at_terminal(&format!("{SEND} --url {}", postdating(&bank)), "n\n");
     assert!(declined.code == Some(1) && declined.stdout.contains("cancelled"), "{declined:?}");
     assert_eq!(bank.balance("alice"), "1000");
