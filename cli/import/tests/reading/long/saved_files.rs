@@ -68,7 +68,7 @@ fn a_payroll_and_a_table_are_read_in_each_format() {
     let folder = tempfile::tempdir().unwrap();
     // Each filter comes with the flags for its encoding and for its total. CSV cannot declare a total.
     let mut formats = vec![("xlsx".to_owned(), "", "")];
-    for separator in [b',', b';'] {
+    for separator in *b",;" {
         for (encoding, flag) in [(UTF_8, ""), (UTF_16, ""), (WINDOWS_1252, "--encoding windows-1252 ")] {
             formats.push((csv_filter(separator, encoding), flag, " --totals skip"));
         }
