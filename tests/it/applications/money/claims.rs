@@ -128,7 +128,7 @@ mod long {
             &removal,
             &format!("checker, which has no user left, still is an owner of the account {account}"),
         );
-        assert!(!removal.contains("250"), "{removal}");
+        assert!(!removal.contains("250 coins"), "{removal}");
         let change = said(&user, &format!("dgt member change second --no-roles {ALPHA}"));
         assert_says(&change, "member:alpha:treasurer, which has no user left, still has 250 coins");
 

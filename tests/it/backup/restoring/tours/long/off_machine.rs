@@ -27,10 +27,11 @@ fn with_compose_a_node_comes_back_from_increments_on_another_machine() {
     in_site(beta, &night, &[]);
     // The backups are named by the second, and both may begin in the same one.
     in_site(beta, "mv ../backups/* ../backups/0", &[]);
+    let copies = format!("{}-backups", beta.node());
+    other.user().ok(&format!("mv {copies}/* {copies}/0"));
     write_own_value(&site);
     assert_says(&in_site(beta, &night, &[]), "later blocks are in runs");
 
-    let copies = format!("{}-backups", beta.node());
     let [first, newest] = names(&other.scratch(&copies)).try_into().unwrap();
     other.user().ok(&format!(
         "cd {copies}; dgt backup verify {newest}; [ {first}/merkle-01.lmdb.dump* -ef {newest}/merkle-01.lmdb.dump* ]"
