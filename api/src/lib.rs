@@ -45,6 +45,7 @@ pub use handlers::dec::orders::order_shape;
 pub use http::audit::{AuditCategory, AuditEvent, AuditSink, AuditedPort};
 pub use http::claimant::Claimant;
 pub use http::connection::serve;
+pub use http::hosts::restrict_hosts;
 pub use http::limits::{ApiLimits, Cors};
 pub use http::places::PortMetrics;
 pub use http::ration::Ration;

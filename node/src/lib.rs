@@ -67,6 +67,8 @@ pub mod config;
 #[doc(hidden)]
 pub mod containers;
 #[doc(hidden)]
+pub mod exposure;
+#[doc(hidden)]
 pub mod home;
 #[doc(hidden)]
 pub mod log;

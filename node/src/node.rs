@@ -94,7 +94,8 @@ impl NodeBuilder {
     /// Starts the node on threads of its own. Blocks until the ledger is recovered and the ports accept requests.
     ///
     /// # Errors
-    /// If a setting or a family is invalid, the folder or a port is in use, or the files cannot be trusted.
+    /// If a setting or a family is invalid, the folder or a port is in use, or the files cannot be trusted. Also if a
+    /// port listens beyond loopback without `api.login` or `component.exposed`.
     pub fn start(self) -> Result<Node> {
         let (report, reported) = mpsc::channel();
         let started = move |started: &Started<'_>| {

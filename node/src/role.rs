@@ -33,8 +33,8 @@ pub(crate) struct RoleContext {
     pub(crate) checkpoint: Option<Cursor>,
     /// The transaction processors on the component port. There are none while it is closed.
     pub(crate) processors: Arc<Registry>,
-    /// For sources that have a login.
-    pub(crate) credentials: Credentials,
+    /// For sources that have a login. `None` if the node must not log in, because its own `api.login` is unset.
+    pub(crate) credentials: Option<Credentials>,
 }
 
 /// Dropping a role stops its threads, and syncs all committed blocks to disk.

@@ -24,6 +24,7 @@ use crate::admin::{self, LiveBackups, OperatorFile};
 use crate::budget::Budgets;
 use crate::config::Settings;
 use crate::containers::Sweeper;
+use crate::exposure;
 use crate::fault::Fault;
 use crate::file_check::FileCheck;
 use crate::follower::Follower;
@@ -36,7 +37,7 @@ use crate::home::ports_file::PortsFile;
 use crate::home::unfinished_restore::UnfinishedRestore;
 use crate::ledger_options;
 use crate::log::{AuditFiles, AuditLog, CommandAuditor, ProcessLog};
-use crate::login::{self, Clients, credentials};
+use crate::login::{self, Clients, sources};
 use crate::private::{self, Holder, PrivateService};
 use crate::processors::WithProcessors;
 use crate::pruning::delete_old_finalizations;
@@ -194,7 +195,10 @@ impl OpenNode {
             tracing::warn!("{} belongs to another user: {}", path.display(), ownership.fix());
         }
         private::check_settings(&settings.own)?;
-        LastSettings::check_login(&home, &settings.own)?;
+        // A restart after a full disk has the same settings, and must not fail for a token that has appeared since.
+        if kept.is_none() {
+            exposure::check(&home, &settings.own)?;
+        }
         // `Identity::read` writes nothing, so a refused start leaves no new files behind.
         let identity = Identity::read(&home, &settings.own, settings.network.as_deref(), settings.operator)?;
         UnfinishedRestore::check_start(&home, settings.operator)?;
@@ -205,11 +209,7 @@ impl OpenNode {
             tracing::warn!("{trouble}");
         }
         let tls = PortsTls::load(&settings.own)?;
-        let exposures = [
-            login::exposure(&home, &settings.own)?,
-            admin::exposure(&home, &settings.own)?,
-            settings.own.component_exposure(),
-        ];
+        let exposures = [login::exposure(&home, &settings.own)?, admin::exposure(&home, &settings.own)?];
         for warning in exposures.into_iter().flatten() {
             tracing::warn!("{warning}");
         }
@@ -227,6 +227,7 @@ impl OpenNode {
         };
         identity.settle(&home)?;
         LastSettings::record(&home, &settings.own)?;
+        sources::forget_login(&home);
         let clients = Clients::open(&home, &settings.own, listener.local_addr()?)?;
         let ports = Arc::new(tls.publish(&home, listener.local_addr()?, admin.local_addr()?));
         let beginning = identity.beginning();
@@ -296,7 +297,7 @@ impl OpenNode {
                 .transpose()?
                 .flatten(),
             processors: Arc::default(),
-            credentials: credentials::of_node(&self.home),
+            credentials: sources::credentials(&self.home, &self.settings),
         };
         let processors = context.processors.clone();
         let bookkeeper = Bookkeeper::start(usage.clone(), ledger.clone())?;
@@ -511,12 +512,16 @@ impl RunningNode {
                 service.state.metrics.clone(),
             )),
         };
+        let mut rest = api::router(service.state.clone(), limits.clone(), service.clients);
+        if let Some(names) = exposure::accepted_hosts(&service.settings) {
+            rest = api::restrict_hosts(rest, names);
+        }
         let servers = Servers {
             audit,
             metrics: service.state.metrics.clone(),
             admin: (service.admin, api::admin_router(service.state.clone(), services)),
-            component: service.component.map(|port| (port, service.state.clone(), service.processors)),
-            api: (service.listener, api::router(service.state, limits.clone(), service.clients)),
+            component: service.component.map(|port| (port, service.state, service.processors)),
+            api: (service.listener, rest),
             tls: service.tls,
         };
         let mut kept = None;

@@ -11,6 +11,7 @@ pub(crate) mod envelope;
 pub(crate) mod error;
 pub(crate) mod full_log;
 pub(crate) mod guarded;
+pub(crate) mod hosts;
 pub(crate) mod json;
 pub(crate) mod limits;
 pub(crate) mod link;

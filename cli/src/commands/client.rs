@@ -14,7 +14,6 @@ use txfamilies::container::{DefinitionSlot, Identifier};
 use crate::ask::{NoDoubt, tell, warn};
 use crate::connection::client::Connection;
 use crate::local::local_node::{Port, existing_home};
-use crate::local::node_flags::settings_of;
 use crate::output::{Cell, Column, Format, List, ListStyle, Row};
 use crate::parties::expiry::{expiry, token_expiry};
 use dgt::clock::wall_ms;
@@ -91,14 +90,7 @@ impl Clients {
         let home = existing_home(&node.home)?;
         let file = ClientFile::of(&home);
         match self {
-            Self::Add { client, .. } => {
-                let (is_limited, is_private) = (!client.containers.is_empty(), client.private);
-                client.add(&home, &file, out)?;
-                // Private values need a token even without the login.
-                if is_limited || !is_private {
-                    warn_if_open(&home, is_limited);
-                }
-            }
+            Self::Add { client, .. } => client.add(&home, &file, out)?,
             Self::List { style, .. } => list(&file.read()?.unwrap_or_default(), style.format, out)?,
             Self::Remove { name, .. } => {
                 file.revoke(&name)?;
@@ -199,24 +191,5 @@ fn list(clients: &[ListedClient], format: Format, out: &mut dyn Write) -> Result
 fn audit(home: &Home, command: &str, detail: String) {
     if let Err(error) = CommandRecord::leave(&home.keys(), command, detail) {
         warn(NoDoubt::TooLate, format_args!("the audit log will not record this command: {error:#}"));
-    }
-}
-
-fn warn_if_open(home: &Home, is_limited: bool) {
-    if let Ok(settings) = settings_of(home)
-        && !settings.login
-    {
-        let but = if settings.private_member.is_some() { "except for private values, " } else { "" };
-        let consequence = if is_limited {
-            ". Until then, the limit does not keep this client from reading the whole ledger"
-        } else {
-            ""
-        };
-        warn(
-            NoDoubt::Certain,
-            format_args!(
-                "{but}the REST interface needs no token, unless the node is started with api.login = true{consequence}"
-            ),
-        );
     }
 }

@@ -11,8 +11,8 @@ use crate::local::node_flags::{NodeFlags, environment};
 use crate::output::{Cell, Column, List, ListStyle};
 use dgt::backup::configuration::{self, MAX_BYTES};
 use dgt::config::{KEYS, Settings, check_variables};
+use dgt::exposure;
 use dgt::home::Home;
-use dgt::home::last_settings::LastSettings;
 use dgt::home::network_file::read_network;
 use dgt::home::peers;
 use dgt::home::vote_keys::VoteKeys;
@@ -77,10 +77,10 @@ impl Config {
                 let (home, settings) = (Home::new(&node.folder.home)?, node.resolve()?.settings);
                 check_peers(&home, &settings)?;
                 // The node's service may have flags and variables that this command does not see.
-                if let Err(refusal) = LastSettings::check_login(&home, &settings) {
+                if let Err(refusal) = exposure::check(&home, &settings) {
                     bail!(
-                        "the node would not start: {refusal}. If its service sets api.login with a flag or a \
-                         variable, add --set api.login=true to this command"
+                        "the node would not start: {refusal}. If its service has that setting as a flag or a \
+                         variable, pass the same to this command"
                     );
                 }
                 Ok(writeln!(out, "the settings are valid")?)

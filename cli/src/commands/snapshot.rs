@@ -9,15 +9,15 @@ use genesis::Genesis;
 use ledger_types::BlockId;
 
 use crate::ask::{NoDoubt, confirm_or_refuse, has_person, warn};
-use crate::connection::credentials::warn_of_lost_login;
 use crate::connection::network_pin::read_pinned_network;
 use crate::local::node_flags::settings_of;
 use crate::local::place::next_start;
 use crate::output::shell_word;
 use crate::proof::unvoted::AcceptUnvoted;
 use crate::recovery::snapshots::{KEEP_IDS, is_for_ledger, print_outcome, request, with_progress};
+use dgt::exposure;
 use dgt::home::Home;
-use dgt::home::last_settings::LastSettings;
+use dgt::login::sources::note_login;
 use dgt::runs::ChainSource;
 use dgt::snapshot::{self, Outcome, Target, finish_installed};
 
@@ -117,8 +117,11 @@ fn install(out: &mut dyn Write, sources: Vec<ChainSource>, trusted: &Trusted, re
         confirm_or_refuse(&question, "nothing was installed")?;
     }
     let request = request(sources, genesis, trusted.block)?;
-    let accept =
-        |outcome: &Outcome| trusted.unvoted.confirm(&outcome.unvoted, &request.trust.genesis.lineage);
+    let accept = |outcome: &Outcome| {
+        trusted.unvoted.confirm(&outcome.unvoted, &request.trust.genesis.lineage)?;
+        // The mark comes before the ledger, so that no crash leaves the ledger without it.
+        note_login(&home, &request.sources, &request.credentials)
+    };
     let outcome = with_progress(|report| target.install_if(&request, report, accept))?;
     writeln!(out, "{}: installed", data.display())?;
     print_outcome(out, &outcome)?;
@@ -126,11 +129,10 @@ fn install(out: &mut dyn Write, sources: Vec<ChainSource>, trusted: &Trusted, re
     if let Some(advice) = next_start(&data, &request.trust.genesis)? {
         writeln!(out, "Before you start the node: {advice}")?;
     }
-    if settings_of(&home).is_ok_and(|settings| LastSettings::is_login_undecided(&home, &settings)) {
-        warn_of_lost_login(request.sources.iter().filter_map(|source| {
-            let ChainSource::Node(url) = source else { return None };
-            Some(url)
-        }));
+    if let Ok(settings) = settings_of(&home) {
+        for refusal in exposure::refusals(&home, &settings) {
+            writeln!(out, "Before you start the node: {refusal}")?;
+        }
     }
     let folder = trusted.home.to_string_lossy();
     Ok(writeln!(

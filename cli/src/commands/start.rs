@@ -7,7 +7,7 @@ use std::time::Duration;
 use anyhow::Result;
 use clap::Args;
 
-use crate::ask::{NoDoubt, confirm_or_refuse, warn};
+use crate::ask::confirm_or_refuse;
 use crate::connection::known_networks::KnownNetworks;
 use crate::connection::url_flag::url_flag;
 use crate::local::default_key;
@@ -21,10 +21,8 @@ use dgt::config::check_variables;
 use dgt::home::Home;
 use dgt::home::identity::Beginning;
 use dgt::home::keys::KeyFiles;
-use dgt::home::last_settings::LastSettings;
 use dgt::home::names;
 use dgt::home::unused::has_ledger;
-use dgt::login::credentials::source_with_login;
 use dgt::{Node, Operator, Started, thread};
 
 /// Timeout for a graceful shutdown after a fault.
@@ -61,21 +59,6 @@ impl Start {
         let is_alone = own.peers.is_empty() && own.follow.is_empty() && own.join.is_empty();
         if is_alone && self.network.is_none() && !self.new_network {
             confirm_founding(&home)?;
-        }
-        if !own.api.ip().is_loopback() && LastSettings::is_login_unknown(&home, &own) {
-            warn(
-                NoDoubt::Certain,
-                "the node's keys were imported, api.login is not set, and no backup has shown whether the node had a \
-                 login, so anybody who reaches it can read the ledger. Set api.login to true or false",
-            );
-        } else if let Some(source) = source_with_login(&home, &own) {
-            warn(
-                NoDoubt::Certain,
-                format_args!(
-                    "this node logs in at {source}, but api.login is not set here. So anybody who reaches this node can \
-                 read the ledger, and use this node's login to post batches. Set api.login to true or false"
-                ),
-            );
         }
         let process_log = log::start(&own.log)?;
         let operator = match (self.restored, self.trust_vote_store) {

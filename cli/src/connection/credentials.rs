@@ -7,9 +7,7 @@ use std::sync::{Arc, OnceLock};
 
 use clap::ArgMatches;
 use dgt_client::Credentials;
-use dgt_client::url::without_password;
 
-use crate::ask::{NoDoubt, warn};
 use crate::local::own_node::{FolderPins, OwnNode};
 use dgt::home::Home;
 use dgt::login::credentials::{of_command, own};
@@ -29,24 +27,6 @@ pub(crate) fn note_home(matches: &ArgMatches) {
 
 pub(crate) fn all() -> Credentials {
     ALL.get().cloned().unwrap_or_else(Credentials::of_user)
-}
-
-/// For a command that has set up a node without `api.login` from these nodes. The node's own start cannot warn of that
-/// if it runs without this user's tokens, as a service does.
-pub(crate) fn warn_of_lost_login<'a>(urls: impl IntoIterator<Item = &'a String>) {
-    let credentials = all();
-    if let Some(url) =
-        urls.into_iter().find(|url| without_password(url) != **url || credentials.has_token_for(url))
-    {
-        warn(
-            NoDoubt::TooLate,
-            format_args!(
-                "this command logged in at {}, but a new node does not inherit a login. Set api.login before the node \
-                 starts, or anybody who reaches it can read the ledger; see docs/operate/login.md",
-                without_password(url)
-            ),
-        );
-    }
 }
 
 /// Only the token and the certificates of the node in this folder.

@@ -95,7 +95,8 @@ impl NodeFlags {
         self.folder.resolve_with(self.flags()?)
     }
 
-    /// If the node last ran as a replica only through a flag, repeats that flag and the addresses of its ports.
+    /// If the node last ran as a replica only through a flag, repeats that flag, the addresses of its ports, and the
+    /// settings without which those may be refused.
     pub(crate) fn repeat_replica_flags(&mut self, home: &Home) {
         let Ok(ResolvedSettings { settings, .. }) = self.resolve() else { return };
         let Some(sources) =
@@ -105,10 +106,13 @@ impl NodeFlags {
         };
         self.follow = vec![sources];
         let defaults = Settings::default();
-        let is_unset = [settings.api == defaults.api, settings.admin == defaults.admin];
-        for (name, _) in
-            ["api.address", "admin.address"].into_iter().zip(is_unset).filter(|(_, is_unset)| *is_unset)
-        {
+        let repeatable = [
+            ("api.address", settings.api == defaults.api),
+            ("admin.address", settings.admin == defaults.admin),
+            ("api.published", settings.published.is_none()),
+            ("api.login", !settings.has_login_choice()),
+        ];
+        for (name, _) in repeatable.into_iter().filter(|(_, is_unset)| *is_unset) {
             // Not as `--api`, which would also override the port that a running node has recorded. A later `--set` wins.
             self.folder
                 .set

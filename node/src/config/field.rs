@@ -1,6 +1,6 @@
 //! Parses and formats the values of settings, according to each setting's type.
 
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::ops::RangeInclusive;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -21,6 +21,8 @@ pub(crate) enum Field<'a> {
     Address(&'a mut SocketAddr),
     OptionalAddress(&'a mut Option<SocketAddr>),
     ZeroMqAddress(&'a mut Option<SocketAddr>),
+    Ip(&'a mut Option<IpAddr>),
+    Hosts(&'a mut Vec<String>),
     Endpoint(&'a mut Option<String>),
     Transport(&'a mut Transport),
     Peers(&'a mut Vec<(String, String)>),
@@ -57,6 +59,8 @@ impl Field<'_> {
             Self::OptionalAddress(address) | Self::ZeroMqAddress(address) => {
                 address.map(|address| address.to_string()).unwrap_or_default()
             }
+            Self::Ip(ip) => ip.map(|ip| ip.to_string()).unwrap_or_default(),
+            Self::Hosts(names) => names.join(","),
             Self::Endpoint(endpoint) => endpoint.as_deref().unwrap_or_default().to_owned(),
             Self::Transport(transport) => transport.to_string(),
             Self::Peers(peers) => format_peers(peers),
@@ -87,6 +91,8 @@ impl Field<'_> {
             Self::ZeroMqAddress(address) => {
                 *address = (!text.is_empty()).then(|| parse_zeromq_address(text)).transpose()?;
             }
+            Self::Ip(ip) => *ip = parse_ip(text)?,
+            Self::Hosts(names) => *names = parse_hosts(text)?,
             Self::Endpoint(endpoint) => {
                 *endpoint = (!text.is_empty()).then(|| parse_endpoint(text)).transpose()?;
             }
@@ -128,6 +134,25 @@ impl Field<'_> {
 
 fn parse_address(text: &str) -> Result<SocketAddr, String> {
     text.parse().map_err(|_| "expected IP:PORT, for example 127.0.0.1:8108".to_owned())
+}
+
+/// Accepts brackets, in which Compose writes an IPv6 address.
+fn parse_ip(text: &str) -> Result<Option<IpAddr>, &'static str> {
+    if text.is_empty() {
+        return Ok(None);
+    }
+    let ip = text.trim_matches(['[', ']']).parse().map_err(|_| "expected an IP address, such as 127.0.0.1")?;
+    Ok(Some(ip))
+}
+
+/// A name with a port, a scheme or a wildcard would never match.
+fn parse_hosts(text: &str) -> Result<Vec<String>, &'static str> {
+    let names: Vec<&str> = text.split(',').map(str::trim).filter(|name| !name.is_empty()).collect();
+    let is_valid = |byte: u8| byte.is_ascii_alphanumeric() || b"-._".contains(&byte);
+    if !names.iter().all(|name| name.bytes().all(is_valid)) {
+        return Err("expected host names without ports or wildcards, such as ledger,ledger.example");
+    }
+    Ok(names.into_iter().map(str::to_owned).collect())
 }
 
 /// Also accepts the spellings of Sawtooth's settings, except names of interfaces.

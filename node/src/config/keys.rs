@@ -80,6 +80,16 @@ pub const KEYS: &[SettingKey] = &[
         Field::Address(&mut it.api)
     }),
     SettingKey::text(
+        "api.published",
+        "In a container, the host's IP address on which the REST port is published. It then decides instead of api.address whether the port counts as a loopback port.",
+        |settings| Field::Ip(&mut settings.published),
+    ),
+    SettingKey::text(
+        "api.hosts",
+        "The host names under which a loopback port without a login or TLS accepts requests, separated by commas. IP addresses and localhost are always accepted.",
+        |settings| Field::Hosts(&mut settings.hosts),
+    ),
+    SettingKey::text(
         "api.tls_certificate",
         "The PEM file with the certificate chain for https; empty for http. Requires api.tls_key.",
         |it| Field::Path(&mut it.tls_certificate),
@@ -97,7 +107,7 @@ pub const KEYS: &[SettingKey] = &[
     }),
     SettingKey::text(
         "api.login",
-        "Whether the REST interface requires a token from `dgt client add`, or a JWT. Other machines must then use https. Once a node has run with a login, it does not start unless this is set explicitly.",
+        "Whether the REST interface requires a token from `dgt client add`, or a JWT. Other machines must then use https. A node does not start unless this is set explicitly, if its port is reachable beyond loopback, if it logs in at a source, or if it last ran with a login.",
         |it| Field::Switch(&mut it.login),
     ),
     SettingKey::text(
@@ -267,6 +277,11 @@ pub const KEYS: &[SettingKey] = &[
         "The address of the port for Sawtooth's transaction processors and ZeroMQ clients, such as \
          tcp://127.0.0.1:4004; empty to keep it closed.",
         |it| Field::ZeroMqAddress(&mut it.component),
+    ),
+    SettingKey::text(
+        "component.exposed",
+        "Whether the component port may listen beyond loopback. It has no login, so only your own programs may reach it.",
+        |settings| Field::Switch(&mut settings.is_component_exposed),
     ),
     SettingKey::text(
         "network.address",

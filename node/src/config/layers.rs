@@ -75,6 +75,19 @@ impl ResolvedSettings {
         key.value_in(&self.settings)
     }
 
+    /// The settings, with these values in place of the defaults.
+    pub(crate) fn with_fallbacks(&self, values: &BTreeMap<String, String>) -> Settings {
+        let mut settings = self.settings.clone();
+        for key in KEYS.iter().filter(|key| !self.sources.contains_key(key.name)) {
+            if let Some(text) = values.get(key.name) {
+                // Another release may have accepted a value that this one does not. The default then stays.
+                let _ = key.field(&mut settings).set(text, &key.range);
+            }
+        }
+        settings.is_login_given |= values.contains_key("api.login");
+        settings
+    }
+
     fn check(&self) -> Result<(), ConfigError> {
         let limits = &self.settings.limits;
         for (low, low_value, high, high_value) in [

@@ -1,7 +1,7 @@
 //! A node's typed settings and their defaults.
 
 use std::fmt;
-use std::net::{Ipv4Addr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
 use std::str::FromStr;
 use std::time::Duration;
@@ -24,6 +24,10 @@ const ADMIN_PORT_DISTANCE: u16 = 7;
 pub struct Settings {
     /// The address on which the REST interface listens.
     pub api: SocketAddr,
+    /// The address on which a container's host publishes the REST port.
+    pub published: Option<IpAddr>,
+    /// Further names that a loopback port without a login or TLS accepts in `Host`.
+    pub(crate) hosts: Vec<String>,
     pub tls_certificate: Option<PathBuf>,
     pub tls_key: Option<PathBuf>,
     /// Whether the REST interface needs a token.
@@ -39,6 +43,8 @@ pub struct Settings {
     pub(crate) admin_tls_key: Option<PathBuf>,
     /// The address of the component port. `None` if it is closed.
     pub component: Option<SocketAddr>,
+    /// Whether the component port may listen beyond loopback.
+    pub(crate) is_component_exposed: bool,
     /// The address on which this node listens for other validators. `None` in a single-node network.
     pub network: Option<SocketAddr>,
     pub transport: Transport,
@@ -154,6 +160,8 @@ impl Default for Settings {
         let api = SocketAddr::from((Ipv4Addr::LOCALHOST, API_PORT));
         Self {
             api,
+            published: None,
+            hosts: Vec::new(),
             tls_certificate: None,
             tls_key: None,
             login: false,
@@ -165,6 +173,7 @@ impl Default for Settings {
             admin_tls_certificate: None,
             admin_tls_key: None,
             component: None,
+            is_component_exposed: false,
             network: None,
             transport: Transport::Tcp,
             backlog: Duration::from_millis(ledger::outbox::BACKLOG_MS),
@@ -198,13 +207,9 @@ impl Settings {
         })
     }
 
-    /// A warning if other machines may reach the component port.
-    pub fn component_exposure(&self) -> Option<String> {
-        let address = self.component.filter(|address| !address.ip().to_canonical().is_loopback())?;
-        Some(format!(
-            "component.address is {address}: the port has no login, so anyone who reaches it can read the ledger and \
-             act as a transaction processor"
-        ))
+    /// Whether the operator has set `api.login`, to either value.
+    pub fn has_login_choice(&self) -> bool {
+        self.login || self.is_login_given
     }
 
     pub fn check_bytes(&self) -> u64 {

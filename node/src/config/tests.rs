@@ -36,6 +36,8 @@ fn others(key: &SettingKey) -> [String; 3] {
     let texts = match key.name {
         "api.address" | "admin.address" => ["127.0.0.1:1", "0.0.0.0:2", "[::1]:3"],
         "network.address" | "component.address" => ["127.0.0.1:1", "0.0.0.0:2", "[::1]:3"],
+        "api.published" => ["127.0.0.1", "0.0.0.0", "::1"],
+        "api.hosts" => ["a", "a,b.example", "c1-1"],
         "network.peers" => {
             ["c1-2=a:1", "c1-2=10.0.0.2:8102,b1=node-3.example:8201", "Bank A=[fd00::2]:65535"]
         }
@@ -58,7 +60,7 @@ fn others(key: &SettingKey) -> [String; 3] {
         "api.dashboard" | "query.enabled" | "snapshots.serve" | "api.jwt.refuse_bound" => {
             ["false", "false", "false"]
         }
-        "containers.sweep" | "api.login" => ["true", "true", "true"],
+        "containers.sweep" | "api.login" | "component.exposed" => ["true", "true", "true"],
         "query.concurrent" | "query.answer_mib" => ["3", "4", "5"],
         "log.format" => ["json", "json", "json"],
         "network.transport" => ["quic", "quic", "quic"],

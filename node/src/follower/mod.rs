@@ -29,8 +29,9 @@ use std::time::Duration;
 use anyhow::{Context as _, Result};
 use ledger::Pool;
 
+use crate::exposure::CHOOSE_LOGIN;
 use crate::role::{RoleContext, RoleServices, RunningRole};
-use crate::runs::{ChainSource, Cursor, LinkedSource, RunReader, RunVerifier};
+use crate::runs::{ChainSource, Cursor, Fetched, LinkedSource, RunReader, RunVerifier};
 use crate::thread::{self, Joined};
 
 /// How long a long poll waits for a new block. The wait is short so that responses arrive often, because each response
@@ -63,6 +64,8 @@ impl Follower {
             credentials,
             ..
         } = context;
+        let may_log_in = credentials.is_some();
+        let credentials = credentials.unwrap_or_default();
         let (links, pool) = linked.unzip();
         let on_panic = {
             let fault = fault.clone();
@@ -100,7 +103,7 @@ impl Follower {
 
         let (sender, fetched) = sync_channel(0);
         // This thread is never joined: it may be waiting for a source, and it holds none of the ledger's files.
-        let fetch = move |(): &()| while sender.send(reader.fetch(POLL)).is_ok() {};
+        let fetch = move |(): &()| while sender.send(explain_lockout(reader.fetch(POLL), may_log_in)).is_ok() {};
         thread::spawn("fetch", (), fetch, on_panic.clone()).context("starting a thread")?;
         let thread =
             Joined::spawn("follow", on_panic, move || applier.run(&fetched)).context("starting a thread")?;
@@ -119,6 +122,20 @@ impl Follower {
         });
         Ok((Self { stopped, _thread: thread }, RoleServices { intake, status, fresh }))
     }
+}
+
+/// A token in the credentials file does not help a node that may not log in, so the error names what does.
+fn explain_lockout(mut fetched: Fetched, may_log_in: bool) -> Fetched {
+    if fetched.is_locked_out
+        && !may_log_in
+        && let Err(reason) = &mut fetched.result
+    {
+        *reason = format!(
+            "{reason}. api.login is not set on this node, so it sends no token. If the source requires one, \
+             {CHOOSE_LOGIN}, and restart this node"
+        );
+    }
+    fetched
 }
 
 impl RunningRole for Follower {

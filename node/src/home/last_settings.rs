@@ -13,7 +13,7 @@ use std::path::Path;
 use anyhow::{Context as _, Result};
 use ledger::durable::unless_missing;
 
-use crate::config::{KEYS, Settings};
+use crate::config::{KEYS, ResolvedSettings, Settings};
 use crate::home::Home;
 use crate::home::refusal::{Refusal, Subject};
 use crate::home::unfinished_restore::UnfinishedRestore;
@@ -25,7 +25,7 @@ const HEADING: &str =
 const SET_LOGIN: &str = "restore the lost settings, with api.login = true. To serve without a login, set api.login = \
                          false (docs/operate/login.md#turning-it-off)";
 
-/// The values that differ from their defaults, by name. Passwords in URLs are masked.
+/// The values that differ from their defaults, and any explicit `api.login`, by name. Passwords in URLs are masked.
 #[derive(Debug)]
 pub struct LastSettings(BTreeMap<String, String>);
 
@@ -46,7 +46,12 @@ impl LastSettings {
     fn of(settings: &Settings) -> Self {
         let defaults = Settings::default();
         let changed = KEYS.iter().filter(|key| key.value_in(settings) != key.value_in(&defaults));
-        Self(changed.map(|key| (key.name.to_owned(), key.masked(&key.value_in(settings)))).collect())
+        let mut values: BTreeMap<String, String> =
+            changed.map(|key| (key.name.to_owned(), key.masked(&key.value_in(settings)))).collect();
+        if settings.has_login_choice() {
+            values.insert("api.login".to_owned(), settings.login.to_string());
+        }
+        Self(values)
     }
 
     /// Leaves out the settings that only a later version knows.
@@ -85,6 +90,14 @@ impl LastSettings {
         Self::read(home).ok()??.0.remove(name)
     }
 
+    /// The settings, with the values of the node's last start for those that `resolved` leaves unset.
+    pub fn complete(home: &Home, resolved: &ResolvedSettings) -> Settings {
+        match Self::read(home) {
+            Ok(Some(last)) => resolved.with_fallbacks(&last.0),
+            Ok(None) | Err(_) => resolved.settings.clone(),
+        }
+    }
+
     pub(crate) fn had_login(&self) -> bool {
         self.0.get("api.login").is_some_and(|value| value == "true")
     }
@@ -97,21 +110,9 @@ impl LastSettings {
         matches!(Self::read(home), Ok(None))
     }
 
-    /// Whether the node would serve without a login although nobody has chosen that. A recorded login counts as a
-    /// choice, because a service may set it with a variable, and the node refuses to start without it.
-    pub fn is_login_undecided(home: &Home, settings: &Settings) -> bool {
-        !settings.login && !settings.is_login_given && !Self::records_login(home)
-    }
-
-    /// Whether the keys come from another folder, and neither a record nor `settings` tell if their node has a login.
-    pub fn is_login_unknown(home: &Home, settings: &Settings) -> bool {
-        let is_unset = !settings.login && !settings.is_login_given;
-        is_unset && home.has_network_marker().exists() && Self::is_missing(home)
-    }
-
     /// Refuses settings that leave out `api.login`, unless the node is known to have had no login.
     pub fn check_login(home: &Home, settings: &Settings) -> Result<(), Refusal> {
-        if settings.login || settings.is_login_given {
+        if settings.has_login_choice() {
             return Ok(());
         }
         if UnfinishedRestore::read(home) == Some(UnfinishedRestore::SetWithLogin) {

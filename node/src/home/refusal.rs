@@ -8,6 +8,7 @@ pub enum Subject {
     Folder,
     Keys,
     Network,
+    Settings,
 }
 
 #[derive(Clone, Debug, Error)]

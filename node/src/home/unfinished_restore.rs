@@ -53,7 +53,10 @@ impl UnfinishedRestore {
     }
 
     /// Refuses a start without the backup, unless the operator has chosen that.
-    pub(crate) fn check_start(home: &Home, operator: Operator) -> Result<()> {
+    ///
+    /// # Errors
+    /// The refusal, which names the steps that fix it.
+    pub fn check_start(home: &Home, operator: Operator) -> Result<()> {
         if Self::read(home).is_none() || operator == Operator::Restored {
             return Ok(());
         }

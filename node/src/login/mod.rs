@@ -9,6 +9,7 @@ mod jwt;
 mod key_source;
 mod provider_keys;
 mod providers;
+pub mod sources;
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -124,18 +125,17 @@ pub fn exposure(home: &Home, settings: &Settings) -> Result<Option<String>> {
         IdentityProviders::of(&settings.jwt)?;
     }
     let clients = ClientFile::of(home).read().ok().flatten().unwrap_or_default();
-    let problem = match (settings.login, &settings.tls_certificate) {
-        (false, _) if clients.iter().any(|client| client.containers.is_some()) => {
-            "etc/clients.toml limits clients to containers, but api.login is off, so the limits protect only private \
-             values"
+    let problem = if settings.login {
+        if settings.tls_certificate.is_some() || settings.api.ip().to_canonical().is_loopback() {
+            return Ok(None);
         }
-        (false, _) if clients.iter().any(|client| !client.private) => {
-            "etc/clients.toml lists clients, but api.login is off, so nobody needs a token"
-        }
-        _ if settings.api.ip().to_canonical().is_loopback() => return Ok(None),
-        (true, Some(_)) => return Ok(None),
-        (true, None) => "without TLS, the login refuses clients on other machines",
-        (false, _) => "api.login is off, so anyone who reaches the port can read the whole ledger",
+        "without TLS, the login refuses clients on other machines"
+    } else if clients.iter().any(|client| client.containers.is_some()) {
+        "etc/clients.toml limits clients to containers, but api.login is off, so the limits protect only private values"
+    } else if clients.iter().any(|client| !client.private) {
+        "etc/clients.toml lists clients, but api.login is off, so nobody needs a token"
+    } else {
+        return Ok(None);
     };
     Ok(Some(format!("api.address is {}: {problem}", settings.api)))
 }

@@ -23,7 +23,7 @@ use dgt::home::Home;
 use dgt::reason::reason;
 use dgt_client::api::time_ahead_ms;
 
-const FOLLOW_THE_MESSAGE: &str = "follow the advice in the message, then run `dgt doctor` again";
+pub(super) const FOLLOW_THE_MESSAGE: &str = "follow the advice in the message, then run `dgt doctor` again";
 /// An ordinary crash leaves the state at most so many blocks behind.
 const BLOCKS_AFTER_A_CRASH: u64 = 64;
 
@@ -51,7 +51,7 @@ pub(super) fn files(home: &Home, settings: &Settings, genesis: &Genesis) -> File
         // An unreadable file is among the findings already.
         if let Ok(Some(merged)) = MergedLoad::find(&home.data()) {
             let fix = "load the dumps into an empty data folder (docs/operate/lmdb-tools.md)";
-            files.findings.push(Finding::warning(merged.to_string(), fix));
+            files.findings.push(Finding::error(merged.to_string(), fix));
             files.state = LedgerState::Unusable(merged.to_string());
         }
     }

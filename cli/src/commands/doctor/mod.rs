@@ -23,6 +23,7 @@ mod report;
 mod running;
 mod set_aside;
 mod sql_shares;
+mod startup;
 
 use std::collections::BTreeMap;
 use std::io::Write;
@@ -45,24 +46,23 @@ use self::next::{Answer, LedgerState, Observer, Platform};
 use self::report::{Finding, Report};
 use crate::connection::client::Connection;
 use crate::local::local_node::Port;
-use crate::local::node_flags::{NodeFlags, environment};
+use crate::local::node_flags::NodeFlags;
 use crate::local::own_node::open_ports;
 use crate::local::ports::is_of_another_process;
 use crate::local::process::{Pid, holder};
 use crate::output::{DocumentFormat, DocumentStyle, print_document};
-use dgt::config::{Settings, unknown_variables};
+use dgt::config::Settings;
 use dgt::home::Home;
 use dgt::home::declared_start::DeclaredStart;
 use dgt::home::identity::{Beginning, Identity, Seat};
-use dgt::home::last_settings::LastSettings;
 use dgt::home::names;
 use dgt::home::network_file::read_network;
 use dgt::home::node_keys::{ed25519, unreadable};
 use dgt::home::peers;
 use dgt::home::refusal::Subject;
 use dgt::home::unexported_key;
+use dgt::home::unfinished_restore::UnfinishedRestore;
 use dgt::home::vote_keys::VoteKeys;
-use dgt::login::credentials::source_with_login;
 use dgt::reason::reason;
 use dgt::tls::{DateConcern, PortTls, PortsTls};
 
@@ -157,8 +157,8 @@ impl Doctor {
         let mut keys = folder::keys(home);
         let keys_place = home.keys().display().to_string();
         // All other checks need the settings.
-        let settings = match self.node.resolve() {
-            Ok(resolved) => resolved.settings,
+        let resolved = match self.node.resolve() {
+            Ok(resolved) => resolved,
             Err(error) => {
                 let fix = "correct this setting; `dgt config validate` checks the result";
                 report.add("keys", keys_place, keys);
@@ -166,10 +166,18 @@ impl Doctor {
                 return None;
             }
         };
+        let settings = resolved.settings.clone();
         // Run the same identity check that the next start will run.
         // A damaged declaration is reported with the files.
         let operator = DeclaredStart::read(home).map_or(Operator::Silent, DeclaredStart::operator);
         let identity = Identity::read(home, &settings, self.network.as_deref(), operator);
+        // As at a start, the identity's refusal comes first. It may be about the same restore.
+        if identity.is_ok()
+            && let Err(error) = UnfinishedRestore::check_start(home, operator)
+        {
+            let finding = Finding::error(reason(&error), files::FOLLOW_THE_MESSAGE);
+            report.add("restore", home.path().display().to_string(), vec![finding]);
+        }
         let (seat, mut network) = match identity {
             Ok(identity) if identity.beginning() == Beginning::Nothing => (identity.seat, Vec::new()),
             Ok(_) => (None, Vec::new()),
@@ -187,19 +195,10 @@ impl Doctor {
         }
         report.add("keys", keys_place, keys);
         agents::examine(report, home);
-        let mut findings = of_settings(home, &settings);
-        findings.extend(folder::readable_password(&home.settings_file()));
         let process = holder(&home.vote_lock());
-        // Not an error, and nothing for a running node: its service may have flags and variables that are unknown here.
-        if process.is_none()
-            && let Err(refusal) = LastSettings::check_login(home, &settings)
-        {
-            let what = format!(
-                "the node will not start with these settings, unless flags or environment variables add to them: {}",
-                refusal.what
-            );
-            findings.push(Finding::warning(what, refusal.fix));
-        }
+        let mut findings = startup::findings(home, &resolved, process.is_some());
+        findings.extend(of_settings(home, &settings));
+        findings.extend(folder::readable_password(&home.settings_file()));
         report.add("settings", home.settings_file().display().to_string(), findings);
         provider::examine(report, home, &settings);
 
@@ -388,35 +387,12 @@ fn outside(committee: &Topology, seat: &Seat) -> Finding {
 
 /// Finds problems in the settings that the parser does not catch.
 fn of_settings(home: &Home, settings: &Settings) -> Vec<Finding> {
-    let unknown = unknown_variables(environment()).into_iter().map(|variable| {
-        Finding::warning(
-            format!("the environment variable {variable} is not a known setting"),
-            "correct its name, or remove it",
-        )
-    });
-    let fix =
-        "use a loopback address such as 127.0.0.1:4004, or let only this member's programs reach the port";
-    let exposure = settings.component_exposure().map(|what| Finding::warning(what, fix));
-    let exposure = exposure.or_else(|| component_beside_login(settings));
     let fix = "set up both api.login and TLS, or let only this member's programs reach the port";
     let login = match dgt::login::exposure(home, settings) {
         Ok(exposure) => exposure.map(|what| Finding::warning(what, fix)),
         Err(error) => Some(Finding::error(reason(&error), "correct that file or setting")),
     };
-    let login = login.or_else(|| open_copy_of_login(home, settings));
-    unknown.chain(certificates(settings)).chain(login).chain(exposure).collect()
-}
-
-fn open_copy_of_login(home: &Home, settings: &Settings) -> Option<Finding> {
-    let source =
-        source_with_login(home, settings).filter(|_| LastSettings::is_login_undecided(home, settings))?;
-    Some(Finding::warning(
-        format!(
-            "this node logs in at {source}, but api.login is not set here, so anybody who reaches this node can read \
-             the ledger"
-        ),
-        "set api.login to true, or to false if that is intended",
-    ))
+    certificates(settings).into_iter().chain(login).chain(component_beside_login(settings)).collect()
 }
 
 /// Even on loopback, the component port gives every local program what the login is meant to guard.

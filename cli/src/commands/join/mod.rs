@@ -16,15 +16,17 @@ use self::folder::MachineKeys;
 use self::snapshot::Beginning;
 use crate::ask::confirm_or_refuse;
 use crate::connection::client::Connection;
-use crate::connection::credentials::warn_of_lost_login;
+use crate::connection::credentials;
 use crate::joining::{NewValidator, ServedNetwork};
 use crate::local::local_node::Port;
 use crate::local::node_flags::settings_of;
 use crate::membership::{cautions, check_addresses, read_changeable};
 use crate::output::printable;
+use dgt::exposure;
 use dgt::home::Home;
-use dgt::home::last_settings::LastSettings;
 use dgt::home::unused;
+use dgt::login::sources::note_login;
+use dgt::runs::ChainSource;
 
 impl Join {
     /// Runs the command. No file is written until all checks have passed.
@@ -49,6 +51,8 @@ impl Join {
             )?;
         }
         let beginning = Beginning::choose(&home, &self, &network)?;
+        let sources: Vec<ChainSource> = self.urls.iter().cloned().map(ChainSource::Node).collect();
+        note_login(&home, &sources, &credentials::all())?;
         folder::write(&home, &self, &network, &keys, change.as_ref())?;
 
         let settings = settings_of(&home)?;
@@ -58,13 +62,14 @@ impl Join {
         writeln!(out, "settings  {}", home.settings_file().display())?;
         let is_restored = change.is_none() && !unused::has_ledger(&home.data());
         beginning.prepare(out)?;
-        if LastSettings::is_login_undecided(&home, &settings) {
-            warn_of_lost_login(&self.urls);
-        }
         writeln!(out)?;
         next_steps::for_members(out, &connection, &membership, change.as_ref())?;
         let gap = next_steps::Gap::find(&home, &self, network.file.lineage().current());
-        next_steps::for_operator(out, &self, gap, &own, is_restored)
+        next_steps::for_operator(out, &self, gap, &own, is_restored)?;
+        for refusal in exposure::refusals(&home, &settings) {
+            writeln!(out, "Before you start the node: {refusal}")?;
+        }
+        Ok(())
     }
 
     /// The first node that does not report another network. If all do, the first one's failure explains that.

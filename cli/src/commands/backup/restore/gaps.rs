@@ -4,7 +4,6 @@ use ledger::private::PrivateFile;
 
 use crate::local::node_flags::settings_of;
 use dgt::home::Home;
-use dgt::home::last_settings::LastSettings;
 use dgt::login::ClientFile;
 use dgt::reason::reason;
 use dgt::tls::PortsTls;
@@ -16,11 +15,6 @@ pub(super) fn of(home: &Home) -> Vec<String> {
         Err(error) => return vec![format!("the node cannot start with its settings: {}", reason(&error))],
     };
     let mut gaps = Vec::new();
-    if let Err(refusal) = LastSettings::check_login(home, &settings) {
-        gaps.push(format!(
-            "unless flags or environment variables override these settings, the node will not start: {refusal}"
-        ));
-    }
     if let Err(error) = PortsTls::load(&settings) {
         gaps.push(format!("the node cannot start without its certificates: {}", reason(&error)));
     }

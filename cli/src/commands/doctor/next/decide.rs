@@ -377,7 +377,6 @@ mod tests {
             declared: DeclaredStart::Nothing,
             joins: is_on(3),
             listen: None,
-            is_login_unknown: false,
             name: None,
             address: None,
             peer: PeerState::Unnamed,

@@ -171,7 +171,6 @@ impl Observer<'_> {
             declared: DeclaredStart::read(home).unwrap_or(DeclaredStart::Nothing),
             joins: !settings.join.is_empty(),
             listen: settings.network.map(|address| address.to_string()),
-            is_login_unknown: LastSettings::is_login_unknown(home, &settings),
             name,
             address: settings.advertise.clone().or(listed),
             peer,

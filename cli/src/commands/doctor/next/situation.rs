@@ -39,7 +39,6 @@ pub(super) struct Situation {
     pub(super) joins: bool,
     /// The setting `network.address`.
     pub(super) listen: Option<String>,
-    pub(super) is_login_unknown: bool,
     /// The validator's name, if a committee lists its net key.
     pub(super) name: Option<String>,
     /// The address at which the peers reach the validator.

@@ -256,9 +256,7 @@ fn start_reason(node: &Situation) -> String {
         _ if node.is_alone || node.declared == DeclaredStart::Trusts => "start the node",
         _ => "start the node, and do not restore another node until this one votes",
     };
-    let login =
-        ". If the old node required a login, set up the login first: otherwise anybody can read the ledger";
-    format!("{votes}{}", if node.is_login_unknown { login } else { "" })
+    votes.to_owned()
 }
 
 fn task_text(task: &Task) -> String {
