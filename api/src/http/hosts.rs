@@ -59,10 +59,13 @@ mod tests {
     #[test]
     fn only_addresses_localhost_and_listed_names_are_accepted() {
         let accepts = |host: &str| is_accepted(host.as_bytes(), &["ledger.example".to_owned()]);
-        for host in ["127.0.0.1:8108", "127.1", "[::1]:8108", "[::1]", "LocalHost:1", "Ledger.example:80", ""] {
+        for host in ["127.0.0.1:8108", "127.1", "[::1]:8108", "[::1]", "LocalHost:1", "Ledger.example:80", ""]
+        {
             assert!(accepts(host), "{host}");
         }
-        for host in ["news.example:8108", "localhost.example", "127.0.0.1.example", "a.ledger.example", "[a]", "ü"] {
+        for host in
+            ["news.example:8108", "localhost.example", "127.0.0.1.example", "a.ledger.example", "[a]", "ü"]
+        {
             assert!(!accepts(host), "{host}");
         }
     }

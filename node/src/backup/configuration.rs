@@ -240,7 +240,7 @@ impl Configuration {
             && LastSettings::is_missing(home)
             && check_writer(home).is_ok()
         {
-            // This shows that the node had no login. If it cannot be written, the next start raises a doubt.
+            // The node had no login, so no start depends on this record. Backups before the next start pass it on.
             let [in_keys, _] = home.last_settings_files();
             let _ = write_whole(&in_keys, &String::from_utf8_lossy(&file.content));
         }

@@ -141,7 +141,8 @@ fn parse_ip(text: &str) -> Result<Option<IpAddr>, &'static str> {
     if text.is_empty() {
         return Ok(None);
     }
-    let ip = text.trim_matches(['[', ']']).parse().map_err(|_| "expected an IP address, such as 127.0.0.1")?;
+    let ip =
+        text.trim_matches(['[', ']']).parse().map_err(|_| "expected an IP address, such as 127.0.0.1")?;
     Ok(Some(ip))
 }
 

@@ -103,7 +103,8 @@ impl Follower {
 
         let (sender, fetched) = sync_channel(0);
         // This thread is never joined: it may be waiting for a source, and it holds none of the ledger's files.
-        let fetch = move |(): &()| while sender.send(explain_lockout(reader.fetch(POLL), may_log_in)).is_ok() {};
+        let fetch =
+            move |(): &()| while sender.send(explain_lockout(reader.fetch(POLL), may_log_in)).is_ok() {};
         thread::spawn("fetch", (), fetch, on_panic.clone()).context("starting a thread")?;
         let thread =
             Joined::spawn("follow", on_panic, move || applier.run(&fetched)).context("starting a thread")?;

@@ -7,23 +7,31 @@ use dgt::config::{ResolvedSettings, unknown_variables};
 use dgt::exposure;
 use dgt::home::Home;
 use dgt::home::last_settings::LastSettings;
+use dgt::home::refusal::Refusal;
 
 pub(super) fn findings(home: &Home, resolved: &ResolvedSettings, is_running: bool) -> Vec<Finding> {
-    let unknown = |variable| {
+    let mut findings: Vec<Finding> = Vec::new();
+    for variable in unknown_variables(environment()) {
         let what = format!("the environment variable {variable} is not a known setting");
-        Finding::error(what, "correct its name, or remove it")
-    };
-    let mut findings: Vec<Finding> = unknown_variables(environment()).into_iter().map(unknown).collect();
-    // A running node's service may have flags and variables that this process lacks.
-    let settings = if is_running { LastSettings::complete(home, resolved) } else { resolved.settings.clone() };
-    findings.extend(exposure::refusals(home, &settings).into_iter().map(Finding::from));
-    // Not an error, because the last start had the login, and the next one probably gets it from the same place.
-    if !is_running && let Err(refusal) = LastSettings::check_login(home, &settings) {
-        let what = format!(
-            "the node will not start with these settings, unless flags or environment variables add to them: {}",
-            refusal.what
-        );
-        findings.push(Finding::warning(what, refusal.fix));
+        findings.push(Finding::error(what, "correct its name, or remove it"));
+    }
+    // The node's service may have flags and variables that this process lacks. The last start has recorded them.
+    let with_recorded = exposure::refusals(home, &LastSettings::complete(home, resolved));
+    if is_running {
+        findings.extend(with_recorded.into_iter().map(Finding::from));
+        return findings;
+    }
+    findings.extend(LastSettings::check_login(home, &resolved.settings).err().map(unless_added));
+    for refusal in exposure::refusals(home, &resolved.settings) {
+        findings.push(if with_recorded.is_empty() { unless_added(refusal) } else { refusal.into() });
     }
     findings
+}
+
+/// Not an error, because the last start had the missing setting, and the next one may get it from the same place.
+fn unless_added(Refusal { what, fix, .. }: Refusal) -> Finding {
+    let what = format!(
+        "the node will not start with these settings, unless flags or environment variables add to them: {what}"
+    );
+    Finding::warning(what, fix)
 }
