@@ -15,9 +15,10 @@ use crate::wait::{PATIENCE, wait};
 /// The browser without its own user interface, whose start would take most of a test's CPU time.
 const PROGRAM: &str = "chromium-headless-shell";
 
-/// The only host name that the browser can resolve. It maps to the loopback address. Unlike `localhost`, this name does
-/// not give the page a secure context, so the page behaves as if loaded over plain HTTP from another machine.
-pub const HOST: &str = "node.test";
+/// The only host that the browser can reach, beside 127.0.0.1, to which the browser maps it. Unlike `localhost`, it does
+/// not give the page a secure context, so the page behaves as if loaded over plain HTTP from another machine. It has the
+/// form of an address, because a node refuses names that `api.hosts` does not list.
+pub const HOST: &str = "192.0.2.1";
 
 pub struct Chromium {
     socket: WebSocket<TcpStream>,

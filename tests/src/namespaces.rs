@@ -70,8 +70,10 @@ impl Namespaces {
             let settings = network.home(node).path().join("etc/dgt.toml");
             let mut text = namespaces.settings(network, node);
             if std::fs::read_to_string(&settings).is_ok_and(|old| old.contains("[component]")) {
-                text +=
-                    &format!("\n[component]\naddress = \"{}:{COMPONENT_PORT}\"\n", namespaces.address(node));
+                text += &format!(
+                    "\n[component]\naddress = \"{}:{COMPONENT_PORT}\"\nexposed = true\n",
+                    namespaces.address(node)
+                );
             }
             std::fs::write(&settings, text).unwrap_or_else(|error| panic!("{}: {error}", settings.display()));
             network.run_under(node, namespaces.enter(node));
@@ -116,7 +118,8 @@ impl Namespaces {
         let peers = peers.join(",");
         // `Home::configure` finds a table by the line break before it.
         format!(
-            "\n[api]\naddress = \"{address}:{API_PORT}\"\n\n[admin]\naddress = \"{address}:{ADMIN_PORT}\"\n\n\
+            "\n[api]\naddress = \"{address}:{API_PORT}\"\nlogin = false\n\n\
+             [admin]\naddress = \"{address}:{ADMIN_PORT}\"\n\n\
              [network]\naddress = \"{address}:{NETWORK_PORT}\"\npeers = \"{peers}\"\n"
         )
     }

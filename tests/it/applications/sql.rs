@@ -60,7 +60,7 @@ fn post_endless(node: &Node) -> TcpStream {
     let mut socket = TcpStream::connect(node.client().url().trim_start_matches("http://")).unwrap();
     write!(
         socket,
-        "POST /query HTTP/1.1\r\nHost: node\r\nContent-Length: {}\r\n\r\n{ENDLESS}",
+        "POST /query HTTP/1.1\r\nHost: localhost\r\nContent-Length: {}\r\n\r\n{ENDLESS}",
         ENDLESS.len()
     )
     .unwrap();

@@ -51,6 +51,13 @@ fn query(node: &Node) -> (u16, Value) {
 }
 
 #[test]
+fn a_port_beyond_loopback_needs_a_choice_of_the_login() {
+    let folder = tempdir().unwrap();
+    let refusal = builder(folder.path()).set("api.address", "0.0.0.0:0").start().unwrap_err();
+    assert!(refusal.to_string().contains("api.login is not set"), "{refusal}");
+}
+
+#[test]
 fn an_added_family_commits_and_its_state_survives_a_restart() {
     let folder = tempdir().unwrap();
     let node = builder(folder.path()).start().unwrap();

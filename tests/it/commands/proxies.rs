@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use parking_lot::Mutex;
 use tests::binary::{Ran, run};
 use tests::front::{response, serve, serve_at};
-use tests::node::{Home, Node};
+use tests::node::{Home, Node, Start};
 use tests::user::{assert_says, assert_says_all};
 
 /// The proxy's `ann:s@fe`.
@@ -67,7 +67,7 @@ fn dgt(node: &Node, variables: &[(&str, &str)], words: &str) -> Ran {
 
 #[test]
 fn plain_http_is_forwarded_and_https_is_tunnelled() {
-    let node = Home::new().start();
+    let node = Start::new(&Home::new()).set(&["api.hosts=node.corp.test"]).serve();
     let [plain, secure] = [(); 2].map(|()| Proxy::to(&node));
     let variables = [("http_proxy", &*plain.url), ("https_proxy", &*secure.url)];
     dgt(&node, &variables, "bgt set alice 7 --url http://node.corp.test:8108 --home c1/dgt1").ok();

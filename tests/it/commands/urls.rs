@@ -87,7 +87,7 @@ fn an_encoded_password_works_and_stays_private() {
     let settings = home.path().join("etc/dgt.toml");
     assert_eq!(settings.metadata().unwrap().permissions().mode() & 0o777, 0o600);
 
-    let joining = Start::as_settled(&home, &[]).serve();
+    let joining = Start::as_settled(&home, &[]).set(&["api.login=false"]).serve();
     home.dgt(["bgt", "set", "alice", "1", "--url", &url]).ok();
     until("the new node has the block", || joining.client().head(), |head| head.height > 0);
     std::fs::set_permissions(&settings, std::fs::Permissions::from_mode(0o644)).unwrap();

@@ -100,7 +100,7 @@ impl Request {
         let content = self.body.as_ref().map(|(content_type, body)| {
             format!("Content-Type: {content_type}\r\nContent-Length: {}\r\n", body.len())
         });
-        let head = format!(" HTTP/1.1\r\nHost: node\r\n{}\r\n", content.unwrap_or_default());
+        let head = format!(" HTTP/1.1\r\nHost: localhost\r\n{}\r\n", content.unwrap_or_default());
         let body = self.body.as_ref().map_or(&[][..], |(_, body)| body);
         [method.as_bytes(), b" ", &line, head.as_bytes(), body].concat()
     }

@@ -203,6 +203,15 @@ fn a_flood_is_found_within_its_first_minute() {
 }
 
 #[test]
+fn an_unfinished_restore_is_an_error() {
+    let network = Testnet::create(1, 4);
+    let home = network.home(0);
+    home.on_folder("backup restore no-such-set").failed(1);
+    examine(home).one("restore", "error", &["the restore of a backup did not finish"]);
+    assert_says(&home.refusal(), "the restore of a backup did not finish");
+}
+
+#[test]
 fn a_component_port_beside_a_login_is_reported() {
     let home = Home::new();
     home.on_folder("init").ok();
@@ -277,7 +286,7 @@ fn problems_with_settings_and_ports_are_found() {
     std::fs::write(&settings, "[api]\ntls_key = \"key.pem\"\n").unwrap();
     examine(&home).only("settings", "error", &["must be set together"]);
     std::fs::remove_file(&settings).unwrap();
-    examine_by(&home, "DGT_API_ADRESS=x dgt").only("settings", "warning", &["DGT_API_ADRESS"]);
+    examine_by(&home, "DGT_API_ADRESS=x dgt").only("settings", "error", &["DGT_API_ADRESS"]);
 
     let taken = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = taken.local_addr().unwrap().to_string();
@@ -290,12 +299,12 @@ fn problems_with_settings_and_ports_are_found() {
     let foreign = "--api 203.0.113.1:8108 --admin 127.0.0.1:0";
     let found = doctor(&home, foreign);
     found.one("ports", "error", &["not an address of this machine"]);
-    found.one("settings", "warning", &["anyone who reaches the port can read the whole ledger"]);
+    found.one("settings", "error", &["api.login is not set"]);
     let open = "--api 127.0.0.1:0 --admin 0.0.0.0:0";
     doctor(&home, open).only("ports", "warning", &["other machines can change"]);
     let with_component = |address| doctor(&home, &format!("{ANY_PORTS} --component '{address}'"));
     with_component("tcp://127.0.0.1:0").assert_no_findings();
-    with_component("tcp://*:0").only("settings", "warning", &["component.address", "no login"]);
+    with_component("tcp://*:0").only("settings", "error", &["component port has no login"]);
 
     let found = examine_by(&home, "ulimit -n 256; dgt");
     assert_eq!(found.findings.len(), 1, "{:?}", found.findings);

@@ -130,7 +130,8 @@ impl Lab {
     /// The command that starts a node on an extra host, such as a replica.
     pub fn start(&self, host: usize, home: &Home) -> Start {
         let [api, admin] = [API_PORT, ADMIN_PORT].map(|port| format!("{}:{port}", self.address(host)));
-        Start::as_settled(home, &self.enter(host)).arg("--api").arg(api).arg("--admin").arg(admin)
+        let start = Start::as_settled(home, &self.enter(host)).set(&["api.login=false"]);
+        start.arg("--api").arg(api).arg("--admin").arg(admin)
     }
 
     /// Makes a node run another `dgt`, such as a release, from its next start on.

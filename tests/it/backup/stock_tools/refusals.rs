@@ -105,6 +105,7 @@ fn a_start_refuses_merged_and_empty_loads_and_changes_no_file() {
 
     for_each_file("dgt mdb load -n -f $dump $file");
     check_refusal("mdb_load has merged a dump");
+    assert_says(&home.on_folder("doctor").stdout, "error    files    mdb_load has merged a dump");
     // The stock mdb_load leaves such files if the dumps have CR LF.
     for_each_file("{ sed /HEADER=END/q $dump; echo DATA=END; } | dgt load --replace $file");
     check_refusal("block-01.lmdb has no records");

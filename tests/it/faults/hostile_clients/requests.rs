@@ -134,10 +134,11 @@ fn http_1_0_and_pipelining_clients_are_served() {
     assert_eq!(kept.len(), 2, "{kept:?}");
     // Pipeline a thousand requests, half of them with a body, before reading the first response.
     let batch = signed_by("bob", &[set("hasty", 1)]);
-    let path = format!("GET /batch_statuses?id={} HTTP/1.1\r\nHost: node\r\n\r\n", batch.header_signature);
+    let path =
+        format!("GET /batch_statuses?id={} HTTP/1.1\r\nHost: localhost\r\n\r\n", batch.header_signature);
     let json = format!("[\"{}\"]", batch.header_signature);
     let body = format!(
-        "POST /batch_statuses HTTP/1.1\r\nHost: node\r\nContent-Type: application/json\r\nContent-Length: {}\r\n\r\n{json}",
+        "POST /batch_statuses HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: {}\r\n\r\n{json}",
         json.len()
     );
     let pipelined = [(path + &body).repeat(500).into_bytes(), get("/status")].concat();
@@ -209,7 +210,7 @@ fn input_that_is_not_http_is_refused() {
         b"GET\t/status\tHTTP/1.1\r\n\r\n".to_vec(),
         b"GET /status HTTP/1.1\r\nNo colon\r\n\r\n".to_vec(),
         b"GET /status HTTP/1.1\r\nHost: a\0b\r\n\r\n".to_vec(),
-        b"GET /sta tus HTTP/1.1\r\nHost: node\r\n\r\n".to_vec(),
+        b"GET /sta tus HTTP/1.1\r\nHost: localhost\r\n\r\n".to_vec(),
         request("GET /status", &many, b""),
         request("GET /status", &format!("X-Long: {}\r\n", "y".repeat(1 << 20)), b""),
         vec![b'\r'; 1 << 20],

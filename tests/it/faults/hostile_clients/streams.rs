@@ -40,7 +40,7 @@ mod long {
 
     /// Requests a WebSocket upgrade, sends `frames`, and returns the connection and the HTTP status of the response.
     async fn open_stream(mut socket: TcpStream, frames: &[u8]) -> (TcpStream, u16) {
-        let upgrade = "GET /subscriptions HTTP/1.1\r\nHost: node\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\
+        let upgrade = "GET /subscriptions HTTP/1.1\r\nHost: localhost\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\
                        Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n\r\n";
         socket.write_all(upgrade.as_bytes()).await.unwrap();
         let mut line = [0; 12];

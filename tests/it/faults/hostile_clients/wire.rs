@@ -23,7 +23,7 @@ impl Reply {
 
 /// Builds an HTTP/1.1 request with `Connection: close`. Each line in `headers` must end with CRLF.
 pub(crate) fn request(line: &str, headers: &str, body: &[u8]) -> Vec<u8> {
-    let head = format!("{line} HTTP/1.1\r\nHost: node\r\nConnection: close\r\n{headers}\r\n");
+    let head = format!("{line} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n{headers}\r\n");
     [head.as_bytes(), body].concat()
 }
 

@@ -73,6 +73,9 @@ impl Outfit {
             home.configure("api.tls_key", format!("{:?}", issued.key));
             home.configure("api.login", true);
             url = url.replace("http:", "https:");
+        } else if is_holder {
+            // After `dgt join`, the node finds the user's tokens for its sources.
+            home.configure("api.login", false);
         }
         if is_holder || self.authority.is_some() {
             let token = machine.dgt("client add teller --role write --private").ok();

@@ -46,6 +46,7 @@ impl Fleet {
     fn new_replica(&self) -> Machine {
         let mut replica = Machine::new(&self.outfit, 0, false, free_ports(PORTS.into()));
         replica.home.configure("api.address", format!("'127.0.0.1:{}'", replica.port + 1));
+        replica.home.configure("api.login", false);
         // It may refuse to start, since it is not told of rollbacks.
         (replica.name, replica.doubt) = ("replica".to_owned(), Doubt::Restored);
         replica

@@ -135,7 +135,7 @@ fn a_client_is_not_added_if_its_token_is_lost() {
     let site = Administered::start();
     let (user, add) = (site.home.user(), "DGT_HOME=c1/dgt1 dgt client add teller --role write");
     user.refused(&format!("{add} > /dev/full"), "teller was not added");
-    assert_says(&user.run(add).stderr, "needs no token, unless");
+    user.ok(add);
     user.refused(add, "already exists; for a new token");
     assert_says(&site.home.on_folder("doctor").stdout, "lists clients, but api.login is off");
     assert_eq!(

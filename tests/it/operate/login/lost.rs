@@ -73,9 +73,7 @@ fn a_restore_keeps_the_login_and_names_the_settings_that_differ() {
         &keys,
     ]);
     let new = home.beside("new");
-    let restored = user_in(&new).with("DGT_API_LIMITS_IDS", "55").run(RESTORE);
-    assert_says(&restored.stderr, LOST);
-    let printed = restored.ok();
+    let printed = user_in(&new).with("DGT_API_LIMITS_IDS", "55").ok(RESTORE);
     assert_says_all(
         &printed,
         &[
@@ -88,7 +86,9 @@ fn a_restore_keeps_the_login_and_names_the_settings_that_differ() {
     assert_says(&new.refusal(), LOST);
     // A backup of the restored node, which has not run yet, still records the login.
     user_in(&new).ok("rm -r set; dgt backup create set");
-    assert_says(&user_in(&home.beside("next")).run(RESTORE).stderr, LOST);
+    let next = home.beside("next");
+    user_in(&next).ok(RESTORE);
+    assert_says(&next.refusal(), LOST);
     assert_eq!(Closed::start_in(new, &[]).exchange("GET /blocks", &[]).status(), 401);
 }
 
@@ -108,8 +108,7 @@ fn a_first_start_with_imported_keys_on_loopback_needs_no_choice_of_a_login() {
     let network = home.path().join("etc/network.toml");
     let unrestored = home.beside("unrestored");
     user_in(&unrestored).ok("dgt keys import node.keys");
-    let printed = Start::new(&unrestored).arg("--strict").arg("--network").arg(&network).serve().stop();
-    assert!(!printed.contains("keys were imported"), "{printed}");
+    Start::new(&unrestored).arg("--network").arg(&network).serve().stop();
 }
 
 #[test]

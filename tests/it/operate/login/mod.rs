@@ -1,6 +1,7 @@
 //! The login of the REST interface.
 
 mod credentials;
+mod exposure;
 mod jwt;
 mod limits;
 mod lost;

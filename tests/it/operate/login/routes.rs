@@ -182,7 +182,7 @@ fn other_machines_need_tls_and_cannot_change_the_log_filter() {
     let login = "api.login=true".to_owned();
     let tls = [format!("api.tls_certificate={}", chain.display()), format!("api.tls_key={}", key.display())];
     for (settings, scheme, expected, warning) in [
-        (vec![], "http", ["200", "403"], Some("but api.login is off")),
+        (vec!["api.login=false".to_owned()], "http", ["200", "403"], Some("but api.login is off")),
         (vec![login.clone()], "http", ["403", "403"], Some("without TLS, the login refuses")),
         ([&[login], &tls[..]].concat(), "https", ["200", "403"], None),
     ] {

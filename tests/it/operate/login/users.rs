@@ -14,6 +14,9 @@ use tests::tools;
 use tests::user::assert_says;
 use tests::wait::until;
 
+/// A node sends a token to its source only if its own `api.login` is set.
+const OPEN: &[&str] = &["api.login=false"];
+
 fn status(node: &Closed, token: &str) -> Status {
     dgt_client::Client::builder(&node.url).token(token).build().unwrap().status().unwrap()
 }
@@ -22,7 +25,7 @@ fn status(node: &Closed, token: &str) -> Status {
 fn a_replica_follows_and_forwards_with_tokens_that_change_while_it_runs() {
     let node = Closed::start(&[]);
     let home = node.site.home.beside("replica");
-    let replica = follow(&home, &node.site.home, &node.url).serve();
+    let replica = follow(&home, &node.site.home, &node.url).set(OPEN).serve();
     let file = home.path().join("keys/credentials");
     replica.client().wait_for("/status", &format!("TOKEN` to {}", file.display()));
     std::fs::write(&file, format!("{} {}", node.url, node.add("copy", "read"))).unwrap();
@@ -45,6 +48,7 @@ fn an_archive_and_a_newcomer_copy_the_chain() {
     let (id, port) = (status(&node, &token).node.network_id, free_ports(1));
     let home = node.site.home.beside("newcomer");
     home.on_folder(&format!("join {url} --network-id {id} --name c1-2 --address 127.0.0.1:{port}")).ok();
+    home.configure("api.login", false);
     let newcomer = home.start();
     until("the newcomer has the block", || newcomer.client().head(), |head| head.height > 0);
 }
@@ -82,7 +86,7 @@ fn a_replica_is_not_ready_while_its_source_refuses_its_token() {
     // The replica then has a recent block, so it does not count as behind.
     node.user().ok("dgt bgt set wallet 1");
     let home = node.site.home.beside("replica");
-    let replica = follow(&home, &node.site.home, &node.url).serve();
+    let replica = follow(&home, &node.site.home, &node.url).set(OPEN).serve();
     replica.client().wait_ready();
     node.site.home.on_folder("client remove copy").ok();
     assert_says(&replica.client().wait_refusal(WORDS), &node.url);
@@ -92,6 +96,6 @@ fn a_replica_is_not_ready_while_its_source_refuses_its_token() {
     replica.client().wait_ready();
     replica.client().commit(&batch("a"));
     replica.stop();
-    let replica = follow(&home, &node.site.home, format!("{}/mistyped", node.url)).serve();
+    let replica = follow(&home, &node.site.home, format!("{}/mistyped", node.url)).set(OPEN).serve();
     replica.client().wait_refusal(WORDS);
 }

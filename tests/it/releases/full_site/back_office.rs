@@ -139,6 +139,7 @@ impl BackOffice {
         let wrapper =
             [vec!["env".into(), certificates.into()], release.map(Released::instead).unwrap_or_default()];
         let start = Start::as_settled(&self.home, &wrapper.concat())
+            .set(&["api.login=false"])
             .arg("--network=network.toml")
             .arg(format!("--follow={}", self.sources.join(",")))
             .arg(format!("--api=127.0.0.1:{}", self.replica_port));

@@ -4,6 +4,7 @@
 //!
 //! Never make a sample again to get a test to pass: operators have such files, so the program needs a migration.
 
+mod exposure;
 mod protocol_7;
 mod sample;
 mod sites;
