@@ -3,13 +3,13 @@
 use std::path::Path;
 
 use anyhow::{Context as _, Result, bail, ensure};
-use dgt_client::url::{is_own_machine, masked};
+use dgt_client::url::masked;
 use genesis::NetworkFile;
 use ledger_types::{NetworkId, PublicKey, Topology};
 use txfamilies::topology::TopologyChange;
 
 use super::flags::DeployFlags;
-use crate::ask::{NoDoubt, warn};
+use crate::ask::confirm_or_refuse;
 use crate::connection::client::Connection;
 use crate::joining::{NewValidator, ServedNetwork, peers};
 use crate::membership::{cautions, check_addresses, read_changeable};
@@ -42,24 +42,13 @@ pub(super) struct DeployedNode {
 impl DeployedNode {
     fn new(node: &CompanyNode, network: &NetworkFile) -> Result<Self> {
         let name = parse_label(&node.name).map_err(anyhow::Error::msg)?;
-        let listed = network.addresses().get(&name);
-        let address = node.address.as_ref().or(listed);
+        let address = node.address.as_ref().or(network.addresses().get(&name));
         let address = address.with_context(|| {
             format!(
                 "no address is known for the node {name}: neither the member's file nor the \
                  network file contains one"
             )
         })?;
-        if let Some(listed) = listed.filter(|listed| *listed != address) {
-            warn(
-                NoDoubt::Certain,
-                format_args!(
-                    "{name} has the address {address} in the member's file, but the network file directs the other \
-                     nodes to dial {listed}"
-                ),
-            );
-        }
-        warn_of_loopback(&format!("http://{address}"), address);
         let (host, port) = address.rsplit_once(':').context("the address has no port")?;
         Ok(Self { name, host: host.to_owned(), port: port.parse()? })
     }
@@ -94,6 +83,7 @@ impl Deployment {
             Some((connection, served)) => deployment.join(flags, &own, &connection, &served)?,
             None => {
                 deployment.check_founders(&own).and_then(|()| check_record(&company, &deployment.network))?;
+                deployment.check_admin_key(flags)?;
             }
         }
         Ok(deployment)
@@ -131,13 +121,21 @@ impl Deployment {
              addresses does not change the network's id",
             printable(&lacking.join(", "))
         );
-        if !self.network.settings().authorized_keys.contains(&self.admin_key) {
-            warn(
-                NoDoubt::Certain,
-                format_args!("the network file does not list the admin key of {}", self.member),
-            );
-        }
         Ok(())
+    }
+
+    /// The admin keys of block 0 control every later change, so a member that is left out cannot add itself.
+    fn check_admin_key(&self, flags: &DeployFlags) -> Result<()> {
+        if flags.allow_unlisted_admin_key || self.network.settings().authorized_keys.contains(&self.admin_key)
+        {
+            return Ok(());
+        }
+        let problem = format!(
+            "the network file does not list the admin key of {}, so that member cannot vote on settings or \
+             validators. Get a corrected file, or pass --join URL if the key was voted in later",
+            self.member
+        );
+        require_consent(&problem, "deploy without a vote", "--allow-unlisted-admin-key")
     }
 
     fn join(
@@ -150,17 +148,16 @@ impl Deployment {
         let mut change = TopologyChange::default();
         for (node, deployed) in own.iter().zip(&self.nodes) {
             if is_listed(&served.committee, node)? {
-                warn_of_outdated_bundle(flags, node, &served.committee);
+                check_bundle(flags, node, &served.committee)?;
             } else {
                 let CompanyNode { name, vote_key, net_key, .. } = (*node).clone();
-                if served.committee.validators().any(|(_, validator)| validator.name == name) {
-                    warn(
-                        NoDoubt::Certain,
-                        format_args!(
-                            "the network has a validator {name}, which this change would replace. If that validator \
-                             is not yours, run `dgt member init` again with another name"
-                        ),
+                let is_taken = served.committee.validators().any(|(_, validator)| validator.name == name);
+                if is_taken && !flags.replace_validator {
+                    let problem = format!(
+                        "the network has a validator {name} with other keys. If that validator is not yours, run \
+                         `dgt member init` again with another name for the node"
                     );
+                    require_consent(&problem, "replace that validator", "--replace-validator")?;
                 }
                 let new = NewValidator { name, address: deployed.address(), vote_key, net_key };
                 change.steps.push(new.step(&served.committee, flags.cluster.as_deref())?);
@@ -169,21 +166,15 @@ impl Deployment {
         if !change.steps.is_empty() {
             check_addresses(connection, &change)?;
             let remedy = "make new keys with `dgt member init` and another name for the node";
-            for warning in cautions::retired_keys(&served.anchor, &change, remedy) {
-                warn(NoDoubt::Certain, warning);
+            if !flags.allow_retired_key
+                && let Some(problem) = cautions::retired_keys(&served.anchor, &change, remedy).first()
+            {
+                require_consent(problem, "join with the retired key", "--allow-retired-key")?;
             }
-            if let Err(reason) = read_changeable(connection)?.check(&change) {
-                warn(
-                    NoDoubt::Certain,
-                    format_args!(
-                        "the ledger will refuse this change unless the following problem is fixed first. {}",
-                        printable(&reason)
-                    ),
-                );
-            }
+            // Fails if the network's protocol has a fixed committee.
+            read_changeable(connection)?;
             self.change = Some(change);
         }
-        flags.join.iter().for_each(|url| warn_of_loopback(url, &masked(url)));
         self.settings.push(("network.join", flags.join.join(",")));
         self.settings.extend(served.checkpoint.map(|it| ("network.checkpoint", it.to_string())));
         let in_file = Vec::from_iter(self.network.addresses().clone());
@@ -255,35 +246,28 @@ fn is_listed(committee: &Topology, node: &CompanyNode) -> Result<bool> {
 }
 
 /// The member's file keeps a node's first vote key, so only the bundle tells whether a restored node could vote.
-fn warn_of_outdated_bundle(flags: &DeployFlags, node: &CompanyNode, committee: &Topology) {
+fn check_bundle(flags: &DeployFlags, node: &CompanyNode, committee: &Topology) -> Result<()> {
     let path = flags.bundle(&node.name);
     let listed = committee.find_by_net_key(&node.net_key).and_then(|id| committee.validator(id));
     // The site can be written by a user who cannot read the secrets, or on a machine that has none.
-    let Ok(bundle) = KeyBundle::read_file(&path) else { return };
-    if listed.is_some_and(|listed| !bundle.has(listed.vote_key)) {
-        warn(
-            NoDoubt::Certain,
-            format_args!(
-                "{path} is outdated: it does not contain the vote key that the network lists for {}, so a node \
-                 cannot vote with this bundle. Replace the bundle with one from `dgt keys export`. Only if the \
-                 node's keys are lost, create new keys: move {path} and {} away, and run `dgt member init` and this \
-                 command again. The members must then vote for the new keys",
-                node.name,
-                flags.member_file().display(),
-                path = path.display()
-            ),
-        );
+    let (Some(listed), Ok(bundle)) = (listed, KeyBundle::read_file(&path)) else { return Ok(()) };
+    if flags.allow_outdated_bundle || bundle.has(listed.vote_key) {
+        return Ok(());
     }
+    let problem = format!(
+        "{} is outdated: it does not contain the vote key that the network lists for {}, so a node cannot vote with \
+         this bundle. Replace the bundle with one from `dgt keys export`. If the node's keys are lost, see \
+         docs/operate/runbook.md#restoring-without-a-backup-or-a-bundle",
+        path.display(),
+        node.name
+    );
+    require_consent(&problem, "keep the outdated bundle", "--allow-outdated-bundle")
 }
 
-fn warn_of_loopback(url: &str, shown: &str) {
-    if is_own_machine(url) {
-        warn(
-            NoDoubt::Certain,
-            format_args!(
-                "in a Docker container, the address {} refers to that container itself, and not to the host",
-                printable(shown)
-            ),
-        );
-    }
+/// `flag` takes the place of the prompt in a script.
+fn require_consent(problem: &str, action: &str, flag: &str) -> Result<()> {
+    confirm_or_refuse(
+        &format!("{problem}.\nDo you want to {action}?"),
+        format_args!("{problem}. To {action}, add {flag}"),
+    )
 }

@@ -32,6 +32,18 @@ pub(crate) struct DeployFlags {
     /// The cluster of the new validators [default: the only cluster].
     #[arg(long, requires = "join")]
     pub(super) cluster: Option<String>,
+    /// Let a node with new keys replace the network's validator of the same name.
+    #[arg(long, requires = "join")]
+    pub(super) replace_validator: bool,
+    /// Join with a vote key that an earlier committee has retired, as when a removed node returns.
+    #[arg(long, requires = "join")]
+    pub(super) allow_retired_key: bool,
+    /// Continue although a node's key bundle lacks the vote key that the network lists for the node.
+    #[arg(long, requires = "join")]
+    pub(super) allow_outdated_bundle: bool,
+    /// Accept a network file in which the member's admin key cannot vote.
+    #[arg(long, conflicts_with = "join")]
+    pub(super) allow_unlisted_admin_key: bool,
     /// Deploy only this node, for example because the others run on other machines. Can be repeated [default: all].
     #[arg(long = "node", value_name = "NAME")]
     pub(super) nodes: Vec<String>,

@@ -15,13 +15,14 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Result;
 use clap::Subcommand;
+use dgt_client::url::without_password;
 use ledger_types::setting::AUTHORIZED_KEYS;
 
 use self::deployment::Deployment;
 use self::flags::DeployFlags;
 use self::gateway_service::GatewayService;
 use self::site::SiteFile;
-use crate::connection::credentials::warn_of_lost_login;
+use crate::connection::credentials;
 use crate::joining::CHANGE_FILE;
 use crate::membership::words::summary;
 use crate::output::shell_word;
@@ -64,15 +65,18 @@ impl Deploy {
             }
         }
         site::write(&flags.out, &files, flags.force)?;
-        // With --force, the site exists already, and its login is among the operator's own settings.
-        if !flags.force {
-            warn_of_lost_login(&flags.join);
-        }
 
         let network = &deployment.network;
         writeln!(out, "network   {} {}", network.name(), network.lineage().current())?;
         for node in &deployment.nodes {
             writeln!(out, "node      {} at {}", node.name, node.address())?;
+        }
+        if let Some(source) = source_with_login(&flags.join) {
+            writeln!(
+                out,
+                "\n{source} requires a login. Before it starts, each node needs a token for that URL,"
+            )?;
+            writeln!(out, "and a login of its own: see docs/operate/runbook.md#a-fifth-company")?;
         }
         writeln!(out, "\nLet all validators reach these addresses. Then run:\n  cd {}", quoted(&flags.out))?;
         commands.iter().try_for_each(|command| writeln!(out, "  {command}"))?;
@@ -85,6 +89,14 @@ impl Deploy {
         }
         Ok(())
     }
+}
+
+/// The first URL for which this user has a token or a password. A node that logs in there does not start while its own
+/// `api.login` is unset.
+fn source_with_login(urls: &[String]) -> Option<String> {
+    let tokens = credentials::all();
+    let url = urls.iter().find(|url| without_password(url) != **url || tokens.has_token_for(url))?;
+    Some(without_password(url))
 }
 
 fn quoted(path: &Path) -> String {

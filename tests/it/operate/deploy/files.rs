@@ -42,6 +42,31 @@ fn a_wrong_network_or_member_writes_nothing() {
 }
 
 #[test]
+fn a_network_file_that_gives_the_member_no_vote_needs_a_flag() {
+    let user = Home::new().user();
+    user.ok("dgt member init alpha --node a1=a.example:8101; dgt member init beta --node b1=b.example:8101
+         dgt genesis new --open --member alpha.pub beta.pub --authorized-key $(cat beta/admin.pub)");
+    let deploy = "dgt deploy compose alpha --network network.toml --network-id $(dgt genesis id network.toml) --out site";
+    user.refused(deploy, "add --allow-unlisted-admin-key");
+    assert!(!user.file("site").exists());
+    user.ok(&format!("{deploy} --allow-unlisted-admin-key"));
+}
+
+#[test]
+fn a_node_with_the_name_of_a_validator_replaces_it_only_with_a_flag() {
+    let network = Testnet::start(1, 1);
+    let user = network.user();
+    user.ok("dgt member init epsilon --node c1-1=e.example:8101");
+    let (url, id) = (network.client(0).url(), network.status(0)["network_id"].take());
+    let deploy = format!("dgt deploy compose epsilon --join {url} --network-id {id} --out site");
+    user.refused(&deploy, "add --replace-validator");
+    assert!(!user.file("site").exists());
+    let replaced = user.run(&format!("{deploy} --replace-validator"));
+    assert_eq!(replaced.stderr, "");
+    assert_says(&replaced.ok(), "replace c1-1");
+}
+
+#[test]
 fn a_repeated_command_keeps_edits_and_secrets() {
     let home = Home::new();
     let user = home.user();
@@ -117,22 +142,18 @@ fn a_forgotten_choice_of_nodes_is_noticed() {
 }
 
 #[test]
-fn a_bundle_from_before_a_rotation_is_named() {
+fn a_bundle_from_before_a_rotation_is_refused() {
     let network = Testnet::start(1, 1);
     let user = network.user().with("DGT_HOME", network.home(0).path());
     user.ok("mkdir alpha; dgt keys export alpha/c1-1.keys; dgt member init alpha --node c1-1=a.example:8101");
     let (url, id) = (network.client(0).url(), network.status(0)["network_id"].take());
     let deploy = format!("dgt deploy compose alpha --join {url} --network-id {id} --out site --force");
-    let warns = || {
-        let ran = user.run(&deploy);
-        assert_eq!(ran.code, Some(0), "{ran:?}");
-        ran.stderr.contains("alpha/c1-1.keys is outdated")
-    };
-    assert!(!warns());
+    user.ok(&deploy);
     user.ok("dgt rotate");
-    assert!(warns());
+    user.refused(&deploy, "alpha/c1-1.keys is outdated");
+    user.ok(&format!("{deploy} --allow-outdated-bundle"));
     user.ok("dgt keys export alpha/c1-1.keys --force");
-    assert!(!warns());
+    user.ok(&deploy);
 }
 
 #[test]
@@ -210,9 +231,9 @@ fn a_later_member_gets_the_peers_and_a_change_that_admits_it() {
     user.fails(&format!("dgt deploy helm {}", join.replace(&id, &"0".repeat(64))));
     assert!(!home.scratch("site").exists());
 
-    let helm = user.run(&format!("dgt deploy helm {join}"));
-    assert_says(&helm.stderr, "refers to that container itself");
-    assert_says(&helm.ok(), "add e1 at e.example:8101 to cluster c1");
+    let helm = user.ok(&format!("dgt deploy helm {join}"));
+    assert_says(&helm, "https://other.example requires a login");
+    assert_says(&helm, "add e1 at e.example:8101 to cluster c1");
     let values = text(home, "site/e1.yaml");
     assert_says(&values, &format!("join: \"{url},"));
     assert_says(&values, "settings:\n  network.peers: \"c1-1=127.0.0.1:");

@@ -45,9 +45,11 @@ fn two_members_replace_a_machine_and_the_old_one_is_told_when_it_returns() {
     user.ok("mkdir alpha; dgt keys export alpha/c1-3.keys --home net/dgt_clust/c1/dgt3");
     user.ok("dgt member init alpha --node c1-3=a.example:8101");
     let (url, id) = (network.client(0).url(), network.status(0)["network_id"].take());
-    let deployed =
-        user.ok(&format!("dgt deploy compose alpha --join {url} --network-id {id} --out site 2>&1"));
-    assert_says_all(&deployed, &["c1-3 was retired after epoch 0", "make new keys with `dgt member init`"]);
+    let deploy =
+        format!("dgt deploy compose alpha --join {url} --network-id {id} --out site --replace-validator");
+    let refusal = user.fails(&deploy);
+    assert_says_all(&refusal, &["c1-3 was retired after epoch 0", "make new keys with `dgt member init`"]);
+    user.ok(&format!("{deploy} --allow-retired-key"));
 }
 
 mod long {
