@@ -10,6 +10,7 @@ COPY --chown=65532:65532 volume/ /dgt/
 COPY --chown=65532:65532 volume/ /dgt/keys/
 USER 65532:65532
 WORKDIR /dgt
+# The image cannot know who reaches its port, so it sets neither DGT_API_PUBLISHED nor DGT_API_LOGIN.
 ENV HOME=/dgt DGT_HOME=/dgt DGT_API_ADDRESS=0.0.0.0:8108
 VOLUME /dgt
 EXPOSE 8108

@@ -62,6 +62,9 @@ services:
       DGT_API_ADDRESS: 0.0.0.0:8108
       DGT_ADMIN_ADDRESS: 127.0.0.1:8115
       DGT_API_URL: http://127.0.0.1:8108
+      DGT_API_PUBLISHED: ${DGT_BIND:-127.0.0.1}
+      DGT_API_HOSTS: c1-1,c1-1.c1
+      DGT_API_LOGIN:
     ports:
       - "${DGT_BIND:-127.0.0.1}:8108:8108"
     networks:

@@ -21,6 +21,8 @@ services:
   c1-1:
     environment:
       DGT_COMPONENT_ADDRESS: 0.0.0.0:4004
+      DGT_COMPONENT_EXPOSED: "true"
+      DGT_API_HOSTS: c1-1,c1-1.c1,validator
     networks:
       app-1: {aliases: [validator]}
 
@@ -31,6 +33,8 @@ services:
   c1-2:
     environment:
       DGT_COMPONENT_ADDRESS: 0.0.0.0:4004
+      DGT_COMPONENT_EXPOSED: "true"
+      DGT_API_HOSTS: c1-2,c1-2.c1,validator
     networks:
       app-2: {aliases: [validator]}
 
@@ -41,6 +45,8 @@ services:
   c1-3:
     environment:
       DGT_COMPONENT_ADDRESS: 0.0.0.0:4004
+      DGT_COMPONENT_EXPOSED: "true"
+      DGT_API_HOSTS: c1-3,c1-3.c1,validator
     networks:
       app-3: {aliases: [validator]}
 
@@ -51,6 +57,8 @@ services:
   c1-4:
     environment:
       DGT_COMPONENT_ADDRESS: 0.0.0.0:4004
+      DGT_COMPONENT_EXPOSED: "true"
+      DGT_API_HOSTS: c1-4,c1-4.c1,validator
     networks:
       app-4: {aliases: [validator]}
 

@@ -108,6 +108,9 @@ services:
       DGT_API_ADDRESS: 0.0.0.0:8108
       DGT_ADMIN_ADDRESS: 127.0.0.1:8115
       DGT_API_URL: http://127.0.0.1:8108
+      DGT_API_PUBLISHED: ${DGT_BIND:-127.0.0.1}
+      DGT_API_HOSTS: c1-1,c1-1.c1
+      DGT_API_LOGIN:
     ports:
       - "${DGT_BIND:-127.0.0.1}:8108:8108"
     networks:
@@ -125,6 +128,9 @@ services:
       DGT_API_ADDRESS: 0.0.0.0:8109
       DGT_ADMIN_ADDRESS: 127.0.0.1:8116
       DGT_API_URL: http://127.0.0.1:8109
+      DGT_API_PUBLISHED: ${DGT_BIND:-127.0.0.1}
+      DGT_API_HOSTS: c1-2,c1-2.c1
+      DGT_API_LOGIN:
     ports:
       - "${DGT_BIND:-127.0.0.1}:8109:8109"
     networks:
@@ -142,6 +148,9 @@ services:
       DGT_API_ADDRESS: 0.0.0.0:8110
       DGT_ADMIN_ADDRESS: 127.0.0.1:8117
       DGT_API_URL: http://127.0.0.1:8110
+      DGT_API_PUBLISHED: ${DGT_BIND:-127.0.0.1}
+      DGT_API_HOSTS: c1-3,c1-3.c1
+      DGT_API_LOGIN:
     ports:
       - "${DGT_BIND:-127.0.0.1}:8110:8110"
     networks:
@@ -159,6 +168,9 @@ services:
       DGT_API_ADDRESS: 0.0.0.0:8111
       DGT_ADMIN_ADDRESS: 127.0.0.1:8118
       DGT_API_URL: http://127.0.0.1:8111
+      DGT_API_PUBLISHED: ${DGT_BIND:-127.0.0.1}
+      DGT_API_HOSTS: c1-4,c1-4.c1
+      DGT_API_LOGIN:
     ports:
       - "${DGT_BIND:-127.0.0.1}:8111:8111"
     networks:
@@ -176,6 +188,9 @@ services:
       DGT_API_ADDRESS: 0.0.0.0:8208
       DGT_ADMIN_ADDRESS: 127.0.0.1:8215
       DGT_API_URL: http://127.0.0.1:8208
+      DGT_API_PUBLISHED: ${DGT_BIND:-127.0.0.1}
+      DGT_API_HOSTS: c2-1,c2-1.c2
+      DGT_API_LOGIN:
     ports:
       - "${DGT_BIND:-127.0.0.1}:8208:8208"
     networks:
@@ -193,6 +208,9 @@ services:
       DGT_API_ADDRESS: 0.0.0.0:8209
       DGT_ADMIN_ADDRESS: 127.0.0.1:8216
       DGT_API_URL: http://127.0.0.1:8209
+      DGT_API_PUBLISHED: ${DGT_BIND:-127.0.0.1}
+      DGT_API_HOSTS: c2-2,c2-2.c2
+      DGT_API_LOGIN:
     ports:
       - "${DGT_BIND:-127.0.0.1}:8209:8209"
     networks:
@@ -210,6 +228,9 @@ services:
       DGT_API_ADDRESS: 0.0.0.0:8210
       DGT_ADMIN_ADDRESS: 127.0.0.1:8217
       DGT_API_URL: http://127.0.0.1:8210
+      DGT_API_PUBLISHED: ${DGT_BIND:-127.0.0.1}
+      DGT_API_HOSTS: c2-3,c2-3.c2
+      DGT_API_LOGIN:
     ports:
       - "${DGT_BIND:-127.0.0.1}:8210:8210"
     networks:
@@ -227,6 +248,9 @@ services:
       DGT_API_ADDRESS: 0.0.0.0:8211
       DGT_ADMIN_ADDRESS: 127.0.0.1:8218
       DGT_API_URL: http://127.0.0.1:8211
+      DGT_API_PUBLISHED: ${DGT_BIND:-127.0.0.1}
+      DGT_API_HOSTS: c2-4,c2-4.c2
+      DGT_API_LOGIN:
     ports:
       - "${DGT_BIND:-127.0.0.1}:8211:8211"
     networks:

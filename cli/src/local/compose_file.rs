@@ -6,6 +6,10 @@
 /// The file name used for Compose files. docker-compose 1.29 does not always accept the newer name `compose.yaml`.
 pub(crate) const FILE: &str = "docker-compose.yml";
 
+/// The host's address on which a REST port is published. The node gets the same text as `api.published`, because it
+/// cannot see from its container who reaches the port.
+pub(crate) const BIND: &str = "${DGT_BIND:-127.0.0.1}";
+
 /// The settings that all Docker containers share.
 const CONTAINER: &str = "\
 x-container: &container

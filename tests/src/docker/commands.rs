@@ -56,7 +56,7 @@ pub(super) fn compose(project: &str, files: &[PathBuf]) -> Command {
         .into_iter()
         .for_each(|folder| _ = command.current_dir(folder));
     // Do not inherit these variables: the caller may have set them for a different network.
-    for variable in ["DGT_MEMORY", "DGT_CPUS", "COMPOSE_FILE", "COMPOSE_PROJECT_NAME"] {
+    for variable in ["DGT_API_LOGIN", "DGT_MEMORY", "DGT_CPUS", "COMPOSE_FILE", "COMPOSE_PROJECT_NAME"] {
         command.env_remove(variable);
     }
     command.stdin(Stdio::null());

@@ -10,7 +10,7 @@ use ledger_types::hash::sha256;
 use super::deployment::{DeployedNode, Deployment};
 use super::gateway_service::GatewayService;
 use super::site::SiteFile;
-use crate::local::compose_file::{FILE, container_anchors, literal};
+use crate::local::compose_file::{BIND, FILE, container_anchors, literal};
 use dgt::home::network_file::read_network;
 
 /// The ports in the container.
@@ -45,7 +45,8 @@ pub(super) fn files(
          # DGT_IMAGE=dgt:{}\n\
          # DGT_MEMORY=4g\n\
          # DGT_CPUS=1\n\
-         # The address of this machine on which the REST interface is published.\n\
+         # The address of this machine on which the REST interface is published. Beyond loopback, the node needs\n\
+         # a login: see docs/operate/runbook.md#the-login\n\
          # DGT_BIND=127.0.0.1\n",
         project.to_ascii_lowercase(),
         env!("CARGO_PKG_VERSION")
@@ -81,8 +82,11 @@ fn services(deployment: &Deployment, gateway: Option<&GatewayService>) -> Result
         // Compose does not look into a mounted file, so this is what makes `up` apply a new one.
         writeln!(text, "    labels: {{dgt.network-file: \"{network}\"}}")?;
         writeln!(text, "    environment:\n      DGT_NETWORK_FILE: /network.toml")?;
+        writeln!(text, "      DGT_API_PUBLISHED: {BIND}")?;
         let own = [
             ("api.address", format!("{any}:{API_PORT}")),
+            // The project's other containers, such as a gateway, use the service's name.
+            ("api.hosts", name.clone()),
             ("network.address", format!("{any}:{PEER_PORT}")),
             ("network.advertise", node.address()),
         ];
@@ -95,7 +99,7 @@ fn services(deployment: &Deployment, gateway: Option<&GatewayService>) -> Result
             )?;
         }
         writeln!(text, "    ports:\n      - \"{port}:{PEER_PORT}\"")?;
-        writeln!(text, "      - \"${{DGT_BIND:-127.0.0.1}}:{api_port}:{API_PORT}\"")?;
+        writeln!(text, "      - \"{BIND}:{api_port}:{API_PORT}\"")?;
         writeln!(text, "    volumes:\n      - {name}_data:/dgt\n      - {name}_keys:/dgt/keys")?;
         writeln!(text, "      - ./network.toml:/network.toml:ro,z")?;
         writeln!(volumes, "  {name}_data:\n  {name}_keys:")?;

@@ -14,7 +14,7 @@ use ledger_types::ValidatorId;
 
 use super::plan::{Plan, USUAL_COMPONENT};
 use super::site;
-use crate::local::compose_file::{FILE, container_anchors};
+use crate::local::compose_file::{BIND, FILE, container_anchors};
 use dgt::home::network_file::write_whole;
 
 /// The user id in the image (`docker/Dockerfile`).
@@ -230,11 +230,15 @@ fn node_service(plan: Plan, own: ValidatorId, reach: Reach) -> String {
         "      DGT_API_ADDRESS: 0.0.0.0:{api}\n      DGT_ADMIN_ADDRESS: 127.0.0.1:{}\n      DGT_API_URL: http://127.0.0.1:{api}",
         ports.admin.port()
     );
+    _ = writeln!(text, "      DGT_API_PUBLISHED: {BIND}\n      DGT_API_HOSTS: {own},{own}.{cluster}");
+    // Compose takes a variable without a value from its own environment or `.env`, and else leaves it unset.
+    text += "      DGT_API_LOGIN:\n";
     if reach == Reach::World {
         text += "      DGT_NETWORK_FILE: /network/network.toml\n";
     }
     if plan.has_components() {
         _ = writeln!(text, "      DGT_COMPONENT_ADDRESS: 0.0.0.0:{USUAL_COMPONENT}");
+        text += "      DGT_COMPONENT_EXPOSED: \"true\"\n";
     }
     text += "    ports:\n";
     if let Some(component) = ports.component {
@@ -244,7 +248,7 @@ fn node_service(plan: Plan, own: ValidatorId, reach: Reach) -> String {
     if reach == Reach::World {
         _ = writeln!(text, "      - \"{network}:{network}\"");
     }
-    _ = writeln!(text, "      - \"${{DGT_BIND:-127.0.0.1}}:{api}:{api}\"");
+    _ = writeln!(text, "      - \"{BIND}:{api}:{api}\"");
     _ = writeln!(text, "    networks:\n      {cluster}: {{aliases: [{own}.{cluster}]}}");
     if reach == Reach::Host && plan.clusters() > 1 {
         _ = writeln!(text, "      {BACKBONE}: {{aliases: [{own}.{BACKBONE}]}}");

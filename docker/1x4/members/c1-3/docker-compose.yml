@@ -38,6 +38,9 @@ services:
       DGT_API_ADDRESS: 0.0.0.0:8110
       DGT_ADMIN_ADDRESS: 127.0.0.1:8117
       DGT_API_URL: http://127.0.0.1:8110
+      DGT_API_PUBLISHED: ${DGT_BIND:-127.0.0.1}
+      DGT_API_HOSTS: c1-3,c1-3.c1
+      DGT_API_LOGIN:
       DGT_NETWORK_FILE: /network/network.toml
     ports:
       - "8103:8103"

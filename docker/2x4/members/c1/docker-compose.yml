@@ -42,6 +42,9 @@ services:
       DGT_API_ADDRESS: 0.0.0.0:8108
       DGT_ADMIN_ADDRESS: 127.0.0.1:8115
       DGT_API_URL: http://127.0.0.1:8108
+      DGT_API_PUBLISHED: ${DGT_BIND:-127.0.0.1}
+      DGT_API_HOSTS: c1-1,c1-1.c1
+      DGT_API_LOGIN:
       DGT_NETWORK_FILE: /network/network.toml
     ports:
       - "8101:8101"
@@ -62,6 +65,9 @@ services:
       DGT_API_ADDRESS: 0.0.0.0:8109
       DGT_ADMIN_ADDRESS: 127.0.0.1:8116
       DGT_API_URL: http://127.0.0.1:8109
+      DGT_API_PUBLISHED: ${DGT_BIND:-127.0.0.1}
+      DGT_API_HOSTS: c1-2,c1-2.c1
+      DGT_API_LOGIN:
       DGT_NETWORK_FILE: /network/network.toml
     ports:
       - "8102:8102"
@@ -82,6 +88,9 @@ services:
       DGT_API_ADDRESS: 0.0.0.0:8110
       DGT_ADMIN_ADDRESS: 127.0.0.1:8117
       DGT_API_URL: http://127.0.0.1:8110
+      DGT_API_PUBLISHED: ${DGT_BIND:-127.0.0.1}
+      DGT_API_HOSTS: c1-3,c1-3.c1
+      DGT_API_LOGIN:
       DGT_NETWORK_FILE: /network/network.toml
     ports:
       - "8103:8103"
@@ -102,6 +111,9 @@ services:
       DGT_API_ADDRESS: 0.0.0.0:8111
       DGT_ADMIN_ADDRESS: 127.0.0.1:8118
       DGT_API_URL: http://127.0.0.1:8111
+      DGT_API_PUBLISHED: ${DGT_BIND:-127.0.0.1}
+      DGT_API_HOSTS: c1-4,c1-4.c1
+      DGT_API_LOGIN:
       DGT_NETWORK_FILE: /network/network.toml
     ports:
       - "8104:8104"

@@ -42,6 +42,9 @@ services:
       DGT_API_ADDRESS: 0.0.0.0:8208
       DGT_ADMIN_ADDRESS: 127.0.0.1:8215
       DGT_API_URL: http://127.0.0.1:8208
+      DGT_API_PUBLISHED: ${DGT_BIND:-127.0.0.1}
+      DGT_API_HOSTS: c2-1,c2-1.c2
+      DGT_API_LOGIN:
       DGT_NETWORK_FILE: /network/network.toml
     ports:
       - "8201:8201"
@@ -62,6 +65,9 @@ services:
       DGT_API_ADDRESS: 0.0.0.0:8209
       DGT_ADMIN_ADDRESS: 127.0.0.1:8216
       DGT_API_URL: http://127.0.0.1:8209
+      DGT_API_PUBLISHED: ${DGT_BIND:-127.0.0.1}
+      DGT_API_HOSTS: c2-2,c2-2.c2
+      DGT_API_LOGIN:
       DGT_NETWORK_FILE: /network/network.toml
     ports:
       - "8202:8202"
@@ -82,6 +88,9 @@ services:
       DGT_API_ADDRESS: 0.0.0.0:8210
       DGT_ADMIN_ADDRESS: 127.0.0.1:8217
       DGT_API_URL: http://127.0.0.1:8210
+      DGT_API_PUBLISHED: ${DGT_BIND:-127.0.0.1}
+      DGT_API_HOSTS: c2-3,c2-3.c2
+      DGT_API_LOGIN:
       DGT_NETWORK_FILE: /network/network.toml
     ports:
       - "8203:8203"
@@ -102,6 +111,9 @@ services:
       DGT_API_ADDRESS: 0.0.0.0:8211
       DGT_ADMIN_ADDRESS: 127.0.0.1:8218
       DGT_API_URL: http://127.0.0.1:8211
+      DGT_API_PUBLISHED: ${DGT_BIND:-127.0.0.1}
+      DGT_API_HOSTS: c2-4,c2-4.c2
+      DGT_API_LOGIN:
       DGT_NETWORK_FILE: /network/network.toml
     ports:
       - "8204:8204"

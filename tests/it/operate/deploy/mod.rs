@@ -2,6 +2,7 @@
 //! runs those files.
 
 mod addresses;
+mod exposure;
 mod files;
 mod keys;
 mod member;

@@ -28,8 +28,8 @@ mod long {
         // Make one node's volume a small tmpfs. A second Docker container keeps the tmpfs mounted, since unmounting it
         // would discard its contents.
         network.project_mut().change(&format!(
-            "services:\n  keeper:\n    image: ${{DGT_IMAGE}}\n    environment: {{DGT_HOME: /tmp/keeper}}\n    tmpfs: [/tmp]\n    \
-             volumes: [\"c1-4:/keep\"]\n  create:\n    depends_on: {{keeper: {{condition: service_started}}}}\nvolumes:\n  c1-4:\n    \
+            "services:\n  keeper:\n    image: ${{DGT_IMAGE}}\n    environment: {{DGT_HOME: /tmp/keeper, DGT_API_PUBLISHED: 127.0.0.1}}\n    \
+             tmpfs: [/tmp]\n    volumes: [\"c1-4:/keep\"]\n  create:\n    depends_on: {{keeper: {{condition: service_started}}}}\nvolumes:\n  c1-4:\n    \
              driver_opts: {{type: tmpfs, device: tmpfs, o: \"size={VOLUME_MIB}m\"}}\n"
         ));
         network.project().compose(&["up", "--detach"]);

@@ -4,6 +4,7 @@ use tests::binary::run;
 use tests::kubernetes::helm;
 use tests::load::batch;
 use tests::node::Start;
+use tests::sites::start_as_in_compose;
 use tests::testnet::free_ports;
 use tests::user::{assert_says, assert_says_all};
 use tests::workspace;
@@ -53,6 +54,18 @@ fn a_released_compose_site_is_accepted_and_upgraded() {
         for project in [project, sample.text("sites/compose/docker-compose.yml")] {
             assert_says_all(&project, &["- a1_data:/dgt\n", "- a1_keys:/dgt/keys\n"]);
         }
+    }
+}
+
+#[test]
+fn a_released_compose_site_stops_its_node_until_the_site_is_written_again() {
+    for sample in Sample::each(7..) {
+        let start = || {
+            start_as_in_compose(&sample.home, &sample.text("sites/compose/docker-compose.yml"), "127.0.0.1")
+        };
+        assert_says(&start().refusal(), "api.login is not set");
+        deploy_again(&sample, "compose");
+        start().serve().stop();
     }
 }
 

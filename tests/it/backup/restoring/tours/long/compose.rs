@@ -1,6 +1,6 @@
 //! docs/operate/runbook.md, the backups under Compose, and those tasks of docs/operate/docker.md that are not about test networks.
 
-use serde_json::Value;
+use serde_json::{Value, json};
 use tests::docker::{Project, Release, host_address, image};
 use tests::full_site::{Company, DEALS, Form, FullSite};
 use tests::node::{self, Home};
@@ -223,7 +223,7 @@ fn joining(site: &FullSite, address: &str) -> [String; 7] {
     [init, deploy, cd, import, up, propose, authorize].map(|line| {
         let line = line.replace("dgt.epsilon.example:8101", address);
         fill(
-            &line.replace("http://dgt.alpha.example:8108", &site.alpha.url()),
+            &line.replace("https://dgt.alpha.example:8108", &site.alpha.url()),
             &[("ID", &id_of(&site.alpha))],
         )
     })
@@ -257,18 +257,36 @@ fn come_back_without_the_bundle(site: &FullSite) {
     has_own_value(site);
 }
 
+/// Follows "The login" for epsilon's node, whose REST interface is at `url`.
+fn turn_on_epsilons_login(site: &FullSite, epsilon: &User, url: &str) {
+    let [file, key] = ["authority.crt", "authority.key"].map(|name| site.alpha.user().file(name));
+    Certificate { file, key }.issue(&epsilon.file("site/api"), "e1", &["subjectAltName=IP:127.0.0.1"]);
+    let page = read(PAGE);
+    epsilon.ok(&fill(&format!("cd site\n{}", page.block("login")), &[("a1", "e1")]));
+    epsilon.ok(&format!("echo {url} $(cat site/teller.token) >> .dgt/credentials"));
+
+    let override_file = "site/docker-compose.override.yml";
+    let mut changes: Value = epsilon.read(override_file).parse().unwrap();
+    for (name, value) in page.block("login-settings").lines().filter_map(|line| line.trim().split_once(": "))
+    {
+        changes["services"]["e1"]["environment"][name] = json!(value.trim_matches('"'));
+    }
+    epsilon.save(override_file, changes.to_string());
+}
+
 fn admit_a_fifth_company(site: &FullSite) {
     let FullSite { alpha, delta, .. } = site;
     let folder = node::folder();
     let project = Project::new(&folder, "site/docker-compose.yml");
     let port = free_ports(8);
+    let url = format!("https://127.0.0.1:{}", port + 7);
     let epsilon = Home::within(&folder, "node")
         .user()
         .with("COMPOSE_PROJECT_NAME", project.name())
         // Docker finds a user's own Compose plugin there.
         .with("DOCKER_CONFIG", std::env::home_dir().unwrap_or_default().join(".docker"))
         .with("DGT_IMAGE", image(Release::This))
-        .with("DGT_API_URL", format!("http://127.0.0.1:{}", port + 7))
+        .with("DGT_API_URL", &url)
         .with("SSL_CERT_FILE", alpha.user().file("tls/authority.crt"));
     epsilon.copy(alpha.user().file("tls"), "tls");
     let [init, deploy, cd, import, up, propose, authorize] =
@@ -278,6 +296,8 @@ fn admit_a_fifth_company(site: &FullSite) {
     let token = alpha.user().read("partner.token");
     epsilon.ok(&format!("echo {} {token} > .dgt/credentials\n{deploy}\n{cd}\n{import}", alpha.url()));
     let_reach_alpha(site, &epsilon, "e1");
+    epsilon.refused(&fill("cd site; docker compose run --rm -T e1", &[]), "api.login is not set");
+    turn_on_epsilons_login(site, &epsilon, &url);
     epsilon.ok(&format!("{cd}\n{up}"));
     epsilon.wait_for("dgt status", &head(site).1);
     vote_on_change(site, &epsilon, &propose, "add e1");
