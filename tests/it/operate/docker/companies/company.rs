@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 use std::sync::Mutex;
 
+use serde_json::json;
 use tests::binary::run;
 use tests::client::Client;
 use tests::docker::{Project, Release, compose_program, docker, host_address, image, try_docker};
@@ -25,6 +26,8 @@ pub(super) struct Company {
     folder: Mutex<PathBuf>,
     /// The `export` lines so far, with which each later command begins.
     profile: Mutex<String>,
+    /// By default 077: whatever a container reads must be readable even if the administrator is careful.
+    umask: &'static str,
     /// All that the commands have printed.
     printed: Mutex<String>,
 }
@@ -41,8 +44,30 @@ impl Company {
             project: Project::new(&folder, "site/docker-compose.yml"),
             folder: Mutex::new(folder.path().to_owned()),
             profile: Mutex::default(),
+            umask: "077",
             printed: Mutex::default(),
         }
+    }
+
+    /// With the usual umask, only the modes that `dgt` sets protect a file.
+    pub(super) fn with_usual_umask(self) -> Self {
+        Self { umask: "022", ..self }
+    }
+
+    /// A path in the administrator's folder.
+    pub(super) fn file(&self, name: &str) -> PathBuf {
+        self.home.scratch(name)
+    }
+
+    /// The id of the first node's Docker container.
+    pub(super) fn container(&self) -> String {
+        self.project.container(&self.nodes[0])
+    }
+
+    /// The host's path of the first node's folder `data`.
+    pub(super) fn data(&self) -> PathBuf {
+        let volume = self.project.full_name(&format!("{}_data", self.nodes[0]));
+        PathBuf::from(docker(&["volume", "inspect", "--format", "{{.Mountpoint}}", &volume])).join("data")
     }
 
     pub(super) fn address(&self, node: u16) -> String {
@@ -89,8 +114,7 @@ impl Company {
             *profile += &format!("{line}\n");
         }
         let user = self.home.user().asking(&self.client(0)).with("COMPOSE_PROJECT_NAME", self.project.name());
-        // Whatever a container reads must be readable even if the administrator is careful.
-        let mut shell = user.command(&format!("{profile}umask 077; {line}"));
+        let mut shell = user.command(&format!("{profile}umask {}; {line}", self.umask));
         // Docker finds a user's own Compose plugin there.
         shell.envs(std::env::home_dir().map(|home| ("DOCKER_CONFIG", home.join(".docker"))));
         let ran = run(shell.current_dir(&*folder));
@@ -117,11 +141,18 @@ impl Company {
         }
     }
 
-    /// Lets other companies reach the REST interface.
+    /// Lets other companies reach the REST interface, without a login.
     pub(super) fn publish_api(&mut self) {
+        self.set_variable("DGT_API_LOGIN", "false");
         self.set(&format!("DGT_BIND={}", host_address()));
         self.api_host = host_address();
         self.run("docker compose up -d");
+    }
+
+    /// Makes this variable the only change to the first node's service.
+    pub(super) fn set_variable(&self, name: &str, value: &str) {
+        let changes = json!({"services": {self.nodes[0].as_str(): {"environment": {name: value}}}});
+        self.save("site/docker-compose.override.yml", &format!("{changes:#}\n"));
     }
 
     pub(super) fn save(&self, file: &str, text: &str) {
@@ -168,6 +199,13 @@ impl Company {
     fn log(&self, node: &str) -> String {
         let log = try_docker(&["logs", &self.project.container(node)]);
         log.stdout + &log.stderr
+    }
+
+    pub(super) fn check_no_warning(&self) {
+        let logs: String = self.nodes.iter().map(|node| self.log(node)).collect();
+        for text in [logs, self.printed.lock().unwrap().clone()] {
+            assert!(!text.contains("warning:"), "{}: {text}", self.name);
+        }
     }
 
     /// No file of the project, no log and no output has a private key, and no container has the admin key.

@@ -7,6 +7,8 @@ use tests::page::Page;
 use tests::sites::network_id;
 use tests::user::assert_says;
 
+const NAMES: [&str; 4] = ["alpha", "beta", "gamma", "delta"];
+
 /// The commands in the page's code block with this name.
 fn commands<const N: usize>(name: &str) -> [String; N] {
     Page::read("docs/operate/four-companies.md").commands(name)
@@ -65,7 +67,7 @@ fn pay(companies: &[Company]) {
 
 fn four_companies() -> (Vec<Company>, String) {
     tests::docker::require_docker();
-    let companies = Vec::from(["alpha", "beta", "gamma", "delta"].map(|name| Company::new(name, 1)));
+    let companies = Vec::from(NAMES.map(|name| Company::new(name, 1)));
     let ([init], [genesis]) = (commands("init"), commands("genesis"));
     let id = found(&companies, &init, &genesis);
     (companies, id)
@@ -79,24 +81,22 @@ fn a_company_types_at_most_eight_commands() {
     }
 }
 
+#[test]
+fn the_readme_has_the_pages_commands_and_neither_has_a_security_flag() {
+    let page = Page::read("docs/operate/four-companies.md").all("sh");
+    for line in Page::read("README.md").section("Four companies").all("sh").lines() {
+        let command = line.split('#').next().unwrap().trim();
+        assert_says(&page, &format!("{command}\n"));
+    }
+    for flag in ["--closed", "--budget", "--strict", "--once", "--set"] {
+        assert!(!page.contains(flag), "{flag}");
+    }
+}
+
 mod long {
+    mod defaults;
     mod doctor;
     mod gateway;
     mod relaunch;
     mod years;
-
-    use super::{assert_says, four_companies, pay};
-
-    #[test]
-    #[ignore = "needs Docker"]
-    fn four_projects_commit_a_payment_and_expose_no_key() {
-        let (companies, _) = four_companies();
-        pay(&companies);
-        let addresses = companies[1].client(0).get("/network")["data"]["addresses"].take();
-        for company in &companies {
-            assert_eq!(addresses[&company.nodes[0]], company.address(0));
-            company.check_secrets();
-        }
-        assert_says(&companies[0].run("docker compose exec -T a1 dgt doctor"), "errors: 0");
-    }
 }

@@ -10,7 +10,7 @@ use crate::operate::docker::companies::company::Company;
 use crate::operate::docker::companies::{commands, found, four_companies, pay, runbook};
 
 /// The voters accept the open proposal that `dgt proposal list` shows with `words`.
-fn accept(voters: &[Company], words: &str) {
+pub(super) fn accept(voters: &[Company], words: &str) {
     let [list, vote] = runbook("vote");
     for company in voters {
         company.wait_for(&list, words);
@@ -37,7 +37,7 @@ pub(super) fn admit(companies: &mut Vec<Company>, epsilon: Company, id: &str, ad
     let [init, deploy, cd, import, up] = runbook("join");
     let ([propose], [authorize]) = (runbook(proposal), runbook("propose-admin"));
     epsilon.run(&init);
-    let deploy = deploy.replace("http://dgt.alpha.example:8108", companies[0].client(0).url());
+    let deploy = deploy.replace("https://dgt.alpha.example:8108", companies[0].client(0).url());
     epsilon.start(&[deploy, cd, import, up], id);
     epsilon.send("site/change.json", &companies[0], "site");
     companies[0].run(&propose);
