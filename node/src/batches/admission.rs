@@ -141,7 +141,8 @@ impl Admission {
         Ok(budgets.is_in_force()?.then_some(budgets))
     }
 
-    /// Refuses a client's list if one of its new batches is over budget. Uses nothing up.
+    /// Refuses a client's list if one of its new batches is over budget, or beyond its payer's share of the disks. Uses
+    /// nothing up.
     pub(super) fn check_budgets<'a>(
         &self,
         batches: impl Iterator<Item = &'a Batch>,
@@ -154,8 +155,23 @@ impl Admission {
                 new.push((batch, self.governors.of(batch).map_err(unreadable)?));
             }
         }
+        let spare_bytes = self.spare_bytes(new.iter().map(|(batch, _)| *batch));
         let new = budgets.classify(&new, self.pool.held(PoolQueue::Governance)).map_err(unreadable)?;
-        budgets.check(new, &self.pool.estimates()).map(Some).map_err(IntakeError::OverBudget)
+        let excess = spare_bytes.and_then(|spare_bytes| budgets.beyond_share(&new, spare_bytes));
+        // The budget's refusal comes first, because only it has the time to wait.
+        let permit = budgets.check(new, &self.pool.estimates()).map_err(IntakeError::OverBudget)?;
+        match excess {
+            Some(reason) => Err(self.reserve.refuse(reason)),
+            None => Ok(Some(permit)),
+        }
+    }
+
+    /// The room beyond the reserve once the pool and this list are committed. `None` if the reserve alone decides.
+    fn spare_bytes<'a>(&self, batches: impl Iterator<Item = &'a Batch> + Clone) -> Option<u64> {
+        let usage = self.usage.as_ref()?;
+        let list_bytes: usize = batches.clone().map(Batch::encoded_len).sum();
+        let waiting_bytes = self.competing_bytes(batches) + list_bytes;
+        self.reserve.spare_bytes(usage.stored_bytes(), waiting_bytes)
     }
 
     /// Notes that the verified list of this permit has entered the pool.

@@ -9,6 +9,8 @@
 //! cost at which the disk is full. So the cost of later blocks is subtracted without a new measurement, and a check
 //! is one comparison. Only the stored part of a [cost](crate::usage) counts here.
 //!
+//! With a budget, one member cannot fill the disks up to the reserve: `budget::shares` divides the room above it.
+//!
 //! # Limits
 //!
 //! - The reserve is a rule of admission. An altered node ignores it.
@@ -80,6 +82,12 @@ impl Reserve {
         self.0.lock().shortage(committed_cost, waiting_bytes)
     }
 
+    /// The room that a quorum has beyond the reserve, once `waiting_bytes` are committed. `None` if there is a shortage,
+    /// or no reserve to keep.
+    pub(super) fn spare_bytes(&self, committed_cost: u64, waiting_bytes: usize) -> Option<u64> {
+        self.0.lock().quorum_full_at?.checked_sub(needed(committed_cost, waiting_bytes))
+    }
+
     /// Notes that a list is refused because of this shortage.
     pub(super) fn refuse(&self, shortage: String) -> IntakeError {
         self.0.lock().refusal = Some((Instant::now(), shortage.clone()));
@@ -95,10 +103,15 @@ impl Reserve {
     }
 }
 
+/// The [`Room::full_at`] that a validator needs to have room for `waiting_bytes`.
+fn needed(committed_cost: u64, waiting_bytes: usize) -> u64 {
+    let estimate = COST_PER_BYTE.saturating_mul(waiting_bytes as u64);
+    committed_cost.saturating_add(estimate).saturating_add(KEPT_BYTES)
+}
+
 impl Measured {
     fn shortage(&self, committed_cost: u64, waiting_bytes: usize) -> Option<String> {
-        let estimate = COST_PER_BYTE.saturating_mul(waiting_bytes as u64);
-        let needed = committed_cost.saturating_add(estimate).saturating_add(KEPT_BYTES);
+        let needed = needed(committed_cost, waiting_bytes);
         if self.quorum_full_at? >= needed {
             return None;
         }
@@ -109,7 +122,7 @@ impl Measured {
             "the validators' disks are nearly full, and the rest is reserved for governance. Other batches are refused \
              until a quorum has {} MiB free. Free some space, or raise a low --map-gib, on {}; see \
              docs/operate/budgets.md",
-            estimate.saturating_add(KEPT_BYTES).div_ceil(1 << 20),
+            (needed - committed_cost).div_ceil(1 << 20),
             Vec::from_iter(short).join(", ")
         ))
     }

@@ -16,6 +16,7 @@
 //! - Over budget, a member also has one allowance of *stops*: batches that only reject or cancel transfer ids.
 //! - Anybody can repeat a rejected batch. A repeat also needs the shared payer's level, and uses no allowance.
 //! - A changed budget starts full.
+//! - Within its budget, a payer still gets only a share of the validators' free space (`shares`).
 //!
 //! # Invariants
 //!
@@ -35,6 +36,7 @@ mod allowance;
 mod clock;
 mod meter;
 mod proposals;
+mod shares;
 mod table;
 #[cfg(test)]
 mod tests;
@@ -48,6 +50,7 @@ use ledger::Reader;
 use ledger::execute::{BatchKind, Origin};
 use ledger::pool::{Billing, Estimates, PayerId, PoolSize};
 use ledger::reader::ReadError;
+use ledger_types::budget::Budget;
 use ledger_types::{Batch, PublicKey};
 use parking_lot::Mutex;
 
@@ -57,6 +60,7 @@ use allowance::Draw;
 pub(crate) use meter::Permit;
 use meter::{Cost, Denial, Meter, Request};
 use proposals::{ProposalsSize, ballots};
+use shares::DiskShares;
 use table::BudgetTable;
 
 pub(crate) struct Budgets {
@@ -73,6 +77,7 @@ struct MeterAtHeight {
     /// The block whose budgets the meter has. `None` until they are first read.
     height: Option<u64>,
     refusals: HashMap<PayerId, u64>,
+    shares: DiskShares,
 }
 
 /// A batch that is neither pending nor committed, as the meter sees it.
@@ -82,7 +87,12 @@ impl Budgets {
     pub(crate) fn new(reader: Reader, payers: Arc<Payers>) -> Self {
         let clock = Clock::start();
         let meter = Meter::new(BudgetTable::default(), clock.now());
-        let state = Mutex::new(MeterAtHeight { meter, height: None, refusals: HashMap::new() });
+        let state = Mutex::new(MeterAtHeight {
+            meter,
+            height: None,
+            refusals: HashMap::new(),
+            shares: DiskShares::default(),
+        });
         Self { reader, payers, clock, is_in_force: AtomicBool::new(false), state }
     }
 
@@ -168,6 +178,32 @@ impl Budgets {
         })
     }
 
+    /// Why the list exceeds a payer's share of the `spare_bytes` that the validators have beyond their reserve. `None`
+    /// if it does not. Governance and stops always pass.
+    pub(crate) fn beyond_share(&self, list: &[NewBatch], spare_bytes: u64) -> Option<String> {
+        let state = &mut *self.state.lock();
+        for NewBatch(request) in list {
+            let Request::Billed { billing, draw: None } = request else { continue };
+            if state.meter.table().of(billing.payer) == Budget::Unlimited {
+                continue;
+            }
+            if let Some(stored_bytes) = state.shares.excess(billing.payer, billing.is_payment, spare_bytes) {
+                let payer = match billing.payer {
+                    Some(id) => format!("the member {:.16}", id.to_string()),
+                    None => "the keys without a member".to_owned(),
+                };
+                return Some(format!(
+                    "the validators' disks are nearly full, and the share of {payer} is used up: {} MiB were stored, \
+                     and {} MiB are left for the others. Stop the job that `dgt member usage --by signer` shows, and \
+                     free some space; see docs/operate/budgets.md",
+                    stored_bytes >> 20,
+                    spare_bytes >> 20
+                ));
+            }
+        }
+        None
+    }
+
     /// Notes that a verified list has entered the pool.
     pub(crate) fn spend(&self, permit: Permit) {
         self.state.lock().meter.spend(permit, self.clock.now());
@@ -187,6 +223,11 @@ impl usage::Meter for Budgets {
         let state = &mut *self.state.lock();
         if let Some(table) = &of_block {
             self.advance(state, height, table);
+        }
+        for debit in debits {
+            if let Some(payer) = payer_id(debit.payer) {
+                state.shares.add(time_ms, payer, debit.kind == BatchKind::Payment, debit.stored_bytes);
+            }
         }
         // The meter may be ahead of this block. A budget starts full, so it pays for no block from before its vote.
         let present = state.meter.table();

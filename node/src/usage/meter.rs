@@ -29,12 +29,21 @@ pub(crate) struct Debit {
     /// Whether the batch [only stops orders](api::only_stops_orders).
     pub(crate) is_stop: bool,
     pub(crate) cost: u64,
+    /// The part of the cost that takes disk space.
+    pub(crate) stored_bytes: u64,
     pub(crate) verdict: Verdict,
 }
 
 impl Debit {
     pub(super) fn of((payer, charge): &(Payer, Charge), is_stop: bool) -> Option<Self> {
         let kind = charge.origin?.kind;
-        Some(Self { payer: *payer, kind, is_stop, cost: charge.cost(), verdict: charge.verdict })
+        Some(Self {
+            payer: *payer,
+            kind,
+            is_stop,
+            cost: charge.cost(),
+            stored_bytes: charge.stored_bytes,
+            verdict: charge.verdict,
+        })
     }
 }

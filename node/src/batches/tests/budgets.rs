@@ -1,6 +1,7 @@
 //! Tests of where budgets apply, and where they do not.
 
 use api::{BatchIntake as _, IntakeError, Metrics};
+use consensus::Quorum;
 use dgt_client::api::{BudgetStatus, OverBudget};
 use futures_util::FutureExt as _;
 use futures_util::future::join_all;
@@ -8,10 +9,12 @@ use ledger::BatchSource;
 use ledger::pool::Estimates;
 use ledger_types::budget::{DEFAULT_KEY, key_of};
 use ledger_types::{Batch, Verified, batch_list, setting};
+use txfamilies::bgt::{Payload, Verb};
 use txfamilies::client::batch_of;
 use txfamilies::settings::propose;
 use txfamilies::{UnsignedTransaction, sign_batch};
 
+use super::super::Room;
 use super::super::clients::{ClientAdmission, ClientIntake};
 use super::clients::intake;
 use super::{Bench, occupy};
@@ -242,4 +245,36 @@ fn a_budget_pays_for_no_block_from_before_its_vote() {
     assert!(bench.shared().is_some());
     bench.usage.charge(&earlier, None);
     assert_eq!(bench.shared().unwrap().level, 1_000_000);
+}
+
+#[test]
+fn a_payer_within_its_budget_gets_only_a_share_of_small_disks() {
+    let bench = Bench::new();
+    bench.set(DEFAULT_KEY, "10GB/day 1GB");
+    let before = bench.usage.stored_bytes();
+    for number in 0..40 {
+        bench.decide(batch(number));
+    }
+    let (topology, committed_cost) = (&bench.network.topology, bench.usage.stored_bytes());
+    let next = batch(40);
+    // Beyond the reserve and the next batch, as much is free as the job has stored.
+    let free_bytes = (64 << 20) + 50 * next.encoded_len() as u64 + committed_cost - before;
+    let rooms = topology.validators().map(|(validator, listed)| Room {
+        validator,
+        name: listed.name.clone(),
+        free_bytes,
+        committed_cost,
+    });
+    bench.admission.reserve.set_rooms(&Quorum::of(topology), rooms.collect());
+    let check = |batch: &Verified<Batch>| bench.admission.check_budgets([&**batch].into_iter()).map(drop);
+
+    let refusal = check(&next);
+    assert!(
+        matches!(&refusal, Err(IntakeError::DiskReserve(reason)) if reason.contains("share")),
+        "{refusal:?}"
+    );
+    let of_member = Payload { verb: Verb::Set, name: "own".to_owned(), value: 1 }.transaction();
+    check(&signed(ADMIN, of_member)).unwrap();
+    bench.set(&key_of(None), "unlimited");
+    check(&next).unwrap();
 }

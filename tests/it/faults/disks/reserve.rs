@@ -1,9 +1,12 @@
 //! The end of the validators' disks is reserved for governance, so a flood stops no validator.
 
 use ledger_types::proto::client as proto;
+use ledger_types::signature::Curve;
 use tests::client::Client;
 use tests::faults::mount::Mount;
-use tests::load::{batch, set, signed};
+use tests::load::{batch, fresh, key_in, set, signed};
+use tests::page::Page;
+use tests::relaunched::Consortium;
 use tests::replicas::follow;
 use tests::testnet::Testnet;
 use tests::user::{assert_says, assert_says_all};
@@ -76,6 +79,48 @@ fn one_full_disk_refuses_nothing_until_the_quorum_needs_it() {
 
 mod long {
     use super::*;
+
+    #[test]
+    #[ignore = "needs root"]
+    fn a_runaway_job_leaves_room_for_payments_on_disks_that_are_smaller_than_the_default_budget() {
+        let mut consortium = Consortium::create("");
+        let disks = consortium.partners().map(|partner| Mount::large_disk(&partner.home.data()));
+        consortium.start_all();
+        let Consortium { alpha, beta, gamma, .. } = &consortium;
+        alpha.user().save("coin.toml", Page::read("docs/operate/four-companies.md").block("terms"));
+        for partner in [alpha, beta, gamma] {
+            partner.as_admin("dgt dec emission coin.toml");
+            consortium.wait_same_head();
+        }
+        alpha.as_admin("dgt dec payout sale 100 --to member:alpha --tid funds");
+        disks.iter().for_each(|disk| disk.leave_free(80));
+        for link in 0..3 {
+            let reported =
+                || beta.client().status()["links"][link]["disk_free_bytes"].as_str()?.parse::<u64>().ok();
+            until("the peer reports its disk", reported, |free| free.is_some_and(|free| free >> 20 <= 80));
+        }
+
+        // The job uses smaller batches once the larger ones are refused.
+        let key = key_in(Curve::Secp256k1, &beta.user().file("beta/admin.priv"));
+        let mut number = 0;
+        for inputs in [1_000, 100, 10] {
+            let message = loop {
+                number += 1;
+                let mut transaction = set(&format!("job-{number}"), 1);
+                transaction.inputs = vec![transaction.inputs[0].clone(); inputs];
+                let batch = fresh(&key, [transaction]);
+                if let Some(message) = refusal(beta.client(), &batch) {
+                    break message;
+                }
+                beta.client().commit(&batch);
+            };
+            assert_says(&message, "the share of the member");
+        }
+        for number in 0..40 {
+            alpha.as_admin(&format!("dgt dec send member:gamma 1 --tid after-{number}"));
+        }
+        consortium.stop_all();
+    }
 
     #[test]
     #[ignore = "needs root"]
