@@ -37,7 +37,8 @@ pub struct PrivateState {
     /// Whether the node declines other members' values for lack of disk space. Left out if it does not.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_short_of_room: bool,
-    /// Whether the member's record fails to list this node, which then refuses private writes. Left out if it does not.
+    /// Whether the member's record fails to list this node, or the member has left the network. The node then refuses
+    /// private writes. Left out otherwise.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_unlisted: bool,
     /// The missing rows whose values the node stored before, or may have.

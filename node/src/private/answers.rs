@@ -15,6 +15,7 @@ use txfamilies::container::limits::BODY_BYTES;
 use txfamilies::container::{BodyStatus, Definition};
 
 use super::chain::ChainView;
+use super::former::has_left;
 use super::holder::Holder;
 use super::records::{CONTAINER, ContainerRecord, ROW, Record as _, Records as _, RowRecord, key};
 use super::tally::tallies;
@@ -63,7 +64,7 @@ impl Answers {
                 warned_at.insert(peer, Instant::now());
                 let peer = self.holder.links.name(&peer);
                 tracing::warn!(%peer, %container, "refused private values to a peer, because that node is not \
-                     registered for any member that holds the container");
+                     registered for any member that holds the container, or its member has left the network");
             }
         }
         answer.unwrap_or_else(|error| match error {
@@ -86,8 +87,10 @@ fn answer(holder: &Holder, from: Option<NetKey>, question: &Question) -> Result<
             return Ok(Answer::Refused(Refusal::NotHolder));
         };
         let (is_holder, is_for_report) = (container.is_holder(&member), question.purpose != Purpose::Bodies);
-        let is_listed =
-            from.map_or(Ok(true), |peer| chain.nodes_of(&container).map(|it| it.contains(&peer)))?;
+        let is_listed = match from {
+            Some(peer) => may_receive(chain, &container, &peer)?,
+            None => true,
+        };
         // A dropped holder still reports how far it has purged.
         if !(is_holder || (is_listed && is_for_report)) {
             return Ok(Answer::Refused(Refusal::NotHolder));
@@ -106,6 +109,16 @@ fn answer(holder: &Holder, from: Option<NetKey>, question: &Question) -> Result<
         }
     };
     answer().map_err(|error| holder.failed(&error))
+}
+
+/// Whether a holder that has not left the network lists the peer (P2, P11).
+fn may_receive(chain: ChainView<'_>, container: &Definition, peer: &NetKey) -> Result<bool, StoreError> {
+    for holder in container.holders() {
+        if chain.listed_nodes(&holder)?.contains(peer) && !has_left(chain, &holder)? {
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }
 
 fn bodies(

@@ -150,15 +150,20 @@ impl<'a> ChainView<'a> {
         Ok(self.reader.header(change.height)?.map(|header| header.time_ms))
     }
 
-    /// The nodes that the records of the container's holders list.
+    /// The nodes that the records of the container's holders list. Those of former members may still supply values.
     pub(super) fn nodes_of(self, container: &Definition) -> Result<BTreeSet<NetKey>, StoreError> {
         let mut nodes = BTreeSet::new();
         for holder in container.holders() {
-            let record = self.reader.state(&member::address(&holder), self.height)?;
-            let record = record.map(|value| MemberRecord::decode(&value)).transpose().map_err(damaged)?;
-            nodes.extend(record.into_iter().flat_map(|record| record.nodes));
+            nodes.extend(self.listed_nodes(&holder)?);
         }
         Ok(nodes)
+    }
+
+    /// The nodes that a member's record lists.
+    pub(super) fn listed_nodes(self, holder: &PublicKey) -> Result<BTreeSet<NetKey>, StoreError> {
+        let record = self.reader.state(&member::address(holder), self.height)?;
+        let record = record.map(|value| MemberRecord::decode(&value)).transpose().map_err(damaged)?;
+        Ok(record.map(|record| record.nodes).unwrap_or_default())
     }
 }
 

@@ -42,6 +42,8 @@
 //!   lost, is never reported as stored, and is queued once the policy permits. Declining erases nothing (P5).
 //! - **P10** A missing row is *lost* unless the store knows that this node never stored its body. Only lost rows make a
 //!   backup incomplete.
+//! - **P11** A holder that has left the network (`former`) gets no body and no report, and counts as no copy. Its own
+//!   nodes take no drafts. They still serve what they have, so that the remaining holders can fetch it.
 
 mod accepted;
 mod answers;
@@ -49,6 +51,7 @@ mod chain;
 mod continuations;
 mod custody;
 mod fetch;
+mod former;
 mod holder;
 mod keeper;
 mod origins;
@@ -196,6 +199,14 @@ impl PrivateService {
                     .to_owned(),
             );
         };
+        let chain = ChainView::at_head(&self.holder.reader).ok()?;
+        if former::has_left(chain, member).ok()? {
+            return Some(
+                "this node's member has left the network, so the node gets no new private values. Write through the \
+                 node of another holder"
+                    .to_owned(),
+            );
+        }
         let is_listed = self.holder.net_key.is_some_and(|own| record.nodes.contains(&own));
         (!is_listed).then(|| {
             "this node is not registered for its member, so it exchanges no private values with other nodes; register \

@@ -14,12 +14,15 @@ use txfamilies::member;
 
 use super::answers::Answers;
 use super::chain::ChainView;
+use super::former::has_left;
 use super::holder::Holder;
 use super::wire::{Answer, Purpose, Question, Refusal};
 
 const PATIENCE: Duration = Duration::from_secs(3);
+const HAS_LEFT: &str =
+    "that member has left the network. It gets no new values, but may keep those that it has";
 
-/// A report that is still empty.
+/// A report that is still empty, unless its trouble is known in advance.
 struct Asked {
     report: HolderReport,
     node: Option<NetKey>,
@@ -40,6 +43,9 @@ pub(super) async fn collect(
     let (question, asked) = holder.blocking(prepare).await?;
     let question = &question;
     let fill = |report: HolderReport, node: Option<NetKey>| async move {
+        if report.trouble.is_some() {
+            return report;
+        }
         let answer = match node {
             None => Err("the member has no registered node; register one with `dgt member set`"),
             Some(_) if node == holder.net_key => Ok(answers.to(None, question.clone()).await),
@@ -111,6 +117,15 @@ fn prepare(
         let dropped = dropped.get(&member).copied();
         let record = member_record(&holder.reader, &member)?;
         let member_name = record.as_ref().and_then(|record| unless_imitation(record, &names));
+        // A former member is no copy, and writers must not wait for it. Only an overview of the holders lists it.
+        if dropped.is_none() && record.is_some() && has_left(chain, &member)? {
+            if with_dropped {
+                let (member, trouble) = (member.to_string(), Some(HAS_LEFT.to_owned()));
+                let report = HolderReport { holding: None, member, member_name, node: None, trouble };
+                asked.push(Asked { report, node: None, dropped });
+            }
+            continue;
+        }
         let mut nodes = record.as_ref().map(|record| record.nodes.clone()).unwrap_or_default();
         // This node speaks only for its own member, whoever else lists it.
         nodes.retain(|node| Some(*node) != holder.net_key);

@@ -152,7 +152,7 @@ impl ContainerWriter {
         anyhow::ensure!(
             !self.nodes.retry(Connection::node_state)?.private.is_some_and(|it| it.is_unlisted),
             "nothing was sent, because this node is not registered in its member's record; register it with \
-             `dgt member set`"
+             `dgt member set`. If the member has left the network, use the node of another holder"
         );
         Ok(())
     }

@@ -6,6 +6,7 @@ mod consent;
 mod delivery;
 mod erasure;
 mod example;
+mod former;
 mod losses;
 mod mistakes;
 mod page;
