@@ -36,6 +36,8 @@ pub const RETAIN_HEIGHTS: &str = "dgt.consensus.retain_heights";
 pub const DEC_FAUCET: &str = "dgt.dec.faucet";
 /// The public keys that may alter and drop any container, comma-separated.
 pub const CONTAINER_ADMINS: &str = "dgt.container.admins";
+/// `true` if the members intend that any key may write. Only `dgt doctor` reads it.
+pub const OPEN: &str = "dgt.open";
 /// How many versions of the state are kept.
 pub const KEEP_VERSIONS: &str = "dgt.state.keep_versions";
 /// The version of the rules under which the next block is executed ([`Protocol`](crate::Protocol)).
@@ -53,7 +55,7 @@ pub const TOPOLOGY: &str = "dgt.topology";
 pub const TOPOLOGY_ADDRESSES: &str = "dgt.topology.addresses";
 
 /// The settings that dgt reads and members can vote on, besides the definitions of external families and contracts.
-pub const VOTED_KEYS: [&str; 16] = [
+pub const VOTED_KEYS: [&str; 17] = [
     AUTHORIZED_KEYS,
     APPROVAL_THRESHOLD,
     crate::identity::ALLOWED_KEYS,
@@ -67,6 +69,7 @@ pub const VOTED_KEYS: [&str; 16] = [
     RETAIN_HEIGHTS,
     DEC_FAUCET,
     CONTAINER_ADMINS,
+    OPEN,
     KEEP_VERSIONS,
     PROTOCOL,
     TOPOLOGY,

@@ -1,6 +1,6 @@
 //! Checks what the members cost each other: whether budgets are set and obeyed, and who is heavy now.
 //!
-//! Every finding is a warning, so none changes the exit code. The thresholds are those of the alerts in
+//! Only a consortium without a budget is an error. The thresholds of the warnings are those of the alerts in
 //! docker/monitoring/alerts.yml.
 
 use anyhow::Result;
@@ -24,7 +24,13 @@ pub(super) fn read_usage(node: &Connection, node_time_ms: u64) -> Result<Usage> 
 }
 
 /// Adds the check `budgets`.
-pub(super) fn examine(report: &mut Report, node: &Connection, usage: &Result<Usage>, is_closed: bool) {
+pub(super) fn examine(
+    report: &mut Report,
+    node: &Connection,
+    usage: &Result<Usage>,
+    is_closed: bool,
+    is_consortium: bool,
+) {
     let usage = match usage {
         Ok(usage) => usage,
         Err(error) => {
@@ -35,13 +41,18 @@ pub(super) fn examine(report: &mut Report, node: &Connection, usage: &Result<Usa
             );
         }
     };
-    let mut findings = of_settings(node, usage, is_closed)
+    let mut findings = of_settings(node, usage, is_closed, is_consortium)
         .unwrap_or_else(|error| vec![Finding::unchecked("the budgets' settings", &error)]);
     findings.extend(usage.payers.iter().filter_map(|payer| of_payer(payer, usage.recent_cost.0)));
     report.add("budgets", "no member is heavy or over its budget", findings);
 }
 
-fn of_settings(node: &Connection, usage: &Usage, is_closed: bool) -> Result<Vec<Finding>> {
+fn of_settings(
+    node: &Connection,
+    usage: &Usage,
+    is_closed: bool,
+    is_consortium: bool,
+) -> Result<Vec<Finding>> {
     let value = |key: &str| {
         let stored = node.probe(PATIENCE, |node| node.state(&setting::address(key)))?;
         anyhow::Ok(stored.and_then(|stored| setting::value_of(key, &stored)).filter(|text| !text.is_empty()))
@@ -49,16 +60,29 @@ fn of_settings(node: &Connection, usage: &Usage, is_closed: bool) -> Result<Vec<
     let members = Vec::from_iter(usage.payers.iter().filter(|payer| payer.kind == PayerKind::Member));
     let ids = members.iter().filter_map(|payer| payer.member.as_ref()?.parse::<PublicKey>().ok());
     let shared = [budget::DEFAULT_KEY.to_owned(), budget::key_of(None)];
-    let (mut findings, mut is_any_set) = (Vec::new(), false);
+    let (mut findings, mut readable) = (Vec::new(), Vec::new());
     for key in shared.iter().cloned().chain(ids.map(|id| budget::key_of(Some(&id)))) {
         match value(&key)?.map(|text| text.parse::<Budget>()) {
             None => {}
-            Some(Ok(_)) => is_any_set = true,
+            Some(Ok(_)) => readable.push(key),
             Some(Err(error)) => findings.push(Finding::warning(
                 format!("the setting {key} has no effect, because its value is unreadable: {error}"),
                 format!("propose a valid value with `dgt member budget set`; {PAGE}"),
             )),
         }
+    }
+    let own_budgets = readable.iter().filter(|key| !shared.contains(key)).count();
+    let covers_all_members = readable.contains(&shared[0]) || own_budgets == members.len();
+    if is_consortium && !covers_all_members {
+        findings.push(Finding::error(
+            "the network has no budget for some or all members, so one member's runaway job can fill every member's \
+             disk and stop all payments",
+            format!(
+                "vote with `dgt member budget set --default 10GB/day`, or with `unlimited` to decide against a limit; \
+                 {PAGE}"
+            ),
+        ));
+        return Ok(findings);
     }
     let is_any_limited = members.iter().any(|payer| payer.budget.is_some());
     if is_any_limited && value(&shared[0])?.is_none() && value(&shared[1])?.is_none() {
@@ -69,7 +93,7 @@ fn of_settings(node: &Connection, usage: &Usage, is_closed: bool) -> Result<Vec<
         ));
     }
     // A vote for `unlimited` is a decision, and ends this warning.
-    if is_closed && !is_any_set && findings.is_empty() {
+    if is_closed && readable.is_empty() && findings.is_empty() {
         findings.push(Finding::warning(
             "the network has no budget, so one member's runaway job can fill every member's disk",
             format!("propose one with `dgt member budget set --default BUDGET`; {PAGE}"),
