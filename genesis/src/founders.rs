@@ -36,7 +36,9 @@ impl Founders {
     pub(crate) fn check(&self, settings: &NetworkSettings, topology: &Topology) -> Result<(), String> {
         if *self != Self::default() && settings.protocol < Some(Rule::Founders.since().number()) {
             return Err(
-                "recorded members and a closed network need settings.protocol = 4 or later".to_owned()
+                "recorded members and a closed network need settings.protocol = 4 or later. For an older protocol, \
+                 create the file with `dgt genesis new --open`"
+                    .to_owned(),
             );
         }
         let (mut keys, mut claimed) = (BTreeSet::new(), BTreeSet::new());

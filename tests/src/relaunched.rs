@@ -24,6 +24,9 @@ use crate::wait::{until, wait};
 /// The flags with which alpha and beta continue alone.
 pub const TWO_STAY: &str = "--validators a1,b1 --members alpha,beta --threshold 2";
 
+/// The flags of a network in which any key may write, without a limit.
+pub const OPEN: &str = "--open --budget none";
+
 /// A company and its node.
 pub struct Partner {
     // Dropped before the folder that it uses.
@@ -116,10 +119,10 @@ impl Partner {
 impl Consortium {
     /// Founds a network in which anybody may write, and waits until all four nodes are ready.
     pub fn start() -> Self {
-        Self::start_with("")
+        Self::start_with(OPEN)
     }
 
-    /// Like [`Self::start`], with more flags for `dgt genesis new`, such as `--closed`.
+    /// Like [`Self::start`], with these flags for `dgt genesis new`. Without any, the network is closed.
     pub fn start_with(flags: &str) -> Self {
         let mut consortium = Self::create(flags);
         consortium.start_all();

@@ -96,7 +96,7 @@ alice=$(dgt dec account id $keys/alice.pub) joint=$(dgt dec account id $keys/joi
 
 # Nobody dials the address of the only validator.
 (cd $keys && dgt member init alpha --node a1=127.0.0.1:$((port + 1)) && cp alpha/admin.p* .)
-dgt genesis new --name sample --member $keys/alpha.pub --out ../network.toml
+dgt genesis new --name sample --open --budget none --member $keys/alpha.pub --out ../network.toml
 network=$(dgt genesis show ../network.toml | awk '$1 == "network" { print $2 }')
 for kind in compose helm; do
     dgt deploy $kind $keys/alpha.pub --network ../network.toml --network-id "$network" --out sites/$kind

@@ -21,7 +21,7 @@ fn the_only_validator_starts_from_a_new_bundle_without_a_warning() {
     let address = format!("127.0.0.1:{}", free_ports(1));
     home.user().ok(&format!(
         "dgt member init alpha --node a1={address}
-         dgt genesis new --member alpha.pub --out network.toml
+         dgt genesis new --open --member alpha.pub --out network.toml
          dgt keys import alpha/a1.keys --home c1/dgt1"
     ));
     for name in ["first", "second"] {

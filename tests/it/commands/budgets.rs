@@ -111,12 +111,18 @@ fn a_budget_that_is_probably_a_mistake_is_refused() {
 }
 
 #[test]
-fn a_new_network_has_a_budget_only_on_request() {
+fn a_new_consortium_has_a_budget_unless_the_founder_declines_it() {
     let user = Home::new().user();
     user.ok("dgt member init alpha --node a1=alpha.example:8101; dgt genesis new --member alpha.pub --out plain.toml");
-    assert!(!user.read("plain.toml").contains("budget"));
-    user.ok("dgt genesis new --member alpha.pub --budget '10 GB/day'");
-    assert_says(&user.ok("dgt genesis show network.toml"), "budget      10GB/day 1GB for each member");
+    assert_says(&user.ok("dgt genesis show plain.toml"), "budget      10GB/day 1GB for each member");
+    user.ok("dgt genesis new --member alpha.pub --budget '20 GB/day'");
+    assert_says(&user.ok("dgt genesis show network.toml"), "budget      20GB/day 2GB for each member");
+    let open = user.ok("dgt genesis new --member alpha.pub --open --out open.toml");
+    assert_says(&open, "writers     any key\nbudget      10GB/day 1GB");
+    let unlimited = user.ok("dgt genesis new --member alpha.pub --budget none --out unlimited.toml");
+    assert_says(&unlimited, "their users\nbudget      none");
+    user.ok("dgt genesis new --home lone --out lone.toml");
+    assert_says(&user.ok("dgt genesis show lone.toml"), "writers     any key\nbudget      none");
     user.refused("dgt genesis new --member alpha.pub --budget 0 --out none.toml", "suspends every member");
     user.ok("dgt testnet create --nodes 1 --budget 1GB/day --out net");
     assert_says(&user.ok("dgt genesis show net/network.toml"), "1GB/day 100MB");

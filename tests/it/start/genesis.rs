@@ -75,6 +75,7 @@ fn members_create_a_network_from_their_public_key_files() {
     let shown_one = home.user().ok("dgt genesis show one.toml");
     assert_eq!(shown(&shown_one, "may be down"), "c1: 1 of 4");
     assert_eq!(shown(&shown_one, "name"), "banks");
+    assert_eq!(shown(&shown_one, "writers"), "only the members and their users");
     assert_eq!(shown(&shown_one, "protocol"), "7");
     assert!(shown(&shown_one, "time").starts_with("20"), "{shown_one}");
     let text = std::fs::read_to_string(home.scratch("one.toml")).unwrap();
@@ -120,25 +121,24 @@ fn a_member_sees_who_controls_the_network_of_a_file() {
     for line in ["validator   b at c1-2", &user.read("b/keys/vote.pub"), &format!("admin key   {b}")] {
         assert!(fair.stdout.contains(line), "{line}: {fair:?}");
     }
-    assert!(!fair.stderr.contains("admin key") && !report.contains("admin key"), "{fair:?} {report}");
+    assert!(!fair.stdout.contains(alone) && !report.contains("admin key"), "{fair:?} {report}");
 
     let (seized, report) = check("seized.toml", &format!("--authorized-key {a} --approval-threshold 1"));
     assert_eq!(shown(&seized.stdout, "admin key"), a);
-    assert!(seized.stderr.contains(alone), "{seized:?}");
+    assert!(seized.stdout.contains(alone), "{seized:?}");
     assert_says_all(&report, &[alone, &format!("{b}, has no vote")]);
 
     let (all, _) = check("all.toml", "--approval-threshold 3");
-    assert!(all.stderr.contains("if one admin key is lost"), "{all:?}");
+    assert!(all.stdout.contains("if one admin key is lost"), "{all:?}");
 
-    let other = format!(
-        "[settings]\nother = {{ \"dgt.container.admins\" = \"{a}\", \"dgt.dec.fawcet\" = \"1\\n\" }}"
-    );
-    let text = std::fs::read_to_string(home.scratch("fair.toml")).unwrap().replace("[settings]", &other);
+    let other =
+        format!("[settings.other]\n\"dgt.container.admins\" = \"{a}\"\n\"dgt.dec.fawcet\" = \"1\\n\"");
+    let text =
+        std::fs::read_to_string(home.scratch("fair.toml")).unwrap().replace("[settings.other]", &other);
     std::fs::write(home.scratch("other.toml"), text).unwrap();
-    let other = user.run("dgt genesis show other.toml");
-    assert_eq!(shown(&other.stdout, "setting"), format!("dgt.container.admins = {a}"));
-    assert!(other.stdout.ends_with("fawcet = 1\\n\n"), "{other:?}");
-    assert!(other.stderr.contains("did you mean dgt.dec.faucet?"), "{other:?}");
+    let other = user.ok("dgt genesis show other.toml");
+    let admins = format!("setting     dgt.container.admins = {a}");
+    assert_says_all(&other, &[&admins, "fawcet = 1\\n\n", "did you mean dgt.dec.faucet?"]);
 }
 
 #[test]
@@ -154,7 +154,7 @@ fn a_family_in_a_network_file_needs_quotes_and_protocol_3() {
     };
     for (protocol, is_lost) in [(2, true), (3, false)] {
         let shown = show(protocol, "\"dgt.processor.jar\"");
-        assert_eq!(shown.stderr.contains("never takes effect"), is_lost, "{shown:?}");
+        assert_eq!(shown.stdout.contains("never takes effect"), is_lost, "{shown:?}");
         assert_says(&shown.ok(), "dgt.processor.jar = ");
     }
     assert_says(&show(3, "dgt.processor.jar").failed(1), "in quotes");

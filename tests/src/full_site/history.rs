@@ -19,8 +19,10 @@ pub const NOTICE: &str = "\"founded\"";
 
 /// Returns a site whose nodes have stopped at the same block.
 pub(super) fn make(release: Option<Released>) -> FullSite {
+    // The tests write with many keys that no member has enrolled. In 0.6.0, a network is open by default.
+    let open = if release.is_some() { "" } else { "--open" };
     let site = FullSite::vacant(Form::Folders, release);
-    found(&site);
+    found(&site, open);
     site.move_in();
     site.start_all();
     share_deals(&site);
@@ -36,7 +38,7 @@ pub(super) fn make(release: Option<Released>) -> FullSite {
 }
 
 /// Makes keys, tokens and the network file.
-fn found(site: &FullSite) {
+fn found(site: &FullSite, flags: &str) {
     site.agent.make_key();
     site.at_once(|company| {
         let (name, node, bundle) = (company.name(), company.node(), company.bundle());
@@ -53,7 +55,9 @@ fn found(site: &FullSite) {
     });
     site.introduce();
     let members = "alpha.pub beta.pub gamma.pub delta.pub";
-    site.alpha.user().ok(&format!("dgt genesis new --name banks --budget 10GB/day --member {members}"));
+    site.alpha
+        .user()
+        .ok(&format!("dgt genesis new --name banks {flags} --budget 10GB/day --member {members}"));
 }
 
 /// Runs a command with the company's admin key, and waits until all nodes have its block.

@@ -4,15 +4,14 @@ use std::collections::BTreeMap;
 use std::io::Write;
 use std::path::PathBuf;
 
-use anyhow::{Result, bail};
+use anyhow::{Context as _, Result, bail};
 use clap::Args;
 use consensus::quorum::faulty;
 use genesis::{Founder, NetworkFile, NetworkSettings};
-use ledger_types::PublicKey;
-use ledger_types::budget::Budget;
+use ledger_types::budget::{Budget, BudgetError};
 use ledger_types::topology::{Cluster, Validator};
+use ledger_types::{PublicKey, setting};
 
-use crate::ask::{NoDoubt, warn};
 use crate::membership::quorum::{QuorumChoice, print_quorum};
 use crate::output::printable;
 use crate::proposals::budget;
@@ -21,6 +20,9 @@ use dgt::home::Home;
 use dgt::home::company::{Company, CompanyNode};
 use dgt::home::network_file;
 use dgt::home::node_keys::NewNode;
+
+/// Suits disks of 1 TB (docs/operate/budgets.md). On smaller ones, the nodes also limit each member's share of the disk.
+const DEFAULT_BUDGET: Budget = Budget::Limited { per_day: 10_000_000_000, burst: 1_000_000_000 };
 
 #[derive(Debug, Args)]
 pub(crate) struct New {
@@ -32,11 +34,15 @@ pub(crate) struct New {
     clusters: usize,
     #[command(flatten)]
     quorum: QuorumChoice,
-    /// Record the members in block 0, and let only them and the users that they enrol write.
+    /// Record the members in block 0, and let only them and the users that they enrol write. This is the default
+    /// with --member.
     #[arg(long, requires = "members")]
     closed: bool,
-    /// Each member's budget: a rate and a burst, such as "10GB/day 1GB" [default: no limit].
-    #[arg(long)]
+    /// Let any key write, even one that no member has enrolled.
+    #[arg(long, conflicts_with = "closed")]
+    open: bool,
+    /// Each member's budget: a rate and a burst, or `none` [default: "10GB/day 1GB" with --member, otherwise none].
+    #[arg(long, value_parser = parse_budget)]
     budget: Option<Budget>,
     /// The network's name [default: "network" with --member, otherwise "lone"].
     #[arg(long)]
@@ -85,10 +91,7 @@ impl New {
         writeln!(out, "settings    can be changed by {threshold} of {keys} admin keys")?;
         writeln!(out, "writers     {}", super::show::writers(&network))?;
         super::show::print_budget(out, &network)?;
-        // Only the files of `dgt init` always have one node and no address.
-        if !network.addresses().is_empty() || members.iter().any(|member| member.nodes.len() > 1) {
-            print_companies(out, &members)?;
-        }
+        print_companies(out, &members, &settings.authorized_keys)?;
         if network.addresses().len() == network.topology().validators().count() {
             let id = network.network_id();
             writeln!(
@@ -141,9 +144,15 @@ impl New {
         let clusters = (1..).zip(nodes.chunks(size)).map(cluster).collect();
         let settings = self.settings(members)?;
         let name = self.name.as_deref().unwrap_or(name);
-        let network = NetworkFile::new(name, clock::wall_ms(), settings, clusters)?;
-        let network =
-            network.with_members(if self.closed { founders(members) } else { Vec::new() }, self.closed)?;
+        let mut network = NetworkFile::new(name, clock::wall_ms(), settings, clusters)?;
+        let is_closed = self.closed || !(self.open || self.members.is_empty());
+        if is_closed {
+            let founders = founders(members, &network.settings().authorized_keys);
+            network = network.with_members(founders, true).context(
+                "cannot record the members of a closed network. Correct the members' files, or add --open to let any \
+                 key write",
+            )?;
+        }
         Ok(self.quorum.apply(network.with_addresses(addresses(&nodes)?)?))
     }
 
@@ -162,41 +171,51 @@ impl New {
         let more_than_half = u32::try_from(keys.len() / 2 + 1)?;
         let default = if self.members.is_empty() { 1 } else { more_than_half };
         let approval_threshold = self.approval_threshold.unwrap_or(default);
-        let other = budget::first_settings(self.budget)?;
+        let default_budget = if self.members.is_empty() { None } else { Some(DEFAULT_BUDGET) };
+        let mut other = budget::first_settings(self.budget.or(default_budget))?;
+        if self.open {
+            other.insert(setting::OPEN.to_owned(), true.to_string());
+        }
         Ok(NetworkSettings { approval_threshold, other, ..NetworkSettings::new(keys) })
     }
 }
 
-/// The network file does not say whose a node is, and a company may have listed more nodes than was agreed.
-fn print_companies(out: &mut dyn Write, companies: &[Company]) -> Result<()> {
+/// `none` is stored as `unlimited`, so that the ledger shows that the members have decided against a limit.
+fn parse_budget(text: &str) -> Result<Budget, BudgetError> {
+    if text.eq_ignore_ascii_case("none") { Ok(Budget::Unlimited) } else { text.parse() }
+}
+
+/// A company may have listed more nodes than was agreed, and each node votes on blocks.
+fn print_companies(out: &mut dyn Write, companies: &[Company], voters: &[PublicKey]) -> Result<()> {
     let fewest = companies.iter().map(|company| company.nodes.len()).min().unwrap_or(0);
     for (index, Company { name, admin_key, nodes }) in companies.iter().enumerate() {
-        let (name, names) = (printable(name), Vec::from_iter(nodes.iter().map(|node| printable(&node.name))));
+        let name = printable(name);
+        let names: Vec<_> = nodes.iter().map(|node| printable(&node.name)).collect();
         writeln!(out, "member      {name}: {}", names.join(" "))?;
-        if nodes.len() > fewest {
-            warn(
-                NoDoubt::Certain,
-                format_args!(
-                    "{name} has {} nodes, but another member has only {fewest}. Each node votes on blocks, so {name} \
-                     has more votes",
-                    nodes.len()
-                ),
-            );
+        let count = nodes.len();
+        if count > fewest {
+            writeln!(
+                out,
+                "            {name} has {count} nodes, and so more votes on blocks than a member with {fewest}"
+            )?;
         }
         if let Some(other) = companies[..index].iter().find(|other| other.admin_key == *admin_key) {
-            warn(
-                NoDoubt::Certain,
-                format_args!("{} and {name} have the same admin key", printable(&other.name)),
-            );
+            writeln!(out, "            {name} has the same admin key as {}", printable(&other.name))?;
+        }
+        if !voters.contains(admin_key) {
+            writeln!(out, "            {name} only runs nodes: its admin key is not an --authorized-key")?;
         }
     }
     Ok(())
 }
 
-/// Files with the same admin key are those of one member's nodes.
-fn founders(companies: &[Company]) -> Vec<Founder> {
+/// Files with the same admin key are those of one member's nodes. Only the `voters` are members.
+fn founders(companies: &[Company], voters: &[PublicKey]) -> Vec<Founder> {
     let mut founders: Vec<Founder> = Vec::new();
     for Company { name, admin_key, nodes } in companies {
+        if !voters.contains(admin_key) {
+            continue;
+        }
         let nodes = nodes.iter().map(|node| node.name.clone());
         match founders.iter_mut().find(|founder| founder.admin_key == *admin_key) {
             Some(founder) => founder.nodes.extend(nodes),

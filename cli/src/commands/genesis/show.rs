@@ -9,7 +9,6 @@ use genesis::NetworkFile;
 use ledger_types::budget::{Budget, DEFAULT_KEY};
 use ledger_types::{Lineage, Rule, contract};
 
-use crate::ask::{NoDoubt, warn};
 use crate::connection::client::Connection;
 use crate::joining::node_url;
 use crate::local::block_0::execute_block_0;
@@ -104,10 +103,10 @@ pub(super) fn writers(network: &NetworkFile) -> &'static str {
     if network.is_closed() { "only the members and their users" } else { "any key" }
 }
 
-/// Prints the default budget, if the network has one.
 pub(super) fn print_budget(out: &mut dyn Write, network: &NetworkFile) -> Result<()> {
-    if let Some(budget) = Budget::read(network.settings().other.get(DEFAULT_KEY).map(String::as_str)) {
-        writeln!(out, "budget      {budget} for each member")?;
+    match Budget::read(network.settings().other.get(DEFAULT_KEY).map(String::as_str)) {
+        None | Some(Budget::Unlimited) => writeln!(out, "budget      none")?,
+        Some(budget) => writeln!(out, "budget      {budget} for each member")?,
     }
     Ok(())
 }
@@ -142,26 +141,30 @@ fn print_control(out: &mut dyn Write, network: &NetworkFile) -> Result<()> {
     print_budget(out, network)?;
     let (threshold, keys) = (settings.approval_threshold as usize, settings.authorized_keys.len());
     writeln!(out, "threshold   {threshold} of {keys} admin keys must accept a change")?;
+    if threshold == 1 && topology.validators().count() > 1 {
+        writeln!(
+            out,
+            "            one admin key alone can change every setting and replace every validator"
+        )?;
+    } else if threshold == keys && keys > 1 {
+        writeln!(
+            out,
+            "            if one admin key is lost, no setting and no validator can ever be changed"
+        )?;
+    }
     for (key, value) in &settings.other {
         writeln!(out, "setting     {} = {}", printable(key), printable(value))?;
+        if let Some(slip) = slip(key, value, judging(settings, key)) {
+            writeln!(out, "            {}", printable(&slip))?;
+        }
+        let is_in_force = settings.protocol_of(key).has(Rule::Contracts) && !value.is_empty();
+        if is_in_force && let Some(name) = contract::name_in(key) {
+            writeln!(
+                out,
+                "            block 0 has no code, so {name} rejects all calls until `dgt contract deploy` stores its \
+                 module"
+            )?;
+        }
     }
-    out.flush()?;
-    if threshold == 1 && topology.validators().count() > 1 {
-        warn(NoDoubt::Certain, "one admin key alone can change every setting and replace every validator");
-    } else if threshold == keys && keys > 1 {
-        warn(NoDoubt::Certain, "if one admin key is lost, no setting and no validator can ever be changed");
-    }
-    for slip in settings.other.iter().filter_map(|(key, value)| slip(key, value, judging(settings, key))) {
-        warn(NoDoubt::Certain, slip);
-    }
-    let defined = settings
-        .other
-        .iter()
-        .filter(|(key, value)| settings.protocol_of(key).has(Rule::Contracts) && !value.is_empty());
-    for name in defined.filter_map(|(key, _)| contract::name_in(key)) {
-        eprintln!(
-            "note: block 0 has no code, so {name} rejects all calls until `dgt contract deploy` stores its module"
-        );
-    }
-    Ok(())
+    Ok(out.flush()?)
 }

@@ -288,10 +288,7 @@ fn a_contract_of_the_network_file_runs_once_its_module_is_stored() {
     let value = definition("tally", &contracts::strip(&tally, None).unwrap()).to_json();
     let text = fs::read_to_string(&file).unwrap();
     fs::write(&file, format!("{text}\n[settings.other]\n\"dgt.contract.tally\" = '{value}'\n")).unwrap();
-    assert_shows(
-        &home.user().run("dgt genesis show network.toml").stderr,
-        &["tally rejects all calls until"],
-    );
+    assert_shows(&home.user().ok("dgt genesis show network.toml"), &["tally rejects all calls until"]);
 
     let node = Start::new(&home).arg("--network").arg(&file).serve();
     let user = node.operator();

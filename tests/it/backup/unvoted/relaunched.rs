@@ -17,7 +17,7 @@ mod long {
     #[test]
     #[ignore = "needs Node.js"]
     fn a_later_proof_needs_the_new_file_and_its_accepted_id_and_a_rivals_is_refused() {
-        let mut consortium = Consortium::create("");
+        let mut consortium = Consortium::create(tests::relaunched::OPEN);
         consortium.start_all();
         let earlier = commit_and_prove(consortium.alpha.client(), "earlier");
         let relaunch = consortium.relaunch();

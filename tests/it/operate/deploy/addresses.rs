@@ -17,7 +17,12 @@ fn pair(home: &Home, ports: [u16; 2]) -> String {
     for node in ["a1", "a2"] {
         home.user().ok(&format!("dgt keys import alpha/{node}.keys --home {node}"));
     }
-    found(home, "alpha.pub")
+    found_open(home)
+}
+
+/// Writes the file of a network of alpha's nodes in which any key may write, and returns the network's id.
+fn found_open(home: &Home) -> String {
+    network_id(&home.user().ok("dgt genesis new --open --member alpha.pub"))
 }
 
 fn start(home: &Home, node: &str, port: u16, peers: &str) -> Node {
@@ -92,7 +97,7 @@ fn a_host_may_end_with_a_dot_but_on_the_ledger_only_from_protocol_4_on() {
     let home = Home::new();
     home.user()
         .ok("dgt member init alpha --node a1=a.example.:8101; dgt keys import alpha/a1.keys --home a1");
-    found(&home, "alpha.pub");
+    found_open(&home);
     assert_says(&text(&home, "network.toml"), "a.example.:8101");
     let file = home.scratch("network.toml");
     tests::network_file::begin_with(&file, 3);

@@ -108,13 +108,13 @@ fn a_company_with_more_nodes_is_named_and_a_key_is_not_quoted_as_a_network() {
     let home = with_two_bundles();
     let user = home.user();
     user.ok("dgt member init beta --node b1=b.example:1");
-    let created = user.run("dgt genesis new --member alpha.pub beta.pub");
-    assert_says(&created.stderr, "alpha has 2 nodes");
-    assert_says(&created.ok(), "alpha: a1 a2");
-    // A company must not escape the warning by leaving out its addresses.
+    let created = user.ok("dgt genesis new --member alpha.pub beta.pub");
+    assert_says(&created, "alpha has 2 nodes");
+    assert_says(&created, "alpha: a1 a2");
+    // A company must not escape that line by leaving out its addresses.
     std::fs::write(home.scratch("sly.pub"), text(&home, "alpha.pub").replace("address =", "# ")).unwrap();
-    let created = user.run("dgt genesis new --member sly.pub beta.pub --out sly.toml");
-    assert_says(&created.stderr, "alpha has 2 nodes");
+    let created = user.ok("dgt genesis new --member sly.pub beta.pub --out sly.toml");
+    assert_says(&created, "alpha has 2 nodes");
     let refusal = user.fails("dgt genesis show alpha/admin.priv");
     assert!(
         refusal.contains("contains a key") && !refusal.contains(&text(&home, "alpha/admin.priv")[..20]),

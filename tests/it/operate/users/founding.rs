@@ -8,7 +8,7 @@ fn founded(home: &Home) -> (User, String) {
     let user = home.user();
     let id = network_id(&user.ok("dgt member init alpha --node a1=alpha.example:8101 > /dev/null
          dgt member init beta --node b1=beta.example:8101 > /dev/null
-         dgt genesis new --closed --member alpha.pub beta.pub"));
+         dgt genesis new --member alpha.pub beta.pub"));
     (user, id)
 }
 
@@ -49,6 +49,7 @@ fn members_that_cannot_be_recorded_are_refused_with_the_cause() {
     let text = user.read("network.toml");
     for (old, new, error) in [
         ("protocol = 7", "protocol = 3", "need settings.protocol = 4"),
+        ("protocol = 7", "protocol = 3", "dgt genesis new --open"),
         ("name = \"beta\"", "name = \"A1pha\"", "looks like the name of another member"),
         ("name = \"beta\"", "name = \"be/ta\"", "use 1 to 64 characters"),
         ("[\"b1\"]", "[\"a1\"]", "the node \"a1\" is listed twice"),
@@ -57,6 +58,19 @@ fn members_that_cannot_be_recorded_are_refused_with_the_cause() {
         user.save("changed.toml", text.replace(old, new));
         user.refused("dgt genesis show changed.toml", error);
     }
-    let other = "dgt genesis new --closed --member alpha.pub beta.pub --authorized-key $(cat beta/admin.pub) --out b.toml";
-    assert_says(&user.fails(other), "the admin key of alpha is not among the authorized keys");
+    user.ok("dgt member init a1pha --node x1=x.example:8101");
+    user.refused("dgt genesis new --member alpha.pub a1pha.pub --out alike.toml", "add --open");
+}
+
+#[test]
+fn a_company_without_an_authorized_key_is_no_member_and_the_network_stays_closed() {
+    let home = Home::new();
+    let (user, _) = founded(&home);
+    let created = user.ok(
+        "dgt genesis new --member alpha.pub beta.pub --authorized-key $(cat beta/admin.pub) --out b.toml",
+    );
+    assert_says_all(&created, &["alpha only runs nodes", "only the members and their users"]);
+    let shown = user.ok("dgt genesis show b.toml");
+    assert_says(&shown, "of beta, which runs b1");
+    assert!(!shown.contains("of alpha"), "{shown}");
 }

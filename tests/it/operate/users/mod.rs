@@ -5,6 +5,7 @@ mod admission;
 mod budgets;
 mod commands;
 mod common;
+mod defaults;
 mod founding;
 mod leaving;
 mod neighbours;
