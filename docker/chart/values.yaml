@@ -12,8 +12,13 @@ advertise: ""
 ipv6: false
 # For a node that joins a running network: the URLs of nodes to copy the chain from, separated by commas.
 join: ""
+# The name of a Secret with `credentials`, a line `URL TOKEN` for each of those nodes, and optionally `ca.crt`, the
+# certificates with which to verify them.
+joinSecret: ""
 # The name of a Secret that you create. Empty for the node's name. It has these entries:
 #   NODE.keys       the node's key bundle; only the init container sees it
+#   api.crt         the REST interface's certificate, if `api.certificates` is set
+#   api.key         its private key
 #   admin.crt       the admin port's certificate, valid for the host name NODE
 #   admin.key       its private key
 #   operators.toml  the admin port's operators, one of them with the role `backup`
@@ -49,11 +54,15 @@ peerService:
 api:
   type: ClusterIP
   annotations: {}
-  # The name of a Secret with tls.crt and tls.key. Empty for http.
-  tlsSecret: ""
-  # Whether clients need a token. Requires tlsSecret. If this is not set, a new node has no login, and one that has had
-  # a login does not start. Only `false` turns a login off.
+  # Whether clients need a token. Required, and `dgt deploy helm` writes `true`. With `false`, every pod of the cluster
+  # can read the ledger.
   login: null
+  # The certificates that `dgt deploy helm` has generated for the member's nodes, as PEM text. The node serves the one in
+  # its Secret. The node and the gateway trust them all.
+  certificates: ""
+  # The name of a Secret with tls.crt and tls.key, to serve your own certificate instead. Without either, the node serves
+  # http, and can have no login.
+  tlsSecret: ""
   # Tokens from identity providers. Requires login.
   jwt:
     # By name, each with the settings that docs/operate/identity-providers.md describes.
@@ -68,7 +77,7 @@ api:
 # certificate authority. The node needs both to load the keys of its own cluster, as an issuer in `api.jwt.issuers`.
 automountServiceAccountToken: false
 
-# Certificates that the node and its commands trust, as PEM text: for https in `join`, for example. The image has none.
+# Further certificates that the node, its commands and the gateway trust, as PEM text. The image has none.
 trustedCertificates: ""
 
 # The claims NODE-data, NODE-keys and NODE-backups. They stay when the release is uninstalled. Choose a class that

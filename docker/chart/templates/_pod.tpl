@@ -73,8 +73,11 @@ env:
   - {name: DGT_HOME, value: /dgt}
   - {name: DGT_CONFIG, value: /etc/dgt/config/dgt.toml}
   - {name: DGT_NETWORK_FILE, value: /etc/dgt/config/network.toml}
-  - {name: DGT_ADMIN_URL, value: "https://{{ include "dgt.node" . }}:8115"}
+  - {name: HELM_RELEASE, value: {{ include "dgt.node" . | quote }}}
   - {name: SSL_CERT_DIR, value: /etc/dgt/trusted}
+  {{- if .Values.joinSecret }}
+  - {name: DGT_CREDENTIALS, value: /etc/dgt/join/credentials}
+  {{- end }}
   {{- range .Values.extraEnv }}
   - {{ toJson . }}
   {{- end }}
@@ -85,8 +88,11 @@ volumeMounts:
   - {name: trusted, mountPath: /etc/dgt/trusted}
   - {name: tmp, mountPath: /tmp}
   - {name: admin, mountPath: /etc/dgt/admin}
-  {{- if .Values.api.tlsSecret }}
+  {{- if include "dgt.apiHasTls" . }}
   - {name: api, mountPath: /etc/dgt/api}
+  {{- end }}
+  {{- if .Values.joinSecret }}
+  - {name: join, mountPath: /etc/dgt/join}
   {{- end }}
   {{- range .Values.extraVolumeMounts }}
   - {{ toJson . }}
@@ -123,9 +129,10 @@ volumeMounts:
     secretName: {{ include "dgt.secret" . }}
     defaultMode: 0440
     items: [{key: admin.crt, path: admin.crt}, {key: admin.key, path: admin.key}]
-{{- with .Values.api.tlsSecret }}
-- name: api
-  secret: {secretName: {{ quote . }}, defaultMode: 0440}
+{{- include "dgt.apiVolume" . }}
+{{- with .Values.joinSecret }}
+- name: join
+  secret: {secretName: {{ quote . }}, defaultMode: 0440, items: [{key: credentials, path: credentials}]}
 {{- end }}
 {{- range .Values.extraVolumes }}
 - {{ toJson . }}
@@ -137,7 +144,10 @@ volumeMounts:
   projected:
     sources:
       - secret: {name: {{ include "dgt.secret" . }}, items: [{key: admin.crt, path: admin.crt}]}
-      {{- if .Values.trustedCertificates }}
+      {{- with .Values.joinSecret }}
+      - secret: {name: {{ quote . }}, optional: true, items: [{key: ca.crt, path: join.crt}]}
+      {{- end }}
+      {{- if include "dgt.trusted" . }}
       - configMap: {name: {{ include "dgt.node" . | quote }}, items: [{key: trusted.crt, path: trusted.crt}]}
       {{- end }}
 {{- end -}}

@@ -26,12 +26,12 @@
 {{- with .Values.join -}}
 {{- $_ := set $all "network.join" . -}}
 {{- end -}}
-{{- if $api.tlsSecret -}}
+{{- if include "dgt.apiHasTls" . -}}
 {{- $_ := set $all "api.tls_certificate" "/etc/dgt/api/tls.crt" -}}
 {{- $_ := set $all "api.tls_key" "/etc/dgt/api/tls.key" -}}
 {{- end -}}
 {{- if $api.login -}}
-{{- $_ := required "`api.login` needs `api.tlsSecret`: tokens are accepted only over TLS" $api.tlsSecret -}}
+{{- $_ := required "`api.login` needs `api.tlsSecret`: tokens are accepted only over TLS" (include "dgt.apiHasTls" .) -}}
 {{- $_ := set $all "api.login" true -}}
 {{- end -}}
 {{- $jwt := $api.jwt | default dict -}}
@@ -43,9 +43,17 @@
 {{- end -}}
 {{- end -}}
 {{- include "dgt.flatten" (dict "from" .Values.settings "into" $all "prefix" "") -}}
-{{- /* The node must tell a login that was turned off from one whose value was lost. */ -}}
-{{- if and (kindIs "bool" $api.login) (not (hasKey $all "api.login")) -}}
+{{- /* The node refuses these two cases as well, but only after Kubernetes has stopped the running pod. */ -}}
+{{- if not (hasKey $all "api.login") -}}
+{{- if not (kindIs "bool" $api.login) -}}
+{{- fail "api.login is not set, and every pod of the cluster can reach the REST port. In own.yaml, set `api: {login: true}`, with `tlsSecret` if the site has no nodes.crt. To let anybody read the ledger, set `api: {login: false}`. See docs/operate/kubernetes.md#the-login" -}}
+{{- end -}}
 {{- $_ := set $all "api.login" false -}}
+{{- end -}}
+{{- $component := get $all "component.address" | toString -}}
+{{- $isLoopback := regexMatch `^(tcp://)?(127\.[0-9.]+|localhost|\[::1\]):` $component -}}
+{{- if and $component (not $isLoopback) (ne (get $all "component.exposed" | toString) "true") -}}
+{{- fail "component.address is beyond loopback, and that port has no login. Run the processors in `extraContainers` and use tcp://127.0.0.1:4004, or set `component.exposed: true` in `settings`" -}}
 {{- end -}}
 {{- /* JSON's strings, numbers and booleans are also TOML's. */ -}}
 {{- range $key, $value := $all -}}

@@ -6,6 +6,6 @@ metadata:
 data:
   network.toml: {{ required "`network` is missing: the text of network.toml" .Values.network | toJson }}
   dgt.toml: {{ include "dgt.settings" . | toJson }}
-  {{- with .Values.trustedCertificates }}
+  {{- with include "dgt.trusted" . }}
   trusted.crt: {{ toJson . }}
   {{- end }}

@@ -8,7 +8,8 @@
 {{- if eq (quote $secret) (include "dgt.secret" .) }}
 {{- fail "`gateway.secret` must not be the node's Secret: keep the keys that spend apart from those that vote" }}
 {{- end }}
-{{- $scheme := ternary "http" "https" (empty .Values.api.tlsSecret) }}
+{{- $scheme := ternary "http" "https" (empty (include "dgt.apiHasTls" .)) }}
+{{- $trusted := include "dgt.trusted" . }}
 {{- $service := ternary (print (include "dgt.member" .) "-ready") (print $node "-api") (.Values.memberService | default false) }}
 apiVersion: apps/v1
 kind: Deployment
@@ -24,7 +25,7 @@ spec:
       labels: {{- include "dgt.podLabels" (list . "gateway" $gateway.podLabels) | nindent 8 }}
       annotations:
         # A gateway reads the certificates that it trusts only when it starts.
-        checksum/trusted: {{ .Values.trustedCertificates | default "" | sha256sum | quote }}
+        checksum/trusted: {{ $trusted | sha256sum | quote }}
         {{- range $key, $value := .Values.podAnnotations }}
         {{ quote $key }}: {{ quote $value }}
         {{- end }}
@@ -60,9 +61,9 @@ spec:
           lifecycle:
             preStop: {sleep: {seconds: 2}}
           resources: {{ toJson ($gateway.resources | default dict) }}
-          {{- if or .Values.trustedCertificates $gateway.extraEnv }}
+          {{- if or $trusted $gateway.extraEnv }}
           env:
-            {{- if .Values.trustedCertificates }}
+            {{- if $trusted }}
             - {name: SSL_CERT_DIR, value: /etc/dgt/trusted}
             {{- end }}
             {{- range $gateway.extraEnv }}
@@ -72,7 +73,7 @@ spec:
           volumeMounts:
             - {name: gateway, mountPath: /etc/dgt/gateway}
             - {name: tls, mountPath: /etc/dgt/tls}
-            {{- if .Values.trustedCertificates }}
+            {{- if $trusted }}
             - {name: trusted, mountPath: /etc/dgt/trusted}
             {{- end }}
             {{- range $gateway.extraVolumeMounts }}
@@ -86,7 +87,7 @@ spec:
           secret: {secretName: {{ quote $secret }}, defaultMode: 0440}
         - name: tls
           secret: {secretName: {{ quote $tlsSecret }}, defaultMode: 0440}
-        {{- if .Values.trustedCertificates }}
+        {{- if $trusted }}
         - name: trusted
           configMap: {name: {{ quote $node }}, items: [{key: trusted.crt, path: trusted.crt}]}
         {{- end }}

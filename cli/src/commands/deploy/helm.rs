@@ -5,7 +5,7 @@ use std::path::Path;
 use anyhow::{Context as _, Result, ensure};
 use serde_json::json;
 
-use super::admin_secrets;
+use super::admin_secrets::AdminSecrets;
 use super::deployment::{DeployedNode, Deployment};
 use super::site::SiteFile;
 use crate::output::{DocumentFormat, print_document};
@@ -17,6 +17,8 @@ struct ChartFiles;
 const CHART: &str = "chart";
 /// Helm forgets the values that a command does not pass again. So this file always exists, and every command names it.
 const OWN_VALUES: &str = "own.yaml";
+/// The one file with which a client trusts the REST interfaces of all the site's nodes.
+const CERTIFICATES: &str = "nodes.crt";
 
 pub(super) fn files(deployment: &Deployment, site: &Path) -> Result<Vec<SiteFile>> {
     let mut files = Vec::new();
@@ -29,11 +31,18 @@ pub(super) fn files(deployment: &Deployment, site: &Path) -> Result<Vec<SiteFile
     let own =
         "# Your own values, which chart/values.yaml describes. `dgt deploy helm` never replaces this file.\n";
     files.push(SiteFile::initial(OWN_VALUES, own.to_owned()));
+    let AdminSecrets { new_folders, api_certificates } = AdminSecrets::read_or_generate(deployment, site)?;
+    // The folders come first, so that an interrupted run leaves no file with a certificate whose key is lost.
+    files.extend(new_folders);
+    let certificates: String = api_certificates.values().map(String::as_str).collect();
     for (index, node) in deployment.nodes.iter().enumerate() {
         let name = &node.name;
-        let values = values(deployment, node, index == 0)?;
+        let trusted = api_certificates.contains_key(name).then_some(certificates.as_str());
+        let values = values(deployment, node, index == 0, trusted)?;
         files.push(SiteFile::derived(format!("{name}.yaml"), values, deployment.has_password()));
-        files.push(SiteFile::secrets(format!("{name}-admin"), admin_secrets::generate(name)?));
+    }
+    if !certificates.is_empty() {
+        files.push(SiteFile::public(CERTIFICATES, certificates));
     }
     Ok(files)
 }
@@ -74,7 +83,10 @@ fn refuse_other_templates(site: &Path, chart: &[SiteFile]) -> Result<()> {
 }
 
 /// The objects that several nodes share belong to the release of the first.
-fn values(deployment: &Deployment, node: &DeployedNode, is_first: bool) -> Result<Vec<u8>> {
+///
+/// `certificates` is `None` for a node whose Secret has none. Its clients may have no token yet, so `api.login` stays
+/// unset, and the chart refuses an upgrade until the operator has set it.
+fn values(deployment: &Deployment, node: &DeployedNode, is_first: bool, certificates: Option<&str>) -> Result<Vec<u8>> {
     let mut values = json!({
         "node": node.name,
         "member": deployment.member,
@@ -86,6 +98,9 @@ fn values(deployment: &Deployment, node: &DeployedNode, is_first: bool) -> Resul
             "network.join" => values["join"] = json!(value),
             name => values["settings"][name] = json!(value),
         }
+    }
+    if let Some(certificates) = certificates {
+        values["api"] = json!({"login": true, "certificates": certificates});
     }
     if deployment.has_ipv6 {
         values["ipv6"] = json!(true);

@@ -128,10 +128,9 @@ impl Deployment {
     }
 }
 
-/// The chart names the admin port's host after the release.
+/// The chart sets this variable, because a node whose keys are missing does not know its name.
 fn release() -> Option<String> {
-    let url = std::env::var("DGT_ADMIN_URL").ok()?;
-    Some(url.strip_prefix("https://")?.split_once(':')?.0.to_owned())
+    std::env::var("HELM_RELEASE").ok()
 }
 
 /// Like [`shell_word`], but leaves `NAME=VALUE` and lists unquoted, which is safe after a command's name.
