@@ -86,7 +86,12 @@ fn refuse_other_templates(site: &Path, chart: &[SiteFile]) -> Result<()> {
 ///
 /// `certificates` is `None` for a node whose Secret has none. Its clients may have no token yet, so `api.login` stays
 /// unset, and the chart refuses an upgrade until the operator has set it.
-fn values(deployment: &Deployment, node: &DeployedNode, is_first: bool, certificates: Option<&str>) -> Result<Vec<u8>> {
+fn values(
+    deployment: &Deployment,
+    node: &DeployedNode,
+    is_first: bool,
+    certificates: Option<&str>,
+) -> Result<Vec<u8>> {
     let mut values = json!({
         "node": node.name,
         "member": deployment.member,

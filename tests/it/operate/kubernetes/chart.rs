@@ -21,7 +21,10 @@ fn helm_with(words: &str, values: &Value) -> Ran {
 /// Like [`helm_with`], for values in YAML.
 fn helm_with_text(words: &str, values: &str) -> Ran {
     let home = Home::new();
-    let required = json!({"member": "alpha", "advertise": "dgt.alpha.example:30101", "network": "text"});
+    let required = json!({
+        "member": "alpha", "advertise": "dgt.alpha.example:30101", "network": "text",
+        "api": {"login": true, "certificates": "generated"},
+    });
     let mut helm = helm();
     helm.args(words.split(' ')).arg(workspace::root().join("docker/chart")).env("HOME", home.scratch(""));
     for (name, values) in [("required.json", required.to_string().as_str()), ("own.yaml", values)] {
@@ -32,7 +35,7 @@ fn helm_with_text(words: &str, values: &str) -> Ran {
 }
 
 /// The JSON that follows `before` in a line of the output.
-fn text_after(output: &str, before: &str) -> String {
+pub(super) fn text_after(output: &str, before: &str) -> String {
     serde_json::from_str(output.lines().find_map(|line| line.trim().strip_prefix(before)).unwrap()).unwrap()
 }
 
@@ -42,6 +45,7 @@ fn the_chart_passes_the_lints_and_has_this_version() {
     let everything = json!({
         "join": "https://dgt.beta.example:8108", "memberService": true, "disruptionBudget": {"minAvailable": 3},
         "image": {"pullSecrets": ["pull"]}, "trustedCertificates": "text", "podAnnotations": {"a": "b"},
+        "joinSecret": "source",
         "peerService": {"type": "NodePort"}, "api": {"tlsSecret": "tls", "login": true, "jwt": {"issuer": "i"}},
         "storage": {"data": {"existingClaim": "old"}, "keys": {"storageClass": "encrypted"}},
         "stopped": true, "job": {"args": ["verify"]}, "podSecurityContext": null,
@@ -83,8 +87,9 @@ fn mistakes_in_the_values_are_named() {
         (json!({"backup": {"keep": 0}}), "keep"),
         (json!({"backup": {"fullEvery": "monthly"}}), "fullEvery"),
         (json!({"job": {"args": ["verify"]}}), "needs `stopped=true`"),
-        (json!({"api": {"login": true}}), "needs `api.tlsSecret`"),
-        (json!({"api": {"jwt": {"issuer": "i"}}}), "needs `api.login`"),
+        (json!({"api": {"login": null}}), "api.login is not set"),
+        (json!({"api": {"certificates": ""}}), "needs `api.tlsSecret`"),
+        (json!({"api": {"login": false, "jwt": {"issuer": "i"}}}), "needs `api.login`"),
         (json!({"settings": {"api": {"address": "0.0.0.0:1"}}}), "api.address, which is set already"),
     ] {
         assert_says(&helm_with("template a1", &values).failed(1), words);
@@ -93,20 +98,44 @@ fn mistakes_in_the_values_are_named() {
 
 #[test]
 #[ignore = "needs Helm"]
-fn the_node_can_tell_a_login_that_is_off_from_one_that_is_not_set() {
-    const ON: &str = "api: {tlsSecret: tls, login: true}";
+fn only_an_explicit_value_turns_the_login_off() {
     for (values, expected) in [
-        (ON, Some("true")),
-        ("api: {login: false}", Some("false")),
-        ("{api: {login: false}, settings: {api.login: true}}", Some("true")),
-        ("api: {login: null}", None),
+        ("{}", "true"),
+        ("api: {login: false}", "false"),
+        ("{api: {login: false}, settings: {api.login: true}}", "true"),
         // Helm takes only the last of two equal keys.
-        (&format!("{ON}\napi: {{type: LoadBalancer}}"), None),
+        ("api: {tlsSecret: tls, login: true}\napi: {type: LoadBalancer}", "true"),
     ] {
         let settings = text_after(&helm_with_text("template a1", values).ok(), "dgt.toml: ");
         let login = settings.lines().find_map(|line| line.strip_prefix(r#""api.login" = "#));
-        assert_eq!(login, expected, "{values}");
+        assert_eq!(login, Some(expected), "{values}");
     }
+}
+
+#[test]
+#[ignore = "needs Helm"]
+fn a_component_port_beyond_loopback_needs_its_own_setting() {
+    let render = |settings: Value| helm_with("template a1", &json!({"settings": settings}));
+    for address in ["tcp://0.0.0.0:4004", "[::]:4004"] {
+        assert_says(&render(json!({"component.address": address})).failed(1), "component.exposed");
+        render(json!({"component": {"address": address, "exposed": true}})).ok();
+    }
+    for address in ["tcp://127.0.0.1:4004", "[::1]:4004", ""] {
+        render(json!({"component.address": address})).ok();
+    }
+}
+
+#[test]
+#[ignore = "needs Helm"]
+fn only_the_node_and_its_job_get_the_rest_key_and_the_token_for_joining() {
+    let pods = pods_with(&pages::kubernetes("join-values"));
+    for words in ["key: api.key", "key: credentials", "DGT_CREDENTIALS"] {
+        assert_eq!(having(&pods, words), ["job", "node"], "{words}");
+    }
+
+    let pods = pods_with(&pages::kubernetes("own-certificate-values"));
+    assert_eq!(having(&pods, "secretName: \"a1-tls\""), ["job", "node"]);
+    assert!(having(&pods, "key: api.key").is_empty());
 }
 
 #[test]
@@ -276,7 +305,8 @@ fn a_gateway_changes_no_other_object_and_shares_no_secret_with_the_node() {
     let pods = gateway_object("Deployment", &values);
     assert_eq!(pods.matches("secretName").count(), 2);
     assert!(!pods.contains("claimName") && !pods.contains("component: node"), "{pods}");
-    for words in ["replicas: 2", "secretName: \"a1-gateway\"", "\"--url=http://a1-api:8108\"", "Token: false"]
+    for words in
+        ["replicas: 2", "secretName: \"a1-gateway\"", "\"--url=https://a1-api:8108\"", "Token: false"]
     {
         assert_says(&pods, words);
     }

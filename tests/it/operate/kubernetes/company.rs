@@ -4,9 +4,13 @@ use std::io::Write as _;
 use std::path::PathBuf;
 use std::sync::Mutex;
 
+use ledger_types::proto::client::BatchList;
+use ledger_types::signature::Curve;
+use prost::Message as _;
 use serde_json::Value;
 use tests::binary::{self, Ran, run};
 use tests::kubernetes::Kubernetes;
+use tests::load::{fresh, set};
 use tests::node::Home;
 use tests::user::assert_says;
 use tests::wait::wait;
@@ -18,8 +22,8 @@ pub(super) struct Company<'a> {
     pub(super) nodes: Vec<String>,
     cluster: &'a Kubernetes,
     home: Home,
-    /// The first node's REST interface, once it is installed. It stands for `kubectl port-forward`.
-    url: Mutex<String>,
+    /// The warnings that successful scripts have printed.
+    warnings: Mutex<Vec<String>>,
     /// The id that the administrator has pinned.
     network_id: Mutex<Option<String>>,
 }
@@ -32,7 +36,7 @@ impl<'a> Company<'a> {
             nodes,
             cluster,
             home: Home::new(),
-            url: Mutex::default(),
+            warnings: Mutex::default(),
             network_id: Mutex::default(),
         };
         let context = format!(
@@ -48,10 +52,6 @@ impl<'a> Company<'a> {
 
     pub(super) fn file(&self, name: &str) -> PathBuf {
         self.home.scratch(name)
-    }
-
-    pub(super) fn url(&self) -> String {
-        self.url.lock().unwrap().clone()
     }
 
     pub(super) fn run(&self, script: &str) -> String {
@@ -81,7 +81,23 @@ impl<'a> Company<'a> {
         let preamble = r#"export KUBECONFIG="$HOME/kubeconfig:$KUBECONFIG" PATH="${0%/*}:$PATH"; [ ! -d site ] || cd site"#;
         shell.args(["timeout", "300", "sh", "-ec", &format!("{preamble}\n{script}")]).arg(binary::dgt());
         shell.envs(self.network_id.lock().unwrap().clone().map(|id| ("DGT_NETWORK_ID", id)));
-        run(shell.env("DGT_API_URL", self.url()))
+        // The shell reaches Services by name, as a pod of the namespace does. That stands for `kubectl port-forward`,
+        // which ends whenever the pod is replaced.
+        shell.env("LOCALDOMAIN", format!("{}.svc.cluster.local", self.name));
+        shell.env("DGT_API_URL", format!("https://{}-api:8108", self.nodes[0]));
+        let ran = run(shell.env("SSL_CERT_FILE", self.file("site/nodes.crt")));
+        if ran.code == Some(0) {
+            let lines = ran.stdout.lines().chain(ran.stderr.lines());
+            let warnings =
+                lines.filter(|line| line.to_lowercase().contains("warning:") || line.contains("WARN"));
+            self.warnings.lock().unwrap().extend(warnings.map(str::to_owned));
+        }
+        ran
+    }
+
+    pub(super) fn assert_no_warning(&self) {
+        let warnings = self.warnings.lock().unwrap();
+        assert!(warnings.is_empty(), "{}: {warnings:#?}", self.name);
     }
 
     /// Pins the id that the network has after a rollback.
@@ -101,12 +117,19 @@ impl<'a> Company<'a> {
         });
     }
 
-    /// Follows the section "With Helm". `network` replaces the page's way to name the network, and ends with its id.
-    pub(super) fn install(&self, network: &str) {
-        *self.network_id.lock().unwrap() = network.rsplit(' ').next().map(str::to_owned);
+    /// Follows the section "With Helm".
+    pub(super) fn deploy(&self, id: &str) {
         let page = pages::companies("helm");
-        let (deploy, install) = page.split_once("cd site\n").unwrap();
-        self.run(&deploy.replace("--network network.toml --network-id ID", network));
+        let (deploy, _) = page.split_once("cd site\n").unwrap();
+        self.run(&deploy.replace("--network-id ID", &format!("--network-id {id}")));
+        self.install(id);
+    }
+
+    /// Takes the steps of that section that follow `dgt deploy`, and logs in.
+    pub(super) fn install(&self, id: &str) {
+        *self.network_id.lock().unwrap() = Some(id.to_owned());
+        let page = pages::companies("helm");
+        let (_, install) = page.split_once("cd site\n").unwrap();
         for node in &self.nodes {
             // All nodes share one small machine.
             self.add_values(node, "resources: {requests: {cpu: 50m, memory: 128Mi}}");
@@ -119,22 +142,50 @@ impl<'a> Company<'a> {
             .ok();
         }
         self.connect();
+        self.log_in();
     }
 
-    /// Lets the other companies and this one's administrator reach its new Services.
+    /// Lets the other companies reach this one's new Services.
     pub(super) fn connect(&self) {
         for node in &self.nodes {
             self.cluster.expose(self.name, &format!("{node}-peers"), &format!("dgt.{}.example", self.name));
         }
-        let url = self.url_of("a1-api");
-        *self.url.lock().unwrap() = url;
     }
 
-    pub(super) fn url_of(&self, service: &str) -> String {
-        format!(
-            "http://{}:8108",
-            self.run(&format!("kubectl get service {service} -o jsonpath={{.spec.clusterIP}}"))
-        )
+    /// Follows the section "The login", which gives the administrator a new token.
+    pub(super) fn log_in(&self) {
+        for node in &self.nodes {
+            self.try_on(
+                node,
+                "kubectl wait pod/a1-0 --for create --timeout 1m
+                 kubectl wait pod/a1-0 --for 'jsonpath={.status.containerStatuses[0].started}=true' --timeout 3m",
+            )
+            .ok();
+        }
+        let token = pages::kubernetes(if self.nodes.len() == 1 { "token" } else { "shared-token" });
+        self.run(&format!("rm -f admin.token\n{token}"));
+        for service in ["a1-api", "alpha-ready"] {
+            self.run(&pages::kubernetes("log-in").replace("127.0.0.1", service));
+        }
+    }
+
+    /// Writes `~/batch`, signed by the key that the company has enrolled. Returns the batch's id.
+    pub(super) fn save_batch(&self, number: u32) -> String {
+        let key = std::fs::read_to_string(self.file(".dgt/keys/default.priv")).unwrap();
+        let batch = fresh(
+            &dgt_client::parse_key(Curve::Ed25519, &key).unwrap(),
+            [set(&format!("n{number}"), number)],
+        );
+        let id = batch.header_signature.clone();
+        let list = BatchList { batches: vec![batch], ..BatchList::default() };
+        std::fs::write(self.file("batch"), list.encode_to_vec()).unwrap();
+        id
+    }
+
+    /// Adds values to `own.yaml`, which has none of their keys yet.
+    pub(super) fn add_own_values(&self, values: &str) {
+        let file = std::fs::File::options().append(true).open(self.file("site/own.yaml"));
+        writeln!(file.unwrap(), "{values}").unwrap();
     }
 
     pub(super) fn add_values(&self, node: &str, line: &str) {
@@ -167,10 +218,7 @@ impl<'a> Company<'a> {
         self.cluster.volume(&self.run(&format!("kubectl get pvc {name} -o jsonpath={{.spec.volumeName}}")))
     }
 
-    /// Without a login, the one finding is that there is none.
     pub(super) fn check_health(&self) {
-        let report = self.run(&pages::kubernetes("health"));
-        assert_says(&report, "api.login is off");
-        assert_says(&report, "errors: 0, warnings: 1");
+        assert_says(&self.run(&pages::kubernetes("health")), "errors: 0, warnings: 0");
     }
 }

@@ -42,7 +42,7 @@ impl<'a> Consortium<'a> {
         let network = Self { companies, id };
         network.each(|company| {
             assert_eq!(network_id(&company.run(&pages::companies("show"))), network.id);
-            company.install(&format!("--network network.toml --network-id {}", network.id));
+            company.deploy(&network.id);
         });
         network.each(Company::wait_ready);
         network.each(|company| _ = company.run(&(pages::companies("request") + &pages::companies("enrol"))));

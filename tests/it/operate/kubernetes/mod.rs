@@ -5,3 +5,4 @@ mod company;
 mod consortium;
 mod long;
 mod pages;
+mod sites;

@@ -12,11 +12,6 @@ pub(super) fn runbook(name: &str) -> String {
     Page::read("docs/operate/runbook.md").block(name)
 }
 
-/// The lines of such a block.
-pub(super) fn commands<const N: usize>(name: &str) -> [String; N] {
-    Page::read("docs/operate/runbook.md").commands(name)
-}
-
 /// A code block of docs/operate/backup.md, by its name, without the indentation of the list that contains it.
 pub(super) fn backup(name: &str) -> String {
     let block = Page::read("docs/operate/backup.md").block(name);

@@ -49,12 +49,21 @@ fn four_namespaces_commit_a_payment_and_a_fifth_company_joins() {
     network.each(Company::wait_ready);
     alpha.wait_for("dgt status", "4 of 4 heard");
     alpha.check_health();
-    alpha.run("kubectl exec -i a1-0 -- dgt log debug --token-file /dev/stdin < root.token");
+    alpha.run("SSL_CERT_FILE=a1-admin/admin.crt dgt log debug --url https://a1:8115 --token-file root.token");
 
+    alpha.add_own_values("api: {type: LoadBalancer}");
+    alpha.run("start");
+    cluster.expose("alpha", "a1-api", "dgt.alpha.example");
+    alpha.wait_for("curl -sS --cacert nodes.crt https://dgt.alpha.example:8108/readyz", "\"ready\"");
     let epsilon = Company::new(&cluster, "epsilon", 1);
-    let [init, ..] = pages::commands::<5>("join");
-    epsilon.run(&init);
-    epsilon.install(&format!("--join {} --network-id {}", alpha.url(), network.id));
+    let token = alpha.run("kubectl exec a1-0 -- dgt client add epsilon --role read");
+    std::fs::write(epsilon.file("source.token"), token).unwrap();
+    std::fs::copy(alpha.file("site/nodes.crt"), epsilon.file("source.crt")).unwrap();
+    epsilon.run(pages::runbook("join").lines().next().unwrap());
+    let join = pages::kubernetes("join").replace("--network-id ID", &format!("--network-id {}", network.id));
+    epsilon.verbatim(&join).ok();
+    epsilon.add_own_values(&pages::kubernetes("join-values"));
+    epsilon.install(&network.id);
     epsilon.wait_for(&pages::companies("balance"), "30\n");
     std::fs::copy(epsilon.file("site/change.json"), alpha.file("site/change.json")).unwrap();
     alpha.run(&pages::runbook("propose-node"));

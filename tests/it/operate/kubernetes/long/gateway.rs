@@ -22,6 +22,8 @@ fn new_pods_of_a_gateway_recognise_a_retry_and_a_new_caller() {
          dgt member enrol ../gateway/app.priv --key ../alpha/admin.priv
          dgt container create notes 'id LONG PRIMARY KEY' --key ../gateway/app.priv"
     ));
+    alpha.add_own_values(&pages::kubernetes("gateway-values"));
+    alpha.run(&pages::kubernetes("gateway-start"));
     assert_eq!(alpha.run("kubectl get deployment a1-gateway -o jsonpath={.status.readyReplicas}"), "2");
 
     let address = alpha.run("kubectl get service a1-gateway -o jsonpath={.spec.clusterIP}");
@@ -41,5 +43,6 @@ fn new_pods_of_a_gateway_recognise_a_retry_and_a_new_caller() {
     alpha.wait_for(&write("app"), "already_done");
     alpha.wait_for(&write("reports"), "not_allowed");
     alpha.wait_for(&request("reports", "/metrics"), "# TYPE");
+    alpha.assert_no_warning();
     cluster.stop();
 }

@@ -1,4 +1,4 @@
-//! A release with TLS and a login.
+//! A release whose certificate is replaced.
 
 use tests::kubernetes::Kubernetes;
 use tests::user::assert_says;
@@ -8,32 +8,54 @@ use crate::operate::kubernetes::pages;
 
 #[test]
 #[ignore = "needs Kubernetes; timed"]
-fn clients_need_a_token_but_probes_backups_and_commands_in_the_pod_do_not() {
+fn an_own_certificate_replaces_the_generated_one_and_the_login_stays_on() {
     let cluster = Kubernetes::start();
     let network = Consortium::found(&cluster, &["alpha"], 1);
     let alpha = &network.companies[0];
-    let url = alpha.url().replace("http:", "https:");
-    let address = url.trim_start_matches("https://").trim_end_matches(":8108");
-    alpha.run(&format!(
-        r#"openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout api.key -out api.crt -subj /CN=test \
-             -addext basicConstraints=CA:FALSE -addext subjectAltName=IP:{address}"#
-    ));
-    alpha.run(&pages::kubernetes("login"));
-    let write = format!("SSL_CERT_FILE=api.crt dgt bgt set alice 1 --url {url}");
-    alpha.wait_for(&write, "token");
-    alpha.run(&format!(r#"mkdir -p ~/.dgt; echo "{url} $(cat teller.token)" > ~/.dgt/credentials; {write}"#));
+    alpha.run(
+        "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout api.key -out api.crt -subj /CN=test \
+           -addext basicConstraints=CA:FALSE -addext subjectAltName=DNS:a1-api.alpha.svc.cluster.local",
+    );
+    alpha.run(&pages::kubernetes("own-certificate"));
+    alpha.add_own_values(&pages::kubernetes("own-certificate-values"));
+    alpha.run("start");
+    alpha.wait_ready();
+    let blocks = "curl -sS --cacert api.crt https://a1-api.alpha.svc.cluster.local:8108/blocks";
+    alpha.wait_for(&format!(r#"{blocks} -H "Authorization: Bearer $(cat admin.token)""#), "header_signature");
 
     assert_says(&alpha.run(&pages::backup("helm-back-up")), ": created");
-    assert_says(&alpha.run("kubectl exec a1-0 -- dgt doctor"), "errors: 0, warnings: 0");
+    alpha.check_health();
     alpha.run("kubectl exec a1-0 -- dgt rotate");
 
-    let anonymous = format!("HOME=/nowhere SSL_CERT_FILE=api.crt dgt bgt show alice --url {url}");
     for commands in
         ["stop; job backup,list,/backups; start", "helm upgrade a1 ./chart -f a1.yaml -f own.yaml --wait"]
     {
         alpha.run(commands);
         alpha.wait_ready();
-        alpha.wait_for(&anonymous, "Login Required");
+        alpha.wait_for(blocks, "Login Required");
     }
+    cluster.stop();
+}
+
+#[test]
+#[ignore = "needs Kubernetes; timed"]
+fn a_newly_generated_certificate_stops_no_pod_until_the_secret_is_replaced() {
+    let cluster = Kubernetes::start();
+    let network = Consortium::found(&cluster, &["alpha"], 1);
+    let alpha = &network.companies[0];
+    let revision = || alpha.run("kubectl get statefulset a1 -o jsonpath={.metadata.generation}");
+    let before = revision();
+
+    alpha.run("mv a1-admin ../a1-admin.old");
+    let upgrade =
+        pages::runbook("upgrade-helm").replace("--network-id ID", &format!("--network-id {}", network.id));
+    assert_says(&alpha.try_on("a1", &upgrade).failed(1), "the Secret a1 does not contain the certificate");
+    assert_eq!(revision(), before);
+
+    alpha.run(&pages::runbook("replace-secret"));
+    alpha.run(&upgrade);
+    alpha.wait_ready();
+    alpha.wait_for("dgt status -F json", &network.id);
+    assert_says(&alpha.run(&pages::backup("helm-back-up")), ": created");
     cluster.stop();
 }

@@ -1,6 +1,7 @@
 //! The scenarios that `.ci/long` runs. Each has a cluster of its own.
 
 mod companies;
+mod defaults;
 mod gateway;
 mod login;
 mod outage;

@@ -31,7 +31,7 @@ fn without_a_quorum_reads_and_backups_work_and_no_pod_restarts() {
     alpha.wait_not_ready();
     let before = probes(alpha, "successful");
 
-    assert_says(&alpha.run("dgt bgt show bob"), "bob 30");
+    assert_says(&alpha.run("dgt bgt show bob --strict=false"), "bob 30");
     assert_says(&alpha.try_on("a1", "dgt bgt inc bob 1 --wait 0").failed(3), "2 of 4 validators");
     assert_says(&alpha.run(&pages::backup("helm-back-up")), ": created");
     wait("two more liveness probes", || {

@@ -31,6 +31,7 @@ fn a_node_votes_after_rotation_reinstallation_and_the_loss_of_its_claims() {
 
     alpha.run(&pages::runbook("replace-secret"));
     alpha.run(&lose_claims);
+    alpha.log_in();
     network.commit_without_last("restored");
     assert_says(&alpha.run("kubectl exec a1-0 -- dgt next-start"), "nothing is declared");
     cluster.stop();

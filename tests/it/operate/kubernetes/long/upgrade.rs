@@ -2,12 +2,8 @@
 
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 
-use ledger_types::proto::client::BatchList;
-use ledger_types::signature::Curve;
-use prost::Message as _;
 use tests::docker::Release;
 use tests::kubernetes::Kubernetes;
-use tests::load::{fresh, set};
 use tests::user::assert_says;
 use tests::wait::wait;
 
@@ -17,13 +13,7 @@ use crate::operate::kubernetes::pages;
 
 /// Submits a batch until it is committed. Returns its id, and how many attempts failed.
 fn write(company: &Company<'_>, url: &str, number: u32) -> (String, u32) {
-    // The network is closed, and the company has enrolled this key.
-    let key = std::fs::read_to_string(company.file(".dgt/keys/default.priv")).unwrap();
-    let batch =
-        fresh(&dgt_client::parse_key(Curve::Ed25519, &key).unwrap(), [set(&format!("n{number}"), number)]);
-    let id = batch.header_signature.clone();
-    let list = BatchList { batches: vec![batch], ..BatchList::default() };
-    std::fs::write(company.file("batch"), list.encode_to_vec()).unwrap();
+    let id = company.save_batch(number);
     let mut failures = 0;
     wait("the write is committed", || {
         match company.verbatim(&format!("dgt batch submit ~/batch --wait 10 --url {url}")) {
@@ -57,11 +47,11 @@ fn two_clusters_of_four_lose_no_write_in_an_upgrade_and_refuse_a_second_eviction
     let network = Consortium::found(&cluster, &["alpha", "beta"], 4);
     network.pay();
     let (alpha, beta) = (&network.companies[0], &network.companies[1]);
-    let url = alpha.url_of("alpha-ready");
+    let url = "https://alpha-ready:8108";
     let (written, is_done) = (AtomicU32::new(0), AtomicBool::new(false));
     let writes = std::thread::scope(|scope| {
         let client = scope.spawn(|| {
-            let next = || write(alpha, &url, written.fetch_add(1, Ordering::Relaxed));
+            let next = || write(alpha, url, written.fetch_add(1, Ordering::Relaxed));
             Vec::from_iter(std::iter::from_fn(|| (!is_done.load(Ordering::Relaxed)).then(next)))
         });
         // The client must also end if the upgrade fails.
