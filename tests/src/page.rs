@@ -3,8 +3,10 @@
 //! A `console` block is a *transcript*: commands with what they print. [`User::follow`] checks it. Any other block has
 //! only code, and a test that runs it says itself what must come of it. A test finds a block by the name that follows
 //! its language, as in `sh name=back-up`, so a page can be rearranged without changing its tests.
+//!
+//! [`User::run`] checks that no command of a block prints a warning.
 
-use crate::user::User;
+use crate::user::{User, note_manual_block};
 use crate::workspace;
 
 /// Ends the output of each command, before its exit code.
@@ -47,7 +49,10 @@ impl Page {
 
     /// The language and the text of each code block, for a test that follows the whole page.
     pub fn blocks(&self) -> impl Iterator<Item = (&str, &str)> {
-        self.fenced().map(|(language, _, text)| (language, text))
+        self.fenced().map(|(language, _, text)| {
+            note_manual_block(text);
+            (language, text)
+        })
     }
 
     /// The one code block with this name.
@@ -55,6 +60,7 @@ impl Page {
     pub fn block(&self, name: &str) -> String {
         let found = Vec::from_iter(self.fenced().filter(|(_, it, _)| *it == Some(name)));
         let [(_, _, text)] = found[..] else { panic!("{} blocks have the name {name:?}", found.len()) };
+        note_manual_block(text);
         text.to_owned()
     }
 

@@ -1,5 +1,6 @@
 //! A person at a shell. Tests type commands as the manual shows them.
 
+use std::cell::RefCell;
 use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -10,6 +11,38 @@ use crate::binary::{self, Ran, run};
 use crate::client::Client;
 use crate::node::Home;
 use crate::wait::wait;
+
+thread_local! {
+    /// The commands of the manual that this test has read, each up to its first placeholder.
+    static MANUAL_COMMANDS: RefCell<Vec<String>> = const { RefCell::new(Vec::new()) };
+}
+
+/// Notes that a code block comes from the manual, whose commands must run without a warning.
+pub(crate) fn note_manual_block(block: &str) {
+    for line in block.lines() {
+        let line = line.trim().trim_start_matches("$ ");
+        let fixed = line.split(|letter: char| letter.is_ascii_uppercase()).next().unwrap();
+        let is_command =
+            ["dgt ", "docker ", "kubectl ", "job "].iter().any(|program| fixed.contains(program));
+        if is_command && fixed.split_whitespace().count() > 1 {
+            MANUAL_COMMANDS.with_borrow_mut(|commands| commands.push(fixed.to_owned()));
+        }
+    }
+}
+
+/// A script that fails may explain itself with a warning, and `--strict=false` requests one.
+#[track_caller]
+fn assert_manual_has_no_warning(script: &str, ran: &Ran) {
+    let is_from_manual = MANUAL_COMMANDS
+        .with_borrow(|commands| commands.iter().any(|command| script.contains(command.as_str())));
+    if !is_from_manual || ran.code != Some(0) || script.contains("--strict=false") {
+        return;
+    }
+    // A transcript has both streams in one, with a control character between two commands.
+    let mut lines = [&ran.stdout, &ran.stderr].into_iter().flat_map(|text| text.split(char::is_control));
+    let warning = lines.find(|line| line.starts_with("warning:"));
+    assert!(warning.is_none(), "a command of the manual prints {warning:?}:\n{script}");
+}
 
 /// Runs scripts in `bash`, which stops at the first command that fails. The test's folder is both `HOME` and the
 /// working directory, so all users of one test share their files and keys.
@@ -101,8 +134,12 @@ impl User {
         shell
     }
 
+    /// Panics if the script has a command from a page of the manual, and succeeds with a warning.
+    #[track_caller]
     pub fn run(&self, script: &str) -> Ran {
-        run(&mut self.command(script))
+        let ran = run(&mut self.command(script));
+        assert_manual_has_no_warning(script, &ran);
+        ran
     }
 
     /// The standard output of a script that must succeed.
