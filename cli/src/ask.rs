@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use anyhow::{Context as _, Result};
 
-use crate::outcome::{RefusalCode, refusal};
+use crate::outcome::{Outcome, RefusalCode, Report, refusal};
 
 /// The longest answer that is read.
 const ANSWER_BYTES: u64 = 1_024;
@@ -37,6 +37,11 @@ pub(super) fn refuse_incomplete(problem: impl Display) -> Result<()> {
     }
     tell(format_args!("warning: {problem}"));
     Ok(())
+}
+
+/// Like [`refuse_incomplete`], for a command that has stored its result, but with gaps. Its exit code is 5.
+pub(super) fn refuse_gaps(problem: impl Display) -> Result<()> {
+    refuse_incomplete(problem).map_err(|error| Report::of(Outcome::Incomplete).failing(error))
 }
 
 /// Prints a line. Unlike `eprintln!`, it does not panic if nobody reads it, which would make a payment look failed.

@@ -18,7 +18,7 @@ use ledger_types::{Protocol, PublicKey, Rule};
 use prost::Message;
 use txfamilies::identity::Payload;
 
-use crate::ask::{NoDoubt, confirm_or_refuse, warn};
+use crate::ask::confirm_or_refuse;
 use crate::connection::client::{Connection, UrlFlag};
 use crate::connection::pages::{Window, read_values};
 use crate::connection::settings::read_setting;
@@ -118,7 +118,7 @@ struct Signing {
     #[arg(long)]
     open: bool,
     /// Make the change even if the role or an entry has no effect, such as the role of a contract that is not deployed
-    /// yet.
+    /// yet, or if the policy locks out an admin key.
     #[arg(long)]
     force: bool,
 }
@@ -178,7 +178,7 @@ fn covers_enrolments(role: &str) -> bool {
         || role == identity::family_role(txfamilies::user::FAMILY)
 }
 
-/// Warns of a policy that permits users, but not the admin key that would have to manage them.
+/// Refuses a policy that permits users, but not the admin key that would have to manage them.
 fn check_admin_keys(connection: &Connection, keys: &[&str]) -> Result<()> {
     let groups = Vec::from_iter(keys.iter().filter_map(|key| key.parse::<Group>().ok()));
     let is_locked_out = |member: &PublicKey| {
@@ -192,13 +192,10 @@ fn check_admin_keys(connection: &Connection, keys: &[&str]) -> Result<()> {
     {
         let verbs =
             if connection.protocol()?.has(Rule::UnblockedRemovals) { "enrol or change" } else { "remove" };
-        warn(
-            NoDoubt::Certain,
-            format_args!(
-                "the policy permits users of {member}, but not that member's admin key. The admin key then cannot \
-                 {verbs} those users. Add the entry \"PERMIT_KEY {member}\" to the policy"
-            ),
-        );
+        require_force(&format!(
+            "the policy permits users of {member}, but not that member's admin key. The admin key then cannot {verbs} \
+             those users. Add the entry \"PERMIT_KEY {member}\" to the policy"
+        ))?;
     }
     Ok(())
 }
@@ -245,9 +242,9 @@ impl Identity {
                     require_force(&slip)?;
                 }
                 let RoleList { roles } = read_merged(connection, ROLE_PREFIX)?;
-                if name == DEFAULT_POLICY
-                    || roles.iter().any(|it| it.policy_name == name && covers_enrolments(&it.name))
-                {
+                let governs_enrolments = name == DEFAULT_POLICY
+                    || roles.iter().any(|role| role.policy_name == name && covers_enrolments(&role.name));
+                if governs_enrolments && !signing.force {
                     check_admin_keys(
                         connection,
                         &Vec::from_iter(entries.iter().map(|(_, key)| key.as_str())),
@@ -265,7 +262,7 @@ impl Identity {
                 {
                     require_force(&reason)?;
                 }
-                if covers_enrolments(&name) {
+                if covers_enrolments(&name) && !signing.force {
                     let PolicyList { policies } = read_merged(connection, POLICY_PREFIX)?;
                     let entries = policies.iter().filter(|it| it.name == policy).flat_map(|it| &it.entries);
                     check_admin_keys(connection, &Vec::from_iter(entries.map(|entry| entry.key.as_str())))?;

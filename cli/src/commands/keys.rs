@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Result, ensure};
 use clap::Subcommand;
 
-use crate::ask::{NoDoubt, warn};
+use crate::ask::{NoDoubt, refuse_gaps, warn};
 use dgt::home::key_bundle::KeyBundle;
 use dgt::home::key_import::{Imported, TAKE_BUNDLE};
 use dgt::home::keys::KeyFiles;
@@ -124,23 +124,18 @@ fn import(out: &mut dyn Write, home: &Home, file: &Path, replace: bool) -> Resul
         Imported::Same => writeln!(out, "{folder} has these keys already")?,
         Imported::Outdated => {
             writeln!(out, "kept the keys in {folder}")?;
-            warn(
-                NoDoubt::Certain,
+            refuse_gaps(
                 "the bundle is outdated: the node has another vote key now, and could not vote if it were \
                  restored from this bundle. Replace the bundle with one from `dgt keys export`",
-            );
+            )?;
         }
         Imported::Different => {
             writeln!(out, "kept the keys in {folder}")?;
-            // A pod imports its bundle before every start, so an error would keep the node down.
-            warn(
-                NoDoubt::Certain,
-                format_args!(
-                    "the bundle and {folder} have different vote keys. Run `dgt doctor`. If the node votes, the bundle \
+            refuse_gaps(format_args!(
+                "the bundle and {folder} have different vote keys. Run `dgt doctor`. If the node votes, the bundle \
                  is outdated: replace it with one from `dgt keys export`. If the node does not vote, the node \
                  may need the bundle's key. In that case, keep the bundle, {TAKE_BUNDLE}"
-                ),
-            );
+            ))?;
         }
     }
     Ok(())

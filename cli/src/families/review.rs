@@ -127,7 +127,18 @@ impl Review {
                 "the new module has no schema of its payloads; `dgt contract build` adds one".to_owned(),
             );
         }
-        warnings.extend(change_of_roles(name, old.is_some_and(|it| it.roles), new.roles));
+        let had_roles = old.is_some_and(|old| old.roles);
+        if new.roles && !had_roles {
+            facts.push(("signers", format!(
+                "{name} accepts calls made on behalf of a role, so a person with several roles can count as several \
+                 signers. Calls by two signers then do not prove that two people agree"
+            )));
+        } else if had_roles && !new.roles {
+            warnings.push(format!(
+                "{name} no longer takes calls for roles. Anything in the contract that only a role can claim, such as \
+                 coins in escrow, is locked until the contract is deployed with --roles again"
+            ));
+        }
         if old.is_none() && families.external.contains_key(name) {
             warnings.push(format!("the contract would hide the external family {name}"));
         }
@@ -195,20 +206,6 @@ impl Review {
         out.flush()?;
         self.warnings.iter().for_each(|warning| warn(NoDoubt::Certain, printable(warning)));
         Ok(())
-    }
-}
-
-fn change_of_roles(name: &str, had_roles: bool, has_roles: bool) -> Option<String> {
-    match (had_roles, has_roles) {
-        (false, true) => Some(format!(
-            "{name} accepts calls made on behalf of a role, so a person with several roles can count as several \
-             signers. Calls by two signers then do not prove that two people agree"
-        )),
-        (true, false) => Some(format!(
-            "{name} no longer takes calls for roles. Anything in the contract that only a role can claim, such as \
-             coins in escrow, is locked until the contract is deployed with --roles again"
-        )),
-        _ => None,
     }
 }
 

@@ -6,7 +6,7 @@ use anyhow::Result;
 use txfamilies::topology::is_endpoint;
 
 use super::network::ServedNetwork;
-use crate::ask::{NoDoubt, warn};
+use crate::ask::tell;
 use crate::output::printable;
 use dgt::home::names;
 
@@ -31,13 +31,11 @@ pub(crate) fn peers(
                 peers.push((name.clone(), address));
             }
             Some(address) => peers.push((id.to_string(), address)),
-            None => warn(
-                NoDoubt::Certain,
-                format_args!(
-                    "the address of {} is unknown, so this node cannot dial that peer. Add the address to network.peers",
-                    printable(name)
-                ),
-            ),
+            None => tell(format_args!(
+                "note: the address of {} is unknown, so this node cannot dial that peer. Add the address to \
+                 network.peers",
+                printable(name)
+            )),
         }
     }
     Ok(peers)

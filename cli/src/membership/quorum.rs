@@ -8,7 +8,6 @@ use genesis::NetworkFile;
 use ledger_types::topology::QuorumRule;
 use ledger_types::{Quorum, Topology};
 
-use crate::ask::{NoDoubt, warn};
 use crate::output::printable;
 use dgt::clusters;
 
@@ -77,15 +76,14 @@ pub(crate) fn print_quorum(out: &mut dyn Write, topology: &Topology) -> Result<(
     print_advice(out, topology)
 }
 
-/// Prints a comparison of the two quorum rules if the rule that is not in use would have an advantage. Also warns if a
+/// Prints a comparison of the two quorum rules if the rule that is not in use would have an advantage. Also notes if a
 /// single failure would stop the network.
 pub(crate) fn print_advice(out: &mut dyn Write, topology: &Topology) -> Result<()> {
     if let Some(choice) = choice(topology) {
         writeln!(out, "{choice}")?;
     }
     if let Some(advice) = clusters::advice(topology) {
-        out.flush()?;
-        warn(NoDoubt::Certain, advice);
+        writeln!(out, "Note: {advice}")?;
     }
     Ok(())
 }

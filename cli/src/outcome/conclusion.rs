@@ -76,7 +76,12 @@ impl<'a> Conclusion<'a> {
     pub(crate) fn exit_code(&self) -> u8 {
         let Self { invocation, report, .. } = self;
         if !invocation.has_outcome {
-            return self.has_failed.into();
+            return match (report.outcome, report.refusal) {
+                _ if !self.has_failed => 0,
+                (Some(Outcome::Incomplete), _) => 5,
+                (_, Some(RefusalCode::Usage)) => 2,
+                _ => 1,
+            };
         }
         match (self.outcome, report.refusal) {
             (Outcome::Committed | Outcome::AlreadyDone | Outcome::Unchanged, _) => 0,

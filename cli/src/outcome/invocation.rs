@@ -23,7 +23,7 @@ const WITHOUT_APPROVALS: [&[&str]; 5] =
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Invocation {
     pub(crate) is_write: bool,
-    /// Whether the exit code follows from the outcome. Otherwise every failure has the code 1.
+    /// Whether the exit code follows from the outcome. Otherwise a failure has the code 1, 2 or 5.
     pub(super) has_outcome: bool,
     /// The format of the object that the command owes its caller, however it ends.
     pub(crate) format: Option<DocumentFormat>,

@@ -57,7 +57,7 @@ pub(crate) struct Belongings {
 impl Belongings {
     /// Prints the list after the revocation has taken effect. The revocation is incomplete if anything may be open.
     fn print(&self) -> Report {
-        self.sentences.iter().for_each(|sentence| warn(NoDoubt::Certain, sentence));
+        self.sentences.iter().for_each(|sentence| tell(format_args!("note: {sentence}")));
         self.gaps.iter().for_each(|gap| warn(NoDoubt::TooLate, gap));
         // Nothing is closed here: the list also has the orders of a role's other users, and a rejection is final.
         if self.has_open_orders {
@@ -105,7 +105,7 @@ pub(crate) fn of_keys(node: &Connection, revoked: &NamedKeys, kept: &NamedKeys) 
     Ok(belongings)
 }
 
-/// Warns of what keys of a member keep after their removal, and of what they may have left open in the `roles` that they
+/// Lists what keys of a member keep after their removal, and what they may have left open in the `roles` that they
 /// have lost. The change is already made, so a failure only makes it incomplete.
 pub(crate) fn review_departure(
     node: &Connection,
@@ -176,14 +176,7 @@ fn without_users(
         }
     })?;
     // A role's user may be among those that were not read.
-    if let Some(gap) = end.gap("users").filter(|_| !roles.is_empty()) {
-        warn(
-            NoDoubt::TooLate,
-            format_args!(
-                "cannot tell whether the roles have users left, because not all users \
-             could be read: {gap}"
-            ),
-        );
+    if end.gap("users").is_some() {
         roles.clear();
     }
     Ok(roles)

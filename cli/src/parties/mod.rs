@@ -13,6 +13,7 @@ pub(super) mod member_ids;
 pub(super) mod names;
 pub(super) mod openings;
 pub(super) mod record_lists;
+pub(super) mod remaining_rights;
 pub(super) mod sole_control;
 pub(super) mod stored_belongings;
 pub(super) mod users;

@@ -13,7 +13,7 @@ use super::answer::{proof, with_block_0};
 use super::labels::{false_label_of_proof, refuse_label};
 use super::source::RECEIPT;
 use super::unvoted::add_unvoted;
-use crate::ask::{NoDoubt, warn};
+use crate::ask::tell;
 use crate::connection::decodable::{has_tickets, is_decodable};
 use crate::reading::readable::{OUTCOME, SUMMARY, add_outcome, execution_document, tally_of};
 use dgt::clock::utc;
@@ -132,49 +132,44 @@ pub(crate) fn may_be_mere_approval(claim: &Value) -> bool {
     is_open || claim[OUTCOME] == UNPROVEN
 }
 
-/// A valid proof is easily taken for a proof of payment.
-pub(crate) fn warn_unless_executed(claim: &Value) {
+/// Whether the statement shows an id that is used, but not whether its order was executed.
+pub(crate) fn is_sealed(claim: &Value) -> bool {
+    claim[SEALED] == true
+}
+
+/// Prints what the statement does not prove, because a proof is easily taken for a proof of payment.
+pub(crate) fn note_limits(claim: &Value) {
     let run = &claim["execution"]["run"];
     if run["parts"].as_u64().is_some_and(|parts| parts > 1) {
-        warn(
-            NoDoubt::Certain,
-            format_args!(
-                "this proves only part {} of {} of a payment run. Each part has its own transfer id and proof",
-                run["part"], run["parts"]
-            ),
-        );
+        tell(format_args!(
+            "note: this proves only part {} of {} of a payment run. Each part has its own transfer id and proof",
+            run["part"], run["parts"]
+        ));
     }
     match (claim[OUTCOME].as_str(), claim[EXECUTED].as_bool()) {
-        _ if claim[SEALED] == true => warn(
-            NoDoubt::Certain,
-            "this proves only that an owner sealed the transfer id as already used. The ledger has no record of the \
-             earlier order",
+        _ if is_sealed(claim) => tell(
+            "note: this proves only that an owner sealed the transfer id as already used. The ledger has no record of \
+             the earlier order",
         ),
-        (Some(REJECTION), _) => warn(
-            NoDoubt::Certain,
-            "this proves a rejection, not a payment. The rejection has stopped the order only if its `status` is `void`",
+        (Some(REJECTION), _) => tell(
+            "note: this proves a rejection, not a payment. The rejection has stopped the order only if its `status` \
+             is `void`",
         ),
         (Some(NO_EXECUTION), _) => {
-            warn(
-                NoDoubt::Certain,
-                "this proves no payment: the transfer id was only approved, offered, rejected or cancelled",
+            tell(
+                "note: this proves no payment: the transfer id was only approved, offered, rejected or cancelled",
             );
         }
-        (Some("offered"), _) => warn(
-            NoDoubt::Certain,
-            "this proves only that an offer was opened, which moves nothing. `dgt dec transfer --proof` proves \
+        (Some("offered"), _) => tell(
+            "note: this proves only that an offer was opened, which moves nothing. `dgt dec transfer --proof` proves \
              that it was accepted",
         ),
-        (Some(outcome), Some(false)) => warn(
-            NoDoubt::Certain,
-            format_args!(
-                "this proves only {outcome}. An order is executed only by its last approval. To prove that the order \
-                 was executed, prove the transaction of the last approval"
-            ),
-        ),
-        (Some(_), None) => warn(
-            NoDoubt::Certain,
-            "this may be only an approval that executed nothing. Use `dgt transaction proof`, whose proof \
+        (Some(outcome), Some(false)) => tell(format_args!(
+            "note: this proves only {outcome}. An order is executed only by its last approval. To prove that the \
+             order was executed, prove the transaction of the last approval"
+        )),
+        (Some(_), None) => tell(
+            "note: this may be only an approval that executed nothing. Use `dgt transaction proof`, whose proof \
              includes the receipt and so shows the outcome",
         ),
         _ => {}

@@ -10,6 +10,6 @@ mod transaction;
 pub(super) mod unvoted;
 
 pub(super) use answer::final_block;
-pub(super) use claim::{may_be_mere_approval, proven_document, proven_with_block, warn_unless_executed};
+pub(super) use claim::{is_sealed, may_be_mere_approval, note_limits, proven_document, proven_with_block};
 pub(super) use source::{Kind, Source};
 pub(super) use transaction::{fetch_proof, fetch_state_proof};

@@ -8,7 +8,7 @@ use dgt_client::proof::Anchor;
 use ledger_types::{Address, NetworkId};
 use serde_json::{Value, json};
 
-use super::claim::{proven_with_block, warn_unless_executed};
+use super::claim::{note_limits, proven_with_block};
 use super::source::{NETWORK, RECEIPT};
 use super::unvoted::describe;
 use crate::ask::tell;
@@ -57,7 +57,7 @@ fn completed(node: &Connection, mut proof: Value, network: Option<&Path>) -> Res
             describe(unvoted)
         ));
     }
-    warn_unless_executed(&claim);
+    note_limits(&claim);
     Ok(proof)
 }
 

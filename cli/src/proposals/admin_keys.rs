@@ -5,20 +5,20 @@ use std::collections::BTreeMap;
 
 use anyhow::Result;
 use dgt_client::api::Container;
-use ledger_types::identity::{ALLOWED_KEYS, POLICY_PREFIX};
+use ledger_types::identity::POLICY_PREFIX;
 use ledger_types::proto::families::PolicyList;
-use ledger_types::setting::CONTAINER_ADMINS;
 use ledger_types::user::Group;
 use ledger_types::{PublicKey, Rule};
 use prost::Message as _;
 
-use crate::ask::{NoDoubt, warn};
+use crate::ask::{NoDoubt, tell, warn};
 use crate::connection::client::Connection;
 use crate::connection::pages::{Window, read_list, read_values};
 use crate::connection::settings::read_setting;
 use crate::output::printable;
 use crate::parties::belongings::{self, Belongings};
 use crate::parties::names::Names;
+use crate::parties::remaining_rights::RemainingRights;
 use crate::parties::users::{self, COUNTED};
 use crate::reading::voters::{Voters, split};
 
@@ -36,7 +36,7 @@ struct Dependents {
 }
 
 /// Shows what a list of keys changes. Nobody sees that in the list itself, which may be older than the present one.
-/// Returns whether it has warned.
+/// Returns whether a person should confirm the change.
 pub(super) fn describe(connection: &Connection, value: &str) -> Result<bool> {
     let (present, proposed) = (Voters::read(connection)?.keys, split(value));
     let lacking = |these: &[String], others: &[String]| {
@@ -59,67 +59,62 @@ pub(super) fn describe(connection: &Connection, value: &str) -> Result<bool> {
     for key in &added {
         eprintln!("note: the proposal adds the admin key {}", printable(&names.beside(key)));
         if counts[key].users > 0 {
-            warn(
-                NoDoubt::Certain,
-                format_args!(
-                    "that key was a member before. Adding the key again would make its {} active again",
-                    counted(counts[key].users, "user")
-                ),
-            );
+            tell(format_args!(
+                "note: that key was a member before. Adding the key again would make its {} active again",
+                counted(counts[key].users, "user")
+            ));
             has_warned = true;
         }
     }
     for key in &removed {
         eprintln!("note: the proposal removes the admin key {}", printable(&names.beside(key)));
-        for other in [ALLOWED_KEYS, CONTAINER_ADMINS] {
-            if split(&read_setting(connection, other)?.unwrap_or_default()).contains(key) {
-                warn(
-                    NoDoubt::Certain,
-                    format_args!(
-                        "that key is still listed in {other}, and keeps those rights until another vote \
-                         removes it from that setting"
-                    ),
-                );
-                has_warned = true;
-            }
+        for list in lists_with(connection, &[key.as_str()])? {
+            tell(format_args!("note: {}", list.describe("that key")));
+            has_warned = true;
         }
         let all @ Dependents { users, policy_entries, writer_entries, containers } = counts[key];
-        let has_things = has_users && warn_of_belongings(connection, key, &names);
+        let has_things = has_users && print_belongings(connection, key, &names);
         if has_things || all != Dependents::default() {
-            warn(
-                NoDoubt::Certain,
-                format_args!(
-                    "removing the key invalidates {}, {policy_entries} of the policies' entries and {writer_entries} \
+            tell(format_args!(
+                "note: removing the key invalidates {}, {policy_entries} of the policies' entries and {writer_entries} \
                      of the containers' writers. The key is also the owner or a holder of {}. To replace a key, \
                      see docs/operate/users.md#replacing-an-admin-key. If a company is leaving, see \
                      docs/operate/runbook.md#leaving",
-                    counted(users, "user"),
-                    counted(containers, "container")
-                ),
-            );
+                counted(users, "user"),
+                counted(containers, "container")
+            ));
             has_warned = true;
         }
     }
     Ok(has_warned)
 }
 
+/// The settings in which the keys that this list of admin keys removes would keep their rights.
+pub(super) fn remaining_rights(connection: &Connection, value: &str) -> Result<Vec<RemainingRights>> {
+    let (present, proposed) = (Voters::read(connection)?.keys, split(value));
+    let removed: Vec<&str> =
+        present.iter().filter(|key| !proposed.contains(key)).map(String::as_str).collect();
+    lists_with(connection, &removed)
+}
+
+fn lists_with(connection: &Connection, keys: &[&str]) -> Result<Vec<RemainingRights>> {
+    RemainingRights::find(keys, |setting| read_setting(connection, setting))
+}
+
 /// Names what a member, its roles and its users have not handed over. Returns whether there is anything.
-fn warn_of_belongings(connection: &Connection, key: &str, names: &Names) -> bool {
+fn print_belongings(connection: &Connection, key: &str, names: &Names) -> bool {
     let Ok(id) = key.parse() else { return false };
     let name = names.get(key).unwrap_or_else(|| format!("{key:.16}"));
     let (sentences, gaps) = match belongings::of_member(connection, id, &name) {
         Ok(Belongings { sentences, gaps, .. }) => (sentences, gaps),
         Err(error) => (Vec::new(), vec![format!("cannot list what {name} still owns: {error:#}")]),
     };
-    sentences.iter().take(NAMED).for_each(|sentence| warn(NoDoubt::Certain, sentence));
+    sentences.iter().take(NAMED).for_each(|sentence| tell(format_args!("note: {sentence}")));
     if sentences.len() > NAMED {
-        warn(
-            NoDoubt::Certain,
-            format_args!(
-                "{} more of the member's roles and users still have assets or rights",
-                sentences.len() - NAMED
-            ),
-        );
+        tell(format_args!(
+            "note: {} more of the member's roles and users still have assets or rights",
+            sentences.len() - NAMED
+        ));
     }
     gaps.iter().for_each(|gap| warn(NoDoubt::Certain, gap));
     !sentences.is_empty() || !gaps.is_empty()

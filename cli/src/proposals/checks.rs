@@ -9,7 +9,7 @@ use txfamilies::settings::{OPEN_PROPOSALS, check_value};
 
 use super::topology;
 use super::{admin_keys, budget, replacement, versions};
-use crate::ask::{NoDoubt, confirm_or_refuse, has_person, refuse_incomplete, warn};
+use crate::ask::{NoDoubt, confirm_or_refuse, has_person, refuse_incomplete, tell, warn};
 use crate::connection::client::Connection;
 use crate::connection::decodable::is_decodable_definition;
 use crate::families::Review;
@@ -22,8 +22,6 @@ use crate::reading::open_proposals::change_in;
 use crate::reading::open_proposals::{self, OpenProposal};
 use crate::reading::voters::Voters;
 
-/// Before protocol 3, the number of open proposals from which the user is warned that they may stop governance.
-const CROWDED: usize = OPEN_PROPOSALS / 4 * 3;
 const QUESTION: &str = "Vote for it anyway?";
 
 /// What speaks against a proposal.
@@ -39,7 +37,8 @@ struct Findings {
 pub(crate) struct VoteChecks {
     /// Skip the safety checks and prompts. You can then vote for a dgt.protocol that this version does not support,
     /// which stops the nodes that do not support it. You can also vote to remove a validator although the evidence is
-    /// invalid, or for a setting that looks mistyped or risky, or is already proposed.
+    /// invalid, for a setting that looks mistyped or risky, or is already proposed, or to remove a member whose key
+    /// keeps other rights.
     #[arg(long)]
     force: bool,
 }
@@ -79,6 +78,9 @@ impl VoteChecks {
             if let Some(twin) = twin {
                 warn(NoDoubt::Certain, format_args!("{} = {} {twin}", printable(key), printable(value)));
                 self.prompt("Propose it again?")?;
+            }
+            if key == setting::AUTHORIZED_KEYS && !self.force {
+                check_remaining_rights(connection, value, settings)?;
             }
             self.check(out, connection, (key, value), true)?;
         }
@@ -160,6 +162,27 @@ impl VoteChecks {
     }
 }
 
+/// Refuses to remove a member whose key would keep other rights, unless `settings` also replace those lists.
+fn check_remaining_rights(
+    connection: &Connection,
+    admin_keys: &str,
+    settings: &[(String, String)],
+) -> Result<()> {
+    for rights in admin_keys::remaining_rights(connection, admin_keys)? {
+        if settings.iter().all(|(key, _)| key != rights.setting) {
+            let problem = rights.describe("a removed admin key");
+            confirm_or_refuse(
+                &format!("{problem}.\n{QUESTION}"),
+                format_args!(
+                    "nothing was sent: {problem}. Propose that first, or in this command. To leave the key its \
+                     rights, add --force"
+                ),
+            )?;
+        }
+    }
+    Ok(())
+}
+
 /// Prints what a vote to accept the proposal would print, but neither asks nor refuses.
 pub(crate) fn print_notes(
     out: &mut dyn Write,
@@ -211,7 +234,7 @@ fn describe(out: &mut dyn Write, connection: &Connection, key: &str, value: &str
             .require_known_protocol(format_args!("cannot decode the proposed value of {}", printable(key)))?;
     }
     let voids = key == setting::AUTHORIZED_KEYS && admin_keys::describe(connection, value)?;
-    let voids = voids || replacement::describe(connection, key, value)?;
+    let voids = voids || replacement::describe(connection, key, value);
     let protocol = connection.protocol()?;
     let mut review = review_of(connection, key, value)?;
     let mut harm = None;
@@ -223,8 +246,8 @@ fn describe(out: &mut dyn Write, connection: &Connection, key: &str, value: &str
         && let next = next_protocol(connection)?
         && value == next.to_string()
     {
-        // Unlike the review's warnings, this one applies to every such vote, so it causes no prompt.
-        warn(NoDoubt::Certain, versions::stopping_programs(next));
+        // Unlike the review's warnings, this applies to every such vote, so it causes no prompt.
+        tell(format_args!("note: {}", versions::stopping_programs(next)));
         let (warnings, stops_validators) = versions::warnings(connection, next)?;
         review.warnings.extend(warnings);
         if stops_validators {
@@ -232,26 +255,22 @@ fn describe(out: &mut dyn Write, connection: &Connection, key: &str, value: &str
         }
     }
     review.print(out)?;
-    let slip = slip(key, value, protocol).inspect(|slip| warn(NoDoubt::Certain, slip));
+    let slip = slip(key, value, protocol).or(replacement::slip(connection, key, value)?);
+    let slip = slip.inspect(|slip| warn(NoDoubt::Certain, slip));
     let is_slip = slip.is_some();
     Ok(Findings { has_warned: voids || is_slip || !review.warnings.is_empty(), is_slip, harm })
 }
 
-/// Warns before new proposals take the last room that protocols 1 and 2 have for them.
-pub(super) fn check_room(connection: &Connection, voters: &Voters, new: usize) -> Result<()> {
-    if voters.threshold == 1 || connection.protocol()?.has(Rule::RoomPerProposer) {
+/// Keeps the last room that protocols 1 and 2 have for proposals free for the vote that lifts their limit.
+pub(super) fn check_room(connection: &Connection, voters: &Voters, new: &[(String, String)]) -> Result<()> {
+    let raises_protocol = new.iter().any(|(key, _)| key == setting::PROTOCOL);
+    if raises_protocol || voters.threshold == 1 || connection.protocol()?.has(Rule::RoomPerProposer) {
         return Ok(());
     }
-    let open = open_proposals::read(connection)?.len() + new;
-    if open >= CROWDED {
-        warn(
-            NoDoubt::Certain,
-            format_args!(
-                "{open} of at most {OPEN_PROPOSALS} proposals would be open. Before dgt.protocol 3, proposals cannot \
-                 be withdrawn to make room. Stay below the limit, so that a proposal to raise dgt.protocol is \
-                 still possible"
-            ),
-        );
-    }
+    ensure!(
+        open_proposals::read(connection)?.len() + new.len() < OPEN_PROPOSALS,
+        "nothing was sent: at most {OPEN_PROPOSALS} proposals can be open, and the last one is kept for raising \
+         dgt.protocol. Decide the open proposals first, or raise the protocol to 3"
+    );
     Ok(())
 }

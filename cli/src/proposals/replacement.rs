@@ -4,7 +4,7 @@ use anyhow::Result;
 use ledger_types::admin_keys::Step;
 use ledger_types::{PublicKey, Rule, identity, setting};
 
-use crate::ask::{NoDoubt, tell, warn};
+use crate::ask::tell;
 use crate::connection::client::Connection;
 use crate::outcome::Report;
 use crate::parties::belongings;
@@ -35,39 +35,31 @@ pub(super) fn summary(node: &Connection, key: &str, value: &str) -> Option<Strin
     })
 }
 
-/// Tells a voter what is at stake. Returns whether it has warned.
-pub(super) fn describe(node: &Connection, key: &str, value: &str) -> Result<bool> {
-    if [identity::ALLOWED_KEYS, setting::CONTAINER_ADMINS].contains(&key) {
-        return warn_of_later_keys(node, value);
-    }
-    let Some(Step { id, new: Some((new, _)) }) = step_in(node, key, value) else { return Ok(false) };
+/// Prints what is at stake. Returns whether a person should confirm it.
+pub(super) fn describe(node: &Connection, key: &str, value: &str) -> bool {
+    let Some(Step { id, new: Some((new, _)) }) = step_in(node, key, value) else { return false };
     let name = name_of(node, &id);
-    warn(
-        NoDoubt::Certain,
-        format_args!(
-            "whoever has the key {new} becomes {name}, and controls that member's coins, containers, users and vote. \
-             Confirm that key with {name} in person, or by a channel that you trust"
-        ),
-    );
-    Ok(true)
+    tell(format_args!(
+        "note: whoever has the key {new} becomes {name}, and controls that member's coins, containers, users and vote. \
+         Confirm that key with {name} in person, or by a channel that you trust"
+    ));
+    true
 }
 
 /// A later key signs as its member's id, so a list that has it gives no right.
-fn warn_of_later_keys(node: &Connection, list: &str) -> Result<bool> {
+pub(super) fn slip(node: &Connection, key: &str, list: &str) -> Result<Option<String>> {
+    if ![identity::ALLOWED_KEYS, setting::CONTAINER_ADMINS].contains(&key) {
+        return Ok(None);
+    }
     let all = admin_keys(node)?;
-    let later =
-        identity::allowed_keys(list).filter_map(|key| key.parse().ok()).filter(|key| all.is_later(key));
-    let report = |key| {
-        warn(
-            NoDoubt::Certain,
-            format_args!(
-                "{key} has no effect here, because this setting lists members by their ids, and not by their later \
-                 admin keys. Replace the key with its member's id {}",
-                all.id_of(&key)
-            ),
-        );
-    };
-    Ok(later.map(report).count() > 0)
+    let later = identity::allowed_keys(list).filter_map(|key| key.parse().ok()).find(|key| all.is_later(key));
+    Ok(later.map(|key: PublicKey| {
+        format!(
+            "{key} has no effect here, because this setting lists members by their ids, and not by their later admin \
+             keys. Replace the key with its member's id {}",
+            all.id_of(&key)
+        )
+    }))
 }
 
 /// What remains to be done after a key was replaced.
@@ -93,8 +85,8 @@ pub(super) fn advise(node: &Connection, key: &str, value: &str) -> Report {
     belongings::warn_of_open_for_member(node, id, &name)
 }
 
-/// Says who could take a member over once its line is open. Returns whether it has warned: where an open line is
-/// advisable, that is only a note.
+/// Says who could take a member over once its line is open. Returns whether that takes less than a majority, which
+/// a person should confirm.
 pub(crate) fn warn_of_opening(node: &Connection, id: &PublicKey) -> Result<bool> {
     let (voters, name) = (Voters::read(node)?, name_of(node, id));
     if admin_keys(node)?.line(id).is_none() {
@@ -112,16 +104,10 @@ pub(crate) fn warn_of_opening(node: &Connection, id: &PublicKey) -> Result<bool>
             }
             _ => format!("{} and a member that is admitted later", others.join(", ")),
         };
-        let is_risky = !voters.needs_a_majority();
-        let text = format!(
-            "from now on and permanently, {who} can replace the admin key of {name}, and spend its coins"
-        );
-        if is_risky {
-            warn(NoDoubt::Certain, text);
-        } else {
-            tell(format_args!("note: {text}"));
-        }
-        return Ok(is_risky);
+        tell(format_args!(
+            "note: from now on and permanently, {who} can replace the admin key of {name}, and spend its coins"
+        ));
+        return Ok(!voters.needs_a_majority());
     }
     Ok(false)
 }

@@ -1,7 +1,7 @@
 //! Finds settings that a network would store although they do not do what their author expects.
 
 use genesis::NetworkSettings;
-use ledger_types::{Protocol, Rule, block_info, contract, external, identity, setting};
+use ledger_types::{Protocol, Rule, block_info, contract, external, setting};
 use txfamilies::settings::{ALGORITHM_NAME, ALGORITHM_VERSION, check_value};
 
 use super::budget;
@@ -45,9 +45,6 @@ pub(crate) fn slip(key: &str, value: &str, protocol: Protocol) -> Option<String>
     }
     if budget::is_meant(key) {
         return budget::slip(key, value);
-    }
-    if key == identity::ALLOWED_KEYS && value.is_empty() {
-        return Some(format!("{key} is empty, so no key could change policies and roles"));
     }
     if key == setting::ADMIN_KEYS {
         return (!protocol.has(Rule::ReplacedAdminKeys)).then(|| {

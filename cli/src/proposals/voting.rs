@@ -73,7 +73,7 @@ impl Voting {
     ) -> Result<Report> {
         let voters = Voters::read(connection)?;
         let signer = self.by.among(connection, &voters.keys, "change settings")?;
-        check_room(connection, &voters, settings.len())?;
+        check_room(connection, &voters, settings)?;
         // The nonce makes the proposal's id unique. Without it, a rejected value could not be proposed again.
         let proposer = id_of(connection, &signer)?.to_string();
         let nonces = settings

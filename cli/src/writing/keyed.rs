@@ -13,7 +13,7 @@ use dgt_client::{Step, StepProblem, WriteError, Written, check_idempotency_key};
 use ledger_types::PublicKey;
 use txfamilies::dec::{AccountId, Label};
 
-use crate::ask::{NoDoubt, warn};
+use crate::ask::tell;
 use crate::connection::client::Connection;
 use crate::outcome::{self, Outcome, RefusalCode, Report};
 use crate::output::printable;
@@ -165,18 +165,15 @@ impl<'a> KeyedWriter<'a> {
             return Err(refused_by_key(RefusalCode::TooLate).failing(error));
         }
         if let Some(role) = roles.role_with(KeyStatus::Unused) {
-            warn(
-                NoDoubt::TooLate,
-                format_args!(
-                    "this cancels only writes without --as. If the write was sent for a role, cancel it for that \
+            tell(format_args!(
+                "note: this cancels only writes without --as. If the write was sent for a role, cancel it for that \
                      role, as with --as {role}"
-                ),
-            );
+            ));
         }
         Ok(())
     }
 
-    /// A paid call takes either a key or a transfer id, so the two are easily confused. This only warns, because an
+    /// A paid call takes either a key or a transfer id, so the two are easily confused. This is only a note, because an
     /// application may use one text for both.
     fn warn_of_pending_order(&self) {
         let (owner, id) = (AccountId::of_key(&self.signer.id()).to_string(), self.key.as_str());
@@ -184,14 +181,11 @@ impl<'a> KeyedWriter<'a> {
         let orders: Vec<PendingOrder> =
             self.node.data("/dec/pending", &[("owner", &owner), ("id", id)]).unwrap_or_default();
         if let Some(order) = orders.iter().find(|order| order.id == id) {
-            warn(
-                NoDoubt::TooLate,
-                format_args!(
-                    "{id} is also the transfer id of a pending order, which can still pay. To stop that order, use \
+            tell(format_args!(
+                "note: {id} is also the transfer id of a pending order, which can still pay. To stop that order, use \
                      `dgt dec reject` with --by {}",
-                    printable(&order.account)
-                ),
-            );
+                printable(&order.account)
+            ));
         }
     }
 

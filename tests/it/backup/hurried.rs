@@ -41,7 +41,7 @@ fn a_rollback_needs_consent_to_the_safeguards_that_it_undoes() {
 
     let home = network.home(0);
     let before = home.digests();
-    let refusal = home.on_folder(&agreed.plain_rollback()).failed(1);
+    let refusal = home.on_folder(&agreed.plain_rollback()).failed(2);
     assert_says_all(&refusal, &["accounts (1)", "nothing was changed", "--undo-safeguards"]);
     assert_eq!(home.digests(), before);
     assert_says(&home.on_folder(&agreed.rollback()).ok(), "rolled back to height");

@@ -13,7 +13,7 @@ fn backups_fail_from_a_rotation_until_the_next_export() {
     // The backup is written in any case.
     let back_up = |name: &str| {
         let ran = user.run(&format!("dgt backup create \"$DGT_HOME\"/backup/{name} --incremental"));
-        assert_eq!(ran.code, Some(ran.stderr.contains(WARNING).into()), "{ran:?}");
+        assert_eq!(ran.code, Some(if ran.stderr.contains(WARNING) { 5 } else { 0 }), "{ran:?}");
         user.ok(&format!("dgt backup verify \"$DGT_HOME\"/backup/{name}"));
         ran.stderr
     };
@@ -23,7 +23,7 @@ fn backups_fail_from_a_rotation_until_the_next_export() {
     assert_says(&back_up("rotated"), WARNING);
     assert_says(&user.run("dgt doctor").stdout, WARNING);
     assert_says(&user.ok("dgt backup create - --strict=false 2>&1 > streamed.tar"), WARNING);
-    user.ok("dgt keys import old.keys");
+    user.run("dgt keys import old.keys").failed(5);
     user.refused("dgt keys export old.keys", "exists");
     node.stop();
     assert_says(&back_up("stopped"), WARNING);

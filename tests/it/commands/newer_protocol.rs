@@ -317,7 +317,7 @@ fn a_vote_for_a_protocol_warns_which_programs_stop_and_passes_strict() {
     let created = user.run(&format!("dgt proposal create dgt.protocol={newest} --key keys/a.priv"));
     assert_eq!(created.code, Some(0), "{created:?}");
     let voted = user.run(&format!("{} --key keys/b.priv", suggested(&created.stdout, "dgt proposal vote")));
-    let warning = format!("warning: upgrade the programs that do not support dgt.protocol={newest}");
+    let warning = format!("note: upgrade the programs that do not support dgt.protocol={newest}");
     for printed in [&created.stderr, &voted.stderr] {
         assert_says_all(printed, &[&warning, "feeds that do not support the protocol stop"]);
     }

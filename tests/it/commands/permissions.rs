@@ -157,7 +157,7 @@ fn mistakes_are_explained() {
     node.user().ok(&format!("dgt identity policy create q 'PERMIT_KEY {key}' 'PERMIT_KEY {key}'"));
     assert_eq!(node.user().run("dgt identity role create transactor.transaction_signer.xo p").stderr, "");
     let emptied = node.user().run("dgt proposal create sawtooth.identity.allowed_keys=");
-    assert!(emptied.stderr.contains("no key could change policies and roles"), "{emptied:?}");
+    assert_eq!((emptied.code, emptied.stderr.as_str()), (Some(0), ""));
     node.stop();
 }
 

@@ -18,7 +18,7 @@ use ledger::{Ledger, OpenOptions};
 use super::fetch::Fetch;
 use super::report::{print_configuration, print_manifest, with_progress};
 use super::{remote, stream};
-use crate::ask::{NoDoubt, refuse_incomplete, tell, warn};
+use crate::ask::{NoDoubt, refuse_gaps, tell, warn};
 use crate::connection::admin_client::{AdminClient, OptionalAdmin};
 use crate::local::own_node::open_ports;
 use crate::local::place::{Place, read_network};
@@ -263,7 +263,7 @@ impl Create {
                 unexported_key::WARNING
             ));
         }
-        if gaps.is_empty() { Ok(()) } else { refuse_incomplete(gaps.join("\n")) }
+        if gaps.is_empty() { Ok(()) } else { refuse_gaps(gaps.join("\n")) }
     }
 
     /// The time between full sets, if the others are to be incremental.

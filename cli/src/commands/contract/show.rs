@@ -9,10 +9,9 @@ use ledger_types::contract;
 use serde_json::json;
 
 use super::schema;
-use crate::ask::{NoDoubt, warn};
 use crate::connection::client::Connection;
 use crate::families::{Code, Families, blocked, contract_named, fields, print_facts, unpermitted};
-use crate::output::{Cell, Column, DocumentFormat, Format, List, Row, print_document, printable};
+use crate::output::{Cell, Column, DocumentFormat, Format, List, Row, print_document};
 
 const COLUMNS: &[Column] = &[
     Column { key: "name", heading: "NAME" },
@@ -77,11 +76,8 @@ pub(super) fn show(
         facts.push(("command", command.form));
         facts.extend(command.description.map(|text| ("", format!("  {text}"))));
     }
-    print_facts(out, &facts)?;
-    out.flush()?;
+    let obstacles = blocked(connection, name, &definition.tables.names)?;
     let unpermitted = unpermitted(connection, name, &definition.versions)?;
-    for obstacle in blocked(connection, name, &definition.tables.names)?.into_iter().chain(unpermitted) {
-        warn(NoDoubt::Certain, printable(&obstacle));
-    }
-    Ok(())
+    facts.extend(obstacles.into_iter().chain(unpermitted).map(|obstacle| ("blocked", obstacle)));
+    print_facts(out, &facts)
 }

@@ -21,7 +21,7 @@ use super::payers::{approvals_in, begun};
 use super::reports::Whose;
 use super::standing::can_reject;
 use super::status_fields;
-use crate::ask::{NoDoubt, warn};
+use crate::ask::tell;
 use crate::connection::pages::{Outliving, Window};
 use crate::output::{DocumentStyle, print_document, printable};
 use crate::parties::names;
@@ -209,10 +209,7 @@ fn document(node: Lookup<'_>, pending: &PendingOrder) -> Result<Value> {
     };
     let transfer = pending.order.as_ref().filter(|order| order.verb == "token_transfer");
     if let Some(price) = transfer.and_then(|order| order.price.as_ref()) {
-        warn(
-            NoDoubt::Certain,
-            printable(&format!("{} of {}: {}", pending.id, pending.account, unpaid_price(price))),
-        );
+        tell(printable(&format!("note: {} of {}: {}", pending.id, pending.account, unpaid_price(price))));
     }
     let mut document = json!({
         "approved_by": pending.approved_by,

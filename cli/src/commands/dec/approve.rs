@@ -41,6 +41,9 @@ pub(crate) struct Approve {
     /// this, because the maker could withdraw the order that it has checked, and begin another with the same transfer id.
     #[arg(long, value_name = "ID")]
     transaction: Option<TransactionId>,
+    /// Approve a hold for a contract that names no call. Whoever calls the contract can then choose the terms.
+    #[arg(long)]
+    without_call: bool,
     #[command(flatten)]
     key: AsKey,
     #[command(flatten)]
@@ -160,12 +163,13 @@ impl Approve {
         if self.transaction.is_none() {
             wallet.question = Some(question);
         }
+        let is_hold = matches!(request.instruction.order(), Some(Order::Hold { .. }));
         let mut wallet = Wallet {
             reuse: request.reuse,
             approves: Some(first),
             knows_issuer: true,
-            // The maker has decided that, and the order is shown above with the contract's name.
-            without_call: true,
+            // A payment to a contract is shown above in full, but a hold leaves its terms to whoever calls.
+            without_call: self.without_call || !is_hold,
             delivery: request.call.map(Delivery::Approved),
             ..wallet.of_payer(transfer.payer)
         };

@@ -9,7 +9,7 @@ use txfamilies::dec::{
 use super::claim;
 use super::lookup::Lookup;
 use super::wallet::Wallet;
-use crate::ask::{NoDoubt, confirm_or_refuse, tell, warn};
+use crate::ask::{confirm_or_refuse, tell};
 use crate::outcome::{RefusalCode, refusal};
 use crate::output::printable;
 use crate::parties::contract_keys;
@@ -142,6 +142,10 @@ pub(super) fn unpaid_price(price: &impl std::fmt::Display) -> String {
 }
 
 fn check_hold(wallet: &Wallet<'_>, payee: AccountId, arbiter: Option<AccountId>) -> Result<()> {
+    // With a delivery, the call is in the hold's own batch.
+    if wallet.without_call || wallet.delivery.is_some() {
+        return Ok(());
+    }
     let (node, payer) = (wallet.node, wallet.account());
     let account = node.record::<Account>(&RecordName::Account(payer))?;
     if account.is_none_or(|account| account.owners == Owners::Key) {
@@ -154,17 +158,9 @@ fn check_hold(wallet: &Wallet<'_>, payee: AccountId, arbiter: Option<AccountId>)
          approve the call too, use:\n  dgt contract call {contract} JSON --pay AMOUNT --by {payer} --tid ID{}",
         node.0.flag()
     );
-    // A checker has named the very order, and --call names the call. Neither goes with --without-call.
-    if wallet.approves.is_some() || wallet.delivery.is_some() {
-        warn(NoDoubt::Certain, danger);
-        return Ok(());
-    }
-    if wallet.without_call {
-        return Ok(());
-    }
     confirm_or_refuse(
         &format!("{danger}\n{GO_ON}"),
-        format_args!("nothing was sent: {danger}\nTo make only the hold, add --without-call"),
+        format_args!("nothing was sent: {danger}\nTo approve only the hold, add --without-call"),
     )
 }
 

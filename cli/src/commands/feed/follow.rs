@@ -15,7 +15,7 @@ use super::plan::FeedPlan;
 use super::post::PostResult;
 use super::publish::Publisher;
 use super::report::FeedReport;
-use crate::ask::{NoDoubt, refuse_incomplete, tell, warn};
+use crate::ask::{NoDoubt, refuse_gaps, refuse_incomplete, tell, warn};
 use crate::connection::slowdown;
 use crate::connection::sources::check_copied;
 use crate::output::printable;
@@ -176,7 +176,7 @@ impl<'a, 'out> Following<'a, 'out> {
             ))?;
         }
         if has_bad_table {
-            refuse_incomplete(
+            refuse_gaps(
                 "not all rows have arrived in the mirror. The table ledger.problems lists the reasons",
             )?;
         }

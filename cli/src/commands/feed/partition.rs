@@ -1,6 +1,5 @@
 //! `dgt feed partition`.
 
-use std::collections::BTreeMap;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
@@ -8,14 +7,11 @@ use anyhow::{Context as _, Result, bail, ensure};
 use clap::Args;
 use mirror::partition::PartitionPlan;
 
-use crate::ask::{NoDoubt, warn};
 use crate::output::{Cell, Column, Format, List, ListStyle};
 use dgt::text_file::read_text_file;
 
 const COLUMNS: &[Column] =
     &[Column { key: "partition", heading: "PARTITION" }, Column { key: "key", heading: "KEY" }];
-/// `--try` warns if one partition receives at least this percentage of the keys.
-const SKEWED_PERCENT: usize = 90;
 
 #[derive(Debug, Args)]
 pub(super) struct Partition {
@@ -54,26 +50,12 @@ fn try_keys(out: &mut dyn Write, plan: &PartitionPlan, sample: &Path, format: Fo
     let text = read_text_file(sample)?;
     let mut keys = text.split(['\r', '\n']).filter(|key| !key.is_empty()).peekable();
     ensure!(keys.peek().is_some(), "{} has no keys", sample.display());
-    let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
     let mut list = List::new(out, format, COLUMNS);
     while keys.peek().is_some() {
-        let page = keys.by_ref().take(1000).map(|key| {
-            let partition = plan.partition_of(key);
-            *counts.entry(partition).or_default() += 1;
-            vec![Cell::Text(partition.to_owned()), Cell::Text(key.to_owned())]
-        });
+        let row = |key: &str| vec![Cell::Text(plan.partition_of(key).to_owned()), Cell::Text(key.to_owned())];
+        let page = keys.by_ref().take(1000).map(row);
         list.print(&page.collect::<Vec<_>>())?;
     }
     list.finish(None)?;
-    let total: usize = counts.values().sum();
-    if let Some((name, count)) = counts.iter().find(|(_, count)| **count * 100 >= total * SKEWED_PERCENT) {
-        warn(
-            NoDoubt::Certain,
-            format_args!(
-                "the partition {name} gets {count} of {total} keys. To spread the keys more evenly, change the \
-                 partition limits or LimitStartPos"
-            ),
-        );
-    }
     Ok(())
 }

@@ -11,7 +11,6 @@ use anyhow::{Context as _, Result, bail, ensure};
 use clap::Args;
 use ledger_types::PublicKey;
 
-use crate::ask::{NoDoubt, warn};
 use dgt::config::parse_endpoint;
 use dgt::home::company::{Company, CompanyNode, parse_label};
 use dgt::home::key_bundle::KeyBundle;
@@ -72,10 +71,7 @@ impl MemberInit {
         }
         for old in earlier.iter().flat_map(|earlier| &earlier.nodes) {
             if !nodes.iter().any(|node| node.name == old.name) {
-                warn(
-                    NoDoubt::Certain,
-                    format_args!("{} no longer lists {:?}; its keys are kept", file.display(), old.name),
-                );
+                writeln!(out, "left out     {}, whose key bundle is kept", old.name)?;
             }
         }
         write_whole(&file, &Company { name: self.name.clone(), admin_key, nodes }.to_toml()?)?;

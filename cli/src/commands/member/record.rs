@@ -13,7 +13,7 @@ use ledger_types::topology::NetKey;
 use txfamilies::BatchSigner as _;
 use txfamilies::member::{self, MemberRecord};
 
-use crate::ask::{NoDoubt, confirm_or_refuse, has_person, tell, warn};
+use crate::ask::{NoDoubt, confirm_or_refuse, tell, warn};
 use crate::connection::client::Connection;
 use crate::connection::pages::{Window, read_values};
 use crate::connection::signing_network::check_network;
@@ -75,28 +75,16 @@ impl SetMember {
         if !self.force {
             check_not_taken(node, old.as_ref(), &record)?;
         }
-        for unknown in record.nodes.iter().filter(|key| !validators.contains_key(key)) {
-            warn(NoDoubt::Certain, format_args!("no validator has the net key {unknown}"));
-        }
         let dropped = names(old.iter().flat_map(|old| old.nodes.difference(&record.nodes)), &validators);
-        if !dropped.is_empty() {
-            warn(
-                NoDoubt::Certain,
-                format_args!(
-                    "these nodes will no longer receive the member's private values: {}",
-                    printable(&dropped)
-                ),
-            );
-            if has_person() {
-                confirm_or_refuse("Go on?", "")?;
-            }
-        }
         let nonce = nonce::naming(node.network_id()?, dgt_client::new_nonce()?);
         let batch = key.sign_round(&[record.transaction().with_nonce(nonce)], 1)?;
         let runs =
             if record.nodes.is_empty() { "no node".to_owned() } else { names(&record.nodes, &validators) };
         if commit(out, node, &batch, &[], Duration::from_secs(self.wait))? == Sent::Committed {
             writeln!(out, "recorded that {} runs: {}", record.name, printable(&runs))?;
+            if !dropped.is_empty() {
+                writeln!(out, "these nodes no longer receive its private values: {}", printable(&dropped))?;
+            }
         }
         if !record.nodes.is_empty() {
             tell(format_args!(

@@ -8,7 +8,7 @@ use clap::Args;
 use dgt_client::{Client, EnrolmentRequest};
 
 use super::admin::label;
-use crate::ask::{NoDoubt, tell, warn};
+use crate::ask::tell;
 use crate::connection::client::Connection;
 use crate::connection::signing_network::check_network;
 use crate::parties::member_ids::admin_keys;
@@ -58,9 +58,8 @@ impl RequestEnrolment {
                 )
             }
             _ if !is_voting => {
-                warn(
-                    NoDoubt::Certain,
-                    "that member cannot enrol you until its admin key is authorized to vote on settings",
+                tell(
+                    "note: that member cannot enrol you until its admin key is authorized to vote on settings",
                 );
             }
             _ => {}

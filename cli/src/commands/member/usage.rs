@@ -13,7 +13,7 @@ use txfamilies::container::timestamp;
 
 use super::report::{self, column, share, size};
 use super::service;
-use crate::ask::{NoDoubt, refuse_incomplete, tell, warn};
+use crate::ask::{refuse_incomplete, tell};
 use crate::connection::client::Connection;
 use crate::output::{Cell, Column, Format, List, ListStyle, Row, printable};
 use crate::parties::{names, users};
@@ -266,7 +266,7 @@ fn check_coverage(usage: &Usage) -> Result<()> {
     let problem = format!("{}; see docs/reference/usage.md", printable(&omitted));
     // Any validator that has briefly lagged has unmeasured batches, and nobody bills a period that is still running.
     if gaps.is_empty() && !usage.coverage.is_period_over {
-        warn(NoDoubt::Certain, problem);
+        tell(format_args!("note: {problem}"));
         return Ok(());
     }
     refuse_incomplete(problem)

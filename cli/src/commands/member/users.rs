@@ -9,7 +9,7 @@ use dgt_client::Client;
 use ledger_types::user::{Lapse, UserRecord};
 use serde_json::Value;
 
-use crate::ask::{NoDoubt, refuse_incomplete, warn};
+use crate::ask::{refuse_incomplete, tell};
 use crate::connection::client::Connection;
 use crate::output::{Cell, Column, Format, List, ListStyle, Row};
 use crate::parties::names::{self, Names};
@@ -96,7 +96,7 @@ impl ListUsers {
         List::new(out, format, columns).print_all(&rows)?;
         for record in &records {
             if let Some(power) = control.in_words(node, &record.key) {
-                warn(NoDoubt::Certain, format_args!("{} {power}", name(record)));
+                tell(format_args!("note: {} {power}", name(record)));
             }
         }
         Ok(())

@@ -8,7 +8,6 @@ use dgt_client::api::{NodeState, RegisteredVersion};
 use ledger_types::external::{self, ExternalFamily};
 use serde_json::json;
 
-use crate::ask::{NoDoubt, warn};
 use crate::families::{Families, suggestion};
 
 #[derive(Debug, Args)]
@@ -48,18 +47,6 @@ impl Addition {
         let versions = given_or(&self.versions, registered.iter().map(|it| &it.version));
         let used = registered.iter().filter(|it| versions.contains(&it.version));
         let writes = given_or(&self.writes, used.flat_map(|it| &it.namespaces));
-        // A mistyped version would leave the family unserved, and `enable` cannot remove it again.
-        let offered = Vec::from_iter(registered.iter().map(|it| &it.version));
-        let is_new = |version: &str| old.is_none_or(|old| !old.has_version(version));
-        for version in versions.iter().filter(|it| !offered.is_empty() && !offered.contains(it) && is_new(it))
-        {
-            warn(
-                NoDoubt::Certain,
-                format_args!(
-                    "this node has no processor for version {version:?} of {name}, only for {offered:?}"
-                ),
-            );
-        }
         ensure!(
             old.is_some() || !writes.is_empty(),
             "no processor of {name} has registered a namespace for these versions; give the family's \

@@ -1,79 +1,94 @@
-//! Warns of a relaunch that is probably a mistake, and of what the departed members keep.
+//! What a relaunch cannot take from the departed members: their quorum, their property and their rights.
 
-use anyhow::Context as _;
+use std::io::Write;
+
+use anyhow::Result;
 use ledger::Reader;
-use ledger_types::{BlockHeader, Quorum};
+use ledger_types::{BlockHeader, Quorum, setting};
 use txfamilies::relaunch::{Consequences, Relaunch};
 
 use super::members::Members;
-use crate::ask::{NoDoubt, warn};
+use crate::ask::{NoDoubt, confirm_or_refuse, warn};
 use crate::output::progress::Progress;
+use crate::parties::remaining_rights::RemainingRights;
 use crate::parties::stored_belongings;
 use dgt::home::names;
 
-pub(super) fn warn_of_committee(consequences: &Consequences, change: &Relaunch, members: &Members) {
-    let Consequences { before, committee, threshold_before, removed_members, .. } = consequences;
-    let (staying, removed): (Vec<_>, Vec<_>) =
-        before.validators().map(|(id, _)| id).partition(|id| committee.validator(*id).is_some());
-    let old_quorum = Quorum::of(before);
-    if old_quorum.is_met_by(removed.iter().copied()) {
-        warn(
-            NoDoubt::Certain,
-            format_args!(
-                "the removed validators are a quorum themselves: {}. If they still run, they can continue the old \
-                 network, and the same coins then exist in two networks",
-                names::list(before, removed.into_iter())
-            ),
-        );
-    }
-    if old_quorum.is_met_by(staying) && change.members.len() >= *threshold_before {
-        warn(
-            NoDoubt::Certain,
-            "those who stay are a quorum, and have enough admin keys, so they need no relaunch. They can start their \
-             nodes and vote with `dgt topology remove`",
-        );
-    }
-    for (id, validator) in committee.validators() {
-        let owners = Vec::from_iter(members.of_node(validator.net_key));
-        if let Some(owner) = owners.first()
-            && owners.iter().all(|owner| removed_members.contains(owner))
-        {
-            warn(
-                NoDoubt::Certain,
-                format_args!(
-                    "the validator {} stays, but its member {} is removed. If that node is gone too, the new \
-                     committee may have no quorum",
-                    names::both(committee, id),
-                    members.label(owner)
-                ),
-            );
+const KEY: &str = "a removed member's key";
+
+pub(super) struct Cautions {
+    /// The lines of the report, each with its label.
+    pub(super) lines: Vec<(&'static str, String)>,
+    rights: Vec<RemainingRights>,
+}
+
+impl Cautions {
+    pub(super) fn read(
+        reader: &Reader,
+        agreed: &BlockHeader,
+        consequences: &Consequences,
+        (change, members): (&Relaunch, &Members),
+    ) -> Result<Self> {
+        let mut lines = of_committee(consequences, change);
+        let departed = consequences.removed_members.iter().map(|id| (*id, members.label(id))).collect();
+        let task = "listing what the removed members own";
+        match Progress::during(task, || stored_belongings::of_members(reader, agreed, &departed)) {
+            Ok(sentences) => lines.extend(sentences.into_iter().map(|sentence| ("left behind", sentence))),
+            // The list is only advice. A record that cannot be read must not keep the network down for good.
+            Err(error) => warn(NoDoubt::Certain, format_args!("{task}: {error:#}")),
         }
+        let removed: Vec<String> = consequences.removed_members.iter().map(ToString::to_string).collect();
+        let removed: Vec<&str> = removed.iter().map(String::as_str).collect();
+        let rights = RemainingRights::find(&removed, |name| {
+            let value = reader.state(&setting::address(name), agreed.height)?;
+            Ok(value.and_then(|value| setting::value_of(name, &value)))
+        })?;
+        lines.extend(rights.iter().map(|rights| ("rights", rights.describe(KEY))));
+        Ok(Self { lines, rights })
     }
-    if change.threshold <= change.members.len() / 2 {
-        warn(
-            NoDoubt::Certain,
+
+    /// The relaunch block cannot change these settings, and nobody can vote before the network is back.
+    pub(super) fn confirm_rights(&self) -> Result<()> {
+        if self.rights.is_empty() {
+            return Ok(());
+        }
+        let problems: Vec<String> = self.rights.iter().map(|rights| rights.describe(KEY)).collect();
+        let problem = problems.join(". Also, ");
+        confirm_or_refuse(
+            &format!("{problem}.\nRelaunch anyway?"),
             format_args!(
-                "with a threshold of {} of {}, members who are no majority can change any setting, and remove the others",
-                change.threshold,
-                change.members.len()
+                "nothing was changed: {problem}. Keep the departed members away from your REST ports until that vote, \
+                 and add --accept-remaining-rights"
             ),
-        );
+        )
+    }
+
+    pub(super) fn print_first_votes(&self, out: &mut dyn Write) -> Result<()> {
+        for rights in &self.rights {
+            writeln!(out, "As soon as the network is back, vote for:\n  {}", rights.proposal())?;
+        }
+        Ok(())
     }
 }
 
-/// Lists what the removed members own after the agreed block. A relaunch takes none of it away.
-pub(super) fn warn_of_belongings(
-    reader: &Reader,
-    agreed: &BlockHeader,
-    consequences: &Consequences,
-    members: &Members,
-) {
-    let departed = consequences.removed_members.iter().map(|id| (*id, members.label(id))).collect();
-    let task = "listing what the removed members own";
-    let found = Progress::during(task, || stored_belongings::of_members(reader, agreed, &departed));
-    match found.context(task) {
-        Ok(sentences) => sentences.iter().for_each(|sentence| warn(NoDoubt::Certain, sentence)),
-        // The list is only advice. A record that cannot be read must not keep the network down for good.
-        Err(error) => warn(NoDoubt::Certain, format_args!("{error:#}")),
+fn of_committee(consequences: &Consequences, change: &Relaunch) -> Vec<(&'static str, String)> {
+    let Consequences { before, committee, threshold_before, .. } = consequences;
+    let (staying, removed): (Vec<_>, Vec<_>) =
+        before.validators().map(|(id, _)| id).partition(|id| committee.validator(*id).is_some());
+    let old_quorum = Quorum::of(before);
+    let mut lines = Vec::new();
+    if old_quorum.is_met_by(removed.iter().copied()) {
+        let text = format!(
+            "the removed validators are a quorum themselves: {}. If they still run, they can continue the old \
+             network, and the same coins then exist in two networks",
+            names::list(before, removed.into_iter())
+        );
+        lines.push(("old network", text));
     }
+    if old_quorum.is_met_by(staying) && change.members.len() >= *threshold_before {
+        let text = "those who stay are a quorum, and have enough admin keys, so they need no relaunch. They can start \
+                    their nodes and vote with `dgt topology remove`";
+        lines.push(("alternative", text.to_owned()));
+    }
+    lines
 }

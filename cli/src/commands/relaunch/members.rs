@@ -7,7 +7,6 @@ use anyhow::{Error, Result, bail, ensure};
 use genesis::NetworkFile;
 use ledger::Reader;
 use ledger_types::admin_keys::AdminKeys;
-use ledger_types::topology::NetKey;
 use ledger_types::{PublicKey, setting, user};
 use txfamilies::member::{self, MemberRecord, distinct_names};
 
@@ -19,7 +18,6 @@ use dgt::home::keys::is_public_file;
 pub(super) struct Members {
     ids: BTreeSet<PublicKey>,
     admin_keys: AdminKeys,
-    records: Vec<MemberRecord>,
     /// Only the names that cannot be mistaken for another member's.
     names: BTreeMap<PublicKey, String>,
 }
@@ -44,7 +42,7 @@ impl Members {
         };
         let mut names = distinct_names(&records);
         names.retain(|id, name| !is_taken(id, name));
-        Ok(Self { ids, admin_keys, records, names })
+        Ok(Self { ids, admin_keys, names })
     }
 
     /// The id of the member with this name, key or `.pub` file.
@@ -81,11 +79,6 @@ impl Members {
     /// The member's id, followed by its name if it has one.
     pub(super) fn in_full(&self, id: &PublicKey) -> String {
         self.names.get(id).map_or_else(|| id.to_string(), |name| format!("{id} ({name})"))
-    }
-
-    /// The members whose records list this node as theirs.
-    pub(super) fn of_node(&self, node: NetKey) -> impl Iterator<Item = PublicKey> {
-        self.records.iter().filter(move |record| record.nodes.contains(&node)).map(|record| record.key)
     }
 
     fn listing(&self) -> String {

@@ -19,9 +19,10 @@ use ledger::store::{FileName, release_reserve};
 use ledger::{LedgerError, OpenOptions};
 use ledger_types::{Lineage, NetworkId, Rollback, Topology};
 
+use self::cautions::Cautions;
 use self::flags::Survivors;
 use self::members::Members;
-use crate::ask::{NoDoubt, warn};
+use crate::ask::tell;
 use crate::local::local_node::existing_home;
 use crate::local::node_flags::FolderFlags;
 use crate::local::place::read_network;
@@ -51,6 +52,10 @@ pub(super) struct Relaunch {
     /// Print the new network id and what the relaunch would do, but change nothing.
     #[arg(long)]
     dry_run: bool,
+    /// Relaunch although a removed member's key can still change the policies or drop containers, until a vote takes it
+    /// out of the setting that the dry run names.
+    #[arg(long)]
+    accept_remaining_rights: bool,
     #[command(flatten)]
     node: FolderFlags,
 }
@@ -78,14 +83,11 @@ impl Relaunch {
         if self.repeats(&folder, &ledger, &earlier) {
             return report::already_done(out, &rollback, &earlier, folder.genesis.lineage.current());
         }
-        warn(
-            NoDoubt::Certain,
-            format_args!(
-                "this node was already relaunched at height {}, with other flags: {earlier}. Another relaunch follows \
-                 that one, and does not replace it. To correct one node, see {GUIDE}#the-ids-differ",
-                rollback.height
-            ),
-        );
+        tell(format_args!(
+            "note: this node was already relaunched at height {}, with other flags: {earlier}. Another relaunch \
+                 follows that one, and does not replace it. To correct one node, see {GUIDE}#the-ids-differ",
+            rollback.height
+        ));
         self.relaunch(out, &folder, ledger)
     }
 
@@ -110,19 +112,24 @@ impl Relaunch {
         let prepared = ledger.prepare(&change).map_err(|failure| folder.explained(failure))?;
         folder.check_own_seat(&prepared.consequences.before, &prepared.consequences.committee)?;
         self.check_id(&prepared.lineage, &Rollback { height: agreed.height, block: agreed.id() })?;
-        cautions::warn_of_committee(&prepared.consequences, &change, &members);
-        cautions::warn_of_belongings(&reader, &agreed, &prepared.consequences, &members);
+        let cautions = Cautions::read(&reader, &agreed, &prepared.consequences, (&change, &members))?;
         // The last step opens the files again.
         drop(reader);
         if !self.dry_run {
+            // A relaunch that has begun keeps the node down until it is complete.
+            if !self.accept_remaining_rights && !prepared.is_named {
+                cautions.confirm_rights()?;
+            }
             folder.write(ledger, &prepared)?;
         }
         let verb = if self.dry_run { "would relaunch" } else { "relaunched" };
         report::change(out, verb, &prepared, (&change, &members), &folder.home)?;
+        report::cautions(out, &cautions)?;
         if self.dry_run {
             return report::how_to_confirm(out, prepared.lineage.current());
         }
-        report::next_steps(out, &folder.home)
+        report::next_steps(out, &folder.home)?;
+        cautions.print_first_votes(out)
     }
 
     /// Completes a relaunch that was interrupted in its last step. The state cannot be read then, so the id alone shows

@@ -7,6 +7,7 @@ use anyhow::Result;
 use ledger_types::{NetworkId, Quorum, Rollback};
 use txfamilies::relaunch::Relaunch;
 
+use super::cautions::Cautions;
 use super::members::Members;
 use crate::output::printable;
 use crate::recovery::rolling_back::report_committee;
@@ -59,6 +60,10 @@ pub(super) fn change(
         "dropped",
         format_args!("{proposals} open proposals, {changes} waiting changes of the committee"),
     )
+}
+
+pub(super) fn cautions(out: &mut dyn Write, cautions: &Cautions) -> Result<()> {
+    cautions.lines.iter().try_for_each(|(label, text)| line(out, label, text))
 }
 
 /// The short report of a relaunch whose block was appended earlier.

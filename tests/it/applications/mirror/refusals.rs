@@ -85,7 +85,7 @@ fn whatever_keeps_a_row_from_its_table_is_reported_until_it_is_mended() {
     }
     assert!(ran.ok().ends_with("\nin step    height 2 except for 13 refused rows\n"));
     assert_eq!(site.sql("SELECT k FROM c4 UNION ALL SELECT k FROM c6"), "1\n1");
-    assert_says(&run(site.feed(MIRROR).arg("--once")).failed(1), "not all rows");
+    assert_says(&run(site.feed(MIRROR).arg("--once")).failed(5), "not all rows");
 
     for_all(&|at| format!("{}; SELECT ledger.refill('@')", cases[at].2));
     assert_is_mended(&site);

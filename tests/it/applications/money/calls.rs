@@ -115,7 +115,9 @@ fn a_hold_that_leaves_the_call_open_and_a_release_without_a_call_are_refused() {
     assert_says_all(&bank.asked(&hold("H", "contract:notes 5"), "true", "n").stdout, &warning);
     assert_says_all(&bank.exits(2, &hold("H", "contract:notes 5")), &warning);
     assert!(!bank.says(&hold("H", "contract:notes 5 --without-call")).contains("warning"));
-    assert_says_all(&bank.approve("H --by joint.pub", "bank2"), &warning);
+    let approval = format!("{} --key bank2.priv", bank.approval("H --by joint.pub"));
+    assert_says_all(&bank.exits(2, &approval), &warning);
+    bank.exits(0, &format!("{approval} --without-call"));
     assert_says_all(&bank.exits(2, &hold("I", "bob.pub 5 --arbiter contract:notes")), &warning);
     bank.says(&hold("I", "bob.pub 5 --arbiter contract:notes --without-call"));
     let release = "dgt dec release H --by joint.pub --tid H2 --key bank1.priv";

@@ -389,7 +389,7 @@ mod long {
         dgt dec send alice.pub 9 --by joint.pub --tid half-approved --for-approval {desk}"
         ));
         let open = [
-            "warning: member:alpha:desk still approves the pending order half-approved",
+            "note: member:alpha:desk still approves the pending order half-approved",
             "gets the coins of the hold deposit back",
             "offers 5000 of BOND for 0.01 coins",
             "under the id cheap",

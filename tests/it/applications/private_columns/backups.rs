@@ -22,7 +22,7 @@ fn a_backup_names_each_lmdb_file_that_it_leaves_out() {
 /// Makes a set in the node's own folder, and returns the messages. The command must fail exactly if the set has a gap.
 fn back_up(members: &Members, set: &str) -> String {
     let ran = members.at(0).run(&format!("dgt backup create $DGT_HOME/backup/{set}"));
-    assert_eq!(ran.code, Some(ran.stderr.contains("the set lacks").into()), "{ran:?}");
+    assert_eq!(ran.code, Some(if ran.stderr.contains("the set lacks") { 5 } else { 0 }), "{ran:?}");
     ran.stderr
 }
 

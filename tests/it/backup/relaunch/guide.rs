@@ -55,15 +55,19 @@ fn two_companies_continue_by_the_guide() {
         let tried = partner.user().run(&page.block("dry-run"));
         assert_eq!(contents(&partner.home), before, "a dry run must change nothing");
         assert_says_all(
-            &tried.stderr,
+            &tried.stdout,
             &[
-                "warning: gamma still has 40 coins; holds the private values of secrets",
-                "warning: member:gamma:teller still has 5 coins",
-                "warning: delta still owns the container orders; owns the container secrets",
-                "warning: no member that stays holds the private values of secrets",
+                "gamma still has 40 coins; holds the private values of secrets",
+                "member:gamma:teller still has 5 coins",
+                "delta still owns the container orders; owns the container secrets",
+                "no member that stays holds the private values of secrets",
             ],
         );
-        assert!(!tried.stderr.contains("quorum") && !tried.stderr.contains("alpha"), "{}", tried.stderr);
+        assert!(
+            !tried.stdout.contains("are a quorum") && !tried.stdout.contains("alpha still"),
+            "{}",
+            tried.stdout
+        );
         tried.ok()
     });
     let shared =

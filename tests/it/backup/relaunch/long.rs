@@ -21,8 +21,8 @@ fn pruned_and_installed_nodes_are_relaunched_and_keep_their_private_values() {
         assert_says(&below.failed(1), "its horizon is block");
         company.on_node(&format!("rollback --to-height {} --to-block {}", head.block_num.0, head.id)).ok();
         let tried = company.on_node(&format!("relaunch {flags} --dry-run"));
-        assert_says(&tried.stderr, "alpha still owns the container deals");
-        assert!(!tried.stderr.contains("no member that stays"), "{}", tried.stderr);
+        assert_says(&tried.stdout, "alpha still owns the container deals");
+        assert!(!tried.stdout.contains("no member that stays"), "{}", tried.stdout);
         company.on_node(&format!("relaunch {flags} --to-network {}", shown(&tried.ok(), "network"))).ok();
         company.start();
     }

@@ -52,7 +52,7 @@ fn verify_notices_that_a_validators_backup_has_lost_its_configuration() {
     user.refused("dgt backup verify set", "no configuration.sealed");
     assert_says(&user.ok("dgt backup verify set --strict=false 2>&1"), "no configuration.sealed");
     let new = on_new_machine(&user, "new");
-    new.refused(RESTORE, "was not restored: the backup contains none");
+    assert_says(&new.run(RESTORE).failed(5), "was not restored: the backup contains none");
     new.ok(&format!("{RESTORE} --replace --strict=false"));
 }
 
@@ -83,12 +83,12 @@ fn what_a_restore_cannot_bring_back_is_named() {
     assert_says_all(&warnings(&on_new_machine(&user, "own")), &["etc/pipe", "gone.crt"]);
 
     let at = |folder: &str| user.clone().with("DGT_HOME", user.file(folder));
-    assert_says(&warnings(&at("keyless")), "Run `dgt keys import`, and then restore again; add --no-ledger");
-    // Only a new folder is taken for a trial.
-    let refusal = at("early").run(&format!("mkdir early; {RESTORE}")).failed(1);
-    assert_says_all(&refusal, &["was not restored", "Run `dgt keys import`", "--strict=false"]);
+    let trial = at("keyless").ok(&format!("{RESTORE} --trial 2>&1"));
+    assert_says(&trial, "Run `dgt keys import`, and then restore again; add --no-ledger");
+    let refusal = at("early").run(RESTORE).failed(5);
+    assert_says_all(&refusal, &["was not restored", "Run `dgt keys import`", "--trial", "--strict=false"]);
     at("early").ok("dgt verify --quick");
-    at("early").refused(&format!("{RESTORE} --no-ledger"), "was not restored");
+    assert_says(&at("early").run(&format!("{RESTORE} --no-ledger")).failed(5), "was not restored");
     let late = on_new_machine(&user, "keyless");
     assert_says(&late.ok(&format!("{RESTORE} --no-ledger; dgt verify --quick; dgt client list")), "teller");
     at("other").ok("dgt member init beta --node b1=b.example:1; dgt keys import beta/b1.keys");

@@ -37,7 +37,7 @@ fn after_an_import_or_a_failed_restore_no_start_creates_a_network() {
 
     // The folder `keys` has survived, so nothing is imported.
     user.ok("rm -r $DGT_HOME/data $DGT_HOME/etc");
-    assert_says(&user.run("dgt start --api 127.0.0.1:0").failed(1), "add --new-network");
+    assert_says(&user.run("dgt start --api 127.0.0.1:0").failed(2), "add --new-network");
     user.fails("dgt backup restore cut.tar --network network.toml");
     assert_says(&home.refusal(), REFUSAL);
     user.ok("dgt backup restore set.tar --network network.toml; dgt verify --quick");
@@ -72,7 +72,7 @@ fn a_start_with_copied_keys_needs_a_flag_and_can_be_mended() {
     let (home, user) = owner();
     user.ok("dgt backup create set; mkdir -p new/keys; cp -p $DGT_HOME/keys/{vote,net}.p* new/keys");
     let new = user.with("DGT_HOME", home.beside("new").path());
-    assert_says(&new.run("dgt start --api 127.0.0.1:0").failed(1), "would create a NEW network of one");
+    assert_says(&new.run("dgt start --api 127.0.0.1:0").failed(2), "would create a NEW network of one");
     Start::new(&home.beside("new")).arg("--new-network").serve().stop();
     new.ok("dgt backup restore set --replace --network network.toml; dgt verify --quick");
     assert_eq!(home.beside("new").digests(), home.digests());

@@ -33,7 +33,8 @@ fn a_fetched_set_leaves_the_node_and_restores_into_an_empty_folder() {
     site.home.on_folder("backup create x --fetch sets").failed(2);
 
     let network = site.home.path().join("etc/network.toml");
-    let restore = format!("backup restore {} --network {}", sets.join("third").display(), network.display());
+    let restore =
+        format!("backup restore {} --trial --network {}", sets.join("third").display(), network.display());
     assert_says(&Home::new().on_folder(&restore).ok(), &site.node.client().head().id.to_string());
 }
 

@@ -7,6 +7,7 @@ use tests::load::batch;
 use tests::node::Home;
 use tests::postgres::Postgres;
 use tests::relaunched::Consortium;
+use tests::user::assert_says;
 
 use super::checkers::WARNING;
 
@@ -60,7 +61,7 @@ fn a_restore_refuses_a_relaunch_that_the_node_has_not_adopted_before() {
     let restore = "dgt backup restore set --replace --network a1/etc/network.toml";
 
     let old_file = user.read("g1/etc/network.toml");
-    user.refused(&format!("{restore} --home g1"), WARNING);
+    assert_says(&user.run(&format!("{restore} --home g1")).failed(2), WARNING);
     assert_eq!(user.read("g1/etc/network.toml"), old_file);
 
     // The partner's own file names the relaunch, and so does the sealed file in the node's own backup.

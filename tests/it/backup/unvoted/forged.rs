@@ -192,7 +192,7 @@ fn a_node_that_withholds_the_forged_epoch_does_not_get_the_file_adopted() {
     let words = "no certificate shows that a committee voted for block 100";
     user.refused(&format!("dgt genesis show forged.toml --from {forger}"), words);
     let join = format!("dgt join {forger} --network-id {id} --name new --address 127.0.0.1:1 --home new");
-    user.refused(&join, words);
+    assert_says(&user.run(&join).failed(2), words);
     assert!(!user.file("new").exists());
     let offline = user.run("dgt genesis show forged.toml --strict");
     assert_says(&offline.stderr, "can replace the validators without a vote");

@@ -141,7 +141,7 @@ fn a_file_without_a_position_says_so_and_obeys_its_flags() {
     }
 
     user.ok("rm log");
-    user.refused(&format!("{APPEND} --once --from 0"), "leave out --from");
+    assert_says(&user.run(&format!("{APPEND} --once --from 0")).failed(2), "leave out --from");
     assert_eq!(subscriber.once("--from 0 --force"), "");
     assert_eq!(subscriber.stored(), ["0"]);
     user.ok("rm log");

@@ -83,7 +83,7 @@ fn names_stand_for_keys_and_none_passes_for_another() {
 }
 
 #[test]
-fn a_policy_that_defeats_its_purpose_gets_a_warning() {
+fn a_policy_that_defeats_its_purpose_needs_force() {
     let node = Home::new().beside("dgt_clust/c1/dgt1").start();
     let user = node.user();
     user.ok("dgt proposal create sawtooth.identity.allowed_keys=$(cat dgt_clust/c1/dgt1/keys/admin.pub)");
@@ -96,7 +96,9 @@ fn a_policy_that_defeats_its_purpose_gets_a_warning() {
     assert_says(&said(only_tellers), "member:*:teller has no user yet");
     assert!(!said("role create transactor.transaction_signer.bgt p").contains("warning"));
     for words in ["role create transactor p", only_tellers] {
-        assert_says(&said(words), "The admin key then cannot enrol or change those users");
+        let refusal = user.run(&format!("dgt identity {words}")).failed(2);
+        assert_says(&refusal, "The admin key then cannot enrol or change those users");
+        said(&format!("{words} --force"));
     }
     assert!(!said("policy create p 'PERMIT_KEY member:*'").contains("warning"));
 }

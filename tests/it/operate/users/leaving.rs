@@ -56,9 +56,9 @@ mod long {
         follow(&alpha, "hand-over");
         let id = alpha.json("dgt proposal list")[0]["proposal_id"].take();
         let shown = alpha.run(&format!("dgt proposal show {id}")).stderr;
-        assert_says(&shown, "warning: alpha still holds the private values of payments\n");
+        assert_says(&shown, "note: alpha still holds the private values of payments\n");
         assert_eq!(
-            shown.matches("warning: alpha still").count() + shown.matches("owns the").count(),
+            shown.matches("note: alpha still").count() + shown.matches("owns the").count(),
             1,
             "{shown}"
         );

@@ -30,6 +30,8 @@ fn a_running_network_is_closed_and_commands_warn_of_what_outlasts_a_removal() {
         "dgt proposal create sawtooth.settings.vote.authorized_keys=$(cat ann.pub) --key alpha/admin.priv";
     let asked = user.at_terminal(replace, "n\n").stdout;
     assert_says_all(&asked, &["is still listed in sawtooth.identity.allowed_keys", "cancelled"]);
+    let refusal = user.run(replace).failed(2);
+    assert_says_all(&refusal, &["dgt proposal create", "sawtooth.identity.allowed_keys=", "--force"]);
     user.ok(&lines[3]);
     user.refused(&lines[1], "no key is authorized");
     user.refused("dgt bgt set a 1 --key ann.priv", "no member has enrolled it");

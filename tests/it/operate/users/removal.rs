@@ -29,13 +29,13 @@ fn a_removal_names_what_the_key_still_has() {
     let joint = user.ok("dgt dec account id joint.pub");
     let removed = user.run(&format!("dgt member remove ann idle {ALPHA}"));
     let expected = format!(
-        "warning: the key of alpha/ann still gets the coins of the hold credit-1 back if the hold is refunded; has \
+        "note: the key of alpha/ann still gets the coins of the hold credit-1 back if the hold is refunded; has \
          7 coins; is an owner \
          of the account {}; owns the container own; writes the container other\n",
         joint.trim()
     );
     assert_says_all(&removed.stderr, &[&expected, "users.md#what-a-role-owns"]);
-    assert_eq!(removed.stderr.matches("warning").count(), 1, "{removed:?}");
+    assert_eq!(removed.stderr.matches("note: the key of").count(), 1, "{removed:?}");
     assert_eq!((removed.code, removed.stdout.lines().count()), (Some(5), 2));
 }
 

@@ -3,21 +3,19 @@
 use std::io::Write;
 use std::path::Path;
 
-use anyhow::{Result, ensure};
+use anyhow::{Context as _, Result, ensure};
 use clap::ValueEnum;
 use ledger::backup::Staged;
 use ledger::private::{PRIVATE_FILE, PrivateFile};
 use ledger_types::PublicKey;
 
-use crate::ask::{NoDoubt, confirm_or_refuse, has_person, warn};
+use crate::ask::{confirm_or_refuse, has_person};
 use crate::commands::backup::report::with_progress;
-use crate::output::printable;
 use dgt::backup::configuration::check_writer;
 use dgt::backup::last_backup::LastBackup;
 use dgt::clock::wall_ms;
 use dgt::home::Home;
 use dgt::private::member_in_set;
-use dgt::reason::reason;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(super) enum PrivateStore {
@@ -79,17 +77,13 @@ impl PrivateChoice {
         if self.store != PrivateStore::Node
             && let Some(home) = home
         {
-            let noted = check_writer(home).and_then(|()| LastBackup::note_replacement(home, wall_ms()));
-            if let Err(error) = noted {
-                warn(
-                    NoDoubt::Certain,
-                    format_args!(
-                        "dgt cannot record the replacement of the private store: {}. Without that record, --keep may \
-                         delete backups that contain newer private values than the restored store. Copy those backups \
-                         elsewhere",
-                        printable(&reason(&error))
-                    ),
-                );
+            // Without the record, --keep could delete the backups that have newer values than the restored store.
+            match check_writer(home) {
+                Ok(()) => {
+                    LastBackup::note_replacement(home, wall_ms()).context("recording the replacement")?;
+                }
+                Err(error) if self.is_in_folder => return Err(error),
+                Err(_) => {}
             }
         }
         match self.store {

@@ -8,7 +8,7 @@ use clap::{ArgAction, Args};
 use dgt_client::{Coins, HoldName};
 use txfamilies::dec::{AccountId, Decimal, Label, RecordName, Reuse};
 
-use crate::ask::{self, NoDoubt, warn};
+use crate::ask::{self, NoDoubt, tell, warn};
 use crate::connection::client::Connection;
 use crate::families::TypedAmount;
 use crate::outcome::Report;
@@ -113,14 +113,16 @@ impl Payment {
     pub(super) fn warn_if_left(&self, connection: &Connection, key: &Signer, until_ms: u64) {
         let address = RecordName::Hold(AccountId::of_key(&key.seen), self.hold.clone()).address();
         let (hold, until) = (&self.hold, utc(until_ms));
-        let warning = match connection.state(&address) {
-            Ok(None) => return,
-            Ok(Some(_)) => format!(
-                "the contract has not taken the hold {hold}, but can still take it. From {until} on, you \
-                 can take the coins back with `dgt dec refund`"
+        match connection.state(&address) {
+            Ok(None) => {}
+            Ok(Some(_)) => tell(format_args!(
+                "note: the contract has not taken the hold {hold}, but can still take it. From {until} on, you can \
+                 take the coins back with `dgt dec refund`"
+            )),
+            Err(error) => warn(
+                NoDoubt::TooLate,
+                format_args!("cannot tell whether the contract has taken the hold {hold}: {error:#}"),
             ),
-            Err(error) => format!("cannot tell whether the contract has taken the hold {hold}: {error:#}"),
-        };
-        warn(NoDoubt::TooLate, warning);
+        }
     }
 }

@@ -39,13 +39,11 @@ const STACK: &str = "-Clink-arg=-zstack-size=32768";
 #[derive(Deserialize)]
 struct Workspace {
     packages: Vec<Package>,
-    workspace_root: PathBuf,
     target_directory: PathBuf,
 }
 
 #[derive(Deserialize)]
 struct Package {
-    name: String,
     /// `None` for a dependency by path.
     source: Option<String>,
     manifest_path: PathBuf,
@@ -102,19 +100,6 @@ impl<'a> Builder<'a> {
         let (module, _) = self.compile()?;
         let module = self.described(&module)?;
         ensure!(module.len() <= limits::MODULE_BYTES, "with its schema, the module is larger than 4 MiB");
-        // Cargo mixes the absolute path of such a package into the names of its functions, which decide their order.
-        let Workspace { packages, workspace_root, .. } = &self.workspace;
-        for package in
-            packages.iter().filter(|it| it.source.is_none() && !it.manifest_path.starts_with(workspace_root))
-        {
-            warn(
-                NoDoubt::Certain,
-                format_args!(
-                    "{} is outside the project, so building in another folder may give the module another hash",
-                    package.name
-                ),
-            );
-        }
         Ok(module)
     }
 
@@ -146,9 +131,6 @@ impl<'a> Builder<'a> {
             let refusal = printable(&refusal.to_string());
             anyhow!("nodes would refuse the module: {refusal}\n{}", advice(&refusal))
         })?;
-        if compiled.imports("call") && self.project.calls().is_empty() {
-            warn(NoDoubt::Certain, "the contract calls other families, but `calls` in Cargo.toml lists none");
-        }
         Ok((module, compiled))
     }
 

@@ -13,7 +13,7 @@ use super::build::Builder;
 use super::manifest::Project;
 use super::record::{Outcome, RECORDS_VARIABLE, Record};
 use super::replay::replay;
-use crate::ask::{NoDoubt, tell, warn};
+use crate::ask::tell;
 use crate::families::Needs;
 use crate::output::{printable, python_bytes};
 
@@ -75,12 +75,7 @@ fn report(out: &mut dyn Write, fuels: &BTreeMap<Kind, u64>, count: usize) -> Res
     }
     writeln!(out, "The module agrees with the tests. Transactions compared: {count}")?;
     if highest > DEFAULT_FUEL {
-        warn(
-            NoDoubt::Certain,
-            format_args!(
-                "a call may use {DEFAULT_FUEL} fuel, unless `dgt contract deploy --fuel` allows more"
-            ),
-        );
+        writeln!(out, "A call may use {DEFAULT_FUEL} fuel, unless `dgt contract deploy --fuel` allows more")?;
     }
     Ok(())
 }

@@ -9,7 +9,7 @@ use std::time::SystemTime;
 use anyhow::{Context as _, Result, bail, ensure};
 use dgt::text_file::read_text_file;
 
-use crate::ask::{NoDoubt, warn};
+use crate::ask::tell;
 
 pub(super) const TARGET: &str = "wasm32-unknown-unknown";
 pub(super) const PIN_FILE: &str = "rust-toolchain.toml";
@@ -56,13 +56,10 @@ impl Toolchain {
         }
         let is_other = |pin: &&String| pin.split('.').count() == 3 && !pin.starts_with(release);
         if let Some(pin) = tools.pin.as_ref().filter(is_other) {
-            warn(
-                NoDoubt::Certain,
-                format_args!(
-                    "{PIN_FILE} names Rust {pin:?}, but this is {release}, so the module will have a different hash \
+            tell(format_args!(
+                "note: {PIN_FILE} names Rust {pin:?}, but this is {release}, so the module will have a different hash \
                      than a build with the pinned version"
-                ),
-            );
+            ));
         }
         Ok(tools)
     }
