@@ -15,7 +15,9 @@ use tokio::net::TcpListener;
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
+use crate::admin::OwnToken;
 use crate::config::Settings;
+use crate::home::Home;
 use crate::tls::PortsTls;
 
 /// Maximum number of concurrent connections to the admin port.
@@ -37,14 +39,17 @@ pub fn listen(setting: &str, address: SocketAddr) -> Result<std::net::TcpListene
 
 /// The bound ports of a node.
 pub(crate) struct Listeners {
+    /// The first field, so that the token is void before another program can take the admin port.
+    pub(crate) own_token: OwnToken,
     pub(crate) api: std::net::TcpListener,
     pub(crate) admin: std::net::TcpListener,
     pub(crate) component: Option<std::net::TcpListener>,
 }
 
 impl Listeners {
-    pub(crate) fn bind(settings: &Settings) -> Result<Self> {
+    pub(crate) fn bind(home: &Home, settings: &Settings) -> Result<Self> {
         Ok(Self {
+            own_token: OwnToken::new(home)?,
             api: listen("api.address", settings.api)?,
             admin: listen("admin.address", settings.admin)?,
             component: settings.component.map(|address| listen("component.address", address)).transpose()?,
@@ -53,6 +58,7 @@ impl Listeners {
 
     /// Keeps the ports bound after their servers have stopped. New connections wait in the listen backlog.
     pub(crate) fn duplicate(
+        own_token: OwnToken,
         api: &TcpListener,
         admin: &TcpListener,
         component: Option<&TcpListener>,
@@ -60,6 +66,7 @@ impl Listeners {
         let duplicate =
             |port: &TcpListener| port.as_fd().try_clone_to_owned().map(std::net::TcpListener::from);
         Ok(Self {
+            own_token,
             api: duplicate(api)?,
             admin: duplicate(admin)?,
             component: component.map(duplicate).transpose()?,

@@ -55,8 +55,7 @@ impl<List: TokenList> TokenFile<List> {
         Self(List::path_in(home), PhantomData)
     }
 
-    /// `None` opens the admin port, so it is returned only if the file does not exist, and never for an empty or
-    /// unreadable file or a dangling symlink.
+    /// `None` only if the file does not exist, and never for an empty or unreadable file or a dangling symlink.
     pub fn read(&self) -> Result<Option<Vec<List::Holder>>> {
         self.text()?.map(|text| self.parse(&text)).transpose()
     }

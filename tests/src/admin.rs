@@ -38,7 +38,7 @@ impl Administered {
         self.home.on_folder(&format!("operator add {name} --role {role}")).ok().trim().to_owned()
     }
 
-    /// Builds a `dgt` command that talks to the admin port. If `token` is empty, no token is sent.
+    /// Builds a `dgt` command that talks to the admin port. If `token` is empty, it finds the node's own token.
     pub fn command(&self, token: &str, words: &str) -> Command {
         self.home.user().with("DGT_TOKEN", token).command(&format!("dgt {words} --url {}", self.admin))
     }
@@ -51,6 +51,11 @@ impl Administered {
     pub fn send(&self, route: &str, headers: &[(&str, &str)], body: &str) -> Answer {
         let response = exchange(&self.admin, route, headers, body);
         Answer { status: response.status().as_u16(), text: response.into_body() }
+    }
+
+    /// Sends a request to the admin port with the node's own token.
+    pub fn send_as_owner(&self, route: &str, body: &str) -> Answer {
+        self.send(route, &[("Authorization", &own_authorization(&self.home))], body)
     }
 
     pub fn audit_text(&self) -> String {
@@ -67,6 +72,15 @@ impl Administered {
             text.lines().flat_map(serde_json::from_str).find(matches).ok_or(text)
         })
     }
+}
+
+/// The file in a running node's folder that has its own token for the admin port.
+pub const OWN_TOKEN_FILE: &str = "keys/own-admin-token";
+
+/// The value of the header `Authorization` for the admin port of the node that runs in `home`.
+pub fn own_authorization(home: &Home) -> String {
+    let text = std::fs::read_to_string(home.path().join(OWN_TOKEN_FILE)).unwrap();
+    format!("Bearer {}", text.split_whitespace().next_back().unwrap())
 }
 
 /// Sends any request. `route` is a method and a path. The body of an event stream is not read.

@@ -3,22 +3,18 @@
 use axum::extract::{Path, Query, Request, State};
 use axum::http::Uri;
 use axum::response::{IntoResponse as _, Response};
-use dgt_api_types::{BackupRequest, OperatorAccount};
-use ledger::private::is_private_dump;
+use dgt_api_types::BackupRequest;
 use serde::Deserialize;
 use tokio::sync::oneshot;
 
-use super::access::LOGIN_NEEDS_TOKEN;
 use super::context::{AdminContext, invalid};
-use super::services::{AdminServices, BackupOptions};
+use super::services::BackupOptions;
 use crate::http::audit::AuditNote;
 use crate::http::envelope;
-use crate::http::error::{ApiError, ApiResult, ErrorKind};
+use crate::http::error::ApiResult;
 
 /// A file is sent in parts, so that each request has a limit on its time and memory.
 const PART_BYTES: u64 = 4 << 20;
-const PRIVATE_NEEDS_TOKEN: &str =
-    "fetching private values needs an operator's token; see `dgt operator add`, or pass --no-private";
 
 #[derive(Deserialize)]
 struct PartRequest {
@@ -51,12 +47,8 @@ pub(super) async fn progress(State(admin): State<AdminContext>) -> Response {
 pub(super) async fn create(State(admin): State<AdminContext>, request: Request) -> ApiResult {
     let note = AuditNote::of(request.extensions());
     let Query(options) = Query::try_from_uri(request.uri()).map_err(invalid)?;
-    let is_anonymous = request.extensions().get::<OperatorAccount>().is_none();
     let request: BackupRequest = admin.read_json(request).await?;
     check_options(&request, &options)?;
-    if options.fetched && is_anonymous {
-        check_anonymous_fetch(&admin, &request).await?;
-    }
     let keep = request.keep.map(|keep| format!(", keep {keep}")).unwrap_or_default();
     let since = request.since.as_ref().map(|base| format!(", since {base}")).unwrap_or_default();
     let detail = format!("{}{since}{keep}", request.name);
@@ -69,19 +61,6 @@ pub(super) async fn create(State(admin): State<AdminContext>, request: Request) 
     let deleted = created.deleted.iter().filter_map(|folder| folder.rsplit('/').next());
     note.detail(&deleted.fold(detail, |detail, name| format!("{detail}, deleted {name}")));
     Ok(envelope::data(created, None))
-}
-
-/// Refuses a backup that its client could not download, before the node spends hours on writing it.
-async fn check_anonymous_fetch(admin: &AdminContext, request: &BackupRequest) -> ApiResult<()> {
-    let has_private_store = |node: AdminServices| Ok(node.backups.has_private_store());
-    let reason = if admin.services.has_login {
-        LOGIN_NEEDS_TOKEN
-    } else if !request.no_private && admin.clone().call(has_private_store).await? {
-        PRIVATE_NEEDS_TOKEN
-    } else {
-        return Ok(());
-    };
-    Err(ApiError::with_reason(ErrorKind::AccessDenied, reason))
 }
 
 fn check_options(request: &BackupRequest, options: &BackupOptions) -> ApiResult<()> {
@@ -104,14 +83,10 @@ fn check_options(request: &BackupRequest, options: &BackupOptions) -> ApiResult<
 pub(super) async fn part(
     State(admin): State<AdminContext>,
     Path((name, file)): Path<(String, String)>,
-    request: Request,
+    uri: Uri,
 ) -> ApiResult {
-    // Otherwise any user of the machine could read private values without a token.
-    if is_private_dump(&file) && request.extensions().get::<OperatorAccount>().is_none() {
-        return Err(ApiError::with_reason(ErrorKind::AccessDenied, PRIVATE_NEEDS_TOKEN));
-    }
     let (name, file) = (name.parse().map_err(invalid)?, file.parse().map_err(invalid)?);
-    let Query(PartRequest { offset }) = Query::try_from_uri(request.uri()).map_err(invalid)?;
+    let Query(PartRequest { offset }) = Query::try_from_uri(&uri).map_err(invalid)?;
     let part = admin.call(move |node| node.backups.read(&name, &file, offset, PART_BYTES)).await?;
     Ok(part.into_response())
 }

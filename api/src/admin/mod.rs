@@ -10,8 +10,7 @@ mod services;
 mod sql;
 
 pub use services::{
-    AdminError, AdminServices, Authentication, BackupOptions, BackupStore, CreatedBackup, LogLevels,
-    OperatorStore,
+    AdminError, AdminServices, BackupOptions, BackupStore, CreatedBackup, LogLevels, OperatorStore,
 };
 
 use std::sync::Arc;

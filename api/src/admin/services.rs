@@ -1,6 +1,7 @@
 //! The services that the admin port needs from the node.
 
-use std::sync::Arc;
+use std::net::IpAddr;
+use std::sync::{Arc, Weak};
 
 use dgt_api_types::{BackupProgress, BackupRequest, BackupSummary, OperatorAccount, SafeName};
 use ledger::backup::Manifest;
@@ -51,8 +52,11 @@ pub struct AdminServices {
     pub levels: Arc<dyn LogLevels>,
     pub operators: Arc<dyn OperatorStore>,
     pub backups: Arc<dyn BackupStore>,
-    /// Whether the REST interface has a login.
-    pub has_login: bool,
+    /// The token of the node's own operator, who has the role `admin`. It is valid only from this machine, and only
+    /// until the node drops it.
+    pub own_token: Weak<str>,
+    /// The address on which the port listens.
+    pub address: IpAddr,
 }
 
 #[derive(Debug, Error)]
@@ -75,7 +79,8 @@ pub trait LogLevels: Send + Sync + 'static {
 
 /// The store of a node's operator accounts. All methods may block.
 pub trait OperatorStore: Send + Sync + 'static {
-    fn authenticate(&self, token: Option<&str>) -> Result<Authentication, AdminError>;
+    /// `None` if no listed operator has this token.
+    fn authenticate(&self, token: &str) -> Result<Option<OperatorAccount>, AdminError>;
 
     fn list(&self) -> Result<Vec<OperatorAccount>, AdminError>;
 
@@ -83,15 +88,6 @@ pub trait OperatorStore: Send + Sync + 'static {
     fn add(&self, account: OperatorAccount) -> Result<String, AdminError>;
 
     fn remove(&self, name: &SafeName) -> Result<(), AdminError>;
-}
-
-#[derive(Clone, Debug)]
-pub enum Authentication {
-    /// No operators have been set up.
-    NotRequired,
-    /// The token is missing or unknown.
-    Rejected,
-    Accepted(OperatorAccount),
 }
 
 /// The backup sets in a node's folder. All methods except `progress` may block.
@@ -111,11 +107,6 @@ pub trait BackupStore: Send + Sync + 'static {
         options: BackupOptions,
         is_cancelled: &(dyn Fn() -> bool + Sync),
     ) -> Result<CreatedBackup, AdminError>;
-
-    /// Whether a new set would contain private values, unless its request leaves them out.
-    fn has_private_store(&self) -> bool {
-        false
-    }
 
     /// Reads up to `limit` bytes of a file that belongs to a set. The result is empty at the end of the file.
     fn read(&self, name: &SafeName, file: &SafeName, offset: u64, limit: u64) -> Result<Vec<u8>, AdminError>;

@@ -218,7 +218,7 @@ error_table! {
     SqlDisabled 127 404 "SQL Disabled"
         "SQL is turned off on this node (setting query.enabled)."
     TokenRequired 128 401 "Token Required"
-        "The request needs a valid operator token in the header 'Authorization: Bearer TOKEN'."
+        "The request needs a valid operator token in the header 'Authorization: Bearer TOKEN'. 'dgt operator add' prints one. Commands that can read the node's folder (--home) use the node's own token."
     AccessDenied 129 403 "Access Denied"
         "The request is not allowed: "
     AdminRequestInvalid 130 400 "Invalid Admin Request"

@@ -18,7 +18,7 @@ const COLUMNS: &[Column] =
 
 #[derive(Debug, Subcommand)]
 pub(super) enum Operators {
-    /// Add an operator and print the new token. Once the first operator is added, the admin port requires a token.
+    /// Add an operator and print the new token. Commands that can read the node's folder need no such token.
     Add {
         /// The operator's name, as shown in the audit log.
         name: SafeName,
@@ -47,7 +47,7 @@ pub(super) enum Operators {
 
 #[derive(Debug, Args)]
 pub(super) struct TargetNode {
-    /// The node's folder. The node does not need to be stopped. Ignored with --url.
+    /// The node's folder. The node does not need to be stopped. With --url, dgt only reads the node's token from it.
     #[arg(long, env = "DGT_HOME", default_value = "dgt_clust/c1/dgt1", value_name = "DIR")]
     home: PathBuf,
     #[command(flatten)]

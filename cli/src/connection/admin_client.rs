@@ -5,7 +5,8 @@ use std::path::PathBuf;
 use anyhow::{Context as _, Result, bail, ensure};
 use clap::Args;
 use dgt_client::api::{Data, ErrorAnswer, ErrorKind};
-use dgt_client::{Client, Method, Request, Response, StatusCode};
+use dgt_client::url::{base, parsed};
+use dgt_client::{Client, Credentials, Method, Request, Response, StatusCode};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -13,10 +14,11 @@ use serde_json::Value;
 use crate::connection::client::PATIENCE;
 use crate::connection::credentials::pins_of;
 use crate::connection::slowdown::warn_of_retry;
-use crate::local::local_node::{HomeFlag, Port};
-use crate::local::own_node::OwnNode;
+use crate::local::local_node::{HomeFlag, Port, reached};
+use crate::local::own_node::{OwnNode, behind_admin_port};
 use crate::local::process::may_be_held;
 use crate::output::printable;
+use dgt::admin::own_credentials;
 use dgt::home::Home;
 use dgt::text_file::read_text_file;
 
@@ -32,7 +34,7 @@ pub(crate) struct AdminConnection {
     #[arg(long, env = "DGT_ADMIN_URL", hide_env_values = true)]
     #[allow(rustdoc::bare_urls, reason = "this is help text")]
     url: Option<String>,
-    /// A file with your operator token [default: the token in $DGT_TOKEN].
+    /// A file with your operator token [default: the token in $DGT_TOKEN, else the one in the node's folder].
     #[arg(long, value_name = "FILE")]
     token_file: Option<PathBuf>,
 }
@@ -44,7 +46,7 @@ pub(crate) struct OptionalAdmin {
     #[arg(long)]
     #[allow(rustdoc::bare_urls, reason = "this is help text")]
     url: Option<String>,
-    /// A file with your operator token [default: the token in $DGT_TOKEN].
+    /// A file with your operator token [default: the token in $DGT_TOKEN, else the one in the node's folder].
     #[arg(long, value_name = "FILE")]
     token_file: Option<PathBuf>,
 }
@@ -73,13 +75,18 @@ impl AdminConnection {
         self.client_with(None)
     }
 
-    /// Knows the certificate from `home`, or else from the command's folder.
+    /// Knows the certificate and the node's own token from `home`, or else from the command's folder.
     fn client_with(&self, home: Option<&Home>) -> Result<AdminClient> {
         let token = self.token()?;
-        let pins = home.or(OwnNode::noted().map(|own| &own.home)).map(pins_of).unwrap_or_default();
+        let home = home.or(OwnNode::noted().map(|own| &own.home));
         let url = self.home.url_or(Port::Admin, self.url.as_deref())?;
-        let builder =
-            Client::builder(&url).stall_timeout(PATIENCE).no_redirects().without_position().credentials(pins);
+        // Only a folder that the user has named may vouch for a port that gets the user's token.
+        let (url, credentials) = match token {
+            Some(_) => (url, home.map(pins_of).unwrap_or_default()),
+            None => as_own_operator(&url, home),
+        };
+        let builder = Client::builder(&url).stall_timeout(PATIENCE).no_redirects().without_position();
+        let builder = builder.credentials(credentials);
         let builder = builder.repeating_stalled_reads().on_retry(warn_of_retry);
         let client = token.iter().fold(builder, |builder, token| builder.token(token)).build()?;
         Ok(AdminClient { client, has_token: token.is_some() })
@@ -97,6 +104,21 @@ impl AdminConnection {
         ensure!(is_word, "{source} must contain only the token that `dgt operator add` printed");
         Ok(Some(token.to_owned()))
     }
+}
+
+/// The URL and the credentials for a request with the node's own token. That token goes only to the literal address on
+/// which the node listens, so that address replaces a host such as `localhost`.
+fn as_own_operator(url: &str, named: Option<&Home>) -> (String, Credentials) {
+    let of_folder = |home: &Home| own_credentials(home).or(pins_of(home));
+    let whole = base(url.trim());
+    if let Some(parts) = parsed(&whole)
+        && let (Some(host), Some(port)) = (parts.host(), parts.port_u16())
+        && let Some((home, address)) = behind_admin_port(host, port, named)
+    {
+        let literal = whole.replacen(&format!("://{host}:{port}"), &format!("://{}", reached(address)), 1);
+        return (literal, of_folder(&home));
+    }
+    (url.to_owned(), named.map(of_folder).unwrap_or_default())
 }
 
 /// A client for the admin port. Its requests return the `data` field of the response.
@@ -159,9 +181,11 @@ impl AdminClient {
                 )
             }
             (StatusCode::UNAUTHORIZED, ..) if self.has_token => bail!("{url}: the token was rejected"),
-            (StatusCode::UNAUTHORIZED, ..) => {
-                bail!("{url} requires an operator's token: set {TOKEN_VARIABLE} or pass --token-file")
-            }
+            (StatusCode::UNAUTHORIZED, ..) => bail!(
+                "{url} requires an operator's token. On the node's machine, run this command as the node's user, with \
+                 the node's folder in --home or DGT_HOME. Otherwise, create a token with `dgt operator add`, and set \
+                 {TOKEN_VARIABLE} or pass --token-file"
+            ),
             (.., Ok(ErrorAnswer { error })) => bail!("{}", printable(&error.message)),
             _ => bail!(
                 "{url}: {status}. --url must be a node's admin port, which the node's setting admin.address \

@@ -11,7 +11,8 @@ use clap::parser::ValueSource;
 use dgt_client::Pins;
 use ledger_types::Hash;
 
-use crate::local::process::may_be_held;
+use crate::local::ports::processes_on;
+use crate::local::process::{Pid, may_be_held, open_files};
 use dgt::home::Home;
 use dgt::home::ports_file::OpenPorts;
 
@@ -56,6 +57,27 @@ impl OwnNode {
 /// The ports of the node that runs in a folder, if it has published them.
 pub(crate) fn open_ports(home: &Home) -> Option<OpenPorts> {
     OpenPorts::read(home).filter(|_| may_be_held(&home.vote_lock()))
+}
+
+/// The folder of the node on this machine that has its admin port at this host and port, and the address on which that
+/// port listens. It is the folder `named`, or else that of the listening process.
+pub(crate) fn behind_admin_port(host: &str, port: u16, named: Option<&Home>) -> Option<(Home, SocketAddr)> {
+    let if_behind = |home: Home| {
+        let address = open_ports(&home)?.admin.address;
+        leads_to(host, port, address).then_some((home, address))
+    };
+    if let Some(found) = named.cloned().and_then(if_behind) {
+        return Some(found);
+    }
+    processes_on(port).filter_map(folder_of).find_map(if_behind)
+}
+
+/// The folder whose vote lock a process has open.
+fn folder_of(pid: Pid) -> Option<Home> {
+    open_files(pid).find_map(|file| {
+        let home = Home::new(file.parent()?.parent()?).ok()?;
+        (home.vote_lock() == file).then_some(home)
+    })
 }
 
 /// Vouches for the certificates of the node that runs in a folder, at that node's addresses only.

@@ -24,16 +24,21 @@ fn listener(port: u16) -> String {
     if !has_proc() {
         return "another process".to_owned();
     }
-    let sockets = listening_on(port);
-    let entries = std::fs::read_dir("/proc").into_iter().flatten().flatten();
-    let mut pids = entries.filter_map(|entry| Pid::from_raw(entry.file_name().to_str()?.parse().ok()?));
-    let Some(pid) = pids.find(|pid| !held_by(*pid, &sockets).is_empty()) else {
+    let Some(pid) = processes_on(port).next() else {
         return "a process of another user".to_owned();
     };
     let command = std::fs::read(format!("/proc/{pid}/cmdline")).unwrap_or_default();
     let command = String::from_utf8_lossy(&command).replace('\0', " ");
     let command: String = command.trim().chars().take(COMMAND_CHARS).collect();
     format!("process {pid} ({})", printable(&command))
+}
+
+/// The processes that listen on a port, as far as this user may examine them.
+pub(crate) fn processes_on(port: u16) -> impl Iterator<Item = Pid> {
+    let sockets = listening_on(port);
+    let entries = std::fs::read_dir("/proc").into_iter().flatten().flatten();
+    let pids = entries.filter_map(|entry| Pid::from_raw(entry.file_name().to_str()?.parse().ok()?));
+    pids.filter(move |pid| !held_by(*pid, &sockets).is_empty())
 }
 
 /// Whether a process other than `pid` listens on the port. Requires permission to list the open files of `pid`.

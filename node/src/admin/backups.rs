@@ -250,10 +250,6 @@ impl BackupStore for LiveBackups {
         created
     }
 
-    fn has_private_store(&self) -> bool {
-        self.private.exists()
-    }
-
     fn read(&self, name: &SafeName, file: &SafeName, offset: u64, limit: u64) -> Result<Vec<u8>, AdminError> {
         let set = StoredSet::open(&self.folder(name)).map_err(admin_error)?;
         // An operator may have put other files into the folder, such as the node's keys.

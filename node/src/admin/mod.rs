@@ -2,9 +2,12 @@
 
 mod backups;
 mod operators;
+mod own_token;
 
 pub(crate) use backups::LiveBackups;
 pub use operators::OperatorFile;
+pub(crate) use own_token::OwnToken;
+pub use own_token::own_credentials;
 
 use api::AdminError;
 use ledger::backup::SetError;
@@ -13,19 +16,19 @@ use crate::config::Settings;
 use crate::home::Home;
 use crate::reason::reason;
 
-/// Returns a warning if the admin port listens on a non-loopback address and lacks operator accounts or TLS.
+/// Returns a warning if the admin port listens on a non-loopback address and has operators, but lacks TLS.
 ///
 /// # Errors
 /// Fails if the operators file is invalid.
 pub fn exposure(home: &Home, settings: &Settings) -> anyhow::Result<Option<String>> {
-    let problem = match (OperatorFile::of(home).read()?.is_some(), &settings.admin_tls_certificate) {
-        _ if settings.admin.ip().is_loopback() => return Ok(None),
-        (true, Some(_)) => return Ok(None),
-        (true, None) => "without TLS, operators on other machines are refused",
-        (false, _) if settings.login => return Ok(None),
-        (false, _) => "no operators are defined, so other machines can change this node's log level",
-    };
-    Ok(Some(format!("admin.address is {}: {problem}", settings.admin)))
+    let has_operators = !OperatorFile::of(home).read()?.unwrap_or_default().is_empty();
+    if !has_operators || settings.admin.ip().is_loopback() || settings.admin_tls_certificate.is_some() {
+        return Ok(None);
+    }
+    Ok(Some(format!(
+        "admin.address is {}: without TLS, operators on other machines are refused",
+        settings.admin
+    )))
 }
 
 /// Classifies an error as the client's mistake or the node's failure.

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use api::{AdminError, Authentication, OperatorAccount, OperatorRole, OperatorStore, SafeName};
+use api::{AdminError, OperatorAccount, OperatorRole, OperatorStore, SafeName};
 use ledger_types::Hash;
 use serde::{Deserialize, Serialize};
 
@@ -39,8 +39,7 @@ impl TokenHolder for ListedOperator {
 impl TokenList for OperatorList {
     type Holder = ListedOperator;
     const NOUN: &str = "operator";
-    const HEADING: &str =
-        "Written by `dgt operator`. While this file exists, the admin port requires a token.";
+    const HEADING: &str = "Written by `dgt operator`. These operators may use the admin port.";
 
     fn path_in(home: &Home) -> PathBuf {
         home.operators_file()
@@ -56,13 +55,10 @@ fn account_of(operator: ListedOperator) -> OperatorAccount {
 }
 
 impl OperatorStore for OperatorFile {
-    fn authenticate(&self, token: Option<&str>) -> Result<Authentication, AdminError> {
-        let Some(operators) = self.read().map_err(admin_error)? else {
-            return Ok(Authentication::NotRequired);
-        };
-        let hash = token.map(hash_of);
-        let found = operators.into_iter().find(|operator| Some(operator.token_sha256) == hash);
-        Ok(found.map(account_of).map_or(Authentication::Rejected, Authentication::Accepted))
+    fn authenticate(&self, token: &str) -> Result<Option<OperatorAccount>, AdminError> {
+        let hash = hash_of(token);
+        let mut operators = self.read().map_err(admin_error)?.into_iter().flatten();
+        Ok(operators.find(|operator| operator.token_sha256 == hash).map(account_of))
     }
 
     fn list(&self) -> Result<Vec<OperatorAccount>, AdminError> {

@@ -1,7 +1,7 @@
 //! `dgt init`, `dgt config`, and nodes started with various settings.
 
 use serde_json::Value;
-use tests::admin::exchange;
+use tests::admin::{exchange, own_authorization};
 use tests::node::{Home, Start};
 use tests::user::{assert_says, assert_says_all};
 
@@ -119,7 +119,8 @@ fn the_log_level_can_be_changed_at_runtime() {
     // Let the OS pick a free port. Another process is unlikely to take it before the node binds it.
     let free = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().to_string();
     let node = Start::new(&home).arg("--log-level").arg("error").arg("--admin").arg(&free).serve();
-    let put = |level| exchange(&format!("http://{free}"), "PUT /log", &[], level).status().as_u16();
+    let (url, login) = (format!("http://{free}"), own_authorization(&home));
+    let put = |level| exchange(&url, "PUT /log", &[("Authorization", &login)], level).status().as_u16();
     assert_eq!((put("inof"), put("info"), put("")), (400, 200, 400));
     let log = node.stop();
     assert_says_all(&log, &["log level changed", "SIGTERM"]);

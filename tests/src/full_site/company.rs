@@ -106,7 +106,7 @@ impl Company {
         format!("https://{}:{}", self.machine.host(), self.port + PORT_STEP)
     }
 
-    /// The URL of the admin port, as [`Self::on_node`] reaches it. It has no operators.
+    /// The URL of the admin port, as [`Self::on_node`] reaches it.
     pub fn admin_url(&self) -> String {
         format!("http://127.0.0.1:{}", self.machine.admin_port(self))
     }

@@ -215,7 +215,7 @@ fn what_an_interrupted_fetch_leaves_on_the_node_is_no_set_and_is_removed() {
     let manifest = manifest_of(&site.home.scratch("sets/first"));
     let [block, network] = ["block_id", "network_id"].map(|field| manifest[field].as_str().unwrap());
     let after = format!("after={block}&network={network}");
-    let post = |query: &str, body: &str| site.send(&format!("POST /backups?{query}"), &[], body).status;
+    let post = |query: &str, body: &str| site.send_as_owner(&format!("POST /backups?{query}"), body).status;
     stopped::fill(&site.node, "");
     for name in ["again", "abandoned", "in-use"] {
         assert_eq!(post(&after, &format!(r#"{{"name": "{name}"}}"#)), 200);
@@ -320,7 +320,7 @@ fn with_an_erased_value_left(left_at: SystemTime) -> Administered {
     let [block, network] = ["block_id", "network_id"].map(|field| manifest[field].as_str().unwrap());
     let route = format!("POST /backups?after={block}&network={network}");
     for body in [r#"{"name": "left"}"#, r#"{"name": "public", "no_private": true}"#] {
-        assert_eq!(site.send(&route, &[], body).status, 200);
+        assert_eq!(site.send_as_owner(&route, body).status, 200);
     }
     assert!(set_in(&site.home, "left/private-01.lmdb.dump").exists());
     File::open(set_in(&site.home, "left")).unwrap().set_modified(left_at).unwrap();
@@ -382,7 +382,7 @@ mod long {
             stopped::fill(&site.node, name);
             assert_says(&fetch(&site, name), INCREMENTAL);
         }
-        let released = site.home.user().using(&PREVIOUS.dgt());
+        let released = site.home.user().using(&PREVIOUS.dgt()).with("DGT_TOKEN", site.add("cron", "backup"));
         released.ok(&format!("dgt backup create by-the-release --fetch far --url {}", site.admin));
         site.node.stop();
         let other = elsewhere(&site.home);

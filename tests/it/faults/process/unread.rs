@@ -11,6 +11,7 @@ use std::time::{Duration, Instant};
 use rustix::fs::{OFlags, fcntl_getfl, fcntl_setfl};
 use rustix::process::{Pid, Signal, kill_process};
 use rustix::pty::{OpenptFlags, grantpt, ioctl_tiocgptpeer, openpt, unlockpt};
+use tests::admin::own_authorization;
 use tests::client::Client;
 use tests::load::{batch, raw, signed};
 use tests::node::Home;
@@ -30,6 +31,7 @@ struct Unread {
     process: Child,
     client: Client,
     admin: String,
+    home: Home,
 }
 
 impl Unread {
@@ -40,7 +42,12 @@ impl Unread {
         let mut command = home.command();
         command.args(["start", "--api", &api, "--admin", &admin, "--home"]).arg(home.path());
         let process = command.stdin(Stdio::null()).stdout(output()).stderr(output()).spawn().unwrap();
-        Self { process, client: Client::new(&format!("http://{api}")), admin: format!("http://{admin}/log") }
+        let client = Client::new(&format!("http://{api}"));
+        Self { process, client, admin: format!("http://{admin}/log"), home: home.clone() }
+    }
+
+    fn set_log_filter(&self, filter: &str) {
+        ureq::put(&self.admin).header("Authorization", own_authorization(&self.home)).send(filter).unwrap();
     }
 
     /// Fills the node's log queue, and checks that the node commits a batch both before and after.
@@ -49,7 +56,7 @@ impl Unread {
         self.client.commit(&batch("before"));
         // Each change to the log level makes the node log a long line.
         let level = format!("debug,audit=info,{}=info", "x".repeat(1_000));
-        (0..REQUESTS).for_each(|_| _ = ureq::put(&self.admin).send(&level).unwrap());
+        (0..REQUESTS).for_each(|_| self.set_log_filter(&level));
         self.client.commit(&batch("after"));
         assert_eq!(self.client.head().height, 2);
     }
@@ -120,7 +127,7 @@ fn a_full_audit_log_refuses_audited_requests_but_not_governance() {
     );
     assert_eq!(status("/blocks"), 200);
 
-    ureq::put(&node.admin).send("info,audit=debug").unwrap();
+    node.set_log_filter("info,audit=debug");
     assert_eq!(["/blocks", "/healthz", "/readyz", "/status"].map(status), [503, 200, 200, 200]);
     let lists = [signed(&[raw("dec", "1.0", "payment")]), signed(&[propose("app.flag", "1", "")])];
     assert_eq!(lists.map(|list| node.client.try_submit(&[list]).unwrap().status), [503, 202]);

@@ -70,8 +70,7 @@ fn a_query_is_logged_with_its_text_but_not_its_parameters() {
 fn requests_that_lack_a_token_are_only_counted_once_there_are_many() {
     let node = Closed::start(&["log.level=info,audit=debug"]);
     let (site, began) = (&node.site, Instant::now());
-    // Without operators, a program on this machine needs no token for the admin port.
-    (0..100).for_each(|_| assert_eq!(site.send("GET /backups", &[], "").status, 200));
+    (0..100).for_each(|_| assert_eq!(site.send_as_owner("GET /backups", "").status, 200));
     let (operator, client) = (site.add("root", "admin"), node.add("teller", "read"));
     for _ in 0..150 {
         assert_eq!(site.send("GET /operators", &[], "").status, 401);

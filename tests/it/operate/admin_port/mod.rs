@@ -1,5 +1,6 @@
-//! Tests the admin port: roles and the audit log.
+//! Tests the admin port: roles, the node's own token and the audit log.
 
 mod audit;
+mod own_token;
 mod roles;
 mod spare;

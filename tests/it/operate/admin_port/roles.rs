@@ -4,7 +4,7 @@ use serde_json::json;
 use tests::admin::{Administered, set_in};
 use tests::client::Answer;
 use tests::node::names;
-use tests::user::assert_says;
+use tests::user::{assert_says, assert_says_all};
 
 const ROLES: [&str; 3] = ["view", "backup", "admin"];
 /// Each entry is a protected route, the least privileged role that may use it, and a valid request body.
@@ -56,11 +56,9 @@ fn every_route_requires_its_role() {
 }
 
 #[test]
-fn operators_change_at_once_and_only_deleting_their_file_opens_the_port() {
+fn operators_change_at_once_and_a_broken_file_admits_only_the_nodes_own_token() {
     let site = Administered::start();
-    assert_says(&site.dgt("", "operator add first --role admin").failed(1), "--home");
-    let root = site.add("root", "Admin");
-    assert_says(&site.dgt("", "log").failed(1), "DGT_TOKEN");
+    let root = site.dgt("", "operator add root --role Admin").ok().trim().to_owned();
     let viewer = site.dgt(&root, "operator add viewer --role view").ok();
     assert_says(&site.dgt(&root, "operator add VIEWER --role admin").failed(1), "already exists");
     assert_eq!(
@@ -78,10 +76,14 @@ fn operators_change_at_once_and_only_deleting_their_file_opens_the_port() {
     site.home.on_folder("operator remove root").ok();
     assert_eq!(error(&site.send("GET /log", &[], "")), (401, 128));
     std::fs::remove_file(&file).unwrap();
-    assert_eq!(site.dgt("", "log").ok(), "info\n");
+    assert_eq!(error(&site.send("GET /log", &[], "")), (401, 128));
 
     std::fs::write(&file, format!("[[operator]]\ntoken_sha256 = \"{root}\"\n")).unwrap();
-    assert_eq!(error(&site.send("GET /log", &[], "")), (500, 132));
+    assert_eq!(
+        error(&site.send("GET /log", &[("Authorization", &format!("Bearer {root}"))], "")),
+        (500, 132)
+    );
+    assert_eq!(site.dgt("", "log").ok(), "info\n");
     for text in [site.node.stop(), site.home.refusal()] {
         assert_says(&text, "operators.toml, line 2");
         assert!(!text.contains(&root), "{text}");
@@ -102,18 +104,27 @@ fn operators_added_at_the_same_time_are_all_kept() {
 }
 
 #[test]
-fn a_port_without_operators_refuses_web_pages_and_invalid_requests() {
+fn a_port_without_operators_refuses_requests_without_a_token() {
     let site = Administered::start();
+    site.dgt("", "backup create new").ok();
     for (route, _, body) in ROUTES {
-        for origin in ["https://page.example", "null", &site.admin] {
-            assert_eq!(site.send(route, &[("Origin", origin)], body).status, 403, "{route} from {origin}");
-        }
+        assert_eq!(site.send(route, &[], body).status, 401, "{route}");
     }
-    assert_eq!(error(&site.send("GET /backups", &[("Host", "localhost.page.example")], "")), (403, 129));
-    assert_eq!(site.send("GET /backups", &[("Host", "LocalHost:1")], "").status, 200);
+    assert_eq!(names(&set_in(&site.home, "")), ["new"]);
+    assert_says_all(&site.send("GET /log", &[], "").text, &["--home", "dgt operator add"]);
+    for route in ["GET /healthz", "GET /metrics"] {
+        assert_eq!(site.send(route, &[], "").status, 200, "{route}");
+    }
+}
 
+#[test]
+fn invalid_requests_are_refused() {
+    let site = Administered::start();
     for name in ["", "..", "../set", "a/b", &"a".repeat(65)] {
-        assert_eq!(error(&site.send("POST /backups", &[], &json!({"name": name}).to_string())), (400, 130));
+        assert_eq!(
+            error(&site.send_as_owner("POST /backups", &json!({"name": name}).to_string())),
+            (400, 130)
+        );
     }
     for (route, body, expected) in [
         ("POST /backups", r#"{"name": "a", "keep": 0}"#, (400, 130)),
@@ -125,10 +136,10 @@ fn a_port_without_operators_refuses_web_pages_and_invalid_requests() {
         ("PUT /log", " ", (400, 112)),
         ("PUT /log", &"x".repeat(4097), (413, 100)),
     ] {
-        assert_eq!(error(&site.send(route, &[], body)), expected, "{route} {body}");
+        assert_eq!(error(&site.send_as_owner(route, body)), expected, "{route} {body}");
     }
-    assert_eq!(site.send("GET /log", &[], "").json(), json!({"data": {"filter": "info"}}));
-    assert_eq!(site.send("PUT /log", &[], "warn\n").json(), json!({"data": {"filter": "warn"}}));
+    assert_eq!(site.send_as_owner("GET /log", "").json(), json!({"data": {"filter": "info"}}));
+    assert_eq!(site.send_as_owner("PUT /log", "warn\n").json(), json!({"data": {"filter": "warn"}}));
     assert!(names(&set_in(&site.home, "")).is_empty());
 }
 

@@ -17,7 +17,7 @@ const FOLDERS: [&str; 2] = ["data", "keys"];
 /// The only file of `etc` that a ledger depends on: it lists the rollbacks.
 const NETWORK_FILE: &str = "etc/network.toml";
 /// Files in `keys` that belong to the node's settings and tokens, which a restore leaves as they are.
-const OF_SETTINGS: [&str; 4] = ["credentials", "own-token", "last-settings.toml", "ports"];
+const OF_SETTINGS: [&str; 5] = ["credentials", "own-token", "own-admin-token", "last-settings.toml", "ports"];
 /// Deeper than any folder that a node creates. It ends a loop of symbolic links.
 const MAX_DEPTH: usize = 8;
 const CHUNK_BYTES: usize = 256 << 10;

@@ -36,7 +36,6 @@ fn come_back_from_a_fetched_increment(company: &Company) {
     }
     let fetch =
         |name: &str| format!("dgt backup create {name} --url {url} --since second --fetch far --keep 1");
-    user.refused(&fetch("refused"), "dgt operator add");
     user.ok("dgt operator add cron --role backup > cron.token");
     for name in ["third", "fourth"] {
         user.ok(&format!("{} --token-file cron.token", fetch(name)));
@@ -47,7 +46,7 @@ fn come_back_from_a_fetched_increment(company: &Company) {
     company.start();
     takes_part(company);
     let list = format!("dgt backup list --url {url}");
-    user.refused(&list, "token");
+    user.ok(&list);
     user.ok(&format!("{list} --token-file cron.token"));
 }
 
