@@ -1,9 +1,9 @@
 //! Atomic writes of files and folders. Each is written under a temporary name, synced and renamed, so a crash leaves
-//! either the complete new version or what was there before.
+//! either the complete new version or what was there before. Also keeps files and folders from other users.
 
-use std::fs::{self, File, OpenOptions};
+use std::fs::{self, DirBuilder, File, OpenOptions, Permissions};
 use std::io::{self, ErrorKind, Write};
-use std::os::unix::fs::{MetadataExt as _, OpenOptionsExt as _};
+use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _, OpenOptionsExt as _, PermissionsExt as _};
 use std::path::{Path, PathBuf};
 use std::time::UNIX_EPOCH;
 
@@ -63,10 +63,11 @@ impl Drop for TempFile {
 pub struct TempFolder(PathBuf);
 
 impl TempFolder {
-    /// Creates an empty folder, and its parents if needed. First removes any folder left there by a killed process.
+    /// Creates an empty folder that only its owner can use, and its parents if needed. First removes any folder left
+    /// there by a killed process.
     pub fn create(path: &Path) -> io::Result<Self> {
         unless_missing(fs::remove_dir_all(path))?;
-        fs::create_dir_all(path)?;
+        create_private_folder(path)?;
         Ok(Self(path.to_owned()))
     }
 
@@ -87,6 +88,30 @@ impl Drop for TempFolder {
         // If the folder was published, there is nothing left to remove.
         let _ = fs::remove_dir_all(&self.0);
     }
+}
+
+/// Creates a folder that only its owner can use, unless it exists. Missing parents get the usual permissions.
+pub fn create_private_folder(path: &Path) -> io::Result<()> {
+    if let Some(parent) = path.parent()
+        && !parent.exists()
+    {
+        fs::create_dir_all(parent)?;
+    }
+    DirBuilder::new().recursive(true).mode(0o700).create(path)
+}
+
+/// Takes all permissions for a file or a folder from its group and from other users. Follows a symbolic link.
+pub fn restrict_to_owner(path: &Path) -> io::Result<()> {
+    remove_permissions(path, 0o077)
+}
+
+/// Clears these bits in the mode of a file or a folder. Follows a symbolic link.
+pub fn remove_permissions(path: &Path, bits: u32) -> io::Result<()> {
+    let mode = path.metadata()?.mode() & 0o7777;
+    if mode & bits == 0 {
+        return Ok(());
+    }
+    fs::set_permissions(path, Permissions::from_mode(mode & !bits))
 }
 
 /// Identifies a file by its inode and creation time. The id survives a rename, and a file-level copy gets a different one.

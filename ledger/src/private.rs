@@ -255,12 +255,6 @@ pub fn is_private_dump(name: &str) -> bool {
     name.starts_with(PRIVATE_FILE)
 }
 
-/// The mode for a new file with the records of this LMDB file or dump.
-pub fn mode_of_copy(source: &Path) -> u32 {
-    let is_private = source.file_name().is_some_and(|name| is_private_dump(&name.to_string_lossy()));
-    if is_private { 0o600 } else { 0o666 }
-}
-
 /// Removes the private values from the sets that killed backups have left unfinished in a folder.
 pub fn remove_unfinished_dumps(_no_backup_runs: &Rewriting<'_>, sets: &Path) -> io::Result<()> {
     let is_unfinished = |path: &PathBuf| path.extension().is_some_and(|it| it == "tmp") && path.is_dir();

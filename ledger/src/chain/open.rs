@@ -12,6 +12,7 @@ use super::checks::{check_presence_except, first_to_replay};
 use super::stores::open_stores;
 use super::write::WriteGroup;
 use super::{GenesisBlock, Ledger, LedgerError, OpenOptions, init};
+use crate::durable::create_private_folder;
 use crate::execute::{BlockTemplate, Executed, Executor, ParentView, PendingBatch};
 use crate::index::SLICES;
 use crate::memory;
@@ -30,7 +31,7 @@ impl Ledger {
     /// The stores must have the lineage in `options`. Blocks are replayed under `lineage`.
     pub(super) fn open_under(options: &OpenOptions, lineage: &Lineage) -> Result<Self, LedgerError> {
         let directory = &options.directory;
-        std::fs::create_dir_all(directory)
+        create_private_folder(directory)
             .map_err(|source| LedgerError::Directory { path: directory.clone(), source })?;
         let lock = FileLock::take(&directory.join("node.lock"))?;
         Marker::refuse(directory)?;

@@ -17,7 +17,7 @@ use super::spill::require_room;
 use super::state_store::{SORTED_BYTES, StateStore};
 use super::{InstallProgress, InstallStep, Marker, SnapshotError, StateChunk, StateManifest, VoteStoreFate};
 use crate::chain::{self, Ledger, LedgerError, OpenOptions};
-use crate::durable::{TempFolder, rename, sync_folder, unless_missing};
+use crate::durable::{TempFolder, create_private_folder, rename, sync_folder, unless_missing};
 use crate::ids::{self, IdChunk};
 use crate::store::{FileKind, FileLock, FileName, StoreError};
 
@@ -51,7 +51,7 @@ impl Installation {
     /// `replace`, the folder must have no blocks or state, unless an interrupted installation has left them.
     pub fn begin(options: OpenOptions, replace: bool) -> Result<Self, SnapshotError> {
         let directory = &options.directory;
-        fs::create_dir_all(directory).map_err(SnapshotError::io(directory))?;
+        create_private_folder(directory).map_err(SnapshotError::io(directory))?;
         let lock = FileLock::take(&directory.join("node.lock")).map_err(LedgerError::from)?;
         let existing = Existing::survey(directory, &options.genesis.lineage)?;
         if let Some(path) = existing.discarded.clone().filter(|_| !replace) {

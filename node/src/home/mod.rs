@@ -31,6 +31,7 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result};
+use ledger::durable::{create_private_folder, restrict_to_owner};
 use ledger::store::{FileKind, FileName};
 use rustix::fs::{Access, access};
 
@@ -67,13 +68,31 @@ impl Home {
     pub fn create(&self) -> Result<()> {
         for folder in ["keys", "data", "etc", "logs", "backup"] {
             let path = self.root.join(folder);
-            match std::fs::create_dir_all(&path) {
+            // Other users may read the settings, the public keys and the node's ports.
+            let is_public = ["keys", "etc"].contains(&folder);
+            let made = if is_public { std::fs::create_dir_all(&path) } else { create_private_folder(&path) };
+            match made {
                 // Ignore failures except for `keys` and `data`: a running node needs to write only to those two.
                 Err(_) if !self.written().contains(&path) => {}
                 made => made.with_context(|| format!("creating {}", path.display()))?,
             }
         }
         Ok(())
+    }
+
+    /// Takes the ledger, its backups and the logs from other users, whatever has created their folders.
+    ///
+    /// The node may not own a folder, such as a mount point. That is no reason to fail, because what the node writes
+    /// there is private by itself.
+    pub(crate) fn keep_from_others(&self) {
+        if restrict_to_owner(&self.data()).is_err() {
+            restrict_entries(&self.data(), |_| true);
+        }
+        // The target of such a link may belong to other programs too, as /var/log does.
+        for folder in [self.backup(), self.logs()].iter().filter(|folder| !folder.is_symlink()) {
+            let _ = restrict_to_owner(folder);
+        }
+        restrict_entries(&self.backup(), |set| set.join("manifest.json").exists());
     }
 
     /// The folders that a running node writes to.
@@ -241,6 +260,16 @@ impl Home {
 
     pub fn network_file(&self) -> PathBuf {
         self.root.join("etc").join("network.toml")
+    }
+}
+
+/// Restricts the chosen files and subfolders of a folder to their owner, where this user may do so.
+fn restrict_entries(folder: &Path, is_chosen: impl Fn(&Path) -> bool) {
+    for entry in folder.read_dir().into_iter().flatten().flatten() {
+        let path = entry.path();
+        if !path.is_symlink() && is_chosen(&path) {
+            let _ = restrict_to_owner(&path);
+        }
     }
 }
 

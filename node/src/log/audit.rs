@@ -1,11 +1,13 @@
 //! The audit log: one line of JSON for each request, in daily files or on standard error.
 
+use std::fs::File;
 use std::io::{self, Write};
-use std::os::unix::fs::MetadataExt as _;
+use std::os::unix::fs::{MetadataExt as _, OpenOptionsExt as _};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result};
 use api::{AuditCategory, AuditEvent, AuditSink};
+use ledger::durable::{create_private_folder, remove_permissions};
 use serde::Serialize;
 use tracing::{Level, enabled};
 use tracing_appender::rolling::{RollingFileAppender, Rotation};
@@ -46,7 +48,14 @@ struct DailyFiles {
 
 impl DailyFiles {
     fn open(folder: &Path, kept: usize) -> Result<Self> {
-        std::fs::create_dir_all(folder)?;
+        create_private_folder(folder)?;
+        // The appender would let all users read its file. The group may, so that an operator can prepare a folder for a
+        // log shipper.
+        File::options().append(true).create(true).mode(0o640).open(folder.join(Self::todays_name()))?;
+        for name in Self::daily_names(folder).unwrap_or_default() {
+            // The file may belong to another user.
+            let _ = remove_permissions(&folder.join(name), 0o007);
+        }
         let appender = RollingFileAppender::builder()
             .rotation(Rotation::DAILY)
             .filename_prefix("audit")
@@ -62,14 +71,19 @@ impl DailyFiles {
 
     /// Goes by the dates in the names. The appender would go by when the files were created, which a copy changes.
     fn delete_all_but(kept: usize, folder: &Path) -> io::Result<()> {
+        let mut days = Self::daily_names(folder)?;
+        days.sort();
+        days.iter().rev().skip(kept).try_for_each(|name| std::fs::remove_file(folder.join(name)))
+    }
+
+    /// The names of the files up to today's.
+    fn daily_names(folder: &Path) -> io::Result<Vec<String>> {
         let today = Self::todays_name();
         let names = folder.read_dir()?.flatten().filter_map(|entry| entry.file_name().into_string().ok());
         let is_daily = |name: &String| {
             name.len() == today.len() && name.starts_with("audit.") && name.contains(".jsonl")
         };
-        let mut days = Vec::from_iter(names.filter(is_daily).filter(|name| *name <= today));
-        days.sort();
-        days.iter().rev().skip(kept).try_for_each(|name| std::fs::remove_file(folder.join(name)))
+        Ok(names.filter(is_daily).filter(|name| *name <= today).collect())
     }
 
     fn todays_name() -> String {

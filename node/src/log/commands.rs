@@ -6,7 +6,7 @@
 
 use std::fs::Permissions;
 use std::io::{self, Write as _};
-use std::os::unix::fs::PermissionsExt as _;
+use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _, lchown};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::mpsc::{self, RecvTimeoutError};
@@ -49,8 +49,12 @@ impl CommandRecord {
         let write = || {
             let mut file = TempFile::create(&path, 0o600)?;
             file.write_all(&serde_json::to_vec(&record)?)?;
-            // The node must be able to read a file that root has written.
-            std::fs::set_permissions(file.path(), Permissions::from_mode(0o644))?;
+            // The node must be able to read a file that another user has written, and only root can give a file away.
+            // The folder may be a volume that belongs to root.
+            let node_user = keys.join("net.priv").metadata().or_else(|_| keys.metadata())?.uid();
+            if lchown(file.path(), Some(node_user), None).is_err() {
+                std::fs::set_permissions(file.path(), Permissions::from_mode(0o644))?;
+            }
             file.publish()
         };
         write().with_context(|| format!("writing {}", path.display()))

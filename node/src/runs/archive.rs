@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result};
-use ledger::durable::TempFile;
+use ledger::durable::{TempFile, create_private_folder};
 use ledger::store::FileLock;
 use ledger_types::{BlockId, Epoch, Lineage, NetworkId};
 use serde::{Deserialize, Serialize};
@@ -54,7 +54,7 @@ impl Archive {
     /// Opens the archive, creating its folder if needed. If the archive exists, writing resumes after its last finished
     /// file.
     pub fn open(folder: &Path, lineage: Lineage, block_0: BlockId) -> Result<Self> {
-        std::fs::create_dir_all(folder).with_context(|| format!("creating {}", folder.display()))?;
+        create_private_folder(folder).with_context(|| format!("creating {}", folder.display()))?;
         let lock = FileLock::take(&folder.join("archive.lock"))?;
         let next = folder.join(NEXT);
         let (cursor, epochs) = match next.exists() {
@@ -106,7 +106,7 @@ impl Archive {
         let name =
             RunFileName { rollbacks: self.lineage.rollbacks().len(), first_height: self.cursor.height + 1 };
         let path = self.folder.join(name.to_string());
-        let file = TempFile::create(&path, 0o666).with_context(|| format!("creating {}", path.display()))?;
+        let file = TempFile::create(&path, 0o600).with_context(|| format!("creating {}", path.display()))?;
         Ok(UnfinishedFile { file, name, path, bytes: 0, created: Instant::now() })
     }
 

@@ -14,7 +14,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Result, ensure};
 use bytes::Bytes;
 use dgt_client::api::{self, Base64};
-use ledger::durable::{TempFile, sync_folder, unless_missing};
+use ledger::durable::{TempFile, create_private_folder, sync_folder, unless_missing};
 use ledger::ids::IdChunk;
 use ledger::snapshot::{ChunkPath, StateChunk};
 use ledger::store::FileLock;
@@ -80,7 +80,7 @@ impl SnapshotFolder {
     /// deleted, so it must be a snapshot's or empty.
     pub(super) fn claim(&self) -> Result<FileLock> {
         let shown = self.path.display();
-        fs::create_dir_all(&self.path).with_context(|| format!("creating {shown}"))?;
+        create_private_folder(&self.path).with_context(|| format!("creating {shown}"))?;
         let names = names_in(&self.path).with_context(|| format!("reading {shown}"))?;
         ensure!(
             names.iter().any(|name| [PROOF, DRAFT, SUCCESSOR].contains(&name.as_str()))
@@ -209,7 +209,7 @@ fn retain(folder: &Path, chunks: &BTreeSet<PathBuf>) -> io::Result<()> {
 
 pub(super) fn write(path: &Path, bytes: &[u8]) -> Result<()> {
     let write = || {
-        let mut file = TempFile::create(path, 0o666)?;
+        let mut file = TempFile::create(path, 0o600)?;
         file.write_all(bytes)?;
         file.publish()
     };

@@ -20,6 +20,7 @@ mod membership;
 mod memory_limit;
 mod monitoring;
 mod month;
+mod other_users;
 mod platforms;
 mod proposals;
 mod proxies;

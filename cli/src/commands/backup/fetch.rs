@@ -15,7 +15,6 @@ use ledger::backup::{
     CreatedSet, Manifest, OnProgress, SetError, SetFile, SetProgress, Sharing, StoredSet, check_files,
 };
 use ledger::durable::TempFolder;
-use ledger::private::mode_of_copy;
 use ledger_types::Hash;
 
 use super::remote;
@@ -216,9 +215,8 @@ impl Download<'_> {
             name.parse().map_err(|rule| anyhow!("the backup contains a file {name:?}, but {rule}"))?;
         let path = self.folder.join(name.as_str());
         let writing = || format!("writing {}", path.display());
-        let mode = mode_of_copy(&path);
         let mut file =
-            File::options().write(true).create_new(true).mode(mode).open(&path).with_context(writing)?;
+            File::options().write(true).create_new(true).mode(0o600).open(&path).with_context(writing)?;
         let mut offset = 0;
         loop {
             let part = self.client.bytes(&format!("/backups/{}/{name}?offset={offset}", self.set))?;

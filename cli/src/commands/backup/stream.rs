@@ -9,7 +9,6 @@ use std::path::Path;
 use anyhow::{Context as _, Error, Result, ensure};
 use api::{BackupRequest, CreatedBackup};
 use ledger::backup::{SetProgress, StoredSet};
-use ledger::private::mode_of_copy;
 
 use super::remote;
 use super::report::with_progress;
@@ -76,7 +75,7 @@ fn header(name: &str, size: u64) -> io::Result<tar::Header> {
     let mut header = tar::Header::new_gnu();
     header.set_path(name)?;
     header.set_size(size);
-    header.set_mode(mode_of_copy(Path::new(name)) & 0o644);
+    header.set_mode(0o600);
     header.set_mtime(clock::wall_ms() / 1_000);
     header.set_uid(0);
     header.set_gid(0);

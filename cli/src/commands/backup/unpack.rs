@@ -3,9 +3,9 @@
 //! A container cannot read a secret file that is mounted into it, because the file belongs to another user. So a set
 //! can also be a tar archive, as `docker cp` writes it, and come through standard input.
 
-use std::fs::{self, File, Permissions};
+use std::fs::{self, File};
 use std::io::{self, BufRead as _, BufReader, ErrorKind, IsTerminal as _, Read};
-use std::os::unix::fs::{OpenOptionsExt as _, PermissionsExt as _};
+use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Component, Path, PathBuf};
 
 use anyhow::{Context as _, Error, Result, anyhow, bail, ensure};
@@ -58,11 +58,9 @@ impl Unpacked {
             );
             return Ok(unpacked);
         }
-        let create = || {
-            let folder = TempFolder::create(scratch)?;
-            fs::set_permissions(scratch, Permissions::from_mode(0o700)).map(|()| folder)
-        };
-        unpacked.folder = Some(create().with_context(|| format!("creating {}", scratch.display()))?);
+        let folder =
+            TempFolder::create(scratch).with_context(|| format!("creating {}", scratch.display()))?;
+        unpacked.folder = Some(folder);
         let unpack = || match given == Path::new("-") {
             true if io::stdin().is_terminal() => bail!("it is a terminal; add `< BACKUP.tar`"),
             true => unpack(io::stdin().lock(), scratch),

@@ -6,7 +6,6 @@ use std::path::PathBuf;
 use anyhow::Result;
 use clap::Args;
 use ledger::backup::{Encoding, dump_with_progress};
-use ledger::private::mode_of_copy;
 
 use crate::local::files::{lock_to_read, read_unchanged, write_output_as};
 use crate::output::progress::Progress;
@@ -34,7 +33,7 @@ impl Dump {
         };
         let records = match &self.output {
             None => write(out)?,
-            Some(path) => write_output_as(path, mode_of_copy(&self.file), write)?,
+            Some(path) => write_output_as(path, 0o600, write)?,
         };
         if let Some(path) = &self.output {
             writeln!(out, "{}: {records} records", path.display())?;

@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use anyhow::{Context as _, Result};
 use clap::Args;
 use ledger::backup::{Replace, load, open_dump};
+use ledger::durable::create_private_folder;
 
 use crate::ask::tell;
 use crate::local::files::lock_to_write;
@@ -26,7 +27,7 @@ pub(crate) struct Load {
 impl Load {
     pub(crate) fn run(self, out: &mut dyn Write) -> Result<()> {
         if let Some(folder) = self.file.parent() {
-            std::fs::create_dir_all(folder).with_context(|| format!("creating {}", folder.display()))?;
+            create_private_folder(folder).with_context(|| format!("creating {}", folder.display()))?;
         }
         let _lock = lock_to_write(&self.file)?;
         let dump = open_dump(self.dump.as_deref())?;

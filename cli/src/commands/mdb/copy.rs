@@ -7,7 +7,6 @@ use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::Path;
 
 use anyhow::{Context as _, Result};
-use ledger::private::mode_of_copy;
 use ledger::store::{self, Copying, pages};
 
 use super::{NO_PREVIOUS, Options, Tool};
@@ -35,15 +34,15 @@ pub(super) fn run(options: &Options, _out: &mut dyn Write) -> Result<()> {
     match options.operand(1) {
         // LMDB writes directly to a file descriptor, so pass it a duplicate of stdout.
         None => source.copy_to(&mut File::from(std::io::stdout().as_fd().try_clone_to_owned()?), copying)?,
-        Some(path) => copy(&source, path, mode_of_copy(options.file()), copying)?,
+        Some(path) => copy(&source, path, copying)?,
     }
     Ok(())
 }
 
-fn copy(source: &store::File, path: &Path, mode: u32, copying: Copying) -> Result<()> {
+fn copy(source: &store::File, path: &Path, copying: Copying) -> Result<()> {
     let context = || path.display().to_string();
     let mut target =
-        OpenOptions::new().write(true).create_new(true).mode(mode).open(path).with_context(context)?;
+        OpenOptions::new().write(true).create_new(true).mode(0o600).open(path).with_context(context)?;
     let copied = source.copy_to(&mut target, copying).map_err(anyhow::Error::from);
     let synced = copied.and_then(|()| target.sync_all().with_context(context));
     if synced.is_err() {

@@ -5,7 +5,6 @@ use std::path::Path;
 
 use anyhow::Result;
 use ledger::backup::{Encoding, dump_with_progress};
-use ledger::private::mode_of_copy;
 
 use super::{NO_NAMED, NO_PREVIOUS, Options, Tool};
 use crate::local::files::{is_stream, lock_to_read, read_unchanged, write_output_as};
@@ -33,7 +32,7 @@ pub(super) fn run(options: &Options, out: &mut dyn Write) -> Result<()> {
         Some(path) => {
             // Like LMDB's `mdb_dump`, write through a symbolic link.
             let target = path.canonicalize().ok().filter(|_| !is_stream(path));
-            write_output_as(target.as_deref().unwrap_or(path), mode_of_copy(options.file()), write)?
+            write_output_as(target.as_deref().unwrap_or(path), 0o600, write)?
         }
     };
     Ok(())

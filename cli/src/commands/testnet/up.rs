@@ -2,6 +2,7 @@
 
 use std::fs::{File, OpenOptions};
 use std::io::{Read as _, Seek as _, SeekFrom, Write};
+use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
@@ -188,7 +189,7 @@ fn start(member: &Member) -> Result<Child> {
 
     let path = member.log_file();
     let log = || -> Result<File> {
-        let open = OpenOptions::new().create(true).append(true).open(&path);
+        let open = OpenOptions::new().create(true).append(true).mode(0o600).open(&path);
         open.with_context(|| format!("opening {}", path.display()))
     };
     let program = process::own_program().context("finding the path of dgt")?;

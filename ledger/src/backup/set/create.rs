@@ -178,7 +178,7 @@ impl SetWriter<'_, '_> {
 
     fn dump(&mut self, file: &MomentFile<'_>) -> Result<WrittenDump, SetError> {
         let path = self.draft.path().join(self.new.dump_name(file.name));
-        let output = fs::File::create_new(&path).map_err(SetError::io(&path, "creating"))?;
+        let output = create_dump(&path)?;
         let replaced = self.vote_record.filter(|_| file.name.kind == FileKind::Consensus);
         let records = write_dump(self.new, &file.records, replaced, (output, &path), self.progress)?;
         Ok(WrittenDump { file: file.name, closed: file.closed, records })
@@ -195,8 +195,7 @@ pub(super) fn save_private(
     let Some(file) = new.private.map(|it| it.file).filter(|file| file.exists()) else { return Ok(None) };
     let dump = new.dump_name(PRIVATE_FILE);
     let path = folder.join(&dump);
-    let output = fs::OpenOptions::new().write(true).create_new(true).mode(0o600).open(&path);
-    let output = output.map_err(SetError::io(&path, "creating"))?;
+    let output = create_dump(&path)?;
     let records = file.hold(|held| write_dump(new, held, None, (output, &path), progress)).map_err(
         |error| match error {
             SetError::Ledger(cause) => SetError::Private(cause),
@@ -205,6 +204,11 @@ pub(super) fn save_private(
     )?;
     let FileDigest { sha256, records } = digest_of_dump(folder, &dump, records, progress)?;
     Ok(Some(SetPrivate { dump, records, sha256 }))
+}
+
+fn create_dump(path: &Path) -> Result<fs::File, SetError> {
+    let file = fs::OpenOptions::new().write(true).create_new(true).mode(0o600).open(path);
+    file.map_err(SetError::io(path, "creating"))
 }
 
 /// Writes a dump into a new file, syncs it, and returns the number of records.

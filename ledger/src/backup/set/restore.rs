@@ -15,7 +15,7 @@ use super::progress::{OnProgress, SetProgress};
 use crate::backup::dump::{Replace, load, open_dump};
 use crate::backup::verify::{Files, check_presence};
 use crate::chain::{LedgerError, Moment};
-use crate::durable::{TempFolder, rename, unless_missing};
+use crate::durable::{TempFolder, create_private_folder, rename, unless_missing};
 use crate::private::{self, PRIVATE_FILE};
 use crate::snapshot::Marker;
 use crate::store::{FileKind, FileLock, FileName, StoreError, is_open_somewhere, schema, seal};
@@ -111,7 +111,7 @@ impl Restoring<'_> {
         files: &[SetFile],
         progress: &mut OnProgress<'_>,
     ) -> Result<(TempFolder, FileLock), SetError> {
-        fs::create_dir_all(self.data).map_err(SetError::io(self.data, "creating"))?;
+        create_private_folder(self.data).map_err(SetError::io(self.data, "creating"))?;
         let lock = FileLock::take(&self.data.join("node.lock"))?;
         self.check_target()?;
         let folder = self.data.join(STAGING);

@@ -12,11 +12,14 @@ mod statistics;
 mod table;
 mod update;
 
+use std::fs::File;
 use std::io;
+use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use ledger::Reader;
+use ledger::durable::restrict_to_owner;
 use ledger::reader::StateQuery;
 use ledger::store::{RESERVE_BYTES, free_bytes};
 use ledger_types::Address;
@@ -35,6 +38,8 @@ use update::FileUpdate;
 pub use update::TableLimits;
 
 pub const FILE_NAME: &str = "query.sqlite";
+/// What SQLite appends to that name, for the file itself and for its journals.
+const SUFFIXES: [&str; 4] = ["", "-wal", "-shm", "-journal"];
 
 /// Identifies the file's layout: "dgt" followed by a version byte. Increment the version when the tables or the
 /// collation change, so that existing files are rebuilt.
@@ -105,7 +110,7 @@ impl QueryFile {
 
     /// Deletes the SQL file. The file must not be open for writing.
     pub fn remove(folder: &Path) -> io::Result<()> {
-        ["", "-wal", "-shm", "-journal"].into_iter().try_for_each(|suffix| {
+        SUFFIXES.into_iter().try_for_each(|suffix| {
             match std::fs::remove_file(folder.join(format!("{FILE_NAME}{suffix}"))) {
                 Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
                 other => other,
@@ -263,6 +268,10 @@ fn open_existing(folder: &Path, reader: &Reader) -> Result<Option<(Connection, F
     if !folder.join(FILE_NAME).try_exists()? {
         return Ok(None);
     }
+    for suffix in SUFFIXES {
+        // A journal may be missing, and a file that another user owns may still be usable.
+        let _ = restrict_to_owner(&folder.join(format!("{FILE_NAME}{suffix}")));
+    }
     let db = connect_writer(folder)?;
     if db.pragma_query_value(None, "user_version", |row| row.get::<_, i32>(0))? != LAYOUT {
         return Ok(None);
@@ -296,6 +305,8 @@ fn create(folder: &Path, reader: &Reader) -> Result<(Connection, FilePosition), 
         time_ms: header.time_ms,
         scan_from: Some(Address::ZERO),
     };
+    // SQLite would let all users read a file that it creates. It gives the journals the mode of this file.
+    File::options().write(true).create_new(true).mode(0o600).open(folder.join(FILE_NAME))?;
     let mut db = connect_writer(folder)?;
     let transaction = db.transaction()?;
     transaction.execute_batch(SCHEMA)?;

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use api::{Base64, Snapshot, U64};
 use ledger::Ledger;
-use ledger::durable::unless_missing;
+use ledger::durable::{create_private_folder, unless_missing};
 use ledger::snapshot::{SnapshotError, StateScan};
 use ledger::store::{RESERVE_BYTES, free_bytes};
 use ledger_types::certificate::Certificate;
@@ -117,7 +117,8 @@ impl Builder {
     }
 
     fn build(&self, folder: &Path) -> Result<Built, SnapshotError> {
-        fs::create_dir_all(folder).map_err(|source| SnapshotError::Io { path: folder.to_owned(), source })?;
+        create_private_folder(folder)
+            .map_err(|source| SnapshotError::Io { path: folder.to_owned(), source })?;
         let reader = self.ledger.reader();
         let go_on = || self.shared.goes_on();
         let scan = StateScan::run(&reader, folder, &go_on)?;
