@@ -27,8 +27,8 @@ pub mod service;
 mod stops;
 
 pub use admin::{
-    AdminError, AdminServices, Authentication, BackupOptions, BackupStore, CreatedBackup, LogLevels,
-    OperatorStore, admin_router,
+    AdminError, AdminServices, BackupOptions, BackupStore, CreatedBackup, LogLevels, OperatorStore,
+    admin_router,
 };
 pub use dgt_api_types::{
     Abstention, Backlog, BackupProgress, BackupRequest, BackupSummary, Base64, BodyCounts, CatchingUp,

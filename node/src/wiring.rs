@@ -20,7 +20,7 @@ use tokio::net::TcpListener;
 use tokio::runtime::Runtime;
 use tokio::sync::{mpsc, watch};
 
-use crate::admin::{self, LiveBackups, OperatorFile};
+use crate::admin::{self, LiveBackups, OperatorFile, OwnToken};
 use crate::budget::Budgets;
 use crate::config::Settings;
 use crate::containers::Sweeper;
@@ -83,6 +83,7 @@ struct OpenNode {
     listener: std::net::TcpListener,
     tls: PortsTls,
     clients: Option<Clients>,
+    own_token: OwnToken,
     admin: std::net::TcpListener,
     component: Option<std::net::TcpListener>,
     beginning: Beginning,
@@ -204,6 +205,7 @@ impl OpenNode {
         UnfinishedRestore::check_start(&home, settings.operator)?;
         home.create()?;
         let key_lock = FileLock::take(&home.vote_lock())?;
+        home.keep_from_others();
         let place = FileSystemKind::of(&home.data());
         if let Some(trouble) = place.trouble(&home.data()).filter(|_| place != FileSystemKind::Memory) {
             tracing::warn!("{trouble}");
@@ -221,14 +223,15 @@ impl OpenNode {
         };
         let audit = settings.own.log.audit.as_deref().map(open_audit).transpose()?;
         // Bind before opening the ledger, which can be slow, so that a port conflict is reported immediately.
-        let Listeners { api: listener, admin, component } = match kept {
+        let Listeners { own_token, api: listener, admin, component } = match kept {
             Some(listeners) => listeners,
-            None => Listeners::bind(&settings.own)?,
+            None => Listeners::bind(&home, &settings.own)?,
         };
         identity.settle(&home)?;
         LastSettings::record(&home, &settings.own)?;
         sources::forget_login(&home);
         let clients = Clients::open(&home, &settings.own, listener.local_addr()?)?;
+        own_token.save(admin.local_addr()?, tls.admin.is_some());
         let ports = Arc::new(tls.publish(&home, listener.local_addr()?, admin.local_addr()?));
         let beginning = identity.beginning();
         let Identity { genesis, seat, .. } = identity;
@@ -255,6 +258,7 @@ impl OpenNode {
             component,
             tls,
             clients,
+            own_token,
             beginning,
             operator: settings.operator,
             families: settings.families,
@@ -396,6 +400,7 @@ impl OpenNode {
             listener,
             tls: self.tls,
             clients: self.clients.map(|clients| Arc::new(clients) as _),
+            own_token: self.own_token,
             admin,
             component,
             processors,
@@ -423,6 +428,7 @@ struct Service {
     listener: TcpListener,
     tls: PortsTls,
     clients: Option<Arc<dyn ClientDirectory>>,
+    own_token: OwnToken,
     admin: TcpListener,
     component: Option<TcpListener>,
     processors: Arc<Registry>,
@@ -498,10 +504,16 @@ impl RunningNode {
         let _auditor =
             CommandAuditor::start(service.home.keys(), audit.clone(), move |reason| fault.set_fatal(reason))?;
         let data = service.home.data();
-        let listeners = Listeners::duplicate(&service.listener, &service.admin, service.component.as_ref())?;
+        let listeners = Listeners::duplicate(
+            service.own_token,
+            &service.listener,
+            &service.admin,
+            service.component.as_ref(),
+        )?;
         let services = AdminServices {
             levels: service.log.levels,
-            has_login: service.settings.login,
+            own_token: listeners.own_token.downgrade(),
+            address: admin.ip(),
             operators: Arc::new(OperatorFile::of(&service.home)),
             backups: Arc::new(LiveBackups::new(
                 service.home,
@@ -525,7 +537,7 @@ impl RunningNode {
             tls: service.tls,
         };
         let mut kept = None;
-        // This future owns the duplicates, so any other stop closes the ports at once.
+        // This future owns the duplicates, so any other stop voids the own token and closes the ports at once.
         let fault = async {
             let room = async { self.fault.full_disk().await.wait_for_room(&data).await };
             tokio::select! {

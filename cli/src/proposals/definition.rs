@@ -6,9 +6,10 @@ use anyhow::Result;
 use ledger_types::contract::{self, ContractSetting};
 use ledger_types::external::{self, ExternalFamily};
 
-use crate::ask::{NoDoubt, warn};
+use crate::ask::tell;
 use crate::connection::client::Connection;
-use crate::outcome::Report;
+use crate::connection::freshness;
+use crate::outcome::{RefusalCode, Report, refusal};
 use crate::output::{printable, shell_word};
 use crate::proposals::{Voting, set_up_tables};
 use crate::reading::open_proposals;
@@ -58,10 +59,11 @@ impl Definition {
                     )
                 }
             };
-            warn(
-                NoDoubt::Certain,
-                format_args!("another proposal is open: {} = {}. {end}", self.key, printable(rival.value())),
-            );
+            tell(format_args!(
+                "note: another proposal is open: {} = {}. {end}",
+                self.key,
+                printable(rival.value())
+            ));
         }
         Ok(!self.is_in_force && same.is_empty() && !rivals.is_empty())
     }
@@ -87,6 +89,14 @@ impl Definition {
                 set_up_tables(out, connection, &signer, (&self.key, &self.value))?;
             }
             return Ok(Report::default());
+        }
+        // The value builds on the definition that was read, and an outdated one would undo a newer vote.
+        if freshness::is_unconfirmed() {
+            return Err(refusal(
+                RefusalCode::NodeBusy,
+                "nothing was sent, because the node cannot confirm that it has the newest definition. Retry, or use \
+                 another node",
+            ));
         }
         how.create_or_accept(out, connection, self.key, self.value)
     }

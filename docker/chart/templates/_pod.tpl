@@ -102,7 +102,8 @@ volumeMounts:
 {{/* A node cannot run from a Secret, because it must be able to replace its keys. */}}
 {{- define "dgt.importKeys" -}}
 - name: keys
-  args: [keys, import, /etc/dgt/bundle/node.keys]
+  # A bundle from before a rotation must not keep the node down.
+  args: [keys, import, /etc/dgt/bundle/node.keys, --strict=false]
   {{- include "dgt.homeContainer" . | nindent 2 }}
     - {name: bundle, mountPath: /etc/dgt/bundle}
     # This creates the folder for the pod's group. The mount of operators.toml would create it for root alone.

@@ -6,30 +6,13 @@ use std::path::PathBuf;
 
 use anyhow::{Context as _, Result};
 use dgt_client::Credentials;
-use dgt_client::url::without_password;
 use ledger::durable::TempFile;
 
-use crate::config::Settings;
 use crate::home::Home;
-use crate::runs::ChainSource;
 
 /// For a node's requests to its sources.
 pub(crate) fn of_node(home: &Home) -> Credentials {
     named().unwrap_or_else(|| Credentials::default().or_file(shared_file(home)).or(Credentials::of_user()))
-}
-
-/// The URL of a source at which the node logs in, if the node's own `api.login` is unset. A node does not inherit its
-/// source's login, so it would pass on to anybody what the source has protected.
-pub fn source_with_login(home: &Home, settings: &Settings) -> Option<String> {
-    if settings.login || settings.is_login_given {
-        return None;
-    }
-    let credentials = of_node(home);
-    settings.follow.iter().chain(&settings.join).find_map(|source| {
-        let ChainSource::Node(url) = source else { return None };
-        let shown = without_password(url);
-        (shown != *url || credentials.has_token_for(url)).then_some(shown)
-    })
 }
 
 /// For a command. The user's own token comes first, so that the audit log has the user's name.

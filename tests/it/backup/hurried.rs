@@ -6,7 +6,6 @@ use std::process::Stdio;
 use serde_json::Value;
 use tests::admin::{Administered, set_in};
 use tests::load::batch;
-use tests::login::Closed;
 use tests::node::{Home, names};
 use tests::relaunched::{Consortium, relaunch};
 use tests::replicas::follow;
@@ -45,40 +44,6 @@ fn a_rollback_needs_consent_to_the_safeguards_that_it_undoes() {
     assert_says_all(&refusal, &["accounts (1)", "nothing was changed", "--undo-safeguards"]);
     assert_eq!(home.digests(), before);
     assert_says(&home.on_folder(&agreed.rollback()).ok(), "rolled back to height");
-}
-
-#[test]
-#[ignore = "slow"]
-fn a_replica_of_a_node_with_a_login_must_decide_on_its_own_login() {
-    let source = Closed::start(&[]);
-    source.save(format!("{} {}\n", source.url, source.add("replica", "write")));
-    let home = source.site.home.beside("replica");
-    let start = || follow(&home, &source.site.home, &source.url);
-    assert_says(&start().serve().stop(), "but api.login is not set here");
-    let printed = start().set(&["api.login=false"]).serve().stop();
-    assert!(!printed.contains("but api.login is not set here"), "{printed}");
-}
-
-#[test]
-#[ignore = "slow"]
-fn whatever_sets_up_a_copy_of_a_node_with_a_login_warns() {
-    let source = Closed::start(&[]);
-    let (user, url) = (source.user(), &source.url);
-    source.save(format!("{url} {}\n", source.add("copy", "write")));
-    user.ok(&format!("dgt container create notes 'id LONG PRIMARY KEY' --url {url}"));
-    let id = format!("$(dgt genesis id '{}')", source.site.home.path().join("etc/network.toml").display());
-    let block = format!("$(dgt block list --limit 1 -F csv --url {url} | tail -n 1 | cut -d, -f2)");
-    user.ok("dgt member init fifth --node f1=127.0.0.1:2");
-    for command in [
-        format!("join {url} --network-id {id} --name c1-2 --address 127.0.0.1:1 --home joined"),
-        format!("snapshot install {url} --network joined/etc/network.toml --block {block} --home copy"),
-        format!("deploy compose fifth --join {url} --network-id {id} --out site"),
-    ] {
-        assert_says(&user.ok(&format!("dgt {command} 2>&1")), "does not inherit a login");
-    }
-    let doctor = |variables: &str| user.run(&format!("{variables} dgt doctor --home joined")).stdout;
-    assert_says(&doctor(""), "api.login is not set here");
-    assert!(!doctor("DGT_API_LOGIN=false").contains("api.login is not set here"));
 }
 
 #[test]

@@ -301,7 +301,9 @@ fn problems_with_settings_and_ports_are_found() {
     found.one("ports", "error", &["not an address of this machine"]);
     found.one("settings", "error", &["api.login is not set"]);
     let open = "--api 127.0.0.1:0 --admin 0.0.0.0:0";
-    doctor(&home, open).only("ports", "warning", &["other machines can change"]);
+    doctor(&home, open).assert_no_findings();
+    home.on_folder("operator add monitor --role view").ok();
+    doctor(&home, open).only("ports", "warning", &["operators on other machines are refused"]);
     let with_component = |address| doctor(&home, &format!("{ANY_PORTS} --component '{address}'"));
     with_component("tcp://127.0.0.1:0").assert_no_findings();
     with_component("tcp://*:0").only("settings", "error", &["component port has no login"]);

@@ -90,9 +90,9 @@ fn members_create_a_network_from_their_public_key_files() {
         );
     }
 
-    // Two clusters of two nodes cannot tolerate any node failure. The command warns about that.
+    // Two clusters of two nodes cannot tolerate any node failure. The command prints that.
     let two = make("--out two.toml --clusters 2");
-    assert!(two.stderr.contains("warning") && two.stderr.contains("one cluster"), "{two:?}");
+    assert_says(&two.stdout, "tolerates no failure");
     assert_eq!(shown(&two.ok(), "may be down"), "c1: 0 of 2, c2: 0 of 2");
     let by_nodes = make("--out nodes.toml --clusters 2 --quorum nodes").ok();
     assert_eq!(shown(&by_nodes, "may be down"), "c1: 1 of 2, c2: 1 of 2");

@@ -37,7 +37,7 @@ pub(super) enum Deploy {
         #[arg(long, value_name = "DIR")]
         gateway: Option<PathBuf>,
     },
-    /// Write the Helm chart and, for each of the member's nodes, its values and the secrets of its admin port.
+    /// Write the Helm chart and, for each of the member's nodes, its values, certificates and token for backups.
     Helm(DeployFlags),
 }
 

@@ -6,6 +6,7 @@
 mod acceptance;
 mod agents;
 mod budgets;
+mod consortium;
 mod contracts;
 mod control;
 mod deadlines;
@@ -292,7 +293,8 @@ fn examine_ledger(report: &mut Report, home: &Home, settings: &Settings, genesis
         chain.and_then(|node| Chain::of_node(&node)),
         usage.as_ref().ok(),
     );
-    budgets::examine(report, &connection, &usage, genesis.file.is_closed());
+    let is_consortium = consortium::examine(report, &connection, &status.node, &genesis.file);
+    budgets::examine(report, &connection, &usage, genesis.file.is_closed(), is_consortium);
     let mut findings = families::findings(&status.node);
     let of_settings = running::network_settings(&connection);
     findings.extend(

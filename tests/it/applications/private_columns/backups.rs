@@ -1,5 +1,6 @@
 //! Backups and other files that commands write with private values.
 
+use tests::admin::exchange;
 use tests::node::names;
 use tests::user::assert_says;
 use tests::wait::{now_ms, until, wait};
@@ -206,21 +207,13 @@ fn fetching_the_private_dump_needs_an_operator_and_is_never_cached() {
     let members = Members::with_deals(1, "");
     members.put("D-1", MARKER);
     let url = members.admin_url(0);
-    members
-        .at(0)
-        .refused(&format!("dgt backup create first --url {url} --fetch sets"), "needs an operator's token");
-    assert_eq!(marked_files(&members.file("sets")), [""; 0]);
-    // The refusal precedes the backup, and so the stream's first byte.
-    let streamed = members.at(0).run(&format!("dgt backup create - --url {url}"));
-    assert_eq!((streamed.code, streamed.stdout.len()), (Some(1), 0), "{}", streamed.stderr);
-    assert_says(&streamed.stderr, "needs an operator's token");
-    members.at(0).ok(&format!("dgt backup create - --no-private --url {url} > public.tar"));
-
     let token = members.at(0).ok("dgt operator add cron --role backup --home $DGT_HOME");
     let create =
         |more| members.at(0).run(&format!("DGT_TOKEN={} dgt backup create {more} --url {url}", token.trim()));
     until("the node knows the token", || create("kept"), |ran| ran.code == Some(0));
-    let request = ureq::get(format!("{url}/backups/kept/{STORE}.dump?offset=0"));
+    let path = format!("/backups/kept/{STORE}.dump?offset=0");
+    assert_eq!(exchange(&url, &format!("GET {path}"), &[], "").status(), 401);
+    let request = ureq::get(format!("{url}{path}"));
     let answer = request.header("Authorization", format!("Bearer {}", token.trim())).call().unwrap();
     assert_eq!(answer.headers()["cache-control"], "no-store");
     create("second --fetch sets").ok();

@@ -3,7 +3,7 @@
 use tests::load::batch;
 use tests::node::{Home, Start};
 use tests::relaunched::{Consortium, TWO_STAY, dry_run, relaunch, shown, start_together};
-use tests::user::{assert_says, assert_says_all};
+use tests::user::{assert_says, assert_says_all, suggested};
 
 use super::common::{contents, stopped, wait_refused_link};
 
@@ -61,13 +61,36 @@ fn a_wrong_command_is_refused_and_writes_nothing() {
     for (flags, words) in [
         ("a1 --members alpha --threshold 1", "the removed validators are a quorum themselves: b1"),
         ("a1,b1,g1 --members alpha,beta,gamma --threshold 2", "they need no relaunch"),
-        ("a1,g1 --members alpha,beta --threshold 2", "stays, but its member gamma is removed"),
-        ("a1,b1 --members alpha,beta --threshold 1", "members who are no majority"),
     ] {
-        let tried = dry_run(&home, &format!("--validators {flags}"));
-        assert_says(&tried.stderr, words);
-        tried.ok();
+        assert_says(&dry_run(&home, &format!("--validators {flags}")).ok(), words);
     }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_departed_key_that_keeps_its_rights_needs_a_flag_and_gets_its_vote() {
+    let mut consortium = Consortium::start();
+    let Consortium { alpha, beta, gamma, .. } = &consortium;
+    let proposed = alpha
+        .as_admin("dgt proposal create dgt.container.admins=$(cat {alpha,gamma}/admin.pub | paste -sd,)");
+    let id = suggested(&proposed, "dgt proposal vote").split(' ').nth(3).unwrap();
+    for partner in [beta, gamma] {
+        consortium.wait_same_head();
+        partner.as_admin(&format!("dgt proposal vote {id} accept"));
+    }
+    let (home, key) = (alpha.home.clone(), alpha.user().read("alpha/admin.pub"));
+    let agreed = consortium.stop_all();
+    home.on_folder(&agreed.rollback()).ok();
+    let report = dry_run(&home, TWO_STAY).ok();
+    let vote = format!("dgt.container.admins={key}");
+    assert_says(&shown(&report, "rights"), &vote);
+
+    let command = format!("relaunch {TWO_STAY} --to-network {}", shown(&report, "network"));
+    let before = contents(&home);
+    assert_says_all(&home.on_folder(&command).failed(2), &[&vote, "--accept-remaining-rights"]);
+    assert_eq!(contents(&home), before);
+    let done = home.on_folder(&format!("{command} --accept-remaining-rights")).ok();
+    assert_says(suggested(&done, "dgt proposal create"), &vote);
 }
 
 #[test]
@@ -159,7 +182,7 @@ mod long {
 
         beta.home.on_folder("backup restore older --replace --network a1/etc/network.toml").ok();
         let before = contents(&beta.home);
-        let refused = beta.home.on_folder(&backed_up.rollback()).failed(1);
+        let refused = beta.home.on_folder(&backed_up.rollback()).failed(2);
         assert_says_all(&refused, &["looks like a relaunch", "start this node instead", "--from-network"]);
         assert_eq!(contents(&beta.home), before);
     }

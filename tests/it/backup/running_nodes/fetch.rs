@@ -43,7 +43,7 @@ fn only_the_files_of_a_set_are_served() {
     let site = Administered::start();
     site.dgt("", "backup create set").ok();
     fs::write(set_in(&site.home, "set/notes"), "not part of the set").unwrap();
-    let get = |path: &str| site.send(&format!("GET /backups/{path}"), &[], "");
+    let get = |path: &str| site.send_as_owner(&format!("GET /backups/{path}"), "");
     let manifest = fs::read_to_string(set_in(&site.home, "set/manifest.json")).unwrap();
     assert_eq!(get("set/manifest.json?offset=5").text, manifest[5..]);
     assert_eq!(get(&format!("set/manifest.json?offset={}", u64::MAX)).text, "");
@@ -52,17 +52,10 @@ fn only_the_files_of_a_set_are_served() {
 }
 
 #[test]
-fn with_a_login_only_operators_can_fetch() {
+fn the_nodes_own_token_fetches_a_backup_in_spite_of_a_login() {
     let site = Administered::start_in(Home::new(), &["api.login=true"]);
-    for create in ["backup create set --fetch sets", "backup create -"] {
-        assert_says(&site.dgt("", create).failed(1), "needs an operator's token");
-    }
-    site.dgt(&site.add("cron", "backup"), "backup create set --fetch sets").ok();
-    assert_eq!(
-        site.node.stop().matches("backup created").count(),
-        1,
-        "a refused backup is not written first"
-    );
+    site.dgt("", "backup create set --fetch sets").ok();
+    assert_eq!(names(&site.home.scratch("sets")), ["set"]);
 }
 
 #[test]

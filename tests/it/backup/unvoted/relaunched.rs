@@ -104,7 +104,7 @@ mod long {
             (deploy, "site"),
             (format!("dgt gateway init gate --url {url} --network-id {id}"), "gate"),
         ] {
-            user.refused(&command, COMMITTEE);
+            assert_says(&user.run(&command).failed(2), COMMITTEE);
             assert!(!user.file(written).exists(), "{command}");
             let accepted = user.run(&format!("{command} --accept-unvoted {id}"));
             assert!(

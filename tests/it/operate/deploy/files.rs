@@ -121,7 +121,7 @@ fn a_site_can_listen_on_ipv6() {
 
     for tool in ["compose", "helm"] {
         let without_flag = format!("dgt deploy {tool} {alpha} --out site --force");
-        assert_says(&home.user().run(&without_flag).failed(1), "was written with --ipv6");
+        assert_says(&home.user().run(&without_flag).failed(2), "was written with --ipv6");
         home.user().ok(&format!("{without_flag} --ipv6"));
     }
 }
@@ -134,7 +134,7 @@ fn a_forgotten_choice_of_nodes_is_noticed() {
         let deploy = format!("dgt deploy {tool} {alpha} --out {tool} --force");
         home.user().ok(&format!("{deploy} --node a1"));
         assert_says(
-            &home.user().run(&deploy).failed(1),
+            &home.user().run(&deploy).failed(2),
             "contains only a1, and without --node this command adds a2",
         );
         home.user().ok(&format!("{deploy} --node a1 --node a2; {deploy}; rm -r {tool}; {deploy}"));
@@ -256,7 +256,7 @@ fn a_gateway_adds_only_its_service_and_leaves_its_keys_outside_the_site() {
         &format!("{deploy} --out site --gateway shop"),
         "shop/gateway.toml, which `dgt gateway init`",
     );
-    let unpinned = user.run("dgt gateway init shop --url http://a.example:8108").failed(1);
+    let unpinned = user.run("dgt gateway init shop --url http://a.example:8108").failed(2);
     assert_says(&unpinned, "so the gateway needs the network's id");
     user.ok("dgt gateway init 'sh$op' --url http://a.example:8108 --network network.toml; cp -r 'sh$op' a:b");
     user.refused(&format!("{deploy} --out site --gateway a:b"), "without a colon");

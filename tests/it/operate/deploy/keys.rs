@@ -62,14 +62,14 @@ fn after_a_rotation_the_old_bundle_is_outdated_and_brings_no_key_back() {
     user.ok(&rotate);
     user.refused("dgt keys export old.keys --home node", "--force");
     user.ok("dgt keys export new.keys --home node");
-    assert_says(&user.run("dgt keys import old.keys --home node").stderr, "warning: the bundle is outdated");
+    assert_says(&user.run("dgt keys import old.keys --home node").failed(5), "the bundle is outdated");
+    user.ok("dgt keys import old.keys --home node --strict=false");
     user.ok(&format!("{rotate} --forget"));
     node.stop();
 
     let files = texts_in(&home.scratch("node/keys"));
     let old = user.run("dgt keys import old.keys --home node");
-    assert_says(&old.stderr, "have different vote keys");
-    old.ok();
+    assert_says(&old.failed(5), "have different vote keys");
     assert_eq!(user.run("dgt keys import new.keys --home node").stderr, "");
     assert_eq!(texts_in(&home.scratch("node/keys")), files);
 

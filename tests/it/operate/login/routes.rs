@@ -182,9 +182,9 @@ fn other_machines_need_tls_and_cannot_change_the_log_filter() {
     let login = "api.login=true".to_owned();
     let tls = [format!("api.tls_certificate={}", chain.display()), format!("api.tls_key={}", key.display())];
     for (settings, scheme, expected, warning) in [
-        (vec!["api.login=false".to_owned()], "http", ["200", "403"], Some("but api.login is off")),
-        (vec![login.clone()], "http", ["403", "403"], Some("without TLS, the login refuses")),
-        ([&[login], &tls[..]].concat(), "https", ["200", "403"], None),
+        (vec!["api.login=false".to_owned()], "http", ["200", "401"], Some("but api.login is off")),
+        (vec![login.clone()], "http", ["403", "401"], Some("without TLS, the login refuses")),
+        ([&[login], &tls[..]].concat(), "https", ["200", "401"], None),
     ] {
         let flags = ["--api=0.0.0.0:8108".to_owned(), "--admin=0.0.0.0:8115".to_owned()];
         let flags = Vec::from_iter(settings.iter().map(|it| format!("--set={it}")).chain(flags));

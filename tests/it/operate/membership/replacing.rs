@@ -92,7 +92,7 @@ mod long {
             );
             ran.stdout
         };
-        user.refused(&stale.join, "add --allow-retired-key");
+        assert_says(&user.run(&stale.join).failed(2), "add --allow-retired-key");
         let joined = user.ok(&format!("{} --allow-retired-key", stale.join));
         let replace = suggested(&joined, "dgt topology replace c1-3");
         let proposed = warned(&format!("{replace} --for-approval {ADMIN}"));

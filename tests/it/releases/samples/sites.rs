@@ -100,11 +100,15 @@ fn a_released_helm_site_is_upgraded_and_its_secrets_work() {
 
 #[test]
 #[ignore = "needs Helm"]
-fn the_chart_takes_released_values() {
+fn the_chart_takes_released_values_once_the_login_is_set() {
     for sample in Sample::each(3..) {
         let chart = workspace::root().join("docker/chart");
         let values = sample.user.file("sites/helm/a1.yaml");
-        let objects = run(helm().args(["template", "a1"]).arg(chart).arg("-f").arg(values)).ok();
+        let render =
+            |own: &[&str]| run(helm().args(["template", "a1"]).arg(&chart).arg("-f").arg(&values).args(own));
+        let objects = render(&["--set", "api.tlsSecret=a1-tls,api.login=true"]).ok();
+        deploy_again(&sample, "helm");
+        assert_says(&render(&[]).failed(1), "api.login is not set");
         let network = sample.text("sites/compose/network.toml");
         assert_says(&objects, network.lines().find(|line| line.starts_with("time_ms")).unwrap());
     }

@@ -14,6 +14,7 @@ use clap::Args;
 use dgt_client::proof::Unvoted;
 use genesis::Genesis;
 use ledger::backup::{Manifest, OnProgress, Restoring, SetError, Staged, StoredSet};
+use ledger::durable::create_private_folder;
 use ledger::private::{PRIVATE_FILE, is_private_dump};
 use ledger::store::FileLock;
 use ledger_types::NetworkId;
@@ -106,7 +107,7 @@ impl Restore {
     fn unpack(&self, data: &Path, home: Option<&Home>) -> Result<Unpacked> {
         // A running node must not have its disk filled, nor another restore its files replaced.
         let lock = || {
-            std::fs::create_dir_all(data).with_context(|| format!("creating {}", data.display()))?;
+            create_private_folder(data).with_context(|| format!("creating {}", data.display()))?;
             anyhow::Ok(FileLock::take(&data.join("node.lock"))?)
         };
         let _lock = Unpacked::is_archive(&self.set).then(lock).transpose()?;

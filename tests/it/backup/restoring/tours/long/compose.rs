@@ -132,7 +132,11 @@ fn rotate_and_restore(company: &Company) {
     back_up_twice(company);
     let [rotate, export] = lines(PAGE, "rotate");
     in_site(company, &format!("cp ../alpha/a1.keys outdated.keys\n{rotate}\n{export}"), &[]);
-    let imported = in_site(company, "docker compose exec -T a1 dgt keys import - < outdated.keys 2>&1", &[]);
+    let imported = in_site(
+        company,
+        "docker compose exec -T a1 dgt keys import - --strict=false < outdated.keys 2>&1",
+        &[],
+    );
     assert_says(&imported, "outdated");
     in_site(company, &quoted("docker", "Tasks", "docker-compose down"), &[]);
     in_site(company, &restore_recipe("compose-restore").join("\n"), &[]);
