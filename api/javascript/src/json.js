@@ -39,12 +39,9 @@ function textOf(value, isSorted) {
     return JSON.stringify(value);
   }
   if (Array.isArray(value)) return `[${Array.from(value, item => textOf(item, isSorted))}]`;
-  if (typeof value?.toJSON === 'function') {
-    // Only a Buffer of Node.js is both.
-    if (value instanceof Uint8Array) console.warn(`dgt: a Buffer is sent as {"type":"Buffer","data":[...]}; ${BYTES}`);
-    return textOf(value.toJSON(), isSorted);
-  }
+  // This comes first, because a Buffer of Node.js has `toJSON`, whose result is no form that a contract expects.
   if (value instanceof Uint8Array) throw new TypeError(BYTES);
+  if (typeof value?.toJSON === 'function') return textOf(value.toJSON(), isSorted);
   if (!isRecord(value)) throw new TypeError(`JSON cannot hold this ${Object.prototype.toString.call(value)}`);
   const pairs = Object.entries(value).filter(([, item]) => item !== undefined);
   if (isSorted) pairs.sort(([first], [second]) => byCodePoints(first, second));

@@ -53,11 +53,8 @@ test('JSON keeps strings with any number of escapes', () => {
   assert.deepEqual(decodeJson(encodeJson(value)), value);
 });
 
-test('bytes do not become JSON in silence', ({ mock }) => {
-  mock.method(console, 'warn', () => {});
+test('bytes do not become JSON', () => {
   assert.throws(() => encodeJson({ pdf: Uint8Array.of(1) }), /pass hex, base64/);
   assert.equal(toText(encodeJson([new Date(0)])), '["1970-01-01T00:00:00.000Z"]');
-  assert.equal(toText(encodeJson({ pdf: Buffer.of(1) })), '{"pdf":{"type":"Buffer","data":[1]}}');
-  assert.equal(console.warn.mock.calls.length, 1);
-  assert.match(console.warn.mock.calls[0].arguments[0], /a Buffer .* pass hex, base64/);
+  assert.throws(() => encodeJson({ pdf: Buffer.of(1) }), /pass hex, base64/);
 });

@@ -146,8 +146,8 @@ def test_a_retry_posts_the_same_bytes(node, client, proxy, deals, key, name):
         dgt.Container(dgt.Client(proxy.url, token=node.token, timeout=2), name, key).put([{"id": "a", "price": 7}])
     batch = pickle.loads(pickle.dumps(unknown.value)).batch
     [body] = batch.bodies
-    with pytest.warns(UserWarning, match="private values"):
-        assert body not in batch.encode()
+    with pytest.raises(TypeError, match="would lose the private values"):
+        batch.encode()
     assert repr(body) not in repr(unknown.value)
 
     proxy.faults["/private"] = iter([Relay.lose_answer])

@@ -614,8 +614,8 @@ class Client:
         """Submits a batch, and returns what its last transaction did. Raises the errors of `submit`.
 
         To survive a crash, store `batch.encode()` of a batch from `prepare` first, and afterwards commit `Batch.decode`
-        of that. A batch that is committed already gives the same receipt, and takes no second effect. Never do that
-        with a put of private values: `encode` leaves them out, and warns.
+        of that. A batch that is committed already gives the same receipt, and takes no second effect. Store a put of
+        private values with `pickle`, because `encode` refuses it.
         """
         return self._commit(batch, receipt_of)
 

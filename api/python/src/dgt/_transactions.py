@@ -3,7 +3,6 @@
 import hashlib
 import re
 import secrets
-import warnings
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 
@@ -140,10 +139,12 @@ class Batch:
         return cls(key.sign(header), header, members)
 
     def encode(self) -> bytes:
-        """A protobuf `BatchList` with this batch, for `POST /batches` or `dgt batch submit`. Lists can be joined."""
+        """A protobuf `BatchList` with this batch, for `POST /batches` or `dgt batch submit`. Lists can be joined.
+
+        Raises `TypeError` for a batch with private values: without them, its rows would commit and never be readable.
+        """
         if self.bodies:
-            loss = "encode leaves out the private values, so committing these bytes loses them; store it with pickle"
-            warnings.warn(loss, stacklevel=2)
+            raise TypeError("encoding would lose the private values; store the batch with pickle")
         return self._list()
 
     def _list(self) -> bytes:
