@@ -14,6 +14,28 @@ test('the account of a key is not guessed if a proxy bars the names', async cont
   await assert.rejects(dgt.idOf(new dgt.Client(url), key.publicKey), { status: 403 });
 });
 
+test('only a lenient client reads from a node that is not ready', async context => {
+  const error = { code: 153, title: 'Fresh Read Unconfirmed', message: 'the node is behind' };
+  const sent = [];
+  let isReady = false;
+  const { url } = await serve(context, response => {
+    const stale = new URL(response.req.url, 'http://node').searchParams.get('stale');
+    sent.push(stale);
+    if (!isReady) response.setHeader('dgt-ready', 'false');
+    if (isReady || stale === 'true') response.end('{"data":1}');
+    else response.writeHead(503).end(JSON.stringify({ error }));
+  });
+  await assert.rejects(new dgt.Client(url, { timeoutMs: 1000 }).get('/dec'), /the node is behind/);
+  assert.deepEqual(new Set(sent.splice(0)), new Set([null]));
+
+  const lenient = new dgt.Client(url, { strict: false });
+  assert.equal((await lenient.get('/dec')).data, 1);
+  isReady = true;
+  await lenient.get('/dec');
+  await lenient.get('/dec');
+  assert.deepEqual(sent, [null, 'true', 'true', null]);
+});
+
 test('a statement must not end just before midnight', async context => {
   const { url } = await serve(context, response => response.writeHead(403).end('Forbidden'));
   const wallet = new dgt.Wallet(new dgt.Client(url), undefined, { account });

@@ -49,6 +49,32 @@ def answering(body, status=200, missing=0):
     return lambda it: it.reply(status, {"Content-Length": len(body) + missing}, body)
 
 
+def test_only_a_lenient_client_reads_from_a_node_that_is_not_ready(proxy):
+    error = {"code": 153, "title": "Fresh Read Unconfirmed", "message": "the node is behind"}
+    accepted_stale = []
+    is_ready = False
+
+    def respond(request):
+        accepts_stale = "stale=true" in request.path
+        accepted_stale.append(accepts_stale)
+        status, content = (200, {"data": 1}) if is_ready or accepts_stale else (503, {"error": error})
+        body = json.dumps(content).encode()
+        request.reply(status, {"Content-Length": len(body)} | ({} if is_ready else {"dgt-ready": "false"}), body)
+
+    proxy.faults["/dec"] = repeat(respond)
+    with dgt.Client(proxy.url, timeout=1) as strict, pytest.raises(dgt.Unavailable, match="the node is behind"):
+        strict.get("/dec")
+    assert set(accepted_stale) == {False}
+
+    accepted_stale.clear()
+    with dgt.Client(proxy.url, strict=False) as lenient:
+        assert lenient.get("/dec")["data"] == 1
+        is_ready = True
+        lenient.get("/dec")
+        lenient.get("/dec")
+    assert accepted_stale == [False, True, True, False]
+
+
 def hang_up(request):
     request.close_connection = True
     request.connection.shutdown(socket.SHUT_RDWR)
