@@ -8,7 +8,7 @@ use crate::grants::ClientRole;
 pub use crate::handlers::pages::{built_in, docs_assets};
 pub use crate::http::audit::{AuditNote, observed};
 pub use crate::http::json::response as json_response;
-use crate::http::link::{BaseUrl, LEADING};
+use crate::http::link::BaseUrl;
 use crate::http::query::Query;
 use crate::http::tls::OverTls;
 pub use crate::http::tls::is_confidential;
@@ -50,9 +50,12 @@ pub fn relayed_routes() -> Vec<RelayedRoute> {
     route_table::routes().into_iter().filter(is_relayed).map(relayed).collect()
 }
 
-/// A node's links can contain the parameters of paging even if their route does not list them.
 fn parameter_names(route: &Route) -> Vec<String> {
-    route.parameter_names().into_iter().chain(LEADING.map(str::to_owned)).collect()
+    let mut names = route.parameter_names();
+    if route.looks_up_fixed_item() {
+        names.push("head".to_owned());
+    }
+    names
 }
 
 /// The request's query parameters, as a node reads them.

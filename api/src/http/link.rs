@@ -8,7 +8,7 @@ use axum::http::header::HOST;
 
 use super::query::Query;
 
-pub(crate) const LEADING: [&str; 3] = ["head", "start", "limit"];
+const LEADING: [&str; 3] = ["head", "start", "limit"];
 
 /// The headers in which a proxy passes on the parts of the URL that the client requested.
 pub(crate) const FORWARDED: &str = "forwarded, x-forwarded-host, x-forwarded-path, x-forwarded-proto";

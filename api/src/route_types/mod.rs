@@ -137,6 +137,15 @@ impl Route {
         own.chain(COMMON_PARAMETERS.map(str::to_owned)).collect()
     }
 
+    /// Whether the route looks up one item of the chain by its id or height. That item is the same at every later
+    /// block, so the route accepts the `head` that a pinned client adds to its reads.
+    pub(crate) fn looks_up_fixed_item(&self) -> bool {
+        use Parameter::{Height, IdPrefix, IdsRequired, PathBlock, PathId};
+        let names_item =
+            |parameter: &Parameter| matches!(parameter, Height | IdPrefix | IdsRequired | PathBlock | PathId);
+        self.parameters.iter().any(names_item)
+    }
+
     /// Clients of Sawtooth and DGT may send any parameter. So may a probe or a browser, where none could change the
     /// response.
     pub(crate) fn refuses_unknown_parameters(&self) -> bool {

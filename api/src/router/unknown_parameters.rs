@@ -11,7 +11,6 @@ use axum::response::{IntoResponse as _, Response};
 use dgt_api_types::Position;
 
 use crate::http::error::{ApiError, ErrorKind};
-use crate::http::link::LEADING;
 use crate::http::query::Query;
 use crate::route_types::{Parameter, Route};
 
@@ -22,9 +21,8 @@ pub(super) fn accepted_by(route: &Route) -> Arc<[String]> {
     if names.iter().any(|name| name == "head" || name == "height") {
         added.push("at");
     }
-    // A client that is pinned to a block adds `head` to every read. A route that follows blocks has its own positions.
-    if !route.parameters.contains(&Parameter::Bookmark) {
-        added.extend(LEADING);
+    if route.looks_up_fixed_item() {
+        added.push("head");
     }
     if route.parameters.contains(&Parameter::Start) {
         added.extend(["resumable", "reverse"]);

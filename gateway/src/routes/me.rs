@@ -5,15 +5,16 @@ use std::sync::Arc;
 
 use api::gateway::json_response;
 use axum::Extension;
-use axum::extract::State;
+use axum::extract::{Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
 use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::json;
 
-use super::shared::Shared;
+use super::shared::{Shared, check_parameters};
 use crate::directory::ListedCaller;
+use crate::error::GatewayError;
 
 /// The signer, the account and the rights of a token.
 #[derive(Serialize, JsonSchema)]
@@ -41,7 +42,9 @@ pub(super) struct Identity {
 pub(super) async fn describe(
     State(shared): State<Arc<Shared>>,
     Extension(listed): Extension<Arc<ListedCaller>>,
-) -> Response {
+    request: Request,
+) -> Result<Response, GatewayError> {
+    check_parameters(&request, &[])?;
     let (caller, rights) = (&listed.caller, &listed.caller.rights);
     let data = Identity {
         account: caller.wallet.account().to_string(),
@@ -59,5 +62,5 @@ pub(super) async fn describe(
         role: caller.role.clone(),
         signer: caller.signer.id().to_string(),
     };
-    json_response(StatusCode::OK, &json!({"data": data}))
+    Ok(json_response(StatusCode::OK, &json!({"data": data})))
 }

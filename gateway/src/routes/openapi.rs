@@ -85,6 +85,7 @@ fn own_paths() -> Value {
     let mut verify =
         own("verifyProof", "Verify a proof against the member's network file", "ProofVerdict", of_proofs);
     verify["requestBody"] = body("ProofDocument", "A node's response that contains a proof, unchanged.");
+    let of_identity = of_login().into_iter().chain([GatewayError::Invalid(String::new())]);
     let mut metrics = own("getMetrics", "Get the gateway's metrics for Prometheus", "", of_login());
     metrics["responses"]["200"]["content"] =
         json!({"application/openmetrics-text": {"schema": {"type": "string"}}});
@@ -95,7 +96,7 @@ fn own_paths() -> Value {
     json!({
         "/writes": writing(Resource::Writes),
         "/orders": writing(Resource::Orders),
-        "/me": {"get": own("getIdentity", "Get the token's signer, account and rights", "IdentityAnswer", of_login())},
+        "/me": {"get": own("getIdentity", "Get the token's signer, account and rights", "IdentityAnswer", of_identity)},
         "/verify": {"post": verify},
         "/metrics": {"get": metrics},
         "/healthz": open(own("getHealth", "Check that the gateway's process is running", "Health", [])),

@@ -20,7 +20,7 @@ use dgt_client::{Client, Relayed, Stopper};
 use futures_util::{StreamExt as _, stream};
 use tokio::sync::{mpsc, oneshot};
 
-use super::shared::{BodyRead, Shared};
+use super::shared::{BodyRead, Shared, check_parameters};
 use crate::capacity::{Lane, Slot};
 use crate::directory::ListedCaller;
 use crate::error::{GatewayError, read_failure};
@@ -47,7 +47,8 @@ async fn relay(
     route: Arc<RelayedRoute>,
     request: Request,
 ) -> Result<Response, GatewayError> {
-    check_parameters(&route, &request)?;
+    // A node of 0.6.0 ignores a misspelt parameter, and so does any node on Sawtooth's routes.
+    check_parameters(&request, &route.parameters)?;
     let accepts_stream = |accept: &HeaderValue| accept.to_str().is_ok_and(|text| text.contains(EVENT_STREAM));
     let is_stream = route.is_stream || request.headers().get_all(ACCEPT).iter().any(accepts_stream);
     let waits = is_stream || query_parameters(&request).iter().any(|(name, _)| name == "wait");
@@ -79,15 +80,6 @@ async fn relay(
     let is_endless = head.headers().get(CONTENT_TYPE).is_some_and(accepts_stream);
     let end = async move { if is_endless { closing.begun().await } else { std::future::pending().await } };
     Ok(BodyRead::mark(head.map(|_| Body::from_stream(parts.take_until(end)))))
-}
-
-/// A node of 0.6.0 ignores a misspelt parameter, and so does any node on Sawtooth's routes.
-fn check_parameters(route: &RelayedRoute, request: &Request) -> Result<(), GatewayError> {
-    let mut names = query_parameters(request).into_iter().map(|(name, _)| name);
-    match names.find(|name| !name.is_empty() && !route.parameters.contains(name)) {
-        Some(name) => Err(GatewayError::Invalid(format!("{} has no parameter `{name:.64}`", route.path))),
-        None => Ok(()),
-    }
 }
 
 fn upstream_request(request: &Request) -> Result<dgt_client::Request, GatewayError> {

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use api::gateway::TokenLogin;
+use api::gateway::{TokenLogin, query_parameters};
 use axum::Extension;
 use axum::extract::Request;
 use axum::response::{IntoResponse as _, Response};
@@ -45,6 +45,13 @@ impl Shared {
         let (parts, body) = request.into_parts();
         self.capacity.admit(lane, (&listed.caller.name, &listed.quota), &parts.headers, body).await
     }
+}
+
+/// Fails if the request has a query parameter that is not among the `accepted` ones.
+pub(super) fn check_parameters(request: &Request, accepted: &[String]) -> Result<(), GatewayError> {
+    let mut names = query_parameters(request).into_iter().map(|(name, _)| name);
+    let Some(name) = names.find(|name| !name.is_empty() && !accepted.contains(name)) else { return Ok(()) };
+    Err(GatewayError::Invalid(format!("{:.200} has no parameter `{name:.64}`", request.uri().path())))
 }
 
 /// Marks the response to a request that was [admitted](Shared::admit), so that its connection can be kept.

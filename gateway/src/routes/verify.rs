@@ -12,7 +12,7 @@ use dgt::reason::reason;
 use dgt_client::proof::{Anchor, ProofError};
 use serde_json::{Value, json};
 
-use super::shared::{BodyRead, Shared};
+use super::shared::{BodyRead, Shared, check_parameters};
 use crate::caller::Caller;
 use crate::capacity::Lane;
 use crate::directory::ListedCaller;
@@ -23,6 +23,7 @@ pub(super) async fn verify(
     Extension(listed): Extension<Arc<ListedCaller>>,
     request: Request,
 ) -> Result<Response, GatewayError> {
+    check_parameters(&request, &[])?;
     let headers = request.headers().clone();
     let (slot, body) = shared.admit(Lane::Proofs, &listed, request).await?;
     let parts = (Arc::clone(&shared), Arc::clone(&listed), body.clone());

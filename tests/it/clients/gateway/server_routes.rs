@@ -87,6 +87,9 @@ fn reads_are_relayed_as_described_and_nothing_else_is() {
     let foreign = format!("/dag?seen=1:{}:{}", "0".repeat(128), "0".repeat(64));
     for (method, route, path, body, status) in [
         ("get", "/me", "/me", "", 200),
+        ("get", "/me", "/me?name=other", "", 400),
+        ("get", "/network", "/network?head=0", "", 400),
+        ("post", "/verify", "/verify?network_id=0", &proof, 400),
         ("get", "/healthz", "/healthz", "", 200),
         ("get", "/writes", "/writes?key=0", "", 200),
         ("get", "/writes", "/writes?key=unused", "", 404),
