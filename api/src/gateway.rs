@@ -7,6 +7,7 @@ pub use crate::body::{declared_length, read_reserved};
 use crate::grants::ClientRole;
 pub use crate::handlers::pages::{built_in, docs_assets};
 pub use crate::http::audit::{AuditNote, observed};
+pub use crate::http::full_log::{LOG_IS_FULL, check_write, screen_request};
 pub use crate::http::json::response as json_response;
 use crate::http::link::BaseUrl;
 use crate::http::query::Query;

@@ -83,7 +83,8 @@ impl GatewayError {
             Self::BodyTooLarge => "body_too_large",
             Self::Busy(_) => "busy",
             Self::LoginUnavailable(_) => "login_unavailable",
-            Self::Internal | Self::NoNode(_) | Self::NotReady(_) => "internal",
+            Self::NotReady(_) => "not_ready",
+            Self::Internal | Self::NoNode(_) => "internal",
             Self::Invalid(_) | Self::NoRoute | Self::WrongMethod | Self::ProofInvalid(_) => "invalid",
         };
         let status = self.status();

@@ -159,6 +159,10 @@ impl AuditSink for GatewayAudit {
         category == AuditCategory::Write || self.0.is_enabled(category)
     }
 
+    fn is_full(&self) -> bool {
+        self.0.is_full()
+    }
+
     fn record(&self, event: &AuditEvent) {
         self.0.record(event);
     }

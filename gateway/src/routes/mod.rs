@@ -11,7 +11,10 @@ mod writing;
 
 use std::sync::Arc;
 
-use api::gateway::{audit_category, built_in, docs_assets, observed, relayed_routes};
+use api::gateway::{
+    AuditNote, LOG_IS_FULL, audit_category, built_in, check_write, docs_assets, observed, relayed_routes,
+    screen_request,
+};
 use api::{AuditCategory, AuditSink};
 use axum::Router;
 use axum::body::HttpBody as _;
@@ -19,7 +22,7 @@ use axum::extract::{Request, State};
 use axum::http::Method;
 use axum::http::header::{CONNECTION, HeaderValue};
 use axum::middleware::{Next, from_fn, from_fn_with_state};
-use axum::response::Response;
+use axum::response::{IntoResponse as _, Response};
 use axum::routing::{get, post};
 
 pub use self::shared::ProofChecker;
@@ -50,6 +53,7 @@ pub(crate) fn router(shared: Arc<Shared>, audit: Arc<dyn AuditSink>) -> Router {
         .fallback(async || GatewayError::NoRoute)
         .method_not_allowed_fallback(async || GatewayError::WrongMethod)
         .with_state(Arc::clone(&shared))
+        .layer(from_fn_with_state(Arc::clone(&audit), guard_audit_log))
         .layer(from_fn(close_after_unread_body))
         .layer(from_fn_with_state(shared, count));
     observed(router, category_of, audit)
@@ -62,6 +66,20 @@ fn category_of(request: &Request) -> Option<AuditCategory> {
     }
     // A node's writes are refused here before the login, so anybody could fill the log with them.
     audit_category(request).filter(|category| *category != AuditCategory::Write)
+}
+
+/// Refuses what a full audit log could not record. As at a node, a caller can still look up and stop a key or an id.
+async fn guard_audit_log(State(sink): State<Arc<dyn AuditSink>>, request: Request, next: Next) -> Response {
+    let has_outcome = Resource::at(request.uri().path()).is_some();
+    let is_lookup_or_stop = has_outcome && request.method() != Method::PUT;
+    let passes = is_lookup_or_stop
+        || (screen_request(sink.as_ref(), category_of, &request).is_ok()
+            && check_write(&AuditNote::of(request.extensions())).is_ok());
+    if passes {
+        return next.run(request).await;
+    }
+    let refusal = GatewayError::NotReady(LOG_IS_FULL);
+    if has_outcome { refusal.into_outcome() } else { refusal.into_response() }
 }
 
 async fn count(State(shared): State<Arc<Shared>>, request: Request, next: Next) -> Response {

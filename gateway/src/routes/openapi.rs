@@ -179,7 +179,7 @@ fn of_login() -> [GatewayError; 3] {
 fn of_reads() -> impl Iterator<Item = GatewayError> {
     let with_reasons =
         [GatewayError::Invalid, GatewayError::Busy, GatewayError::NoNode].map(|error| error(String::new()));
-    of_login().into_iter().chain(with_reasons).chain([GatewayError::Internal])
+    of_login().into_iter().chain(with_reasons).chain([GatewayError::Internal, GatewayError::NotReady("")])
 }
 
 fn with_errors(mut operation: Value, errors: impl IntoIterator<Item = GatewayError>) -> Value {

@@ -1,6 +1,7 @@
 //! A gateway's routes other than the writes: relayed reads, failover, proofs, limits, metrics and its description.
 
 use std::collections::BTreeSet;
+use std::fs::File;
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::TcpStream;
 use std::sync::Arc;
@@ -34,6 +35,37 @@ fn put_notes(caller: &Caller, ids: std::ops::Range<u64>, message: &str) {
         &json!({"steps": [{"put": {"container": "notes", "rows": rows}}]}),
     );
     assert_eq!(answer.status, 200, "{answer:?}");
+}
+
+#[test]
+fn a_full_audit_log_refuses_writes_and_private_reads_but_not_stops() {
+    let node = node_with_notes();
+    let mut gateway = Gateway::init(&node.user(), &[node.client().url()], WRITER);
+    // The gateway's standard error is a pipe that nothing reads. Each end opens only while the other is open.
+    let log = gateway.folder().with_extension("log");
+    node.user().ok(&format!("mkfifo '{}'", log.display()));
+    let both_ends = File::options().read(true).write(true).open(&log).unwrap();
+    let mut reader = File::open(&log).unwrap();
+    gateway.restart();
+    drop(both_ends);
+    let app = gateway.app();
+
+    // The audit line of an invalid key has over a kilobyte.
+    let invalid = format!("/writes?key={}", "x".repeat(1_000));
+    let mut responses = (0..2_000).map(|_| app.put(&invalid, &json!({})));
+    assert!(responses.any(|response| response.status == 503), "the gateway has dropped audit lines");
+    let steps = json!({"steps": [{"put": {"container": "notes", "rows": [{"id": 1, "message": "late"}]}}]});
+    let refused = app.put("/writes?key=late", &steps);
+    assert_eq!((refused.status, &refused.json()["code"]), (503, &json!("not_ready")));
+    assert_says(&app.get("/containers/notes/rows?private=true").text, "its audit log is full");
+    let passing = ["/containers/notes/rows", "/healthz", "/writes?key=late"];
+    assert_eq!(passing.map(|path| app.get(path).status), [200, 200, 404]);
+    assert_eq!(app.delete("/writes?key=stopped").json()["outcome"], "cancelled");
+
+    let read = std::thread::spawn(move || reader.read_to_end(&mut Vec::new()).unwrap());
+    until("the log has room again", || app.put("/writes?key=late", &steps).status, |status| *status == 200);
+    gateway.kill();
+    read.join().unwrap();
 }
 
 #[test]
