@@ -23,7 +23,7 @@ pub(crate) struct AcceptUnvoted {
     /// Accept a committee that nobody voted for, such as that of a relaunch. ID is the network id after the relaunch,
     /// which you have confirmed with the members.
     #[arg(long, env = "DGT_ACCEPT_UNVOTED", hide_env_values = true, value_name = "ID")]
-    accept_unvoted: Option<NetworkId>,
+    pub(crate) accept_unvoted: Option<NetworkId>,
 }
 
 impl AcceptUnvoted {

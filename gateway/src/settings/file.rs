@@ -21,10 +21,11 @@ const LARGEST_BYTES: u64 = 4 << 20;
 /// The hex digits of a token.
 const TOKEN_DIGITS: usize = 64;
 /// The keys that must stand above the first table.
-const TOP_LEVEL: [&str; 10] = [
+const TOP_LEVEL: [&str; 11] = [
     "nodes",
     "network_id",
     "network",
+    "accept_unvoted",
     "listen",
     "tls_certificate",
     "tls_key",
@@ -95,12 +96,19 @@ impl SettingsFile {
     }
 
     /// Writes the settings of a gateway without callers.
-    pub fn create(&self, nodes: &[String], network: NetworkId, listen: SocketAddr) -> Result<()> {
+    pub fn create(
+        &self,
+        nodes: &[String],
+        network: NetworkId,
+        listen: SocketAddr,
+        accept_unvoted: Option<NetworkId>,
+    ) -> Result<()> {
+        let unvoted = accept_unvoted.map(|id| format!("accept_unvoted = \"{id}\"\n")).unwrap_or_default();
         let nodes = Value::from(nodes.to_vec());
         self.write(&format!(
             "# The settings of `dgt gateway`. Paths are relative to this folder.\n\
              # A change to the callers takes effect at once. The other settings need a restart.\n\n\
-             nodes = {nodes}\nnetwork_id = \"{network}\"\nlisten = \"{listen}\"\n"
+             nodes = {nodes}\nnetwork_id = \"{network}\"\n{unvoted}listen = \"{listen}\"\n"
         ))
     }
 

@@ -79,7 +79,7 @@ impl Init {
                 path.display()
             );
             write_whole(&path, &network_text)?;
-            file.create(&urls, network, self.listen)?;
+            file.create(&urls, network, self.listen, self.unvoted.accept_unvoted)?;
         }
         let settings = file.read()?;
         ensure!(
@@ -87,6 +87,13 @@ impl Init {
             "{} exists, with another network, other nodes or another address. Edit that file, or choose another folder",
             file.path().display()
         );
+        if let Some(id) = self.unvoted.accept_unvoted {
+            ensure!(
+                settings.accept_unvoted.as_ref().map(|accepted| accepted.0) == Some(id),
+                "{} exists, and does not accept that network id. Set accept_unvoted in that file",
+                file.path().display()
+            );
+        }
         let word = shell_word(&self.folder.to_string_lossy());
         let replace = format!("run `dgt gateway caller remove {word} {name}`, and then this command again");
         match settings.callers.iter().find(|listed| listed.has_name(name)) {

@@ -92,11 +92,13 @@ impl Checkers {
         let start = || {
             let flags = format!("--network {} --accept-unvoted {}", self.file, self.anchor.network_id());
             let mut gateway = Gateway::init(&self.user, &[&self.node_url], &flags);
-            if let Some(id) = accepted {
-                let path = gateway.folder().join("gateway.toml");
-                let settings = std::fs::read_to_string(&path).unwrap();
-                std::fs::write(path, format!("accept_unvoted = \"{id}\"\n{settings}")).unwrap();
-            }
+            let path = gateway.folder().join("gateway.toml");
+            let settings = std::fs::read_to_string(&path).unwrap();
+            let line = |id: NetworkId| format!("accept_unvoted = \"{id}\"\n");
+            let written = line(self.anchor.network_id());
+            assert!(settings.contains(&written), "`init` has not written the setting: {settings}");
+            std::fs::write(path, settings.replace(&written, &accepted.map(line).unwrap_or_default()))
+                .unwrap();
             gateway.restart();
             gateway
         };
