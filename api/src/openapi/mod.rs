@@ -64,9 +64,10 @@ pub(crate) fn document(routes: &[Route]) -> Value {
 
 fn describe(operation: &Route) -> Value {
     let of_body = operation.body.into_iter().flat_map(|_| &[BodyTooLarge, BodyIncomplete, Busy]);
-    let (chain_parameters, of_chain): (&[Parameter], &[ErrorKind]) = match operation.terms.reads_chain {
-        true => (&[Parameter::Seen, Parameter::Fresh, Parameter::Stale], OF_CHAIN),
-        false => (&[], &[]),
+    let (chain_parameters, of_chain): (&[Parameter], &[ErrorKind]) = if operation.terms.reads_chain {
+        (&[Parameter::Seen, Parameter::Fresh, Parameter::Stale], OF_CHAIN)
+    } else {
+        (&[], &[])
     };
     let of_block = operation.parameters.iter().flat_map(Parameter::errors_of_block);
     let of_query: &[ErrorKind] =

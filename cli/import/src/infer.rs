@@ -116,7 +116,11 @@ impl FileProfile {
                         numbers.extend(LineNumber::of(at, &readings));
                     }
                 }
-                key = if self.candidate.as_ref().is_some_and(|it| it.at == at) { text } else { key };
+                if let Some(candidate) = &self.candidate
+                    && candidate.at == at
+                {
+                    key = text;
+                }
             }
             self.extras.add(layout, &record, numbers);
             if let Some(candidate) = &mut self.candidate {
@@ -206,7 +210,7 @@ fn headed_names(
         let mut wished = wishes.types.iter().map(|(column, _)| column).chain(&wishes.key);
         !options.ignores_others
             || heading.mapped(options).is_some()
-            || wished.any(|it| name.matches(it) || heading.is_named_by(it))
+            || wished.any(|column| name.matches(column) || heading.is_named_by(column))
     };
     let named = headings.iter().cloned().zip(names::proposed_names(headings, options));
     let named: Vec<_> =

@@ -271,8 +271,10 @@ impl<'a> CsvTable<'a> {
             ));
         }
         // Only here could an empty line have been meant as a row of NULL.
-        let gap = gap.filter(|_| self.numbered.is_some() && self.layout.uses.len() == 1);
-        self.notes.extend(gap.map(|line| format!("empty lines, such as line {line}, do not become rows")));
+        let has_one_column = self.numbered.is_some() && self.layout.uses.len() == 1;
+        if has_one_column && let Some(line) = gap {
+            self.notes.push(format!("empty lines, such as line {line}, do not become rows"));
+        }
         self.notes.extend(self.extras.notes());
         Ok(())
     }

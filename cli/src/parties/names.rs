@@ -230,8 +230,9 @@ pub(crate) fn new_group(node: &Connection, text: &str) -> Result<Option<Group>> 
 pub(crate) fn lacks_users(node: &Connection, group: &Group, limit: u64) -> Result<bool> {
     let Some(role) = &group.role else { return Ok(false) };
     let mut has_any = false;
-    let end = users::scan_until(node, limit, |it| {
-        has_any |= !it.removed && it.roles.contains(role) && group.member.is_none_or(|key| key == it.member);
+    let end = users::scan_until(node, limit, |user| {
+        has_any |=
+            !user.removed && user.roles.contains(role) && group.member.is_none_or(|key| key == user.member);
     })?;
     Ok(!has_any && end.is_whole())
 }

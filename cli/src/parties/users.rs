@@ -40,7 +40,11 @@ pub(crate) fn scan_until(node: &Connection, limit: u64, mut take: impl FnMut(Use
 /// All records that one admin key has made, also of removed users.
 pub(crate) fn of_member(node: &Connection, member: &PublicKey) -> Result<Vec<UserRecord>> {
     let mut records = Vec::new();
-    scan(node, |record| records.extend(Some(record).filter(|it| it.member == *member)))?;
+    scan(node, |record| {
+        if record.member == *member {
+            records.push(record);
+        }
+    })?;
     Ok(records)
 }
 

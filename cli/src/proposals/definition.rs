@@ -43,8 +43,9 @@ impl Definition {
     pub(crate) fn warn_of_rivals(&self, connection: &Connection) -> Result<bool> {
         let mut open = open_proposals::read(connection)?;
         open.retain(|it| it.key() == self.key);
-        let (same, rivals): (Vec<_>, Vec<_>) =
-            open.iter().partition(|it| it.value() == self.value && it.id_mismatch().is_none());
+        let (same, rivals): (Vec<_>, Vec<_>) = open
+            .iter()
+            .partition(|proposal| proposal.value() == self.value && proposal.id_mismatch().is_none());
         for rival in &rivals {
             let (id, url) = (shell_word(rival.id()), connection.flag());
             let end = match self.is_in_force {

@@ -12,14 +12,38 @@ use tokio::sync::oneshot;
 
 use super::forward::ForwardTarget;
 use super::status::FollowerStatus;
-use crate::runs::RemoteNode;
+use crate::runs::{RemoteNode, SourceFailure};
 use crate::thread;
 
 /// A source that is silent or cut off must leave the read time for another.
 const PATIENCE: Duration = Duration::from_secs(2);
 /// The same for the quorum's time, for which a source may have to wait for heartbeats.
 const TIME_PATIENCE: Duration = Duration::from_millis(5_500);
-const OTHER_NETWORK: &str = "the source has another network id";
+
+/// Why a replica has no confirmation.
+#[derive(Debug, thiserror::Error)]
+enum Unconfirmed {
+    #[error("this node does not vote, and none of its sources is a working node")]
+    NoSource,
+    #[error("its source {name}: {problem}")]
+    AtSource { name: String, problem: SourceProblem },
+}
+
+#[derive(Debug, thiserror::Error)]
+enum SourceProblem {
+    #[error("{0}")]
+    Failed(String),
+    #[error("the source has another network id")]
+    OtherNetwork,
+    #[error("the source's status has no quorum_time_ms")]
+    NoTime,
+}
+
+impl From<SourceFailure> for SourceProblem {
+    fn from(failure: SourceFailure) -> Self {
+        Self::Failed(failure.message)
+    }
+}
 
 pub(super) struct SourceRounds {
     pub(super) targets: Arc<[ForwardTarget]>,
@@ -29,8 +53,8 @@ pub(super) struct SourceRounds {
     pub(super) first: Arc<AtomicUsize>,
 }
 
-/// What a replica wants to know from one source. The error is the problem with that source.
-type Question = fn(&RemoteNode, NetworkId) -> Result<u64, String>;
+/// What a replica wants to know from one source.
+type Question = fn(&RemoteNode, NetworkId) -> Result<u64, SourceProblem>;
 
 impl SourceRounds {
     fn begin(&self, question: Question) -> Confirmation {
@@ -48,7 +72,8 @@ impl SourceRounds {
             thread::detach("confirm", move || _ = answer.send(ask(&targets, network, &first, question)));
         Box::pin(async move {
             asking.map_err(|error| error.to_string())?;
-            answered.await.map_err(|error| error.to_string())?
+            let confirmed = answered.await.map_err(|error| error.to_string())?;
+            confirmed.map_err(|failure| failure.to_string())
         })
     }
 }
@@ -59,33 +84,32 @@ fn ask(
     network: NetworkId,
     first: &AtomicUsize,
     question: Question,
-) -> Result<u64, String> {
-    let mut failure = "this node does not vote, and none of its sources is a working node".to_owned();
+) -> Result<u64, Unconfirmed> {
+    let mut failure = Unconfirmed::NoSource;
     for (at, ForwardTarget { name, node, .. }) in targets {
         match question(node, network) {
             Ok(confirmed) => {
                 first.store(*at, Ordering::Relaxed);
                 return Ok(confirmed);
             }
-            Err(problem) => failure = format!("its source {name}: {problem}"),
+            Err(problem) => failure = Unconfirmed::AtSource { name: name.clone(), problem },
         }
     }
     Err(failure)
 }
 
-fn height_at(source: &RemoteNode, network: NetworkId) -> Result<u64, String> {
-    let position = source.ask(|client| client.confirm_within(PATIENCE)).map_err(|failure| failure.message)?;
-    if position.network == Some(network) { Ok(position.height) } else { Err(OTHER_NETWORK.to_owned()) }
+fn height_at(source: &RemoteNode, network: NetworkId) -> Result<u64, SourceProblem> {
+    let position = source.ask(|client| client.confirm_within(PATIENCE))?;
+    if position.network == Some(network) { Ok(position.height) } else { Err(SourceProblem::OtherNetwork) }
 }
 
-fn time_at(source: &RemoteNode, network: NetworkId) -> Result<u64, String> {
+fn time_at(source: &RemoteNode, network: NetworkId) -> Result<u64, SourceProblem> {
     let request = Request::get("/status").query("quorum_time", true).timeout(Some(TIME_PATIENCE));
-    let response = source.ask(|client| client.call::<Data<Status>>(&request));
-    let status = response.map_err(|failure| failure.message)?.data.node;
+    let status = source.ask(|client| client.call::<Data<Status>>(&request))?.data.node;
     if status.network_id != network {
-        return Err(OTHER_NETWORK.to_owned());
+        return Err(SourceProblem::OtherNetwork);
     }
-    let time_ms = status.quorum_time_ms.ok_or("the source's status has no quorum_time_ms")?;
+    let time_ms = status.quorum_time_ms.ok_or(SourceProblem::NoTime)?;
     Ok(time_ms.0)
 }
 

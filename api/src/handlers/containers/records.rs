@@ -59,8 +59,8 @@ fn named_slots(
     names: &ContainerNames,
     start: Address,
 ) -> impl Iterator<Item = Result<DefinitionSlot, ReadError>> {
-    let addresses = BTreeSet::from_iter(names.iter().map(|bound| bound.name.address())).split_off(&start);
-    addresses.into_iter().filter_map(move |address| {
+    let mut addresses: BTreeSet<_> = names.iter().map(|bound| bound.name.address()).collect();
+    addresses.split_off(&start).into_iter().filter_map(move |address| {
         let value = state.reader.proven_state(&address, state.height).transpose()?;
         Some(value.and_then(|value| DefinitionSlot::decode(&value).map_err(damaged)))
     })

@@ -102,9 +102,10 @@ pub(crate) fn read(
     while let Some((found, style)) = cells.next_cell_with_style_id().map_err(damaged)? {
         let (position, value) = (found.get_position(), found.get_value());
         let is_formula = formulas.next() == Some(true);
-        let mut cell = match is_formula && is_uncalculated(value, package.wants_calculation) {
-            true => CsvCell::invalid("#FORMULA", UNCALCULATED.to_owned()),
-            false => styles.cell(value, style, options.cells.unwrap_or_default()),
+        let mut cell = if is_formula && is_uncalculated(value, package.wants_calculation) {
+            CsvCell::invalid("#FORMULA", UNCALCULATED.to_owned())
+        } else {
+            styles.cell(value, style, options.cells.unwrap_or_default())
         };
         if options.cells.is_none() && !has_two_readings {
             let plain = styles.cell(value, style, CellReading::Plain);

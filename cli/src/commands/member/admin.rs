@@ -123,8 +123,10 @@ impl Admin {
     /// Fails if a planned label is that of another user.
     pub(super) fn check_labels(&self) -> Result<()> {
         let mut present = Vec::new();
-        users::scan(&self.node, |it| {
-            present.extend(Some(it).filter(|it| self.plan.takes_label(it)));
+        users::scan(&self.node, |record| {
+            if self.plan.takes_label(&record) {
+                present.push(record);
+            }
         })?;
         self.plan.check_labels(&present).map_err(|error| self.in_words(error))
     }
@@ -146,7 +148,7 @@ impl Admin {
             }
         }
         let control = SoleControl::find(&self.node, gaining.iter().copied())?;
-        let mut dangers = Vec::from_iter(control.gap.clone());
+        let mut dangers: Vec<_> = control.gap.iter().cloned().collect();
         for record in gaining {
             if let Some(power) = control.in_words(&self.node, &record.key) {
                 dangers.push(format!("with these roles, {}/{} {power}", self.name, record.label));

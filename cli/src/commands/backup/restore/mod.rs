@@ -209,7 +209,11 @@ impl Restore {
         notes.iter().try_for_each(|note| writeln!(out, "{note}"))?;
         gaps.extend(home.into_iter().flat_map(gaps::of));
         gaps.iter().for_each(|gap| warn(NoDoubt::TooLate, printable(gap)));
-        network.filter(|_| !self.no_ledger).map_or(Ok(()), |network| advise(out, data, &network.genesis))?;
+        if !self.no_ledger
+            && let Some(network) = network
+        {
+            advise(out, data, &network.genesis)?;
+        }
         loss.map_or(Ok(()), |loss| refuse_incomplete(printable(&loss)))
     }
 
@@ -328,7 +332,7 @@ impl Restore {
 /// What the set has, or should have had, that did not reach the node.
 fn not_restored(set: &Path, manifest: &Manifest, saved: &Saved) -> Vec<String> {
     let omitted = saved.iter().flat_map(|saved| &saved.omitted);
-    let mut gaps = Vec::from_iter(omitted.map(|what| format!("the backup is missing {what}")));
+    let mut gaps: Vec<_> = omitted.map(|what| format!("the backup is missing {what}")).collect();
     let entries = std::fs::read_dir(set).and_then(Iterator::collect::<Result<Vec<_>, _>>);
     gaps.extend(entries.as_ref().err().map(|error| format!("the backup's files cannot be listed: {error}")));
     let names = entries.iter().flatten().map(|entry| entry.file_name().to_string_lossy().into_owned());

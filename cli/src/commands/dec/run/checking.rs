@@ -269,7 +269,7 @@ fn compare(library: &Library, id: &Label, lines: &[RunLine], own: &RunList) -> R
             None => extra.push((*row, line.clone())),
         }
     }
-    let extra = RunList::from_iter(extra);
+    let extra: RunList = extra.into_iter().collect();
     if !extra.lines.is_empty() {
         let plan = library.plan_run(id.as_str(), &extra.lines)?;
         let mut missing = BTreeMap::from_iter(extra.rows.iter().zip(&extra.lines).enumerate());
