@@ -137,13 +137,12 @@ impl Route {
         own.chain(COMMON_PARAMETERS.map(str::to_owned)).collect()
     }
 
-    /// Whether the route looks up one item of the chain by its id or height. That item is the same at every later
-    /// block, so the route accepts the `head` that a pinned client adds to its reads.
+    /// Whether the route looks up final items of the chain, by id, height or epoch. No later block changes them, so the
+    /// route accepts the `head` that a pinned client adds to its reads.
     pub(crate) fn looks_up_fixed_item(&self) -> bool {
-        use Parameter::{Height, IdPrefix, IdsRequired, PathBlock, PathId};
-        let names_item =
-            |parameter: &Parameter| matches!(parameter, Height | IdPrefix | IdsRequired | PathBlock | PathId);
-        self.parameters.iter().any(names_item)
+        use Parameter::{FromEpoch, Height, IdPrefix, IdsRequired, PathBlock, PathId};
+        let naming_items = [FromEpoch, Height, IdPrefix, IdsRequired, PathBlock, PathId];
+        self.parameters.iter().any(|parameter| naming_items.contains(parameter))
     }
 
     /// Clients of Sawtooth and DGT may send any parameter. So may a probe or a browser, where none could change the

@@ -177,7 +177,7 @@ async fn our_own_routes_refuse_an_unknown_parameter() {
     for (method, path, name) in [
         ("GET", "/dec/accounts?heda=0", "heda"),
         ("GET", "/network?at=0", "at"),
-        ("GET", "/network?head=0", "head"),
+        ("GET", "/views?head=0", "head"),
         ("GET", "/usage?head=0", "head"),
         ("GET", "/events?start=0", "start"),
         ("POST", "/query?limit=1", "limit"),
@@ -197,6 +197,7 @@ async fn our_own_routes_refuse_an_unknown_parameter() {
         "/legacy/gates?any=1",
         "/healthz?probe=1",
         "/dag?at=0&resumable=true&fresh=false&nonce=1&stale=true&",
+        &format!("/network?head={head}"),
         &format!("/blocks/{head}/rejections?head={head}"),
     ] {
         assert_eq!(node.get(path).await.status, 200, "{path}");

@@ -120,7 +120,7 @@ fn reads_are_relayed_as_described_and_nothing_else_is() {
     for (method, route, path, body, status) in [
         ("get", "/me", "/me", "", 200),
         ("get", "/me", "/me?name=other", "", 400),
-        ("get", "/network", "/network?head=0", "", 400),
+        ("get", "/usage", "/usage?head=0", "", 400),
         ("post", "/verify", "/verify?network_id=0", &proof, 400),
         ("get", "/healthz", "/healthz", "", 200),
         ("get", "/writes", "/writes?key=0", "", 200),
