@@ -146,7 +146,7 @@ type ListViews = <Row>(
   listing: (subject: Subject) => Listing<Row>,
 ) => [Page, Loader<[Subject, Content?]>];
 type ListName = 'orders' | 'offers' | 'holds' | 'incoming' | 'holdings' | 'items';
-type Accounts = Party['account'][];
+type Accounts = (Party['account'] | null)[];
 /** The names of accounts. If `truncated`, the node did not look at all aliases. */
 type Aliases = Map<string, string[]> & { truncated: boolean };
 

@@ -14,7 +14,8 @@ export function indented(text) {
   JSON.parse(text);
   let depth = 0;
   const line = (inner = depth, level = inner) => (inner > LEVELS ? '' : `\n${'  '.repeat(level)}`);
-  const spaced = (/** @type {string} */ token) => {
+  /** @type {(token: string) => string} */
+  const spaced = token => {
     if (token === '[' || token === '{') return token + line(++depth);
     if (token === ']' || token === '}') return line(depth, --depth) + token;
     if (token === ',') return token + (line() || ' ');

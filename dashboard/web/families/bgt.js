@@ -14,7 +14,8 @@ export const bgt = {
   fields: decodeCbor,
   movement(bytes, signer) {
     const { Verb, Name, Value, To } = decodeCbor(bytes);
-    const wallet = (/** @type {string} */ name) => ({ name, address: namedAddress(namespace, name) });
+    /** @type {(name: string) => { name: string, address: string }} */
+    const wallet = name => ({ name, address: namedAddress(namespace, name) });
     const sum = { amount: `${Value}`, unit: 'bgt' };
     if (Verb === 'trans') return { ...sum, from: wallet(Name), to: wallet(To), done: 'paid' };
     return Verb === 'dec' ? { ...sum, from: wallet(Name) } : { ...sum, from: { key: signer }, to: wallet(Name) };

@@ -46,7 +46,8 @@ export const completed = (done = 'done') => ({ tone: done === 'paid' ? 'good' : 
  * @type {(events: ReceiptEvent[], done?: Done) => Outcome}
  */
 export function outcomeOf(events, done) {
-  const find = (/** @type {string} */ type) => events.find(it => it.type === type)?.values;
+  /** @type {(type: string) => ReceiptEvent['values'] | undefined} */
+  const find = type => events.find(it => it.type === type)?.values;
   const moved = events.filter(isMove).at(-1)?.values;
   // A contract can both approve one payment and make another.
   const tally = !moved && find('dec/approval');

@@ -44,7 +44,7 @@ async function blockAsOf(visit, time, head) {
   try {
     return (await visit.get('dag', { limit: 1, head: new Date(time).toISOString() })).data[0];
   } catch (error) {
-    const { code } = /** @type {RestError} */ (error);
+    const code = error instanceof RestError && error.code;
     if (code === INSTANT_OPEN) return undefined;
     if (code === INSTANT_TOO_EARLY) throw notFound(words.beforeGenesis);
     if (code !== HISTORY_NOT_KEPT) throw error;

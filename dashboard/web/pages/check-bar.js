@@ -88,9 +88,11 @@ export function showVerdict(verdict) {
     return notice('bad', verdict.reason === reasons.epoch ? words.incomplete : words.invalid, verdict.reason);
   const { header, signers, unvoted, transactionId, transaction, values } = verdict.claim;
   return [
-    verdict.result === 'proven' && notice(unvoted.length ? 'warn' : 'good', words.proven),
-    verdict.result === 'recorded' && notice('warn', words.recorded),
-    verdict.result === 'consistent' && notice('warn', words.consistent, link(href('check'), words.addTrust)),
+    notice(
+      verdict.result === 'proven' && !unvoted.length ? 'good' : 'warn',
+      words[verdict.result],
+      verdict.result === 'consistent' && link(href('check'), words.addTrust),
+    ),
     unvoted.map(it =>
       notice('warn', fill(words.unvoted, it.height), text(it.validators.join(', '), Infinity), note(words.unvotedHelp)),
     ),

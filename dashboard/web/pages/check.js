@@ -17,7 +17,8 @@ export function check(visit) {
     replace(trust, trustForm(showTrust));
     replace(result);
   };
-  const change = (/** @type {any} */ { target }) => {
+  /** @type {(event: any) => void} */
+  const change = ({ target }) => {
     const [file] = target.files;
     if (!file) return;
     // Clear the input, so that the same file can be chosen again.

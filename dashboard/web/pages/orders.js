@@ -49,7 +49,7 @@ function actionOf(order) {
 /** @type {Listing<Rest.PendingOrder>} */
 const ORDERS = {
   path: 'dec/pending',
-  accounts: it => [it.account, it.order?.to ?? undefined],
+  accounts: it => [it.account, it.order?.to],
   columns: aliases => [
     [words.transfer, it => transferLink(it.account, it.id), 'wrap'],
     [labels.status, it => [pendingBadges(it), approvals(it.signers)], 'wrap'],

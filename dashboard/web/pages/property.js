@@ -10,7 +10,7 @@ import { labels, money as words } from '../words/en.js';
 const holdsBy = query => ({
   path: 'dec/holds',
   query,
-  accounts: it => [it.payer, it.payee, it.arbiter ?? undefined],
+  accounts: it => [it.payer, it.payee, it.arbiter],
   columns: aliases => [
     [labels.name, it => link(href('transaction', it.made_by), text(it.name)), 'wrap'],
     [labels.amount, it => amountText(it.amount), 'number'],
@@ -34,7 +34,7 @@ const holdingsOf = ({ account = '' }) => ({
 /** @type {(subject: Subject) => Listing<Rest.TokenItem>} */
 const itemsOf = ({ account = '', token }) => ({
   path: `dec/${token ? 'tokens' : 'accounts'}/${encodeURIComponent(token ?? account)}/items`,
-  accounts: it => [it.holder ?? undefined],
+  accounts: it => [it.holder],
   columns: aliases => [
     [labels.name, it => text(it.item), 'wide'],
     [words.token, it => tokenLink(it.token)],

@@ -71,10 +71,7 @@ export const token = moneyPage(words.token, 'tokens', async visit => {
           loading(visit, history, account, head, name),
           note(words.since),
         )
-      : card(
-          words.holders,
-          loading(visit, () => load(visit, holders(name))),
-        ),
+      : card(words.holders, loading(visit, load, holders(name))),
     !account && data.kind === 'unique' && loading(visit, itemCard, { token: name }),
     commands(account ? curl(`dec/accounts/${account}/history`, { token: name }) : curl(holders(name).path)),
   ];

@@ -34,7 +34,7 @@ async function content(visit, account) {
   const { status, pending, offer, execution, cancellation, rejected, rejections, run, signers } = data;
   const order = (pending ?? execution ?? offer)?.order ?? rejected;
   const executed = execution ?? run?.payment;
-  const party = order?.to ?? undefined;
+  const party = order?.to;
   const aliases = await readAliases(visit, [party]);
   const verdict = rejections.length > 0 && rejectionNotices[status];
   const details = facts(

@@ -17,7 +17,8 @@ export const usage = visit => [heading(labels.usage, periodForm(visit)), loading
 /** @type {Part<[Visit]>} */
 function periodForm(visit) {
   const [from, to] = ['from', 'to'].map(name => el('input', { type: 'date', name, value: visit.query[name] }));
-  const submit = (/** @type {Event} */ event) => {
+  /** @type {(event: Event) => void} */
+  const submit = event => {
     event.preventDefault();
     location.hash = visit.with({ from: from.value, to: to.value });
   };

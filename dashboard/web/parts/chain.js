@@ -13,7 +13,8 @@ export function figures(node, { blocks, finality_ms }, { interval_seconds: secon
   const { p50, p99 } = finality_ms;
   const rates = intervals.map(it => it.transactions / seconds);
   const [means, longest] = [intervals.map(it => it.mean_ms ?? 0), intervals.map(it => it.longest_ms ?? 0)];
-  const perSecond = (/** @type {number} */ rate) => `${number(rounded(rate))} ${words.perSecond}`;
+  /** @type {(rate: number) => string} */
+  const perSecond = rate => `${number(rounded(rate))} ${words.perSecond}`;
   const all = strip(
     [
       words.throughput,

@@ -37,7 +37,7 @@ export const replace = (parent, ...content) => parent.replaceChildren(...collect
  * @type {typeof replace}
  */
 export function patch(parent, ...content) {
-  const [before, after] = [childrenOf(parent), collect(content, [])];
+  const [before, after] = [[...parent.childNodes], collect(content, [])];
   before.slice(after.length).forEach(node => node.remove());
   after.forEach((node, at) => {
     const old = before[at];
@@ -56,12 +56,5 @@ function update(old, node) {
     if (value === null) old.removeAttribute(name);
     else if (value !== old.getAttribute(name)) old.setAttribute(name, value);
   }
-  patch(old, childrenOf(node));
-}
-
-/** @type {(parent: Node) => ChildNode[]} */
-function childrenOf(parent) {
-  const children = [];
-  for (let child = parent.firstChild; child; child = child.nextSibling) children.push(child);
-  return children;
+  patch(old, ...node.childNodes);
 }

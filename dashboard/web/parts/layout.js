@@ -101,7 +101,8 @@ export function failure(visit, { name, message, code }, retry) {
 /** @type {(input: Attributes, go: (value: string) => string, label?: string) => HTMLFormElement} */
 export function form(input, go, label = undefined) {
   const field = el('input', { autocomplete: 'off', spellcheck: 'false', ...input });
-  const submit = (/** @type {Event} */ event) => {
+  /** @type {(event: Event) => void} */
+  const submit = event => {
     event.preventDefault();
     const before = location.href;
     location.hash = go(field.value.trim());

@@ -65,7 +65,8 @@ export function listViews(name, listingOf) {
   /** @type {Loader<[Subject, Query]>} */
   const load = async (visit, subject, paging) => {
     const listing = listingOf(subject);
-    const to = (/** @type {string | null} */ start) => href(name, '', { ...subject, start });
+    /** @type {(start: string | null) => string} */
+    const to = start => href(name, '', { ...subject, start });
     const found = await pagedList(visit, { ...listing, query: { ...listing.query, ...paging }, to });
     return found && [words.about[name] && note(words.about[name]), found];
   };

@@ -8,14 +8,8 @@ import { pageLink, records } from './table.js';
 
 /** @typedef {Omit<ValidatorDay, 'service'> & Required<ValidatorDay['service']>} ServiceRow */
 
-const COUNTS = /** @type {const} */ ([
-  'observed_ms',
-  'unlinked_ms',
-  'led_views',
-  'lost_views',
-  'observed_views',
-  'missed_views',
-]);
+/** @type {(keyof ValidatorDay['service'])[]} */
+const COUNTS = ['observed_ms', 'unlinked_ms', 'led_views', 'lost_views', 'observed_views', 'missed_views'];
 
 /** @param {ServiceRow[]} days */
 function byValidator(days) {

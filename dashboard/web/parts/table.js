@@ -92,7 +92,7 @@ export function downloading(label, save) {
 
 /** @param {string} command */
 export const tooMany = command =>
-  new RestError({ title: words.download, message: `${fill(words.tooMany, MOST_DOWNLOADED, command)}` });
+  new RestError({ title: words.download, message: fill(words.tooMany, MOST_DOWNLOADED, command) });
 
 /** @type {Part<[string, string | false | undefined]>} */
 export const pageLink = (label, href) => href && el('a.button', { href }, label);

@@ -87,7 +87,8 @@ export async function* piecesOf({ body }, limit) {
 export async function readJson(response, limit) {
   const { ok, status } = response;
   const title = `HTTP ${status}`;
-  let [body, answer] = ['', /** @type {any} */ (null)];
+  let body = '';
+  let answer;
   for await (const piece of piecesOf(response, limit)) {
     if ((body += piece).length > LARGEST_ANSWER) throw new RestError({ title, message: 'Too large.' }, status);
   }

@@ -48,7 +48,7 @@ fn the_files_keep_their_budgets() {
         all += &text;
     }
     println!("all files: {} bytes; gzipped together {}, separately {one_by_one}", all.len(), gzipped(&all));
-    assert!(all.len() <= 250_000 && gzipped(&all) <= 74_000);
+    assert!(all.len() <= 250_000 && gzipped(&all) <= 73_000);
 }
 
 #[test]

@@ -41,10 +41,8 @@ export async function verify(document, network, trust) {
  * Whoever hands out the proof of an approval could remove its receipt.
  * @type {(claim: Dgt.Claim) => boolean}
  */
-function mayBeMereApproval({ transaction, events }) {
-  if (!transaction || !ORDER_FAMILIES.includes(transaction.family)) return false;
-  return !events || events.some(event => event.type === 'dec/approval');
-}
+const mayBeMereApproval = ({ transaction, events }) =>
+  ORDER_FAMILIES.includes(transaction?.family ?? '') && (!events || events.some(it => it.type === 'dec/approval'));
 
 /**
  * No vote covers a label, but a reader may take it from the file. It may be missing.
