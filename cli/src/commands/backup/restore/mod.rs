@@ -25,7 +25,7 @@ use super::create::{home_around, open_existing};
 use super::report::{print_manifest, with_progress};
 use super::unpack::Unpacked;
 use super::verify::is_from_validator;
-use crate::ask::{NoDoubt, refuse_incomplete, tell, warn};
+use crate::ask::{NoDoubt, refuse_gaps, refuse_incomplete, tell, warn};
 use crate::local::node_flags::settings_of;
 use crate::local::place::{Place, committee_in, next_start};
 use crate::output::printable;
@@ -66,6 +66,10 @@ pub(crate) struct Restore {
     /// source.
     #[arg(long, conflicts_with = "dumps")]
     no_ledger: bool,
+    /// Only check that the ledger can be restored, in a folder that nobody will start. The node's keys and its
+    /// configuration are not needed then.
+    #[arg(long, conflicts_with_all = ["no_ledger", "replace"])]
+    trial: bool,
     /// Check only the backup's digests, and skip verifying the chain.
     #[arg(long)]
     no_verify: bool,
@@ -86,17 +90,15 @@ impl Restore {
             data.display()
         );
         let home = home_around(&data);
-        // This is how the manual verifies a backup without any key, and nobody starts that folder.
-        let is_trial = self.network.is_some() && home.as_ref().is_some_and(|home| !home.path().exists());
         if let Some(home) = &home {
-            mark_keys(home);
-            mark_unfinished(home, UnfinishedRestore::NoSet);
+            mark_keys(home)?;
+            mark_unfinished(home, UnfinishedRestore::NoSet)?;
             if UnfinishedRestore::read(home).is_some() && !Unpacked::is_missing_or_empty(&self.set) {
-                mark_unfinished(home, UnfinishedRestore::Set);
+                mark_unfinished(home, UnfinishedRestore::Set)?;
             }
         }
         let set = self.unpack(&data, home.as_ref())?;
-        self.restore(out, &set, &data, home.as_ref(), is_trial).map_err(|error| match set.explain(error) {
+        self.restore(out, &set, &data, home.as_ref()).map_err(|error| match set.explain(error) {
             error if reason(&error).contains(&format!("{PRIVATE_FILE}.dump")) => {
                 anyhow!("{}. To restore everything except that dump, pass `--private node`", reason(&error))
             }
@@ -116,18 +118,11 @@ impl Restore {
         Unpacked::of(&self.set, &folder.join("unpack.tmp"))
     }
 
-    fn restore(
-        &self,
-        out: &mut dyn Write,
-        set: &Unpacked,
-        data: &Path,
-        home: Option<&Home>,
-        is_trial: bool,
-    ) -> Result<()> {
+    fn restore(&self, out: &mut dyn Write, set: &Unpacked, data: &Path, home: Option<&Home>) -> Result<()> {
         let failure = || format!("{}: nothing was restored", set.name());
         let saved = self.saved(set.folder(), home)?;
         if let Some(home) = home.filter(|_| saved.as_ref().is_ok_and(Configuration::shows_login)) {
-            mark_unfinished(home, UnfinishedRestore::SetWithLogin);
+            mark_unfinished(home, UnfinishedRestore::SetWithLogin)?;
         }
         // Nothing seals the file beside dumps, so it never overrules a given one.
         let offered = saved.as_ref().ok().filter(|_| !self.dumps || self.network.is_none());
@@ -153,17 +148,17 @@ impl Restore {
                 "the node's configuration (settings, tokens, certificates) was not restored: {}",
                 reason(cause)
             );
-            let is_for_this_node = !is_trial && !cause.is::<OtherNode>();
+            let is_for_this_node = !self.trial && !cause.is::<OtherNode>();
             if is_for_this_node
                 && home.is_some_and(|home| self.had_configuration(set.folder(), staged.manifest(), home))
             {
-                loss = Some(problem);
+                loss = Some(format!("{problem}. If you only want to check the backup, add --trial"));
             } else {
                 omissions.insert(0, problem);
             }
         }
         for omission in omissions {
-            warn(NoDoubt::Certain, printable(&omission));
+            tell(format_args!("note: {}", printable(&omission)));
         }
         if let Some(note) = note_on_origin(network.as_ref()) {
             tell(format_args!("note: {note}"));
@@ -214,7 +209,7 @@ impl Restore {
         {
             advise(out, data, &network.genesis)?;
         }
-        loss.map_or(Ok(()), |loss| refuse_incomplete(printable(&loss)))
+        loss.map_or(Ok(()), |loss| refuse_gaps(printable(&loss)))
     }
 
     /// Whether the backed-up node had settings, tokens or certificates, or may have had them.
@@ -346,40 +341,23 @@ fn not_restored(set: &Path, manifest: &Manifest, saved: &Saved) -> Vec<String> {
 }
 
 /// If the restore fails, a script or a service may still start the node. That must not create a network with its keys.
-fn mark_keys(home: &Home) {
+fn mark_keys(home: &Home) -> Result<()> {
     let has_only_keys = home.keys().join("vote.priv").exists() && !home.network_file().exists();
-    if has_only_keys
-        && !home.has_network_marker().exists()
-        && check_writer(home).is_ok()
-        && let Err(error) = home.mark_keys_as_of_a_network()
-    {
-        warn(
-            NoDoubt::Certain,
-            format_args!(
-                "dgt cannot record that the node's keys belong to an existing network: {}. Without that record, `dgt \
-                 start` may create a new network if the restore fails",
-                reason(&error)
-            ),
-        );
+    if has_only_keys && !home.has_network_marker().exists() && check_writer(home).is_ok() {
+        home.mark_keys_as_of_a_network().context(
+            "nothing was restored: cannot record that the node's keys belong to an existing network",
+        )?;
     }
+    Ok(())
 }
 
 /// Tells the next start that an empty folder is still waiting for its backup.
-fn mark_unfinished(home: &Home, found: UnfinishedRestore) {
+fn mark_unfinished(home: &Home, found: UnfinishedRestore) -> Result<()> {
     let is_empty_node = home.keys().join("net.priv").exists() && !has_ledger(&home.data());
-    if is_empty_node
-        && check_writer(home).is_ok()
-        && let Err(error) = found.write(home)
-    {
-        warn(
-            NoDoubt::Certain,
-            format_args!(
-                "dgt cannot record that a restore has begun: {}. Without that record, `dgt start` will not notice if the \
-                 restore fails",
-                reason(&error)
-            ),
-        );
+    if is_empty_node && check_writer(home).is_ok() {
+        found.write(home).context("nothing was restored: cannot record that a restore has begun")?;
     }
+    Ok(())
 }
 
 /// Why the node may not get the network's current file.
