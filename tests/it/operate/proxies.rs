@@ -167,6 +167,8 @@ fn the_page_shows_the_tested_file() {
 #[ignore = "needs nginx, curl and openssl"]
 fn all_that_a_node_offers_works_through_nginx() {
     let site = Site::start(&[]);
+    // Private values must not reach the proxy's disk. Without these folders, a request that needs a temporary file fails.
+    site.user().ok("rmdir client_body proxy");
     check_login(&site);
     check_links_and_headers(&site);
     check_streams(&site);
