@@ -2,13 +2,18 @@
 
 use std::path::Path;
 
+use bytes::Bytes;
+use ledger_types::{Protocol, setting};
+
 use super::base::{PRUNING, end_pruning};
 use super::checks::{FoundStores, check_together, open_blocks, require_id_log};
 use super::{LedgerError, MergedLoad, OpenOptions, pages};
 use crate::ids::{IdLog, IdStore};
 use crate::memory;
+use crate::place::Head;
 use crate::reader::CommittedStores;
 use crate::state::{NodeCache, Top};
+use crate::state_file::StateView;
 use crate::store::{
     Access, Base, ConsensusFile, Durability, File, FileKind, FileLock, FileName, NumberedStore, StoreError,
     existing_files, schema,
@@ -36,6 +41,7 @@ pub(super) fn open_stores(
                 base,
             });
         }
+        refuse_unknown_protocol(directory, blocks.newest())?;
         remove_derived(directory)
             .map_err(|source| LedgerError::Directory { path: directory.to_owned(), source })?;
         open_first(FileKind::Receipts)?;
@@ -63,6 +69,27 @@ pub(super) fn open_stores(
     let committed =
         CommittedStores { block, receipts, merkle, ids, head, epoch, recent, top, nodes, gaps, _lock: lock };
     Ok((committed, consensus.with_broken_seals(broken_seals)?))
+}
+
+/// A rebuild would fail at the first block of a newer protocol, with the state already deleted. An unreadable state is no
+/// obstacle: it is the usual reason for a rebuild.
+fn refuse_unknown_protocol(directory: &Path, blocks: &File) -> Result<(), StoreError> {
+    if let Ok(stored) = stored_protocol(&FileName::first(FileKind::Merkle).path_in(directory), blocks) {
+        Protocol::read(stored.as_deref())?;
+    }
+    Ok(())
+}
+
+/// The value of `dgt.protocol` at the newest height that both the state and the blocks have.
+fn stored_protocol(state_path: &Path, blocks: &File) -> Result<Option<Bytes>, StoreError> {
+    // LMDB blindly follows the pointers in a damaged page.
+    crate::store::pages::check_structure(state_path)?;
+    let file = File::open_existing(state_path)?;
+    let (Some(of_state), Some(of_blocks)) = (Head::of(&file)?, Head::of(blocks)?) else { return Ok(None) };
+    let snapshot = file.read()?;
+    let state = StateView::new(&snapshot);
+    let value = state.value(&setting::address(setting::PROTOCOL), of_state.height.min(of_blocks.height));
+    value.map_err(|error| state.fault(error))
 }
 
 /// An empty block file would get a new block 0, and then pass for a sound ledger. A new ledger has no block file yet.
@@ -111,13 +138,37 @@ fn open_file(path: &Path, kind: FileKind, map_bytes: usize) -> Result<File, Stor
     File::open_growing_for(path, durability, map_bytes, access)
 }
 
-/// Removes the files that can be rebuilt from the blocks. They may be damaged, so they are not even opened. The state
-/// store is removed first: if the node crashes midway, the next start finds that store missing and tells the operator
-/// to run the rebuild again.
+/// Removes the files that can be rebuilt from the blocks. The state store is removed first: if the node crashes midway,
+/// the next start finds that store missing and tells the operator to run the rebuild again.
 fn remove_derived(directory: &Path) -> std::io::Result<()> {
     FileName::first(FileKind::Merkle).remove_from(directory)?;
     FileName::first(FileKind::Ids).remove_from(directory)?;
     let mut receipts =
         FileName::all_in(directory)?.into_iter().filter(|name| name.kind == FileKind::Receipts);
     receipts.try_for_each(|name| name.remove_from(directory))
+}
+
+#[cfg(test)]
+mod tests {
+    use ledger_types::Protocol;
+
+    use crate::durable::file_id;
+    use crate::store::{FileKind, FileName};
+    use crate::testing::{commit, options, protocol};
+    use crate::{Ledger, OpenOptions};
+
+    #[test]
+    fn a_rebuild_keeps_the_state_of_an_unknown_protocol() {
+        let folder = tempfile::tempdir().unwrap();
+        let ledger = Ledger::open(&options(folder.path())).unwrap();
+        commit(&ledger, &[protocol(Protocol::NEWEST.number() + 1)]);
+        ledger.sync().unwrap();
+        drop(ledger);
+        let state = FileName::first(FileKind::Merkle).path_in(folder.path());
+        let before = file_id(&state).unwrap();
+
+        let rebuilt = Ledger::open(&OpenOptions { rebuild: true, ..options(folder.path()) });
+        assert!(rebuilt.err().unwrap().is_unknown_protocol());
+        assert_eq!(file_id(&state).unwrap(), before);
+    }
 }
