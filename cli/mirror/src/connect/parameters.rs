@@ -37,6 +37,7 @@ impl ConnectionParameters {
         values.extend(given);
         // An empty value has already overridden the lower-priority sources. Remove it now, so that the default applies.
         values.retain(|_, value| !value.is_empty());
+        check_cluster(&values, variable)?;
         Ok(Self { values, home })
     }
 
@@ -77,6 +78,18 @@ impl ConnectionParameters {
 
 pub(super) fn invalid_value(keyword: &str, value: &str, expected: &str) -> ConnectError {
     ConnectError::permanent(format!("{keyword} is {value:?}, but must be {expected}"))
+}
+
+/// Debian's psql takes its defaults from `PGCLUSTER`, unless `PGHOST` is set: the port of `VERSION/NAME`, or both parts of
+/// `VERSION/HOST:PORT`. libpq's defaults could lead to another server.
+fn check_cluster(values: &KeywordValues, variable: VariableLookup<'_>) -> ConnectResult<()> {
+    let (Some(cluster), None) = (variable("PGCLUSTER"), variable("PGHOST")) else { return Ok(()) };
+    let needed: &[&str] = if cluster.contains(':') { &["host", "port"] } else { &["port"] };
+    let Some(missing) = needed.iter().find(|keyword| !values.contains_key(**keyword)) else { return Ok(()) };
+    Err(ConnectError::permanent(format!(
+        "PGCLUSTER is set, but the feed cannot look up clusters, and could reach another server than psql. Add \
+         {missing}= to the connection string"
+    )))
 }
 
 fn from_environment(variable: VariableLookup<'_>) -> KeywordValues {

@@ -27,6 +27,28 @@ fn missing_and_empty_values_stand_for_the_defaults() {
 }
 
 #[test]
+fn a_debian_cluster_is_refused_unless_the_parameters_override_it() {
+    for (argument, cluster, host, missing) in [
+        ("bank", "15/test", None, Some("port=")),
+        ("host=localhost", "15/test", None, Some("port=")),
+        ("port=5433", "15/db.example:5433", None, Some("host=")),
+        ("port=5433", "15/test", None, None),
+        ("postgresql://db.example:5433/bank", "15/db.example:5433", None, None),
+        ("bank", "15/test", Some("db.example"), None),
+    ] {
+        let variable = |name: &str| match name {
+            "PGCLUSTER" => Some(cluster.to_owned()),
+            "PGHOST" => host.map(str::to_owned),
+            _ => None,
+        };
+        match (ConnectionParameters::gather(argument, &variable, "/nonexistent".into()), missing) {
+            (Err(error), Some(missing)) => assert!(error.to_string().contains(missing), "{error}"),
+            (gathered, _) => assert!(gathered.is_ok() && missing.is_none(), "{argument} with {cluster}"),
+        }
+    }
+}
+
+#[test]
 fn only_the_default_socket_is_localhost_in_the_password_file() {
     assert_eq!(servers("", None)[0].host_in_password_file(), "localhost");
     assert_eq!(servers("host=/tmp", None)[0].host_in_password_file(), "/tmp");
