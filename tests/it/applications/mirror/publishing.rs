@@ -93,6 +93,27 @@ fn nothing_is_sent_twice_after_a_kill_or_a_restore() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
+fn a_mirror_without_history_needs_the_key_while_rows_are_pending() {
+    let site = Mirrored::start();
+    site.client.commit(&batch(&[create_publishable("t", "k LONG")]));
+    let keyless = || run(site.feed(MIRROR).args(["--once", "--no-history"]));
+    let publish = || run(site.publishing_feed().args(["--once", "--no-history"])).ok();
+    keyless().ok();
+    site.sql(
+        "CREATE TABLE stage (LIKE containers.t); SELECT ledger.publish('stage', 't'); INSERT INTO stage VALUES (1)",
+    );
+    let unsigned = site.postgres.dump(MIRROR);
+    publish();
+
+    site.postgres.restore(MIRROR, &unsigned);
+    assert_says_all(&keyless().failed(1), &["cannot recognize their commits", "--key"]);
+    publish();
+    assert_eq!(site.sql("SELECT height FROM ledger.outbox WHERE refusal IS NULL"), "2");
+    keyless().ok();
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
 fn transactions_arrive_in_order_and_an_invalid_one_fails_alone() {
     let site = publishing("k LONG, v LONG");
     site.client.commit(&batch(&[put("t", &[&[40, 1]])]));
