@@ -32,7 +32,8 @@ const PIN_PROBLEM: u8 = 78;
 #[command(
     version,
     after_help = "Exit codes: 1 after an error of the device, 2 for wrong arguments, 78 for a problem with the PIN.\nNever \
-         restart dgt-hsm automatically after 78: retrying a wrong PIN locks the token."
+         restart dgt-hsm automatically after 78: retrying a wrong PIN can lock a token that does not report its last \
+         try."
 )]
 struct Arguments {
     /// The vendor's PKCS#11 library.
