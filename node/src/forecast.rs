@@ -6,11 +6,12 @@ use ledger_types::topology::NetKey;
 use ledger_types::{Lineage, NetworkId, Topology, ValidatorId};
 
 use crate::engine::{self, OwnVotes};
+use crate::home::declared_start::DeclaredStart;
 use crate::home::node_keys::{self, ed25519};
 use crate::home::vote_keys::VoteKeys;
 use crate::home::{Home, names};
 use crate::reason::SEE_DOCTOR;
-use crate::validator::reached;
+use crate::validator::{founder, reached};
 
 /// What a stopped node's files show about its votes, without a prediction.
 #[derive(Clone, Copy, Debug)]
@@ -55,6 +56,9 @@ pub fn foresee(
     let of_keys = match (are_keys_newer, has_key) {
         // It fetches the later blocks from its peers, and then needs only its newest key.
         (true, _) if !is_alone => return Ok(of_votes),
+        (false, true) if is_alone && needs_consent(votes, home, network_id)? => {
+            return Ok(Some(founder::OLD_COPIES.to_owned()));
+        }
         (false, true) => return Ok(of_votes),
         (true, true) => {
             "this node does not continue from its stored blocks, because the committee has changed since \
@@ -73,6 +77,11 @@ pub fn foresee(
     };
     // The keys come first: nothing that helps against old votes would make this node vote.
     Ok(Some(format!("{of_keys}. {SEE_DOCTOR}")))
+}
+
+fn needs_consent(votes: &ConsensusFile, home: &Home, network_id: NetworkId) -> Result<bool> {
+    let history = engine::vote_history(votes, home, network_id)?;
+    Ok(founder::needs_consent(history, home, DeclaredStart::read(home)?.operator()))
 }
 
 /// The place of the folder's net key, and whether the folder has a listed vote key. Missing and unreadable keys are

@@ -32,7 +32,7 @@ impl VoteStore for LiveVotes {
     type Error = StoreError;
 
     fn load(&self) -> Result<LoadedRecords, StoreError> {
-        self.0.consensus().only_records_below(ARCHIVE_TAG).map(decode)
+        load_without_archive(self.0.consensus())
     }
 
     fn write(&mut self, changes: &[Change]) -> Result<(), StoreError> {
@@ -42,6 +42,11 @@ impl VoteStore for LiveVotes {
 
 pub(crate) fn load(file: &ConsensusFile) -> Result<LoadedRecords, StoreError> {
     file.records_below(ARCHIVE_TAG).map(decode)
+}
+
+/// Like [`load`], but does not check the finalization archive for damage.
+pub(crate) fn load_without_archive(file: &ConsensusFile) -> Result<LoadedRecords, StoreError> {
+    file.only_records_below(ARCHIVE_TAG).map(decode)
 }
 
 fn decode(stored: Records) -> LoadedRecords {

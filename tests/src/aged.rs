@@ -15,7 +15,6 @@ use std::sync::Arc;
 use anyhow::{Context as _, Result, ensure};
 use consensus::Committee;
 use genesis::{Genesis, NetworkFile};
-use ledger::durable::unless_missing;
 use ledger::execute::{BlockTemplate, Executed, PendingBatch};
 use ledger::store::{FileKind, FileName};
 use ledger::{GenesisBlock, Ledger, OpenOptions};
@@ -85,11 +84,9 @@ impl AgedNetwork {
     pub fn generate(&self, progress: &mut dyn FnMut(u64)) -> Result<()> {
         let genesis = self.found()?;
         let homes = self.homes();
-        // A vote store in which its node has never run would count as restored. The keys are younger than block 0, so a
-        // lone validator would still look for others at each start, for five seconds.
+        // A vote store in which its node has never run would count as restored.
         for home in &homes {
             Start::as_settled(home, &[]).arg("--trust-vote-store").serve().stop();
-            unless_missing(std::fs::remove_file(home.path().join("keys/doubted-epoch")))?;
         }
         let mut chain = Chain::begin(&homes[0], &genesis, self.age)?;
         let mut workload = Workload::new(self.age, Payer::voter_in(&self.folder));

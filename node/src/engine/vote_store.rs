@@ -16,7 +16,7 @@ use super::vote_generation::{NextGeneration, VoteGeneration, remember_unknown_ne
 use crate::clusters;
 use crate::home::Home;
 use crate::reason::SEE_DOCTOR;
-use crate::votes::{LedgerVotes, LiveVotes, load};
+use crate::votes::{LedgerVotes, LiveVotes, load, load_without_archive};
 
 /// Wraps a stopped node's vote store and discards all writes. Used for a dry run of the next start.
 struct Untouched<'a>(&'a ConsensusFile);
@@ -91,18 +91,28 @@ pub(crate) enum VoteHistory {
     Complete,
     /// Nothing shows that the node has ever run.
     Blank,
+    /// The files show that votes are missing, or that a start was interrupted. The rollback guard handles both.
     Doubtful,
+    /// The files may be the newest ones or old copies. Without peers, the rollback guard would accept them.
+    Unconfirmed,
 }
 
-pub(crate) fn vote_history(ledger: &Arc<Ledger>, home: &Home, network_id: NetworkId) -> Result<VoteHistory> {
-    let host = host(ledger.consensus(), &home.vote_generation_file(), network_id, true)?;
-    let loaded = LiveVotes(ledger.clone()).load().context("loading the vote store")?;
+pub(crate) fn vote_history(votes: &ConsensusFile, home: &Home, network_id: NetworkId) -> Result<VoteHistory> {
+    let file = home.vote_generation_file();
+    let host = host(votes, &file, network_id, true)?;
+    let loaded = load_without_archive(votes).context("loading the vote store")?;
     let stored = loaded.incarnation();
-    Ok(match Start::new(stored, true, &host).standing {
+    let standing = |has_peers| Start::new(stored, true, &Host { has_peers, ..host }).standing;
+    let has_votes = loaded.records.iter().any(|record| !matches!(record, Record::Incarnation(_)));
+    Ok(match standing(true) {
         _ if loaded.records.iter().any(is_guarded) => VoteHistory::Doubtful,
         Standing::Current => VoteHistory::Complete,
         _ if stored.or(host.file).is_none() => VoteHistory::Blank,
-        _ => VoteHistory::Doubtful,
+        _ if standing(false) == Standing::Old || !loaded.damaged.is_empty() => VoteHistory::Doubtful,
+        // A start has ended between its writes to the store and to the file, which a first start has yet to create. Votes
+        // without that file may come from an image of the data disk.
+        Standing::Unproven if file.exists() || !has_votes => VoteHistory::Doubtful,
+        _ => VoteHistory::Unconfirmed,
     })
 }
 

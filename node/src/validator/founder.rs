@@ -1,16 +1,18 @@
 //! Keeps a restored node from continuing an epoch in which it was the only validator (SPEC 3.10, G7).
 //!
 //! Such a node needs nobody's vote, so the rollback guard has nobody to ask. If its network has grown since its files were
-//! saved, each block that it confirms forks the chain. It cannot tell that case from a move, so it looks for signs.
+//! saved, each block that it confirms forks the chain. So the node first looks for signs of a later epoch, and follows
+//! the others if it finds one. Without a sign it cannot tell that case from a move, so it refuses to start until the
+//! operator vouches for the files.
 //!
-//! The node starts unless it finds a sign, because scripts move such networks without a flag. If it has a peer address,
-//! the search makes that start, and the later ones in the same epoch, 5 s longer. A first node that no validator
-//! reaches in that time can still fork the chain.
+//! Two starts need no flag: that of a test network, whose files are meant to be copied, and one with imported keys and
+//! no ledger, which looks like a first start. If such a node has a peer address, the search makes that start, and the
+//! later ones in the same epoch, 5 s longer.
 
 use std::sync::Arc;
 use std::time::{Duration, UNIX_EPOCH};
 
-use anyhow::{Context as _, Result};
+use anyhow::{Context as _, Result, ensure};
 use bytes::Bytes;
 use consensus::message::{BlockRange, Entries};
 use consensus::store::Operator;
@@ -32,6 +34,12 @@ use crate::runs::FollowerFrame;
 /// How long to listen for validators of a later epoch. They dial a missing peer at least every 2 s.
 const LISTEN: Duration = Duration::from_secs(5);
 
+/// Why a start is refused if [`needs_consent`].
+pub(crate) const OLD_COPIES: &str = "this node does not vote alone, because its files list it as the only validator, but \
+    may be old copies. It would fork the chain if it has run since the files were saved, or if other validators have \
+    joined. If neither is the case, as after a move, start it once with --trust-vote-store. For a service or a \
+    container, run `dgt next-start --trust-vote-store` before the start. Otherwise run `dgt doctor` for the next step";
+
 /// How a node may start.
 pub(super) struct Launch {
     /// What the operator has declared, unless the signs contradict it.
@@ -44,8 +52,18 @@ pub(super) fn is_alone(committee: &Topology) -> bool {
     committee.validators().nth(1).is_none()
 }
 
+/// Whether an epoch's only validator would vote from files that only its operator can vouch for.
+pub(crate) fn needs_consent(history: VoteHistory, home: &Home, operator: Operator) -> bool {
+    history == VoteHistory::Unconfirmed
+        && operator == Operator::Silent
+        && !home.test_network_marker().exists()
+}
+
 /// Looks for signs that the network has left this node's epoch. Takes a few seconds if the node is alone, may have been
 /// restored, and has a peer port.
+///
+/// # Errors
+/// If there is no sign, and the start [`needs_consent`]. Nothing is recorded then, so the next start is refused too.
 pub(super) fn examine(
     role: &RoleContext,
     home: &Home,
@@ -58,12 +76,12 @@ pub(super) fn examine(
     let epoch = role.epochs.current();
     let marker = home.doubted_epoch_marker();
     let was_doubtful = reached::read_marker(&marker, network_id)? == Some(epoch.number);
-    let history = vote_history(&role.ledger, home, network_id)?;
+    let history = vote_history(role.ledger.consensus(), home, network_id)?;
     let is_doubtful = match history {
         _ if was_doubtful => true,
         VoteHistory::Complete => operator == Operator::Restored,
         VoteHistory::Blank => !has_original_keys(role, home)?,
-        VoteHistory::Doubtful => true,
+        VoteHistory::Doubtful | VoteHistory::Unconfirmed => true,
     };
     let is_sole = |committee: &Topology| is_alone(committee) && committee.find_by_net_key(&net_key).is_some();
     // A node that joined the network has had `network.join` from its first day. Only for a founder is it a sign.
@@ -72,42 +90,30 @@ pub(super) fn examine(
     if !is_doubtful || !is_sole(&epoch.topology) {
         return Ok(Launch { operator, rejoins });
     }
-    // After this start the vote history looks complete, but a sign may come only with a later one.
-    if !was_doubtful {
-        reached::write_marker(&marker, network_id, epoch.number)?;
-    }
-    if rejoins || reached::read(home, network_id)? > epoch.number {
-        return Ok(Launch { operator: Operator::Restored, rejoins });
-    }
-    if let Some(port) = port
+    let mut has_sign = rejoins || reached::read(home, network_id)? > epoch.number;
+    if !has_sign
+        && let Some(port) = port
         && hears_of_boundary(port, Committee::of(role.lineage.clone(), &epoch))?
     {
         tracing::error!("a peer proved that this node's files are from before the committee changed");
         reached::raise(home, network_id, epoch.number + 1)?;
-        return Ok(Launch { operator: Operator::Restored, rejoins });
+        has_sign = true;
     }
-    let began = home.keys().join("began-chain");
-    let has_begun = reached::read_marker(&began, network_id)? == Some(epoch.number);
-    match history {
-        VoteHistory::Complete if has_begun && operator != Operator::Restored => {}
-        // Imported keys look the same at a first start as after the loss of everything else.
-        VoteHistory::Blank if operator == Operator::Silent && role.ledger.head().height == 0 => {
-            reached::write_marker(&began, network_id, epoch.number)?;
-            tracing::info!(
-                "this node begins a new chain. If its network has run before, stop the node now, and restore a backup \
-                 or run `dgt join`"
-            );
-        }
-        _ => {
-            unless_missing(std::fs::remove_file(&began))
-                .with_context(|| format!("removing {}", began.display()))?;
-            tracing::warn!(
-                "this node's files list it as the only validator, but the files may be old copies. If other \
-                 validators have joined since the files were saved, each write forks the chain. In that case, \
-                 stop this node now and run `dgt join`. If this node is still the only validator, remove \
-                 keys/doubted-epoch to end this warning"
-            );
-        }
+    let operator = if has_sign { Operator::Restored } else { operator };
+    ensure!(!needs_consent(history, home, operator), OLD_COPIES);
+    if operator == Operator::Trusts {
+        unless_missing(std::fs::remove_file(&marker))
+            .with_context(|| format!("removing {}", marker.display()))?;
+    } else if !was_doubtful {
+        // After this start the vote history looks complete, but a sign may come only with a later one.
+        reached::write_marker(&marker, network_id, epoch.number)?;
+    }
+    // Imported keys look the same at a first start as after the loss of everything else.
+    if history == VoteHistory::Blank && operator == Operator::Silent && role.ledger.head().height == 0 {
+        tracing::info!(
+            "this node begins a new chain. If its network has run before, stop the node now, and restore a backup or \
+             run `dgt join`"
+        );
     }
     Ok(Launch { operator, rejoins })
 }

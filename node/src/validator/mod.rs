@@ -25,7 +25,7 @@ mod agent_watch;
 mod announcements;
 mod backlogs;
 mod declarer;
-mod founder;
+pub(crate) mod founder;
 mod fresh;
 mod history;
 pub(crate) mod inbox;

@@ -64,6 +64,7 @@ fn a_sparse_copy_has_the_same_records_and_runs() {
     let copied = Home::new();
     copied.user().ok(&format!("mkdir c1; cp -a --sparse=always {} c1/dgt1", home.path().display()));
     assert_eq!(copied.digests(), home.digests());
+    copied.on_folder("next-start --trust-vote-store").ok();
     check_progress(&copied, &head, "next");
 }
 

@@ -9,6 +9,7 @@ mod moved_validators;
 mod new_machines;
 mod old_committees;
 mod old_folders;
+mod only_validator;
 mod outdated_bundle;
 mod pruning;
 mod relaunch;

@@ -61,6 +61,7 @@ fn three_nodes_restored_with_their_keys_wait_for_the_fourth() {
 #[ignore = "slow"]
 fn a_founder_that_is_restored_from_before_its_network_grew_does_not_continue_alone() {
     let mut network = Testnet::create(1, 1);
+    std::fs::remove_file(network.home(0).path().join("keys/test-network")).unwrap();
     let installed = save(network.home(0), "installed");
     network.start_node(0);
     network.commit(0, &batch("alone"));
@@ -82,10 +83,13 @@ fn a_founder_that_is_restored_from_before_its_network_grew_does_not_continue_alo
         network.stop(0);
     }
 
-    // A start without a sign does not keep later signs from counting. `network.join` is one even if no source answers.
+    // Without a sign, the node does not start. `network.join` is a sign even if no source answers.
     restore(network.home(0), &saved);
-    network.start_with(0, &["--set", &format!("network.address=127.0.0.1:{}", free_ports(1))]);
-    assert_says(&network.stop(0), "stop this node now");
+    let unknown_port = format!("network.address=127.0.0.1:{}", free_ports(1));
+    assert_says(
+        &Start::as_settled(network.home(0), &[]).set(&[&unknown_port]).refusal(),
+        "may be old copies",
+    );
     network.start_with(0, &["--set", &format!("network.join=http://127.0.0.1:{}", free_ports(1))]);
     assert_eq!(network.client(0).try_submit(&[batch("fork")]).unwrap().status, 503);
     assert_says(&joining(&network), "network.join suggests that other validators have joined");
@@ -110,10 +114,10 @@ fn a_founder_that_is_restored_from_before_its_network_grew_does_not_continue_alo
 #[test]
 #[ignore = "slow"]
 fn a_checkpoint_keeps_followers_off_another_branch() {
-    // Without a peer address and without a sign, a copy of a network of one starts, and warns.
     let home = Home::new();
     home.start().stop();
     let twin = save(&home, "twin");
+    twin.on_folder("next-start --trust-vote-store").ok();
     let port = format!("network.address=127.0.0.1:{}", free_ports(1));
     let [honest, fork] = [Start::new(&home).arg("--set").arg(&port).serve(), twin.start()];
     honest.client().commit(&batch("honest"));
@@ -156,7 +160,7 @@ fn a_checkpoint_keeps_followers_off_another_branch() {
     let both = format!("--from {fork_url},{honest_url} --checkpoint {checkpoint}");
     assert_says(&archive("copy", &both).ok(), "ends at block 1");
 
-    assert_says(&fork.stop(), "stop this node now and run `dgt join`");
+    fork.stop();
     let refused = Start::new(&twin).arg("--set").arg(format!("network.checkpoint={checkpoint}")).refusal();
     assert_says(&refused, "this node has another history");
 }

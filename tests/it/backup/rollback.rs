@@ -247,7 +247,8 @@ fn check_killed_rollbacks(layout: Layout) {
         std::thread::sleep(Duration::from_micros(random.below(0..micros)));
         process.kill().unwrap();
         process.wait().unwrap();
-        match Start::new(&home).spawn().serving() {
+        // The files that were put back count as copies.
+        match Start::new(&home).arg("--trust-vote-store").spawn().serving() {
             Err(refused) => {
                 assert_says(&refused.failed(1), &format!("dgt rollback --to-height 3 --to-block {block}"));
                 stages[1] += 1;

@@ -110,11 +110,12 @@ fn a_declared_restore_makes_a_node_doubt_its_votes() {
 }
 
 #[test]
-fn a_vote_store_in_a_new_folder_votes() {
+fn a_vote_store_without_the_count_of_its_starts_votes_only_if_it_is_trusted() {
     let home = Home::new();
     check_votes(home.start(), "here");
     std::fs::remove_file(home.path().join("keys/vote-generation")).unwrap();
-    check_votes(home.start(), "moved");
+    assert_says(&home.refusal(), "--trust-vote-store");
+    check_votes(Start::new(&home).arg("--trust-vote-store").serve(), "moved");
 }
 
 #[test]

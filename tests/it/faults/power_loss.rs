@@ -137,6 +137,8 @@ fn home_with(found: &Found, from: &Home) -> Home {
         }
     }
     write_found(found, &home.path());
+    // The node would take the image for an old copy. Unlike --trust-vote-store, this mark leaves the rollback guard on.
+    std::fs::write(home.path().join("keys/test-network"), "").unwrap();
     home
 }
 

@@ -32,7 +32,7 @@ fn create_writes_the_files_of_every_node_and_one_network_file() {
     let printed = home.user().ok("dgt testnet create --clusters 2 --nodes 4 --name duo --out net");
     assert_says_all(&printed, &["c2-4", "dgt testnet up net"]);
 
-    let of_node = ["etc/dgt.toml", "etc/network.toml"].into_iter().chain(KEYS);
+    let of_node = ["etc/dgt.toml", "etc/network.toml", "keys/test-network"].into_iter().chain(KEYS);
     let mut expected: BTreeSet<PathBuf> =
         ["network.toml", "keys/admin.priv", "keys/admin.pub"].map(PathBuf::from).into();
     for (cluster, node) in places(2, 4) {

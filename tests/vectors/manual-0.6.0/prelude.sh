@@ -16,7 +16,11 @@ soon() {
 serve() {
   dgt start "${@:2}" >"$HOME/$1.log" 2>&1 &
   served=$!
-  soon curl -sf "http://127.0.0.1:$1/readyz" || { cat "$HOME/$1.log" >&2; return 1; }
+  soon is_ready_or_ended "$1" && kill -0 "$served" 2>/dev/null || { cat "$HOME/$1.log" >&2; return 1; }
+}
+
+is_ready_or_ended() {
+  ! kill -0 "$served" 2>/dev/null || curl -sf "http://127.0.0.1:$1/readyz"
 }
 
 # Ctrl-C in the terminal of the last `serve`.

@@ -30,6 +30,7 @@ pub(super) fn make_keys(root: &Path, name: &str, plan: Plan) -> Result<NetworkFi
     for validator in plan.validators() {
         let home = Home::new(&site::node_folder(root, validator))?;
         home.create()?;
+        site::mark(&home)?;
         let public = |name| -> Result<[u8; 32]> {
             let (key, _) = KeyFiles::new(&home.keys(), name).read_or_make(Curve::Ed25519)?;
             Ok(ed25519(&key)?)

@@ -15,6 +15,7 @@ use dgt::config::Transport;
 use dgt::config::{parse_validator, resolve};
 use dgt::home::Home;
 use dgt::home::network_file::read_network;
+use dgt::text_file::write_whole;
 
 pub(super) fn network_file(root: &Path) -> PathBuf {
     root.join("network.toml")
@@ -51,6 +52,17 @@ pub(super) fn node_place(validator: ValidatorId) -> String {
     let cluster = u32::from(validator.cluster) + 1;
     let node = u32::from(validator.node) + 1;
     format!("dgt_clust/c{cluster}/dgt{node}")
+}
+
+/// Marks a node as part of a test network, so that a network of one starts from copied files without a flag. The folders
+/// and saved states of 0.6.0 lack the mark.
+pub(super) fn mark(home: &Home) -> Result<()> {
+    let marker = home.test_network_marker();
+    // The node's start reports missing keys.
+    if marker.exists() || !home.keys().is_dir() {
+        return Ok(());
+    }
+    write_whole(&marker, "")
 }
 
 /// Selects the nodes of a test network.

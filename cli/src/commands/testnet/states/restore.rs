@@ -53,7 +53,8 @@ impl Restore {
             files::clear(node.home.path())?;
             for_each_file(&manifest, node, |path| {
                 files::copy(path, &folder.join(&node.name), node.home.path())
-            })
+            })?;
+            site::mark(&node.home)
         };
         Progress::during("restoring", || nodes.iter().try_for_each(replace))
             .context("the restore did not finish, and no node will start until you repeat it")?;
