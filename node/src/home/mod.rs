@@ -205,6 +205,11 @@ impl Home {
         self.keys().join("doubted-epoch")
     }
 
+    /// The file that marks a node of `dgt testnet`. It is saved and copied with `keys`, but is in no key bundle.
+    pub fn test_network_marker(&self) -> PathBuf {
+        self.keys().join("test-network")
+    }
+
     /// The file that a running node locks to claim its vote key.
     pub fn vote_lock(&self) -> PathBuf {
         self.keys().join("vote.lock")

@@ -30,15 +30,13 @@ fn the_only_validator_starts_from_a_new_bundle_without_a_warning() {
         assert_calm(&node.stop());
     }
 
-    // On a new machine, each start warns until the operator has confirmed that the network has not grown.
+    // On a new machine, the operator must confirm once that the files are the newest.
     home.user().ok("dgt backup create set --home c1/dgt1
                     dgt keys import alpha/a1.keys --home new
                     dgt backup restore set --home new --network network.toml");
     let new = home.beside("new");
-    for _ in 0..2 {
-        assert_says(&new.start().stop(), "the files may be old copies");
-    }
-    home.user().ok("rm new/keys/doubted-epoch");
+    assert_says(&new.refusal(), "may be old copies");
+    assert_calm(&Start::new(&new).arg("--trust-vote-store").serve().stop());
     assert_calm(&new.start().stop());
 }
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, ensure};
 use ledger_types::BatchId;
 use mirror::connect::{ConnectError, DatabaseSession};
-use mirror::{Mirror, MirrorCursor, MirrorError, SchemaRemark};
+use mirror::{Mirror, MirrorCursor, MirrorError, MirrorScope, SchemaRemark};
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::{Instant, MissedTickBehavior, interval, sleep, sleep_until};
 
@@ -234,6 +234,14 @@ impl<'a, 'out> Following<'a, 'out> {
             self.has_current_source = has_current_source;
             anyhow::Ok(())
         });
+        // A commit is recognized by its signer, or later in the history. Without both, it would be missed for good.
+        if self.plan.scope == MirrorScope::ContainersOnly && self.plan.key.is_none() {
+            ensure!(
+                !self.mirror.outbox().has_pending().await?,
+                "rows are waiting in ledger.outbox, and a mirror with --no-history cannot recognize their commits \
+                 without the key that publishes them. Pass --key"
+            );
+        }
         // Even if a fetch failed, the runs that arrived before the failure are valid, so store them.
         self.mirror.apply(&runs, self.plan.key.as_ref().map(SigningKey::public_key)).await?;
         let is_decided = self.publisher.mirrored(&mut self.mirror, &runs).await?;

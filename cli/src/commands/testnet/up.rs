@@ -13,7 +13,7 @@ use dgt_client::api::Health;
 use dgt_client::{Client, Request};
 
 use super::departed;
-use super::site::{Member, Selection};
+use super::site::{self, Member, Selection};
 use crate::ask::tell;
 use crate::local::node_flags::environment;
 use crate::local::ports::is_taken;
@@ -70,6 +70,7 @@ impl Up {
         for member in members.iter().filter(|member| member.process().is_none()) {
             unfinished_switch::check(&member.home)?;
             refuse_merged_load(&member.home)?;
+            site::mark(&member.home)?;
         }
         check_ports(&members)?;
         let probed = if self.selection.is_whole() { "/readyz" } else { "/healthz" };

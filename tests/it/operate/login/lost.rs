@@ -89,6 +89,7 @@ fn a_restore_keeps_the_login_and_names_the_settings_that_differ() {
     let next = home.beside("next");
     user_in(&next).ok(RESTORE);
     assert_says(&next.refusal(), LOST);
+    new.on_folder("next-start --trust-vote-store").ok();
     assert_eq!(Closed::start_in(new, &[]).exchange("GET /blocks", &[]).status(), 401);
 }
 

@@ -27,7 +27,7 @@ use super::unpack::Unpacked;
 use super::verify::is_from_validator;
 use crate::ask::{NoDoubt, refuse_gaps, refuse_incomplete, tell, warn};
 use crate::local::node_flags::settings_of;
-use crate::local::place::{Place, committee_in, next_start};
+use crate::local::place::{Place, next_start};
 use crate::output::printable;
 use crate::output::progress::Progress;
 use crate::proof::unvoted::AcceptUnvoted;
@@ -396,12 +396,6 @@ fn advise(out: &mut dyn Write, data: &Path, genesis: &Genesis) -> Result<()> {
     let task = "checking how the node will start";
     if let Some(advice) = Progress::during(task, || next_start(data, genesis))? {
         writeln!(out, "Before you start the node: {advice}")?;
-    } else if Progress::during(task, || committee_in(data, genesis))?.validators().count() == 1 {
-        writeln!(
-            out,
-            "This backup is from a network of one. If other validators have joined since, run `dgt join` for this \
-             folder before you start the node as a validator. Otherwise the node would fork the chain."
-        )?;
     }
     Ok(())
 }

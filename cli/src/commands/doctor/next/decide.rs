@@ -340,7 +340,7 @@ fn of_only_validator(node: &Situation, answers: &Answers) -> Decision {
     if lacks_origin || !may_trust(node, answers)? {
         return Ok(Some(Step::RollBack(head)));
     }
-    Ok((node.votes != OwnVotes::Moved).then_some(Step::TrustVotes))
+    Ok(Some(Step::TrustVotes))
 }
 
 #[cfg(test)]

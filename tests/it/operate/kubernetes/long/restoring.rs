@@ -71,7 +71,10 @@ fn a_job_restores_a_set_of_the_cronjob_and_backs_up_only_a_stopped_node() {
 
     let old = alpha.claim("a1-data");
     alpha.run("stop; helm uninstall a1; kubectl delete pvc a1-data a1-keys; kubectl delete secret a1");
-    let restored = alpha.run(&pages::backup("helm-restore").replace("SET", set));
+    // The only node starts on a new machine only if its operator vouches for the files.
+    let restore =
+        pages::backup("helm-restore").replace("SET", &format!("{set}\njob next-start,--trust-vote-store"));
+    let restored = alpha.run(&restore);
     assert_says_all(&restored, &["/dgt/data: restored", "etc/clients.toml was restored"]);
     assert!(!restored.contains("warning: "), "{restored}");
     assert_ne!(alpha.claim("a1-data"), old);
