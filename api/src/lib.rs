@@ -36,7 +36,7 @@ pub use dgt_api_types::{
     OperatorAccount, OperatorRole, PrivateState, Purged, QueueKind, RegisteredVersion, ResultSet, SafeName,
     SignerShare, Snapshot, SqlRequest, Transition, TransitionStage, U64, VotingState, run_headers,
 };
-pub use dgt_api_types::{DeclineCause, PrivateUsage, StoredRows};
+pub use dgt_api_types::{Copies, DeclineCause, PrivateUsage, StoredRows};
 pub use grants::{
     BoundContainer, Claimed, ClientRole, ContainerNames, ContainerNamesError, Grant, KnownClient,
     LimitedWriter, ReadScope, Scope,

@@ -1,10 +1,11 @@
 //! `/private`: batches with the bodies of their rows, single bodies, and the holders' reports.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use axum::extract::{Request, State};
 use bytes::Bytes;
-use dgt_api_types::{BODIES_FIELD, Base64, NamedRows, chain_time_ms};
+use dgt_api_types::{BODIES_FIELD, Base64, Copies, HolderReports, NamedRows, chain_time_ms};
 use ledger::permissions::{Acting, HeadPermissions};
 use ledger_types::{Address, Batch, PublicKey, Transaction};
 use txfamilies::container::limits::ROWS_PER_TRANSACTION;
@@ -32,6 +33,8 @@ use crate::reading::shared::ApiContext;
 const AHEAD_MS: u64 = 3_600_000;
 /// Enough for the most rows that a request may name.
 const NAMES_BYTES: usize = 128 << 10;
+/// It is short, so that a waiting request delays no shutdown, and meets no proxy's timeout.
+const LONGEST_WAIT: Duration = Duration::from_secs(5);
 
 /// `POST /private/batches`. The bodies are durable before any other node can see the batches.
 pub(crate) async fn submit(State(shared): State<Arc<ApiContext>>, request: Request) -> ApiResult {
@@ -157,9 +160,17 @@ pub(crate) async fn bodies(State(shared): State<Arc<ApiContext>>, request: Reque
 /// `POST /private/reports`.
 pub(crate) async fn reports(State(shared): State<Arc<ApiContext>>, request: Request) -> ApiResult {
     let (call, container, rows) = named_rows(&shared, request).await?;
-    let reports =
-        PrivateAccess::of(&shared.api, &call)?.store.reports(container, rows, call.query.asks_for("dropped"));
-    Ok(envelope::data(reports.await?, None))
+    let store = PrivateAccess::of(&shared.api, &call)?.store;
+    let wanted = call.query.get("copies").map(str::parse::<usize>).transpose();
+    let wanted = wanted.map_err(|_| invalid("'copies' must be a whole number"))?;
+    let wait = call.query.wait(&shared.limits);
+    if wanted.is_none() && wait.is_none() {
+        let data = store.reports(container, rows, call.query.asks_for("dropped")).await?;
+        return Ok(envelope::ok(&HolderReports { copies: None, data }));
+    }
+    let data =
+        store.await_copies(container, rows, wanted, wait.unwrap_or_default().min(LONGEST_WAIT)).await?;
+    Ok(envelope::ok(&HolderReports { copies: Some(Copies::of(&data, wanted)), data }))
 }
 
 /// `GET /private/usage`. It is private, because no other client may learn the size of private values.

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::future::Future;
 use std::pin::Pin;
+use std::time::Duration;
 
 use bytes::Bytes;
 use dgt_api_types::{HolderReport, PrivateState, PrivateUsage, Purged};
@@ -47,6 +48,15 @@ pub trait PrivateStore: Send + Sync + 'static {
         container: Definition,
         rows: Vec<Address>,
         with_dropped: bool,
+    ) -> PrivateFuture<'_, Vec<HolderReport>>;
+
+    /// Like `reports`, repeated until [`Copies::of`](dgt_api_types::Copies::of) the reports is final, or for `patience`.
+    fn await_copies(
+        &self,
+        container: Definition,
+        rows: Vec<Address>,
+        wanted: Option<usize>,
+        patience: Duration,
     ) -> PrivateFuture<'_, Vec<HolderReport>>;
 
     fn purge(&self) -> PrivateFuture<'_, Purged>;

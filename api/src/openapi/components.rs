@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use dgt_api_types::{
     Accepted, Account, AccountSummary, Aliases, Answer, BalanceChange, Base64, Batch, BatchStatus, Block,
     CastVote, Certificate, ChangePage, Coin, Container, Data, ErrorAnswer, EventPage, Family, Gate, Health,
-    History, HolderReport, Holding, Inclusion, KeyName, LegacyGate, List, LiveBlocks, Match, NamedRows,
+    History, HolderReports, Holding, Inclusion, KeyName, LegacyGate, List, LiveBlocks, Match, NamedRows,
     Network, Offer, OpenHold, OrderVerdict, Outcome, PaymentRun, PendingOrder, Pinned, Receipt, Rejection,
     ResultSet, RevisionList, Row, RowChangeList, RowProof, RunPlan, RunPlanRequest, SignerAccount,
     Simulation, SimulationRequest, Snapshot, Speed, SqlRequest, StateProof, StateValue, StatementPage,
@@ -44,7 +44,7 @@ pub(super) fn all() -> Map<String, Value> {
         ("Families", of!(Answer<Vec<Family>>)),
         ("Gates", of!(Answer<Vec<Gate>>)),
         ("HistoryAnswer", of!(Answer<History>)),
-        ("HolderReports", of!(Data<Vec<HolderReport>>)),
+        ("HolderReports", of!(HolderReports)),
         ("HoldingList", of!(List<Holding>)),
         ("IdempotencyKeyAnswer", of!(Pinned<dgt_api_types::IdempotencyKey>)),
         ("InclusionAnswer", of!(Answer<Inclusion>)),

@@ -56,6 +56,8 @@ pub(crate) enum Parameter {
     WaitForItems,
     Selectors,
     Dropped,
+    WantedCopies,
+    WaitForCopies,
     Proof,
     Height,
     FromEpoch,
@@ -313,6 +315,16 @@ impl Parameter {
                 let description = "Whether to return an error if any private values are missing or invalid. The default \
                                    is `true` for a query, and `false` for rows, which each have a status.";
                 ("query", "complete", false, schema, description)
+            }
+            WantedCopies => {
+                let description = "How many holders must store the rows. The default is two holders, or two nodes if \
+                                   only one holder has nodes. If the holders have only one node, that is enough.";
+                ("query", "copies", false, json!({"type": "integer", "minimum": 0}), description)
+            }
+            WaitForCopies => {
+                let description = "How many seconds to wait for enough copies, at most 5. The response comes as soon as \
+                                   `copies.is_final`, without the remaining nodes' reports. `dropped` is then ignored.";
+                ("query", "wait", false, json!({"type": "integer", "minimum": 0}), description)
             }
             Dropped => {
                 let schema = json!({"type": "string", "enum": ["true", "false"]});

@@ -164,6 +164,7 @@ async fn a_route_reads_the_parameters_that_are_described_and_no_others() {
         "/dec/tokens/{token}/holders ignores start",
         "/dec/tokens/{token}/items ignores item",
         "/dec/tokens/{token}/items ignores start",
+        "/private/reports ignores copies",
         "/private/reports ignores dropped",
         "/query ignores complete",
         "/state/{address}/history refuses reverse",

@@ -95,6 +95,7 @@ async fn a_query_has_every_described_parameter() {
             "as",
             "complete",
             "contract",
+            "copies",
             "dropped",
             "holder",
             "item",

@@ -11,6 +11,7 @@ mod codes;
 mod coin;
 mod containers;
 mod contracts;
+mod copies;
 mod envelopes;
 mod error;
 mod events;
@@ -64,6 +65,7 @@ pub use containers::{
     ResultSet, Row, RowChange, RowChangeList, RowProof, RowStatus, SqlRequest,
 };
 pub use contracts::{ContractDefinition, DeployedContract, ModuleSummary};
+pub use copies::{Copies, HolderReports};
 pub use envelopes::{Accepted, Answer, Data, List, Paging, Pinned};
 pub use error::{ErrorAnswer, ErrorDetail, ErrorKind};
 pub use events::{EmittedEvent, EventBlock, EventFilter, EventRequest, EventSelector, FilterType, Position};

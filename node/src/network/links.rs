@@ -281,6 +281,11 @@ impl Links {
         answered.await.ok()
     }
 
+    /// Whether half of the queue of questions for the peer is taken.
+    pub(crate) fn has_many_questions(&self, peer: &NetKey) -> bool {
+        self.peer(peer).is_some_and(|end| end.questions.is_crowded())
+    }
+
     /// Without an answerer, all answers are empty.
     pub(crate) fn answer_with(&self, answerer: Weak<dyn Answerer>) {
         let _ = self.answerer.set(answerer);

@@ -59,6 +59,10 @@ impl Questions {
         Ok(())
     }
 
+    pub(super) fn is_crowded(&self) -> bool {
+        self.queue.lock().as_ref().is_some_and(|queue| queue.capacity() <= WAITING / 2)
+    }
+
     pub(super) async fn answer_all<F: Future<Output = Bytes>>(
         &self,
         mut stream: impl AsyncRead + AsyncWrite + Unpin,

@@ -258,6 +258,16 @@ impl PrivateStore for PrivateService {
         Box::pin(reports::collect(&self.answers, container, rows, with_dropped))
     }
 
+    fn await_copies(
+        &self,
+        container: Definition,
+        rows: Vec<Address>,
+        wanted: Option<usize>,
+        patience: Duration,
+    ) -> PrivateFuture<'_, Vec<HolderReport>> {
+        Box::pin(reports::await_copies(&self.answers, Arc::new((container, rows)), wanted, patience))
+    }
+
     fn purge(&self) -> PrivateFuture<'_, Purged> {
         Box::pin(async {
             let (answer, answered) = oneshot::channel();

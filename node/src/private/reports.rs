@@ -1,14 +1,16 @@
-//! Collects the reports of all holders' nodes on a container.
+//! Collects the reports of all holders' nodes on a container, once or until there are enough copies.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
 
-use api::{HolderReport, PrivateError, member_record, unless_imitation};
+use api::{Copies, HolderReport, PrivateError, member_record, unless_imitation};
 use futures_util::future::join_all;
+use futures_util::stream::{FuturesUnordered, StreamExt as _};
 use ledger::store::StoreError;
 use ledger_types::topology::NetKey;
 use ledger_types::{Address, Protocol, Rule, setting};
-use tokio::time::timeout;
+use tokio::time::{sleep, timeout};
 use txfamilies::container::Definition;
 use txfamilies::member;
 
@@ -19,6 +21,11 @@ use super::holder::Holder;
 use super::wire::{Answer, Purpose, Question, Refusal};
 
 const PATIENCE: Duration = Duration::from_secs(3);
+/// The pause before a node is asked again is a quarter of the time so far, within these bounds.
+const SHORTEST_PAUSE: Duration = Duration::from_millis(2);
+const LONGEST_PAUSE: Duration = Duration::from_millis(250);
+const NO_NODE: &str = "the member has no registered node; register one with `dgt member set`";
+const NO_RESPONSE_YET: &str = "that node has not responded yet";
 const HAS_LEFT: &str =
     "that member has left the network. It gets no new values, but may keep those that it has";
 
@@ -42,43 +49,102 @@ pub(super) async fn collect(
     };
     let (question, asked) = holder.blocking(prepare).await?;
     let question = &question;
-    let fill = |report: HolderReport, node: Option<NetKey>| async move {
-        if report.trouble.is_some() {
-            return report;
-        }
-        let answer = match node {
-            None => Err("the member has no registered node; register one with `dgt member set`"),
-            Some(_) if node == holder.net_key => Ok(answers.to(None, question.clone()).await),
-            Some(node) if !holder.links.is_up(&node) => Err("there is no link to that node"),
-            Some(node) => timeout(PATIENCE, holder.ask(&node, question))
-                .await
-                .ok()
-                .flatten()
-                .ok_or("that node does not respond"),
-        };
-        let trouble = match answer {
-            Ok(Answer::Report(of, holding))
-                if report.member.parse().is_ok_and(|key| member::address(&key) == of) =>
-            {
-                return HolderReport { holding: Some(holding), ..report };
-            }
-            Ok(Answer::Report(..)) => {
-                "that node holds values for another member; check its setting private.member".to_owned()
-            }
-            Ok(Answer::Refused(refusal)) => refusal.to_string(),
-            Ok(Answer::Bodies(_)) => Refusal::Unavailable.to_string(),
-            Err(trouble) => trouble.to_owned(),
-        };
-        HolderReport { trouble: Some(trouble), ..report }
-    };
     let reports = asked.into_iter().map(|Asked { report, node, dropped }| async move {
-        let report = fill(report, node).await;
+        let report = fill(answers, question, report, node).await;
         match dropped {
             Some(height) => unless_purged(report, height),
             None => Some(report),
         }
     });
     Ok(join_all(reports).await.into_iter().flatten().collect())
+}
+
+/// Asks each node on its own, so that a slow one delays nothing once the others have enough copies.
+pub(super) async fn await_copies(
+    answers: &Answers,
+    subject: Arc<(Definition, Vec<Address>)>,
+    wanted: Option<usize>,
+    patience: Duration,
+) -> Result<Vec<HolderReport>, PrivateError> {
+    let (began, named) = (Instant::now(), Arc::clone(&subject));
+    let find_nodes =
+        move |holder: &Holder| prepare(holder, &named.0, &[], false).map_err(|error| holder.failed(&error));
+    let (_, asked) = answers.holder.blocking(find_nodes).await?;
+    let (mut reports, mut open) = (Vec::new(), FuturesUnordered::new());
+    for (at, one) in asked.iter().enumerate() {
+        let trouble = if one.node.is_some() { NO_RESPONSE_YET } else { NO_NODE };
+        reports.push(HolderReport { trouble: Some(trouble.to_owned()), ..one.report.clone() });
+        open.push(poll(answers, Arc::clone(&subject), (at, one), Duration::ZERO));
+    }
+    while !Copies::of(&reports, wanted).is_final {
+        let Some(polled) = open.next().await else { break };
+        let (at, report) = polled?;
+        if let Some(report) = report {
+            reports[at] = report;
+        }
+        if reports[at].may_confirm_later() && began.elapsed() < patience {
+            let pause = (began.elapsed() / 4).clamp(SHORTEST_PAUSE, LONGEST_PAUSE);
+            open.push(poll(answers, Arc::clone(&subject), (at, &asked[at]), pause));
+        }
+    }
+    Ok(reports)
+}
+
+/// Returns `at` with the node's report, or without one if the node cannot be asked now.
+async fn poll(
+    answers: &Answers,
+    subject: Arc<(Definition, Vec<Address>)>,
+    (at, asked): (usize, &Asked),
+    pause: Duration,
+) -> Result<(usize, Option<HolderReport>), PrivateError> {
+    sleep(pause).await;
+    // Another write may have replaced a row, whose earlier version no node will confirm.
+    let newest = move |holder: &Holder| {
+        let chain = ChainView::at_head(&holder.reader).map_err(|error| holder.failed(&error))?;
+        question_about(chain, &subject.0, &subject.1).map_err(|error| holder.failed(&error))
+    };
+    let question = answers.holder.blocking(newest).await?;
+    // Waiting writers must leave room for the questions that fetch values.
+    if asked.node.is_some_and(|node| answers.holder.links.has_many_questions(&node)) {
+        return Ok((at, None));
+    }
+    Ok((at, Some(fill(answers, &question, asked.report.clone(), asked.node).await)))
+}
+
+async fn fill(
+    answers: &Answers,
+    question: &Question,
+    report: HolderReport,
+    node: Option<NetKey>,
+) -> HolderReport {
+    if report.trouble.is_some() {
+        return report;
+    }
+    let holder = &answers.holder;
+    let answer = match node {
+        None => Err(NO_NODE),
+        Some(_) if node == holder.net_key => Ok(answers.to(None, question.clone()).await),
+        Some(node) if !holder.links.is_up(&node) => Err("there is no link to that node"),
+        Some(node) => timeout(PATIENCE, holder.ask(&node, question))
+            .await
+            .ok()
+            .flatten()
+            .ok_or("that node does not respond"),
+    };
+    let trouble = match answer {
+        Ok(Answer::Report(of, holding))
+            if report.member.parse().is_ok_and(|key| member::address(&key) == of) =>
+        {
+            return HolderReport { holding: Some(holding), ..report };
+        }
+        Ok(Answer::Report(..)) => {
+            "that node holds values for another member; check its setting private.member".to_owned()
+        }
+        Ok(Answer::Refused(refusal)) => refusal.to_string(),
+        Ok(Answer::Bodies(_)) => Refusal::Unavailable.to_string(),
+        Err(trouble) => trouble.to_owned(),
+    };
+    HolderReport { trouble: Some(trouble), ..report }
 }
 
 /// The report on a holder that was dropped at `height`, while its node's file may have the values.
@@ -102,8 +168,6 @@ fn prepare(
     with_dropped: bool,
 ) -> Result<(Question, Vec<Asked>), StoreError> {
     let chain = ChainView::at_head(&holder.reader)?;
-    let rows =
-        rows.iter().filter_map(|row| chain.row(container, *row).transpose()).collect::<Result<_, _>>()?;
     let epoch = holder.epochs.current();
     let name_of = |node: NetKey| {
         let validator = epoch.topology.validators().find(|(_, it)| it.net_key == node);
@@ -141,13 +205,15 @@ fn prepare(
             asked.push(Asked { report, node, dropped });
         }
     }
-    Ok((
-        Question {
-            purpose: Purpose::Report,
-            height: chain.height,
-            container: container.name.address(),
-            rows,
-        },
-        asked,
-    ))
+    Ok((question_about(chain, container, rows)?, asked))
+}
+
+fn question_about(
+    chain: ChainView<'_>,
+    container: &Definition,
+    rows: &[Address],
+) -> Result<Question, StoreError> {
+    let rows =
+        rows.iter().filter_map(|row| chain.row(container, *row).transpose()).collect::<Result<_, _>>()?;
+    Ok(Question { purpose: Purpose::Report, height: chain.height, container: container.name.address(), rows })
 }
