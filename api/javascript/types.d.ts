@@ -101,7 +101,13 @@ export interface Batch {
   header: Uint8Array;
   transactions: Transaction[];
   /** The private values of the rows that it puts, and the members whose nodes may see them. They are not signed. */
-  private?: { bodies: Uint8Array[]; holders: string[] };
+  private?: { bodies: Uint8Array[]; holders: string[]; copyCheck?: CopyCheck };
+}
+/** The addresses of a put's private rows, and how many holders must store them after the commit. */
+export interface CopyCheck {
+  container: string;
+  rows: string[];
+  wanted?: number;
 }
 export interface BatchOptions {
   /** From protocol 5 on, a rejection is for good: nobody can post the batch again. `Contract.call` sets it. */
@@ -326,6 +332,8 @@ export interface PutOptions {
   ifAbsent?: boolean;
   /** The columns that a row omits become NULL, even if the stored row has values in them. No row is read first. */
   replace?: boolean;
+  /** How many holders must confirm the private values. By default, a second node must, if the holders have one. */
+  copies?: number;
 }
 export interface EraseOptions {
   /** Needed if the container has private columns: all holders will erase those values, for good. */

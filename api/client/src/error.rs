@@ -88,6 +88,10 @@ pub enum Error {
         if *unreadable_rows == 1 { "row" } else { "rows" }
     )]
     Incomplete { unreadable_rows: u64 },
+    /// The rows are committed, but their private values may have fewer copies than required. Committing the same batch
+    /// again only repeats the check.
+    #[error("the rows are committed, but {}", escaped(reason))]
+    TooFewCopies { reason: String },
     /// A [strict](crate::Client::strict) client has read a list of which the node no longer has the oldest part.
     #[error(
         "{url}: the list may be incomplete, because the node no longer stores the history before block {oldest}"

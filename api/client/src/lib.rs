@@ -10,6 +10,7 @@ mod clock_check;
 mod conditions;
 mod containers;
 mod contracts;
+mod copies;
 mod credentials;
 mod error;
 mod events;

@@ -26,7 +26,6 @@ use crate::signing::random;
 
 /// How long a put of private rows stays valid. A node refuses more than an hour, and clocks differ.
 const VALID_MS: u64 = 1_800_000;
-const POLL: Duration = Duration::from_millis(100);
 
 /// A put whose private values are replaced by commitments. It has no `Debug`, so that they cannot end up in a log.
 #[derive(Clone)]
@@ -95,11 +94,16 @@ impl Client {
         Ok(slot.and_then(|slot| slot.definition_of(name)))
     }
 
-    /// Like [`Client::commit`], with the bodies of the batch's private rows, in order. After the commit, only the node
-    /// that accepted them is certain to have them: see [`Client::await_copies`]. A node gets them only if it has
-    /// just said that it is a holder's.
+    /// Like [`Client::commit`], with the bodies of the batch's private rows, in order. A node gets them only if it has
+    /// just said that it is a holder's. Afterwards, this calls [`Client::confirm_copies`], which [`Client::verdict`]
+    /// does not.
     pub fn commit_private(&self, batch: &Batch, bodies: &[Bytes], patience: Duration) -> Result<BatchId> {
-        self.commit_with(batch, bodies, patience)
+        let began = Instant::now();
+        let id = self.commit_with(batch, bodies, patience)?;
+        if !bodies.is_empty() {
+            self.at_newest().retrying_for(patience.saturating_sub(began.elapsed())).confirm_batch(batch)?;
+        }
+        Ok(id)
     }
 
     /// Like [`Client::rows`]. The private values follow the public ones, and then `ok`, `missing` or `invalid`.
@@ -148,35 +152,6 @@ impl Client {
     /// What each member's private values take on the node.
     pub fn private_usage(&self) -> Result<Vec<PrivateUsage>> {
         self.call::<Data<_>>(&Request::get("/private/usage")).map(|answer| answer.data)
-    }
-
-    /// Waits until `members` holders, or all, report that a node of theirs has the rows, and returns the last reports.
-    /// They may be fewer after `patience`, or if the others decline the rows. Of more than 1,000 rows, a node must be
-    /// able to read all of the container.
-    pub fn await_copies(
-        &self,
-        container: &str,
-        rows: &[Address],
-        members: usize,
-        patience: Duration,
-    ) -> Result<Vec<HolderReport>> {
-        let (began, rows) = (Instant::now(), if rows.len() > ROWS_PER_TRANSACTION { &[] } else { rows });
-        loop {
-            let mut reports = self.holder_reports(container, rows)?;
-            // A report on all rows says only that none is missing.
-            let holdings = reports.iter_mut().filter_map(|report| report.holding.as_mut());
-            holdings.for_each(|it| it.has_rows &= !rows.is_empty() || it.counts.invalid == 0);
-            let confirmed = confirmed_members(&reports);
-            let is_all = reports.iter().all(|report| {
-                confirmed.contains(report.member.as_str())
-                    || report.holding.is_some_and(|held| held.declines_rows)
-            });
-            if is_all || confirmed.len() >= members || began.elapsed() >= patience {
-                return Ok(reports);
-            }
-            // Each question is a line in the audit log.
-            std::thread::sleep((began.elapsed() / 4).clamp(POLL, 20 * POLL));
-        }
     }
 
     /// Fails unless the node in use holds the private values of these containers. It would see the values that are

@@ -3,6 +3,7 @@
 import { integerOf, listOf, nameOf, namedBlockOf, receiptOf, resultOf, simulationOf } from './answers.js';
 import { randomBytes, signBatch, signTransaction } from './batch.js';
 import { ClockCheck } from './clock.js';
+import { awaitCopies } from './copies.js';
 import { fromBase64, toBase64, toHex } from './core/codec/bytes.js';
 import { awaitCommit, post } from './decision.js';
 import { Endpoint } from './endpoint.js';
@@ -66,9 +67,14 @@ export let getShared;
 export let signingTime;
 /**
  * Like `Client.get`, for a read whose question is JSON in a POST.
- * @type {(client: Client, path: string, question: object) => Promise<any>}
+ * @type {(client: Client, path: string, question: object, extras?: Dgt.Query) => Promise<any>}
  */
 export let postRead;
+/**
+ * Throws `TooFewCopies` unless enough nodes store the private values of a committed put.
+ * @type {(client: Client, check?: Dgt.CopyCheck) => Promise<void>}
+ */
+export let confirmCopies;
 /** @type {(client: Client) => boolean} */
 export let isStrict;
 /** @type {(client: Client) => boolean} */
@@ -127,10 +133,16 @@ export class Client {
       const ask = () => client.get(path, query);
       return client.#sharedReads?.read(JSON.stringify([path, query, client.#isFresh]), ask) ?? ask();
     };
-    postRead = (client, path, question) => {
-      const [query, body] = [client.#terms(), { type: 'application/json', bytes: encodeJson(question) }];
+    postRead = (client, path, question, extras) => {
+      const query = { ...client.#terms(), ...extras };
+      const body = { type: 'application/json', bytes: encodeJson(question) };
       const policy = { behind: [BATCH_NOT_FOUND], sent: body.bytes.length };
       return client.#nodes.run((node, limit) => node.ask(limit, path, query, body), policy);
+    };
+    confirmCopies = async (client, check) => {
+      if (!check) return;
+      const { timeoutMs } = client.#nodes;
+      await awaitCopies(check, (question, query) => postRead(client, '/private/reports', question, query), timeoutMs);
     };
     isStrict = client => client.#isStrict;
     isFresh = client => client.#isFresh;
@@ -351,6 +363,7 @@ export class Client {
     try {
       const commit = await post(this.#nodes, batch, wantsReceipts);
       this.#nodes.session.seeBatch(batch.id, commit);
+      await confirmCopies(this, batch.private?.copyCheck);
       return commit;
     } catch (error) {
       // Its time may have been the cause.

@@ -3,7 +3,7 @@
 import { checkChanges, outstanding } from './alterations.js';
 import { definitionOf, integerOf, timeOf } from './answers.js';
 import { signBatch, signTransaction } from './batch.js';
-import { getShared, requirePin, requireProtocol, signingNetwork, signingTime } from './client.js';
+import { confirmCopies, getShared, requirePin, requireProtocol, signingNetwork, signingTime } from './client.js';
 import { containerAddress } from './core/addresses.js';
 import { concat, fromHex, toHex } from './core/codec/bytes.js';
 import { decodeCbor } from './core/codec/cbor.js';
@@ -29,6 +29,7 @@ import { rowOf, toCell, toKeyText } from './values.js';
  * @property {Expected[]} expected
  * @property {Places} places
  * @property {import('./private.js').Sealed[]} sealed
+ * @property {Dgt.CopyCheck} [copyCheck]
  * @property {() => Promise<Map<number, string | null>>} [checkOmissions] Only if omitted columns must not be erased.
  */
 
@@ -119,13 +120,15 @@ export class Container {
    * has a value, this throws a `RangeError`, unless `replace` is set.
    * A row with a `_version` must still have that on the ledger, or not exist if it is null. Otherwise this throws a
    * `Rejected` that `isConflict`. With an `idempotencyKey`, the put takes effect at most once.
+   * After the commit, it waits until a second node stores any private values, and otherwise throws `TooFewCopies`.
    * @template {string | undefined} [Key=undefined]
    * @param {Dgt.Row[]} rows
    * @param {Dgt.PutOptions & Dgt.KeyOption<Key>} [options]
    * @returns {Promise<Dgt.WriteResult<Key, void>>}
    */
   async put(rows, options = {}) {
-    checkedOptions(options, 'publish', 'ifAbsent', 'replace', 'idempotencyKey');
+    const { copies = 1 } = checkedOptions(options, 'publish', 'ifAbsent', 'replace', 'copies', 'idempotencyKey');
+    if (!Number.isSafeInteger(copies) || copies < 1) throw new RangeError('copies must be a whole number above 0');
     for (let attempt = 1; ; attempt++) {
       try {
         return await this.#write(() => this.#encodePut(rows, options), options.idempotencyKey);
@@ -143,7 +146,7 @@ export class Container {
    * so that must be a writer. The container must have no private columns. If a row omits a column, and the stored row
    * changes before the payment, the batch is rejected with `isConflict`.
    * @param {Dgt.Row[]} rows
-   * @param {Omit<Dgt.PutOptions, 'publish'>} options
+   * @param {Omit<Dgt.PutOptions, 'publish' | 'copies'>} options
    * @returns {Promise<Dgt.Draft[]>}
    */
   async preparePut(rows, options = {}) {
@@ -160,7 +163,7 @@ export class Container {
    * @param {Dgt.PutOptions} options
    * @returns {Promise<RowWrite>}
    */
-  async #encodePut(rows, { publish = false, ifAbsent = false, replace = false }) {
+  async #encodePut(rows, { publish = false, ifAbsent = false, replace = false, copies }) {
     const isConditional = (/** @type {Dgt.Row} */ row) => ifAbsent || VERSION in Object(row);
     const versions = rows.map(row => (row?.[VERSION] == null ? null : checked(row[VERSION], VERSION_FORM)));
     if (ifAbsent && versions.some(Boolean)) {
@@ -180,6 +183,10 @@ export class Container {
     };
     /** @type {RowWrite} */
     const write = { verb: 'put', definition, cells, parts, expected, places, sealed };
+    // The node that accepts the batch stores the first copy.
+    if (sealed.length && copies !== 1) {
+      write.copyCheck = { container: this.name, rows: sealed.map(row => toHex(row.address)), wanted: copies };
+    }
     if (replace || ifAbsent) return write;
     const readStored = (/** @type {number} */ at) => this.#readRow(definition, places.keyAt(at), { version: true });
     return { ...write, checkOmissions: () => checkOmissions(definition, rows, readStored) };
@@ -345,7 +352,16 @@ export class Container {
   async #write(encode, idempotencyKey) {
     if (idempotencyKey !== undefined) {
       const keyed = new KeyedWrite(this.#client, this.#requiredSigner(), idempotencyKey);
-      return keyed.run(async () => this.#request(await encode()));
+      /** @type {Dgt.CopyCheck | undefined} */
+      let copyCheck;
+      const written = await keyed.run(async () => {
+        const write = await encode();
+        copyCheck = write.copyCheck;
+        return this.#request(write);
+      });
+      // A repeat is checked too, because the first attempt may have ended with too few copies.
+      await confirmCopies(this.#client, copyCheck);
+      return written;
     }
     requirePin(this.#client);
     await requireProtocol(this.#client);
@@ -353,7 +369,8 @@ export class Container {
     if (!write.parts.length) return;
     const transactions = await this.#signRows(write);
     const bodies = write.sealed.map(row => row.body);
-    const secrets = bodies.length ? { bodies, holders: write.definition.holders } : undefined;
+    const { definition, copyCheck } = write;
+    const secrets = bodies.length ? { bodies, holders: definition.holders, copyCheck } : undefined;
     try {
       await this.#client.submit({ ...(await signBatch(signer, transactions, { final: true })), private: secrets });
     } catch (error) {

@@ -406,6 +406,23 @@ export class UserError extends DgtError {
   name = 'UserError';
 }
 
+/** A put is committed, but its private values may have fewer copies than required. */
+export class TooFewCopies extends DgtError {
+  name = 'TooFewCopies';
+
+  /**
+   * @param {string} reason
+   * @param {{ cause?: unknown }} [options]
+   */
+  constructor(reason, options) {
+    super(
+      `the rows are committed, but ${reason}. A retry with the same idempotency key only repeats this check. ` +
+        'If one copy is enough, pass copies: 1',
+      options,
+    );
+  }
+}
+
 /** A history may lack its oldest changes, because the node no longer has the blocks up to `height`. */
 export class Pruned extends DgtError {
   name = 'Pruned';

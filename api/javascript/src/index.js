@@ -26,6 +26,7 @@ export {
   RunRefused,
   SigningError,
   StillPending,
+  TooFewCopies,
   TooLate,
   TransferIdLapsed,
   TransferIdUsed,

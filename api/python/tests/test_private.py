@@ -154,9 +154,32 @@ def test_a_retry_posts_the_same_bytes(node, client, proxy, deals, key, name):
     for _ in range(2):
         dgt.Client(proxy.url, token=node.token).submit(batch)
     posts = [(it.path.partition("?")[0], it.body) for it in proxy.requests if it.command == "POST"]
+    assert [path for path, _ in posts].count("/private/reports") == 2
+    posts = [post for post in posts if post[0] != "/private/reports"]
     assert len(posts) > 3
     assert set(posts) == {("/private/batches", posts[0][1])}
     assert deals.get("a", private=True)["price"] == 7
+
+
+def test_a_put_and_its_retry_fail_while_private_values_have_one_copy(node, proxy, deals, key, name):
+    rows = [{"id": "a", "price": 7}]
+    for options in ({}, {"idempotency_key": "k"}):
+        with pytest.raises(dgt.TooFewCopies, match="committed, but only 1 of 2 holders"):
+            deals.put(rows, copies=2, **options)
+    assert deals.put(rows, idempotency_key="k").is_repeat
+
+    # The node of this holder never runs.
+    absent = dgt.Key.generate()
+    node.run("member", "set", name, "--node", absent.public, "--key", node.key_file(absent))
+    deals.alter(holders=[absent.public])
+    impatient = dgt.Container(dgt.Client(node.url, token=node.token, timeout=3), name, key)
+    with pytest.raises(dgt.TooFewCopies, match="pass copies=1"):
+        impatient.put(rows, idempotency_key="k")
+    assert deals.put(rows, idempotency_key="k", copies=1).is_repeat
+
+    # This is how a node of 0.6.0 responds to the check.
+    proxy.faults["/private"] = iter([Relay.forward, lambda request: request.reply(200, body=b'{"data": []}')])
+    dgt.Container(dgt.Client(proxy.url, token=node.token), name, key).put(rows)
 
 
 def test_a_row_without_its_body_is_missing(node, client, deals, key, name):

@@ -56,17 +56,7 @@ pub(crate) fn confirmations(reports: &[HolderReport]) -> (Vec<&str>, Vec<String>
     let members = BTreeMap::from_iter(reports.iter().map(|report| (report.member.as_str(), report)));
     let (have, lack): (Vec<_>, Vec<_>) =
         members.into_values().partition(|it| confirmed.contains(it.member.as_str()));
-    let why = |it: &HolderReport| {
-        let has_invalid = it.holding.is_some_and(|it| it.counts.missing == 0 && it.counts.invalid > 0);
-        let lack = if it.holding.is_some_and(|holding| holding.declines_rows) {
-            "it declines to store the values"
-        } else if has_invalid {
-            "some of its rows are invalid"
-        } else {
-            "some rows are missing"
-        };
-        format!("{} ({})", member_of(it), it.trouble.as_deref().unwrap_or(lack))
-    };
+    let why = |report: &HolderReport| format!("{} ({})", member_of(report), report.obstacle());
     let (mut have, mut lack) =
         (Vec::from_iter(have.into_iter().map(member_of)), Vec::from_iter(lack.into_iter().map(why)));
     have.sort_unstable();

@@ -30,7 +30,10 @@ const OUTCOME_STATUSES: [(&str, &str); 11] = [
     ("422", "`rejected` or `refused`: this attempt had no effect."),
     ("429", "`refused`: the gateway or the nodes are busy. Repeat the request later."),
     ("500", "`unknown`: repeat the same request."),
-    ("503", "`unknown`: repeat the same request, at any gateway of the same signer."),
+    (
+        "503",
+        "`unknown`, or `incomplete` with too few copies: repeat the same request, at any gateway of the same signer.",
+    ),
 ];
 
 static DOCUMENT: LazyLock<Value> = LazyLock::new(document);

@@ -1,6 +1,7 @@
 //! The body of `PUT /writes`. Reading it checks what needs no node; [`super::steps`] then types the rows.
 
 use std::fmt::Display;
+use std::num::NonZeroU8;
 use std::time::Duration;
 
 use dgt_client::api::Base64;
@@ -62,6 +63,9 @@ struct PutStep {
     erase: Option<bool>,
     /// Confirms that a text which looks like private values is public.
     publish: Option<bool>,
+    /// How many holders must confirm that they store the private values. The default is two holders, or two nodes of the
+    /// only holder. If the holders have only one node, that is enough.
+    copies: Option<NonZeroU8>,
 }
 
 /// Deletes rows, and ignores absent ones.
@@ -119,6 +123,7 @@ pub(super) enum UntypedStep {
 pub(super) struct PutOptions {
     pub(super) replace: bool,
     pub(super) publish: bool,
+    pub(super) copies: Option<NonZeroU8>,
 }
 
 /// The rows of a put, or the keys of a delete.
@@ -164,8 +169,11 @@ impl PutStep {
         }
         let versions = self.if_versions.or_else(|| if_absent.then(|| vec![None; self.rows.len()]));
         let rows = UntypedRows::new(&self.container, self.rows, versions, self.erase, place)?;
-        let options =
-            PutOptions { replace: self.replace.unwrap_or(false), publish: self.publish.unwrap_or(false) };
+        let options = PutOptions {
+            replace: self.replace.unwrap_or(false),
+            publish: self.publish.unwrap_or(false),
+            copies: self.copies,
+        };
         Ok(UntypedStep::Put { rows, options })
     }
 }

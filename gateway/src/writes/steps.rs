@@ -103,7 +103,7 @@ fn typed_put(
     caller: &Caller,
     client: &Client,
     (step, untyped): (usize, &UntypedRows),
-    PutOptions { replace, publish }: PutOptions,
+    PutOptions { replace, publish, copies }: PutOptions,
     room: &mut Reservation<'_>,
 ) -> Result<Step, Problem> {
     let definition = writable_container(caller, client, &untyped.container)?;
@@ -120,6 +120,9 @@ fn typed_put(
     let mut put = Put::new(definition, rows).with_gaps(gaps);
     if replace {
         put = put.replace();
+    }
+    if let Some(copies) = copies {
+        put = put.copies(copies.get().into());
     }
     if let Some(versions) = &untyped.versions {
         put = put.if_versions(versions.clone());
@@ -181,6 +184,11 @@ fn reply_to_failure<E: Display>(error: WriteError<E>) -> Reply {
             conflict.of(*other)
         }
         WriteError::NotComparable { first, .. } | WriteError::TooLate(first) => conflict.of(*first),
+        // The status makes a caller repeat the request, which checks again.
+        WriteError::TooFewCopies { written, .. } => {
+            let reply = Reply::new(StatusCode::SERVICE_UNAVAILABLE, "incomplete");
+            reply.with_code("too_few_copies").with_message(message).of(*written)
+        }
         _ => Reply::undecided(message),
     }
 }

@@ -27,7 +27,7 @@ pub use self::json_payload::{JSON_DEPTH, JsonMembers, canonical_json};
 pub(crate) use self::known::KnownForWrites;
 pub use self::outcome::{CallResult, Cancellation, InvalidKey, KeyState, StepProblem, WriteError, Written};
 use self::plan::Plan;
-use self::private_values::Comparison;
+use self::private_values::{Comparison, CopyCheck, copy_checks};
 use self::record::{Record, Usage};
 use self::signed::SignedWrite;
 pub use self::steps::{Call, Coins, ContainerRef, Delete, HoldName, Put, Step};
@@ -158,7 +158,29 @@ impl<'a> Attempt<'a> {
         &self,
         mut steps: impl FnMut(&Client) -> Result<Vec<Step>, WriteError<E>>,
     ) -> Result<Written, WriteError<E>> {
-        let mut make_plan = || Plan::new(&self.client(), self.signer, steps(&self.client())?);
+        let mut checks = Vec::new();
+        let written = self.execute::<E>(|| {
+            let plan = Plan::new::<E>(&self.client(), self.signer, steps(&self.client())?)?;
+            checks = copy_checks(&plan);
+            Ok(plan)
+        })?;
+        // A repeat is checked too, because the first attempt may have ended with too few copies.
+        for CopyCheck { container, rows, wanted } in checks {
+            let reason =
+                match self.client().confirm_copies(container.as_str(), &rows, wanted, self.time_left()) {
+                    Ok(()) => continue,
+                    Err(Error::TooFewCopies { reason }) => reason,
+                    Err(error) => error.to_string(),
+                };
+            return Err(WriteError::TooFewCopies { reason, written: Box::new(written) });
+        }
+        Ok(written)
+    }
+
+    fn execute<E: Display>(
+        &self,
+        mut make_plan: impl FnMut() -> Result<Plan, WriteError<E>>,
+    ) -> Result<Written, WriteError<E>> {
         let plan = match self.require_protocol().and_then(|()| make_plan()) {
             Ok(plan) => plan,
             Err(failure) => return self.compare(&self.usage_after(failure)?, make_plan()),

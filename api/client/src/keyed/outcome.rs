@@ -103,6 +103,13 @@ pub enum WriteError<E = Infallible> {
         escaped(reason)
     )]
     NotComparable { reason: String, first: Box<Written> },
+    /// The request has taken effect, but its private values may have fewer copies than required.
+    #[error(
+        "the rows are committed, but {}. A retry with the same key only repeats this check. If one copy is enough, set \
+         the put's `copies` to 1",
+        escaped(reason)
+    )]
+    TooFewCopies { reason: String, written: Box<Written> },
     /// The key that was to be cancelled is used, with these results.
     #[error("too late to cancel: the idempotency key was used in the transaction {}", .0.transaction)]
     TooLate(Box<Written>),

@@ -21,7 +21,7 @@ pub(super) struct Plan {
 
 /// A step with its container's definition.
 pub(super) enum Operation {
-    Put { container: Box<Definition>, rows: Rows, may_publish: bool, replaces: bool },
+    Put { container: Box<Definition>, rows: Rows, may_publish: bool, replaces: bool, copies: Option<usize> },
     Delete { container: Box<Definition>, keys: Rows },
     Call(Call),
 }
@@ -35,12 +35,12 @@ impl Plan {
         let (mut operations, mut hasher) = (Vec::new(), RequestHasher::new());
         for (at, step) in steps.into_iter().enumerate() {
             let operation = match step {
-                Step::Put(Put { container, rows, may_publish, replaces }) => {
+                Step::Put(Put { container, rows, may_publish, replaces, copies }) => {
                     let is_named = matches!(container, ContainerRef::Named(_));
                     let container = definitions.resolve(container, at)?;
                     check_private_places(&container, is_named, &rows)
                         .map_err(|problem| problem.in_step(at))?;
-                    Operation::Put { container, rows, may_publish, replaces }
+                    Operation::Put { container, rows, may_publish, replaces, copies }
                 }
                 Step::Delete(Delete { container, keys }) => {
                     Operation::Delete { container: definitions.resolve(container, at)?, keys }

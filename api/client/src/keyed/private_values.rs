@@ -1,4 +1,5 @@
-//! Compares a retry's private values with those of the attempt that has used its key.
+//! Compares a retry's private values with those of the attempt that has used its key, and lists the rows whose
+//! copies a write must confirm.
 //!
 //! The record contains only a hash of that attempt's commitments, whose salts are random. So the client gets the rows'
 //! bodies from a holder, checks that they are the recorded ones, and compares the values in them.
@@ -6,7 +7,7 @@
 use bytes::Bytes;
 use dgt_api_types::ErrorKind;
 use ledger_types::Address;
-use txfamilies::container::{Definition, Row, RowError, StoredRow};
+use txfamilies::container::{Definition, Identifier, Row, RowError, StoredRow};
 use txfamilies::request::private_digest;
 
 use super::plan::{Operation, Plan};
@@ -38,6 +39,29 @@ pub(super) fn seal(container: &Definition, row: &Row, salt: [u8; 32]) -> Result<
             None => error,
         }
     })
+}
+
+/// The private rows of one put, and how many holders must store them.
+pub(super) struct CopyCheck {
+    pub(super) container: Identifier,
+    pub(super) rows: Vec<Address>,
+    pub(super) wanted: Option<usize>,
+}
+
+pub(super) fn copy_checks(plan: &Plan) -> Vec<CopyCheck> {
+    let mut checks = Vec::new();
+    for operation in &plan.operations {
+        let Operation::Put { container, rows, copies, .. } = operation else { continue };
+        // The node that accepts the batch stores the first copy.
+        if container.options.private.is_none() || matches!(copies, Some(0 | 1)) {
+            continue;
+        }
+        // A row that cannot be sealed fails the write.
+        let sealed = rows.values.iter().filter_map(|row| seal(container, row, [0; 32]).ok());
+        let rows = sealed.map(|(row, _)| container.row_address(&container.schema.key_of(&row))).collect();
+        checks.push(CopyCheck { container: container.name.clone(), rows, wanted: *copies });
+    }
+    checks
 }
 
 /// The public digests must be equal. Fails only if a retry may get further.

@@ -57,6 +57,7 @@ pub struct Put {
     pub(super) rows: Rows,
     pub(super) may_publish: bool,
     pub(super) replaces: bool,
+    pub(super) copies: Option<usize>,
 }
 
 impl Put {
@@ -68,7 +69,13 @@ impl Put {
     /// A row omits the columns after its last value, including those that were added later. If the stored row has a value
     /// in one of them, the write fails with [`StepProblem::Erases`](crate::StepProblem::Erases). An explicit NULL erases it.
     pub fn new(container: impl Into<ContainerRef>, rows: Vec<Row>) -> Self {
-        Self { container: container.into(), rows: Rows::new(rows), may_publish: false, replaces: false }
+        Self {
+            container: container.into(),
+            rows: Rows::new(rows),
+            may_publish: false,
+            replaces: false,
+            copies: None,
+        }
     }
 
     /// Replaces the stored rows entirely, so that the omitted columns become NULL.
@@ -99,6 +106,12 @@ impl Put {
     /// Accepts public texts that look like private values. By default, any [`Slip`](txfamilies::container::Slip) is refused.
     pub fn publishing(self) -> Self {
         Self { may_publish: true, ..self }
+    }
+
+    /// How many holders must confirm that they store the private values, instead of [the default](crate::api::Copies::of).
+    /// With fewer, the write fails with [`WriteError::TooFewCopies`](crate::WriteError::TooFewCopies).
+    pub fn copies(self, holders: usize) -> Self {
+        Self { copies: Some(holders), ..self }
     }
 }
 

@@ -19,6 +19,23 @@ export async function privateValuesAreReadOnlyOnRequest({ nodes, member }) {
   await deals.delete([-17], { erase: true });
 }
 
+export async function aPutReturnsOnlyWithEnoughCopies({ nodes, member }) {
+  const { client, requests } = watched(nodes[0]);
+  const deals = await newContainer(client, { id: 'LONG', price: 'LONG PRIVATE' }, ['id'], { holders: [member] });
+  const rows = [{ id: 1, price: 7 }];
+  const checks = () => requests.filter(request => request.route === 'POST /private/reports').length;
+  await deals.put(rows, { copies: 1 });
+  equal(checks(), 0);
+  await deals.put(rows);
+  equal(checks() > 0, true);
+
+  // The second keyed put is a retry.
+  for (const options of [{}, { idempotencyKey: 'k' }, { idempotencyKey: 'k' }]) {
+    await fails(deals.put(rows, { ...options, copies: 2 }), /TooFewCopies: the rows are committed, but only 1 of 2/);
+  }
+  equal((await deals.put(rows, { idempotencyKey: 'k' })).isRepeat, true);
+}
+
 export async function anIncompleteResultIsAnError({ nodes, member }) {
   const [client, key] = [new Client(nodes[0]), await Key.generate()];
   const options = { holders: [member], writers: ['*'] };

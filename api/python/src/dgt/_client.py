@@ -248,17 +248,21 @@ class Client:
         """Posts a batch, and returns when it is committed. It is safe to submit the same batch again.
 
         Raises `Rejected` or `NodeError` if the batch was refused, and `OutcomeUnknown` after any other failure.
+        The batch of a private `put` may also raise `TooFewCopies`.
         """
         self._submit(batch, {})
 
     def _submit(self, batch: Batch, extras: Mapping[str, str]) -> Any:
         """Returns the status of the committed batch. `extras` are the parameters that ask for more in it."""
         try:
-            return Submission(self._nodes, batch, extras, self._gatherings, self._after).run()
+            status = Submission(self._nodes, batch, extras, self._gatherings, self._after).run()
         except Rejected:
             # Its time may have been the cause.
             self._clock_check.forget()
             raise
+        if batch._copy_check:
+            batch._copy_check.confirm(self)
+        return status
 
     def wait(self, batch_id: str) -> None:
         """Returns when a batch that was posted before is committed. Raises `Rejected` or `OutcomeUnknown`."""
@@ -290,12 +294,14 @@ class Client:
         body = ("application/json", json.dumps(question).encode())
         return self._nodes.run(lambda node, deadline: node.ask(deadline, path, {}, body))
 
-    def _post_read(self, path: str, question: object, *, if_missing: str | None = None) -> Any:
+    def _post_read(
+        self, path: str, question: object, *, if_missing: str | None = None, extras: Mapping[str, str] | None = None
+    ) -> Any:
         """Like `_ask`, for a read of the ledger, which must be as recent as that of `get`.
 
         With `if_missing`, a node without the route is skipped. If none is left, `MissingRoute` has these words.
         """
-        query = self._after() | self._freshness()
+        query = self._after() | self._freshness() | dict(extras or {})
         body = ("application/json", json.dumps(question, ensure_ascii=False).encode())
 
         def attempt(node: Node, deadline: Limit) -> Any:

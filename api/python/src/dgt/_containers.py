@@ -19,6 +19,7 @@ import cbor2
 
 from ._alterations import Changes, ListChange, StoredColumn
 from ._client import Client
+from ._copies import CopyCheck
 from ._errors import (
     PrunedWarning,
     Rejected,
@@ -150,6 +151,7 @@ class _RowWrite:
     places: _Places
     sealed: Sequence[SealedRow] = ()
     omissions: Sequence[_Omission] = ()
+    copy_check: CopyCheck | None = None
 
     @functools.cached_property
     def parts(self) -> list[dict[str, object]]:
@@ -302,6 +304,7 @@ class Container:
         erase: bool = False,
         replace: bool = False,
         if_absent: bool = False,
+        copies: int | None = None,
         idempotency_key: None = None,
     ) -> None: ...
 
@@ -314,6 +317,7 @@ class Container:
         erase: bool = False,
         replace: bool = False,
         if_absent: bool = False,
+        copies: int | None = None,
         idempotency_key: str,
     ) -> Written: ...
 
@@ -325,6 +329,7 @@ class Container:
         erase: bool = False,
         replace: bool = False,
         if_absent: bool = False,
+        copies: int | None = None,
         idempotency_key: str | None = None,
     ) -> Written | None:
         """Writes all rows or none. Each takes the place of the stored row with its key.
@@ -338,14 +343,17 @@ class Container:
 
         Private columns need a holder's node, and a token with the right to private values. Without `publish`, a public
         text with `NAME=` of an empty private column is a `ValueError`, and one that only looks like private values
-        raises `Risky`.
+        raises `Risky`. After the commit, the put waits until a second node stores the private values, if the holders
+        have one, and otherwise raises `TooFewCopies`. `copies` is the number of holders to wait for instead.
 
         With an `idempotency_key`, the put takes effect at most once, and returns `Written`. Repeat it with the same key
         and rows after `OutcomeUnknown` or a crash. It may raise an `IdempotencyError`.
         """
+        if copies is not None and (type(copies) is not int or copies < 1):
+            raise ValueError("`copies` must be a whole number above 0")
         given = _at_most_a_batch(rows)
         encode = functools.partial(
-            self._encode_put, given, publish=publish, erase=erase, replace=replace, if_absent=if_absent
+            self._encode_put, given, publish=publish, erase=erase, replace=replace, if_absent=if_absent, copies=copies
         )
         deadline = time.monotonic() + self._client._nodes.timeout
         while True:
@@ -382,6 +390,7 @@ class Container:
         erase: bool,
         replace: bool,
         if_absent: bool,
+        copies: int | None = None,
     ) -> _RowWrite:
         definition = self._current(if_absent or any(isinstance(row, Mapping) and _VERSION in row for row in rows))
         expected: list[list[Any]] = []
@@ -444,7 +453,10 @@ class Container:
                 encoded[_COMMITMENT] = sealed[-1].commitment
             cells.append([encoded[column] for column in definition.columns])
         places = _Places(definition.primary_key, list(first_with_key), conditional)
-        return _RowWrite("put", definition, cells, expected, places, sealed, omissions)
+        addresses = tuple(row.address.hex() for row in sealed)
+        # The node that accepts the batch stores the first copy.
+        copy_check = CopyCheck(self.name, addresses, copies) if sealed and copies != 1 else None
+        return _RowWrite("put", definition, cells, expected, places, sealed, omissions, copy_check)
 
     def _guarded(self, write: _RowWrite) -> _RowWrite:
         """Raises `WouldErase`, or adds the conditions that the rows with omitted columns are as they were read."""
@@ -670,8 +682,9 @@ class Container:
         if not (transactions := self._sign_rows(write)):
             return
         batch = Batch.sign(self._signer(), transactions, final=True)
+        bodies = tuple(row.body for row in write.sealed)
         try:
-            self._client.submit(dataclasses.replace(batch, bodies=tuple(row.body for row in write.sealed)))
+            self._client.submit(dataclasses.replace(batch, bodies=bodies, _copy_check=write.copy_check))
         except Rejected as rejection:
             write.name_row(rejection, transactions)
             raise
@@ -706,6 +719,7 @@ class Container:
             private=private if write.sealed else None,
             explain=lambda rejection, transactions: guarded().name_row(rejection, transactions),
             created_ms=created_ms,
+            copy_check=write.copy_check,
         )
 
     def _sign_rows(self, write: _RowWrite) -> list[Transaction]:

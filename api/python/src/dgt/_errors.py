@@ -338,6 +338,20 @@ class Incomplete(Error):
         return f"the result is incomplete: the private values of {rows} are missing or invalid"
 
 
+class TooFewCopies(Error):
+    """A put is committed, but its private values may have fewer copies than required."""
+
+    def __init__(self, reason: str) -> None:
+        super().__init__(reason)
+        self.reason = reason
+
+    def __str__(self) -> str:
+        return (
+            f"the rows are committed, but {self.reason}. A retry with the same idempotency key only repeats this "
+            "check. If one copy is enough, pass copies=1"
+        )
+
+
 class Risky(Error):
     """A result would be incomplete, or a write would lose or publish values. `category` is the kind of risk."""
 

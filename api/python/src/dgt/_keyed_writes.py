@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, TypeVar
 
 import cbor2
 
+from ._copies import CopyCheck
 from ._errors import (
     Error,
     IdempotencyKeyCancelled,
@@ -79,6 +80,7 @@ class Request:
     private: PrivateRows | None = None
     explain: Callable[[Rejected, Sequence[Transaction]], None] | None = None
     created_ms: Callable[[], int] | None = None
+    copy_check: CopyCheck | None = None
 
 
 class KeyedWrite:
@@ -93,6 +95,13 @@ class KeyedWrite:
     def run(self, describe: Callable[[], Request]) -> Written:
         # If it fails, it gets a second chance after the fresh read: the node may have been behind.
         describe = functools.cache(describe)
+        written = self._execute(describe)
+        # A repeat is checked too, because the first attempt may have ended with too few copies.
+        if copy_check := describe().copy_check:
+            copy_check.confirm(self._client)
+        return written
+
+    def _execute(self, describe: Callable[[], Request]) -> Written:
         self._check_network()
         try:
             return self._commit(describe())

@@ -6,6 +6,7 @@ import secrets
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 
+from ._copies import CopyCheck
 from ._keys import Actor, Key
 from ._values import plain
 
@@ -122,6 +123,7 @@ class Batch:
     header: bytes = field(repr=False)
     transactions: tuple[Transaction, ...] = field(repr=False)
     bodies: tuple[bytes, ...] = field(default=(), repr=False)
+    _copy_check: CopyCheck | None = field(default=None, repr=False)
 
     @classmethod
     def sign(cls, key: Key, transactions: Iterable[Transaction], *, final: bool = False) -> "Batch":

@@ -3,9 +3,9 @@
 use std::io::Write;
 use std::time::Duration;
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Context as _, Result, bail, ensure};
 use clap::Args;
-use dgt_client::api::HolderReport;
+use dgt_client::api::{Copies, HolderReport};
 use ledger_types::Address;
 use txfamilies::container::Definition;
 
@@ -17,23 +17,16 @@ use crate::parties::holders::confirmations;
 
 /// How long a write without `--copies` waits for all holders.
 const PATIENCE: Duration = Duration::from_secs(5);
-/// With fewer copies, one failed disk loses the values.
-const DEFAULT_COPIES: usize = 2;
 
 #[derive(Clone, Copy, Debug, Default, Args)]
 pub(super) struct CopiesFlag {
     /// For a container with private columns: fail unless this many holders confirm within --wait that they have
-    /// stored the values [default: 2, or 1 if there is only one holder].
+    /// stored the values [default: 2; with only one holder, two of its nodes if it has several].
     #[arg(long, value_name = "MEMBERS", value_parser = clap::value_parser!(u8).range(1..))]
     copies: Option<u8>,
 }
 
 impl CopiesFlag {
-    /// Whether a committed write is incomplete until holders have confirmed it.
-    pub(super) fn needs_confirmation(self, definition: &Definition) -> bool {
-        self.copies.is_some() || definition.holders().len() > 1
-    }
-
     /// Refuses, before anything is written, what cannot succeed.
     pub(super) fn check(self, writer: &ContainerWriter, definition: &Definition) -> Result<()> {
         writer.check_holder(definition)?;
@@ -72,35 +65,20 @@ impl CopiesFlag {
         rows: &[Address],
     ) -> Result<()> {
         let name = definition.name.as_str();
-        let reports = match self.reports(writer, name, rows) {
-            // The only holder's node has stored the values before it accepted the batch.
-            Err(_) if !self.needs_confirmation(definition) => return Ok(()),
-            reports => reports.context(
-                "the rows are committed, but dgt cannot check which holders have stored their private values",
-            )?,
-        };
+        let reports = self.reports(writer, name, rows).context(
+            "the rows are committed, but dgt cannot check which holders have stored their private values",
+        )?;
         let (have, lack) = confirmations(&reports);
         writeln!(out, "held by: {}", printable(&have.join(", ")))?;
-        // A role is a holder without nodes, so the reports count the holders better than the definition.
-        let (required, advice) = match self.copies {
-            Some(copies) => (usize::from(copies), ""),
-            None if have.len() + lack.len() > 1 => {
-                (DEFAULT_COPIES, ". If one copy is enough, add --copies 1")
-            }
-            None => return Ok(()),
-        };
+        if let Some(shortfall) = Copies::of(&reports, self.copies.map(usize::from)).shortfall {
+            let advice = if self.copies.is_none() { ". If one copy is enough, add --copies 1" } else { "" };
+            bail!(
+                "the rows are committed, but {}. Do not write the rows again; check the holders with `dgt private \
+                 status {name}`{advice}",
+                printable(&shortfall)
+            );
+        }
         let lack = printable(&lack.join(", "));
-        let awaited = if lack.is_empty() {
-            String::new()
-        } else {
-            format!(" These holders have not confirmed yet: {lack}.")
-        };
-        ensure!(
-            have.len() >= required,
-            "the rows are committed, but only {} of {required} holders have confirmed that they store the private \
-             values.{awaited} Do not write the rows again; check the holders with `dgt private status {name}`{advice}",
-            have.len()
-        );
         if self.copies.is_none() && !lack.is_empty() {
             tell(format_args!(
                 "note: storage of the private values is not confirmed yet by {lack}; see `dgt private status {name}`"
@@ -115,10 +93,9 @@ impl CopiesFlag {
             return Ok(client.await_copies(name, rows, copies.into(), writer.wait)?);
         }
         let reports = client.await_copies(name, rows, usize::MAX, PATIENCE.min(writer.wait))?;
-        let (have, lack) = confirmations(&reports);
-        if have.len() >= DEFAULT_COPIES || have.len() + lack.len() < DEFAULT_COPIES {
+        if Copies::of(&reports, None).is_final {
             return Ok(reports);
         }
-        Ok(client.await_copies(name, rows, DEFAULT_COPIES, writer.wait.saturating_sub(PATIENCE))?)
+        Ok(client.await_reports(name, rows, None, writer.wait.saturating_sub(PATIENCE))?)
     }
 }

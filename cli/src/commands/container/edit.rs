@@ -107,7 +107,8 @@ impl PutRow {
             };
             row.resize(definition.whole().schema.columns().len(), Value::Null);
             target = Some((definition.clone(), definition.row_address(&definition.schema.key_of(&row))));
-            let mut put = Put::new(definition, vec![row]).publishing();
+            // The command checks the copies itself, to print which holders have them.
+            let mut put = Put::new(definition, vec![row]).publishing().copies(1);
             // The client adds the condition on the definition itself.
             if let Some(Condition { rows, .. }) = condition
                 && !rows.is_empty()
@@ -125,7 +126,7 @@ impl PutRow {
         }
         if let Some((definition, address)) = target
             && definition.options.private.is_some()
-            && (write.is_new() || self.copies.needs_confirmation(&definition))
+            && write.written.is_some()
         {
             let copied = match self.writer() {
                 Ok(writer) => self.copies.confirm(out, &writer, &definition, &[address]),

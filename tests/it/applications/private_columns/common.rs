@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use dgt_client::api::BodyCounts;
+use dgt_client::api::{BatchState, BodyCounts};
 use dgt_client::{Client, Credentials, SealedPut};
 use ledger_types::proto::client::Batch;
 use ledger_types::signature::Curve;
@@ -110,8 +110,11 @@ impl Members {
         self.commit(&sealed(&self.definition(0, "deals"), [(id.to_owned(), note.to_owned())]))
     }
 
+    /// It waits for no second copy, because many tests stop the other holders.
     pub(super) fn commit(&self, put: &SealedPut) -> BatchId {
-        self.client(0).commit_private(&self.sign(0, put), &put.bodies, PATIENCE).unwrap()
+        let status = self.client(0).verdict(&self.sign(0, put), &put.bodies, PATIENCE).unwrap();
+        assert_eq!(status.status, BatchState::Committed, "{status:?}");
+        status.id
     }
 
     /// Waits until a node's store has so many rows that are ok, missing but not declined, and invalid.

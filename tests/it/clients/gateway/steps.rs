@@ -291,3 +291,22 @@ fn private_values_are_neither_erased_nor_published_nor_quoted_by_mistake() {
 
     assert!(!gateway.stop().contains("4711000"));
 }
+
+#[test]
+fn private_values_with_one_copy_are_incomplete_unless_the_caller_accepts_that() {
+    let bank = Bank::new();
+    let flags = bank.create_deals(bank.url());
+    // The node of this holder never runs.
+    bank.user.ok("dgt member set beta --node bob.pub --key bob.priv
+         dgt container alter deals --holder bob.pub --key net/keys/admin.priv");
+    let mut gateway = bank.gateway(&flags);
+    let deal = put("deals", &json!({"id": "D", "price": 1}));
+    let mut with_one_copy = deal.clone();
+    with_one_copy["put"]["copies"] = 1.into();
+    expect(gateway.app().put("/writes?key=k", &steps([with_one_copy])), "200 committed");
+
+    gateway.configure("timeout_seconds = 2");
+    gateway.restart_with(&format!("--url {}", bank.url()));
+    let retry = gateway.app().put("/writes?key=k", &steps([deal]));
+    expect_saying(retry, "503 incomplete too_few_copies", "only 1 of 2 holders");
+}

@@ -109,7 +109,7 @@ impl Fleet {
     pub(super) fn put(&mut self, key: &str, number: Number) {
         let (after, value) = (self.witness.height(), format!("Zanzibar-{}-Quokka", self.deals.0.len()));
         let machine = self.machine(number);
-        machine.asker().ok(&format!("dgt container put deals id={key} terms={value} {ADMIN}"));
+        machine.asker().ok(&format!("dgt container put deals id={key} terms={value} --copies 1 {ADMIN}"));
         machine.held.readable.insert(value.clone());
         self.deals.erase(key, after);
         let key = key.to_owned();

@@ -107,3 +107,23 @@ fn an_added_column_never_receives_a_private_value() {
     let public = shop.client.fresh().row("deals", "1").unwrap().unwrap().values;
     assert!(!public.contains(&"net 30".into()), "{public:?}");
 }
+
+#[test]
+fn a_write_and_its_retry_fail_while_private_values_have_one_copy() {
+    let shop = Shop::open();
+    let put = || Put::new(shop.definition("deals"), vec![row(1, &["tea", "net 30"])]);
+    let first = shop.ann.write("k", vec![put().copies(2).into()]);
+    assert!(
+        matches!(&first, Err(WriteError::TooFewCopies { written, .. }) if !written.is_repeat),
+        "{first:?}"
+    );
+    assert_writes(&shop.ann, "k", [put().into()], "already_done");
+
+    // The node of this holder never runs.
+    shop.user.ok("dgt keygen bob --key-dir .; dgt member set bob --node bob.pub --key bob.priv
+         dgt container alter deals --holder bob.pub --key ann.priv");
+    let impatient = shop.client.signer(&shop.key("ann")).unwrap().waiting_for(Duration::from_secs(2));
+    let error = impatient.write("k", vec![put().into()]).unwrap_err().to_string();
+    assert_says(&error, "the rows are committed, but only 1 of 2 holders");
+    assert_writes(&shop.ann, "k", [put().copies(1).into()], "already_done");
+}

@@ -85,7 +85,8 @@ async function perform(request) {
   if (close) return close().then(() => ({ outcome: 'Closed' }));
   let result, output;
   if (verb === 'put') {
-    result = await new dgt.Container(client, request.container, key).put([request.row], { idempotencyKey: id });
+    const container = new dgt.Container(client, request.container, key);
+    result = await container.put([request.row], { idempotencyKey: id, copies: 1 });
   } else if (verb === 'call') {
     result = await dgt.call(client, key, callOf(request), { idempotencyKey: id });
     output = result.receipt?.data.length ? Number(Buffer.from(result.receipt.data[0]).toString()) : null;

@@ -86,7 +86,7 @@ def perform(request: Request) -> Request:
         return {"outcome": "Closed"}
     output = None
     if verb == "put":
-        result = dgt.Container(client, request["container"], key).put([request["row"]], idempotency_key=tid)
+        result = dgt.Container(client, request["container"], key).put([request["row"]], idempotency_key=tid, copies=1)
     elif verb == "call":
         result = client.call(key, "shop", "1.0", request["payload"].encode(), idempotency_key=tid)
         output = int(result.receipt.data[0]) if result.receipt and result.receipt.data else None

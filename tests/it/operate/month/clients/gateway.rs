@@ -103,7 +103,7 @@ fn step(names: &Names, request: &Request, write: &Write) -> Value {
             json!({"put": {"container": "prices", "rows": [{"item": item, "cents": cents}]}})
         }
         Write::Deal { cents } => {
-            json!({"put": {"container": "deals", "rows": [{"id": request.id, "cents": cents}]}})
+            json!({"put": {"container": "deals", "rows": [{"id": request.id, "cents": cents}], "copies": 1}})
         }
         Write::Call { item, cents } => json!({"call": {
             "contract": "shop",
