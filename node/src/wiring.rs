@@ -230,8 +230,8 @@ impl OpenNode {
         identity.settle(&home)?;
         LastSettings::record(&home, &settings.own)?;
         sources::forget_login(&home);
-        let clients = Clients::open(&home, &settings.own, listener.local_addr()?)?;
-        own_token.save(admin.local_addr()?, tls.admin.is_some());
+        let clients = Clients::open(&home, &settings.own, &listener)?;
+        own_token.save(&admin, tls.admin.is_some());
         let ports = Arc::new(tls.publish(&home, listener.local_addr()?, admin.local_addr()?));
         let beginning = identity.beginning();
         let Identity { genesis, seat, .. } = identity;

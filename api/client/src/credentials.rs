@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use crate::error::{Error, Result};
 use crate::transport::pinned::Pins;
-use crate::url::{base, check, parsed};
+use crate::url::{base, check, parsed, without_password};
 
 /// The name of the files that people edit.
 const FILE_NAME: &str = "credentials";
@@ -27,6 +27,8 @@ pub struct Credentials {
 struct CredentialsFile {
     path: PathBuf,
     is_required: bool,
+    /// Whether a node has written it, with the addresses on which that node listens.
+    is_own: bool,
 }
 
 /// What the files have for one node.
@@ -40,6 +42,8 @@ pub(crate) struct Search {
 /// It has no `Debug`, so that it cannot end up in a log.
 pub(crate) struct FoundToken {
     pub(crate) token: String,
+    /// The node's URL to which the token may be sent.
+    pub(crate) url: String,
     /// Its file and line.
     place: String,
 }
@@ -50,7 +54,8 @@ impl Credentials {
 
     /// A file that must exist.
     pub fn file(path: impl Into<PathBuf>) -> Self {
-        Self { files: vec![CredentialsFile { path: path.into(), is_required: true }], pins: None }
+        let file = CredentialsFile { path: path.into(), is_required: true, is_own: false };
+        Self { files: vec![file], pins: None }
     }
 
     /// No tokens, but knowledge of some ports. A client uses https for them, and accepts only their certificates.
@@ -71,7 +76,16 @@ impl Credentials {
     /// Adds a file that counts only if it exists, and if this user may read it.
     #[must_use]
     pub fn or_file(mut self, path: impl Into<PathBuf>) -> Self {
-        self.files.push(CredentialsFile { path: path.into(), is_required: false });
+        self.files.push(CredentialsFile { path: path.into(), is_required: false, is_own: false });
+        self
+    }
+
+    /// Like [`Self::or_file`], for the file with a node's own token. A request for `localhost` that carries this token
+    /// is sent to the address in the file, because another user may listen on the other loopback address.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn or_own_file(mut self, path: impl Into<PathBuf>) -> Self {
+        self.files.push(CredentialsFile { path: path.into(), is_required: false, is_own: true });
         self
     }
 
@@ -91,11 +105,13 @@ impl Credentials {
 
     pub(crate) fn search(&self, url: &str) -> Result<Search> {
         let mut search = Search::default();
-        let Some(node) = Scope::of(url) else { return Ok(search) };
         for file in &self.files {
-            search.found = file.token_for(&node, &mut search.skipped)?;
-            if search.found.is_some() {
-                break;
+            let urls = if file.is_own { literal_urls(url) } else { vec![url.to_owned()] };
+            for url in &urls {
+                search.found = file.token_for(url, &mut search.skipped)?;
+                if search.found.is_some() {
+                    return Ok(search);
+                }
             }
         }
         Ok(search)
@@ -124,12 +140,26 @@ impl Credentials {
     }
 }
 
+/// The URL with each loopback address that its host stands for, or else the URL itself.
+fn literal_urls(url: &str) -> Vec<String> {
+    let Some(parts) = parsed(url) else { return Vec::new() };
+    let host = parts.host().unwrap_or_default();
+    let addresses: &[&str] = match host.to_ascii_lowercase().as_str() {
+        "localhost" => &["127.0.0.1", "[::1]"],
+        "0.0.0.0" => &["127.0.0.1"],
+        "[::]" => &["[::1]"],
+        _ => return vec![url.to_owned()],
+    };
+    addresses.iter().map(|address| without_password(url).replacen(host, address, 1)).collect()
+}
+
 fn is_forbidden(path: &Path) -> bool {
     path.is_file() && File::open(path).is_err()
 }
 
 impl CredentialsFile {
-    fn token_for(&self, node: &Scope, skipped: &mut Option<String>) -> Result<Option<FoundToken>> {
+    fn token_for(&self, url: &str, skipped: &mut Option<String>) -> Result<Option<FoundToken>> {
+        let Some(node) = Scope::of(url) else { return Ok(None) };
         let file = self.path.display();
         let text = match read(&self.path) {
             Ok(text) => text,
@@ -149,8 +179,9 @@ impl CredentialsFile {
                 skipped.get_or_insert_with(|| format!("{}: {problem}", place()));
                 None
             });
-            if let Some((scope, token)) = entry.filter(|(scope, _)| scope.contains(node)) {
-                fitting.push((scope.path.len(), FoundToken { token: token.to_owned(), place: place() }));
+            if let Some((scope, token)) = entry.filter(|(scope, _)| scope.contains(&node)) {
+                let found = FoundToken { token: token.to_owned(), url: url.to_owned(), place: place() };
+                fitting.push((scope.path.len(), found));
             }
         }
         Ok(fitting.into_iter().max_by_key(|(length, _)| *length).map(|(_, found)| found))

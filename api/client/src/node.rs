@@ -104,6 +104,8 @@ struct Attempt<'a> {
     request: &'a Request,
     /// The URL to show in messages.
     url: &'a str,
+    /// The node's URL to which the request is sent.
+    destination: &'a str,
     added: &'a [(&'a str, &'a str)],
     token: Option<&'a str>,
     silence: Option<Duration>,
@@ -241,14 +243,17 @@ impl Node {
     ) -> Result<Opened> {
         let url = format!("{}{}", self.url, request.path);
         let search = self.rules.credentials.search(&self.url)?;
-        if search.found.is_some() {
-            check_confidential(&self.url)?;
+        let mut destination = self.url.as_str();
+        if let Some(found) = &search.found {
+            check_confidential(&found.url)?;
+            destination = found.url.as_str();
         }
         let token = search.found.as_ref().map(|found| &*found.token).or(self.rules.token.as_deref());
         let timing = Timing::of(request, &self.rules);
         let first = Attempt {
             request,
             url: &url,
+            destination,
             added,
             token,
             silence: self.rules.silence.or(silence),
@@ -338,9 +343,10 @@ impl Node {
     }
 
     fn run(&self, attempt: Attempt<'_>, body: impl AsSendBody) -> Result<http::Response<Body>, ureq::Error> {
-        let Attempt { request, added, token, silence, timing, began, .. } = attempt;
-        let mut head =
-            http::Request::builder().method(&request.method).uri(self.url.clone() + &request.target(added));
+        let Attempt { request, destination, added, token, silence, timing, began, .. } = attempt;
+        let mut head = http::Request::builder()
+            .method(&request.method)
+            .uri(destination.to_owned() + &request.target(added));
         for (name, value) in &request.headers {
             head = head.header(*name, value);
         }

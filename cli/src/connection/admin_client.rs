@@ -14,12 +14,12 @@ use serde_json::Value;
 use crate::connection::client::PATIENCE;
 use crate::connection::credentials::pins_of;
 use crate::connection::slowdown::warn_of_retry;
-use crate::local::local_node::{HomeFlag, Port, reached};
+use crate::local::local_node::{HomeFlag, Port};
 use crate::local::own_node::{OwnNode, behind_admin_port};
 use crate::local::process::may_be_held;
 use crate::output::printable;
-use dgt::admin::own_credentials;
 use dgt::home::Home;
+use dgt::home::own_token_file::OwnTokenFile;
 use dgt::text_file::read_text_file;
 
 const TOKEN_VARIABLE: &str = "DGT_TOKEN";
@@ -81,8 +81,8 @@ impl AdminConnection {
         let home = home.or(OwnNode::noted().map(|own| &own.home));
         let url = self.home.url_or(Port::Admin, self.url.as_deref())?;
         // Only a folder that the user has named may vouch for a port that gets the user's token.
-        let (url, credentials) = match token {
-            Some(_) => (url, home.map(pins_of).unwrap_or_default()),
+        let credentials = match token {
+            Some(_) => home.map(pins_of).unwrap_or_default(),
             None => as_own_operator(&url, home),
         };
         let builder = Client::builder(&url).stall_timeout(PATIENCE).no_redirects().without_position();
@@ -106,19 +106,16 @@ impl AdminConnection {
     }
 }
 
-/// The URL and the credentials for a request with the node's own token. That token goes only to the literal address on
-/// which the node listens, so that address replaces a host such as `localhost`.
-fn as_own_operator(url: &str, named: Option<&Home>) -> (String, Credentials) {
-    let of_folder = |home: &Home| own_credentials(home).or(pins_of(home));
-    let whole = base(url.trim());
-    if let Some(parts) = parsed(&whole)
+/// The own token and the certificate of the node whose admin port has this URL.
+fn as_own_operator(url: &str, named: Option<&Home>) -> Credentials {
+    let of_folder = |home: &Home| OwnTokenFile::of_admin_port(home).credentials().or(pins_of(home));
+    if let Some(parts) = parsed(&base(url.trim()))
         && let (Some(host), Some(port)) = (parts.host(), parts.port_u16())
-        && let Some((home, address)) = behind_admin_port(host, port, named)
+        && let Some(home) = behind_admin_port(host, port, named)
     {
-        let literal = whole.replacen(&format!("://{host}:{port}"), &format!("://{}", reached(address)), 1);
-        return (literal, of_folder(&home));
+        return of_folder(&home);
     }
-    (url.to_owned(), named.map(of_folder).unwrap_or_default())
+    named.map(of_folder).unwrap_or_default()
 }
 
 /// A client for the admin port. Its requests return the `data` field of the response.

@@ -59,12 +59,12 @@ pub(crate) fn open_ports(home: &Home) -> Option<OpenPorts> {
     OpenPorts::read(home).filter(|_| may_be_held(&home.vote_lock()))
 }
 
-/// The folder of the node on this machine that has its admin port at this host and port, and the address on which that
-/// port listens. It is the folder `named`, or else that of the listening process.
-pub(crate) fn behind_admin_port(host: &str, port: u16, named: Option<&Home>) -> Option<(Home, SocketAddr)> {
+/// The folder of the node on this machine that has its admin port at this host and port. It is the folder `named`, or
+/// else that of the listening process.
+pub(crate) fn behind_admin_port(host: &str, port: u16, named: Option<&Home>) -> Option<Home> {
     let if_behind = |home: Home| {
         let address = open_ports(&home)?.admin.address;
-        leads_to(host, port, address).then_some((home, address))
+        leads_to(host, port, address).then_some(home)
     };
     if let Some(found) = named.cloned().and_then(if_behind) {
         return Some(found);

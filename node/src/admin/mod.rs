@@ -7,7 +7,6 @@ mod own_token;
 pub(crate) use backups::LiveBackups;
 pub use operators::OperatorFile;
 pub(crate) use own_token::OwnToken;
-pub use own_token::own_credentials;
 
 use api::AdminError;
 use ledger::backup::SetError;

@@ -14,6 +14,7 @@ pub mod names;
 pub mod network_file;
 pub mod node_keys;
 mod original_dgt;
+pub mod own_token_file;
 pub mod ownership;
 pub mod peers;
 pub mod ports_file;

@@ -11,7 +11,7 @@ mod provider_keys;
 mod providers;
 pub mod sources;
 
-use std::net::SocketAddr;
+use std::net::TcpListener;
 use std::sync::Arc;
 
 use anyhow::Result;
@@ -22,6 +22,7 @@ use ledger_types::Hash;
 pub use crate::config::JwtSettings;
 use crate::config::Settings;
 use crate::home::Home;
+use crate::home::own_token_file::OwnTokenFile;
 use crate::reason::reason;
 use crate::token_file::{TOKEN_PREFIX, hash_of, new_token};
 use clients::ListedClients;
@@ -40,15 +41,16 @@ pub(crate) struct Clients {
 }
 
 impl Clients {
-    /// Makes the token of this start, and saves it for commands that reach the node at `address`. Returns `None` if no
+    /// Makes the token of this start, and saves it for commands that reach the node at `listener`. Returns `None` if no
     /// request needs a token.
-    pub(crate) fn open(home: &Home, settings: &Settings, address: SocketAddr) -> Result<Option<Self>> {
-        credentials::forget_own(home);
+    pub(crate) fn open(home: &Home, settings: &Settings, listener: &TcpListener) -> Result<Option<Self>> {
+        let file = OwnTokenFile::of_rest_port(home);
+        file.remove();
         if !settings.login && settings.private_member.is_none() {
             return Ok(None);
         }
         let token = new_token()?;
-        if let Err(error) = credentials::save_own(home, address, settings.tls_certificate.is_some(), &token) {
+        if let Err(error) = file.save(listener, settings.tls_certificate.is_some(), &token) {
             tracing::warn!(
                 reason = reason(&error),
                 "cannot save the node's own token. dgt commands on this machine normally log in with that token, and \

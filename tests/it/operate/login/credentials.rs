@@ -1,12 +1,15 @@
 //! Where commands find their tokens, and where they send them (invariant L2).
 
+use std::io::Write as _;
 use std::os::unix::fs::MetadataExt as _;
 use std::sync::mpsc::{Receiver, channel};
 
 use dgt_client::{Client, Credentials, Error, Request};
 use tests::admin::Administered;
-use tests::front::{response_with, serve};
+use tests::front::{response, response_with, serve, serve_at};
 use tests::login::Closed;
+use tests::node::{Home, Start};
+use tests::testnet::free_ports;
 use tests::user::assert_says;
 
 #[test]
@@ -128,6 +131,24 @@ fn commands_that_can_read_the_nodes_keys_need_no_token_until_it_stops() {
     let Administered { node, home, .. } = node.site;
     node.stop();
     assert_eq!(Closed::start_in(home, &[]).send("GET /status", &token).status, 401);
+}
+
+#[test]
+fn the_own_token_does_not_follow_localhost_to_another_programs_port() {
+    let (home, port) = (Home::new(), free_ports(1));
+    let address = format!("api.address=[::1]:{port}");
+    let node =
+        Start::as_settled(&home, &[]).set(&[&address, "admin.address=127.0.0.1:0", "api.login=true"]).serve();
+    // `localhost` leads to this address on every machine, and to the node's only on some.
+    let (sender, seen) = channel();
+    serve_at(&format!("127.0.0.1:{port}"), move |request, mut client| {
+        sender.send(request.head).unwrap();
+        client.write_all(&response("500 Not the node"))
+    });
+    let written = node.operator().run(&format!("dgt bgt set a 1 --url localhost:{port}"));
+    assert_eq!(seen.try_recv().ok(), None);
+    written.ok();
+    assert_eq!(node.operator().ok("cat $DGT_HOME/keys/own-*token | grep -c localhost || true"), "0\n");
 }
 
 #[test]
