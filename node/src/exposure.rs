@@ -1,13 +1,14 @@
-//! Refuses a start that would open the ledger to others, unless the operator has chosen that.
+//! Refuses a start that would expose the ledger to others or to damage, unless the operator has chosen that.
 //!
 //! A node without `api.login` serves only its own machine, and only what no source has protected. The component port
-//! has no login, so it needs a setting of its own. These checks write nothing: a site that they stop after an upgrade
-//! can still return to the release before.
+//! has no login, so it needs a setting of its own, and so does `data` on a network file system. These checks write
+//! nothing: a site that they stop after an upgrade can still return to the release before.
 
 use std::net::IpAddr;
 
 use crate::config::Settings;
 use crate::home::Home;
+use crate::home::file_system::FileSystemKind;
 use crate::home::last_settings::LastSettings;
 use crate::home::refusal::{Refusal, Subject};
 use crate::login::sources;
@@ -29,7 +30,10 @@ pub fn check(home: &Home, settings: &Settings) -> Result<(), Refusal> {
 
 /// One refusal for each setting that is missing. A lost login is left to [`LastSettings::check_login`].
 pub fn refusals(home: &Home, settings: &Settings) -> Vec<Refusal> {
-    [missing_login(home, settings), exposed_component(settings)].into_iter().flatten().collect()
+    [missing_login(home, settings), exposed_component(settings), remote_data(home, settings)]
+        .into_iter()
+        .flatten()
+        .collect()
 }
 
 /// The names that the REST port accepts in `Host`, beside IP addresses and `localhost`. `None` if it accepts all.
@@ -85,4 +89,20 @@ fn exposed_component(settings: &Settings) -> Option<Refusal> {
                ledger, submit batches and act as a transaction processor. With false, component.address must be a \
                loopback address";
     Some(Refusal::new(Subject::Settings, what, fix))
+}
+
+/// Only a file system that is certainly remote is refused. FUSE and 9p also serve local folders.
+fn remote_data(home: &Home, settings: &Settings) -> Option<Refusal> {
+    if settings.allows_network_file_system {
+        return None;
+    }
+    let data = home.data();
+    // A first start creates the folder.
+    let kind = FileSystemKind::of(data.ancestors().find(|folder| folder.exists())?);
+    if !matches!(kind, FileSystemKind::Remote(_)) {
+        return None;
+    }
+    let fix = "move the folder to a local disk. To accept the risk, set store.network_file_system \
+               (DGT_STORE_NETWORK_FILE_SYSTEM) to true";
+    Some(Refusal::new(Subject::Folder, kind.trouble(&data)?, fix))
 }

@@ -95,7 +95,8 @@ impl NodeBuilder {
     ///
     /// # Errors
     /// If a setting or a family is invalid, the folder or a port is in use, or the files cannot be trusted. Also if a
-    /// port listens beyond loopback without `api.login` or `component.exposed`.
+    /// port listens beyond loopback without `api.login` or `component.exposed`, or if the folder is on a network file
+    /// system without `store.network_file_system`.
     pub fn start(self) -> Result<Node> {
         let (report, reported) = mpsc::channel();
         let started = move |started: &Started<'_>| {

@@ -29,7 +29,6 @@ use crate::fault::Fault;
 use crate::file_check::FileCheck;
 use crate::follower::Follower;
 use crate::home::Home;
-use crate::home::file_system::FileSystemKind;
 use crate::home::identity::{Beginning, Identity, Seat};
 use crate::home::last_settings::LastSettings;
 use crate::home::peers::{endpoint, with_file_addresses};
@@ -206,10 +205,6 @@ impl OpenNode {
         home.create()?;
         let key_lock = FileLock::take(&home.vote_lock())?;
         home.keep_from_others();
-        let place = FileSystemKind::of(&home.data());
-        if let Some(trouble) = place.trouble(&home.data()).filter(|_| place != FileSystemKind::Memory) {
-            tracing::warn!("{trouble}");
-        }
         let tls = PortsTls::load(&settings.own)?;
         let exposures = [login::exposure(&home, &settings.own)?, admin::exposure(&home, &settings.own)?];
         for warning in exposures.into_iter().flatten() {

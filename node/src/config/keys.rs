@@ -442,4 +442,9 @@ pub const KEYS: &[SettingKey] = &[
         0..=1 << 30,
         |it| Field::Number(&mut it.check_mib),
     ),
+    SettingKey::text(
+        "store.network_file_system",
+        "Whether the folder data may be on a network file system, such as NFS or SMB, which can damage the node's files.",
+        |settings| Field::Switch(&mut settings.allows_network_file_system),
+    ),
 ];

@@ -74,6 +74,8 @@ pub struct Settings {
     pub map_gib: usize,
     /// The size in MiB at which the block file and the receipts file are closed. 0 means never.
     pub file_mib: usize,
+    /// Whether `data` may be on a network file system.
+    pub allows_network_file_system: bool,
     /// The size of the largest store that is checked at startup, in MiB. Larger stores are checked in the background.
     pub(crate) check_mib: usize,
     pub log: LogSettings,
@@ -191,6 +193,7 @@ impl Default for Settings {
             purge_hours: 24,
             map_gib: 0,
             file_mib: 8192,
+            allows_network_file_system: false,
             check_mib: 256,
             log: LogSettings { format: LogFormat::Text, level: "info".to_owned(), audit: None },
             audit_files: 30,

@@ -60,7 +60,9 @@ fn others(key: &SettingKey) -> [String; 3] {
         "api.dashboard" | "query.enabled" | "snapshots.serve" | "api.jwt.refuse_bound" => {
             ["false", "false", "false"]
         }
-        "containers.sweep" | "api.login" | "component.exposed" => ["true", "true", "true"],
+        "containers.sweep" | "api.login" | "component.exposed" | "store.network_file_system" => {
+            ["true", "true", "true"]
+        }
         "query.concurrent" | "query.answer_mib" => ["3", "4", "5"],
         "log.format" => ["json", "json", "json"],
         "network.transport" => ["quic", "quic", "quic"],

@@ -1,6 +1,7 @@
 //! Tests `dgt doctor`. Each test creates a misconfiguration and expects `dgt doctor` to report it and suggest a fix. If
 //! the fix is a command, the test runs it and expects no further findings.
 
+use std::ffi::OsString;
 use std::net::TcpListener;
 use std::os::unix::fs::{PermissionsExt as _, chown};
 use std::path::{Path, PathBuf};
@@ -585,8 +586,37 @@ fn a_file_system_that_may_be_remote_is_found() {
     let found = std::panic::catch_unwind(|| (home.start().stop(), examine(&home)));
     home.user().ok("umount --lazy c1/dgt1/data");
     let (log, found) = found.unwrap();
-    assert_says_all(&log, &["WARN", "FUSE"]);
+    assert!(!log.contains("FUSE"), "{log}");
     found.only("disk", "warning", &["FUSE"]);
+}
+
+#[test]
+#[ignore = "needs strace"]
+fn data_on_a_network_file_system_needs_a_setting() {
+    // Each file system then has the magic number of NFS.
+    const ON_NFS: &str =
+        "strace -f -o /dev/null -e trace=statfs -e inject=statfs:poke_exit=@arg2=6969000000000000";
+    tools::require("strace");
+    let home = Home::new();
+    let wrapper: Vec<OsString> = ON_NFS.split(' ').map(OsString::from).collect();
+    let words = ["is on a network file system (NFS)", "DGT_STORE_NETWORK_FILE_SYSTEM"];
+    assert_says_all(&Start::under(&home, &wrapper).refusal(), &words);
+    assert!(!home.path().exists());
+
+    home.start().stop();
+    let found = examine_by(&home, &format!("{ON_NFS} dgt"));
+    let about_nfs: Vec<_> = found.findings.iter().filter(|finding| finding.what.contains("NFS")).collect();
+    let [finding] = about_nfs[..] else { panic!("{:?}", found.findings) };
+    assert_eq!(finding.severity, "error");
+    assert_says(&finding.fix, "store.network_file_system");
+
+    let log = Start::under(&home, &wrapper).set(&["store.network_file_system=true"]).serve().stop();
+    assert!(!log.contains("NFS"), "{log}");
+    examine_by(&home, &format!("DGT_STORE_NETWORK_FILE_SYSTEM=true {ON_NFS} dgt")).one(
+        "disk",
+        "warning",
+        &["NFS"],
+    );
 }
 
 #[test]

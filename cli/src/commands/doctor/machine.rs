@@ -106,7 +106,7 @@ pub(super) fn disk(home: &Home, settings: &Settings, least_gib: u64) -> Vec<Find
         }
         Ok(_) => {}
     }
-    findings.extend(file_system(&data));
+    findings.extend(file_system(&data, settings));
     findings.extend(numbered_files(&data));
     let map_bytes = (settings.map_gib as u64) << 30;
     for name in FileKind::ALL.map(|kind| FileName::newest_in(&data, kind)) {
@@ -146,14 +146,13 @@ fn numbered_files(data: &Path) -> Vec<Finding> {
 }
 
 /// Checks that the data is on a local disk, which LMDB needs for its locks and memory maps.
-fn file_system(data: &Path) -> Option<Finding> {
+fn file_system(data: &Path, settings: &Settings) -> Option<Finding> {
     let place = FileSystemKind::of(data);
-    let what = place.trouble(data)?;
-    let fix = "stop the node and move its data folder to a local disk";
-    Some(match place {
-        FileSystemKind::Remote(_) => Finding::error(what, fix),
-        _ => Finding::warning(what, fix),
-    })
+    // The check of the start reports that as an error.
+    if matches!(place, FileSystemKind::Remote(_)) && !settings.allows_network_file_system {
+        return None;
+    }
+    Some(Finding::warning(place.trouble(data)?, "stop the node and move its data folder to a local disk"))
 }
 
 /// Reports a wrong clock if `time_ms`, the time of a past event, is ahead of the local clock.
