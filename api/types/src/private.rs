@@ -105,12 +105,30 @@ pub struct Holdings {
 }
 
 /// The result of a purge.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Purged {
     /// How many bodies stay because their transactions may still be committed.
     pub drafts: u64,
     /// The private store's file has no value that was erased up to this block.
     pub height: U64,
+    /// The folders of the backups that may still contain erased values, and that the purge has skipped because their
+    /// manifests are unreadable. The purge is complete only if there is none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unreadable_backups: Vec<String>,
+}
+
+impl Purged {
+    /// Why the purge is incomplete, if it is.
+    pub fn gap(&self) -> Option<String> {
+        if self.unreadable_backups.is_empty() {
+            return None;
+        }
+        Some(format!(
+            "the purge is incomplete: the store was purged, but these backups are unreadable, and may contain erased \
+             values: {}. Delete each with `dgt backup delete`, and purge again",
+            self.unreadable_backups.join(", ")
+        ))
+    }
 }
 
 /// What the values that one member has written take in a node's private store.

@@ -2,7 +2,7 @@
 
 use std::io::Write;
 
-use anyhow::Result;
+use anyhow::{Result, anyhow};
 use clap::Subcommand;
 use dgt_client::api::{Data, HolderReport, Holdings, PrivateUsage, Purged, StoredRows};
 use dgt_client::{Client, Request};
@@ -12,6 +12,7 @@ use txfamilies::container::Identifier;
 use crate::ask::{refuse_incomplete, tell};
 use crate::connection::admin_client::AdminConnection;
 use crate::connection::client::Connection;
+use crate::outcome::{Outcome, Report};
 use crate::output::{Cell, Column, List, ListStyle, Row, printable};
 use crate::parties::holders::{member_key, member_of};
 
@@ -124,7 +125,11 @@ impl Private {
             }
             Self::Purge(admin) => {
                 let node = admin.client()?;
-                let Purged { drafts, height } = node.post("/private/purge", &())?;
+                let purged: Purged = node.post("/private/purge", &())?;
+                if let Some(gap) = purged.gap() {
+                    return Err(Report::of(Outcome::Incomplete).failing(anyhow!("{}", printable(&gap))));
+                }
+                let Purged { drafts, height, .. } = purged;
                 if drafts > 0 {
                     tell(format_args!(
                         "note: some rows were posted but never committed. The node keeps their private values until \

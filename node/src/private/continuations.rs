@@ -10,7 +10,7 @@ use std::time::Duration;
 use anyhow::Result;
 use ledger::backup::StoredSet;
 use ledger::durable::{sync_folder, unless_missing};
-use ledger::private::Rewriting;
+use ledger::private::{Rewriting, is_private_dump};
 
 /// A day's blocks take a few hundred MB, so this is enough even for a slow link.
 const DOWNLOAD_TIME: Duration = Duration::from_secs(3_600);
@@ -33,14 +33,25 @@ pub(super) fn may_be_downloading(sets: &Path) -> bool {
     found.iter().filter_map(age).max().is_some_and(|oldest| oldest < DOWNLOAD_TIME)
 }
 
+/// The folders of the sets that may be continuations with private values. A purge must not delete them, because they may
+/// as well be whole backups that can be repaired.
+pub(super) fn unreadable(sets: &Path) -> Result<Vec<String>> {
+    let mut folders = Vec::new();
+    for folder in StoredSet::with_unreadable_manifest(sets)? {
+        if may_have_private_dump(&folder) {
+            folders.push(folder.display().to_string());
+        }
+    }
+    Ok(folders)
+}
+
+fn may_have_private_dump(folder: &Path) -> bool {
+    let Ok(entries) = fs::read_dir(folder) else { return folder.exists() };
+    entries.flatten().any(|entry| is_private_dump(&entry.file_name().to_string_lossy()))
+}
+
 /// Deletes the continuations that have private values. Their clients may be deleting them, too.
 pub(super) fn delete(_no_backup_runs: &Rewriting<'_>, sets: &Path) -> Result<()> {
-    for error in StoredSet::unreadable_in(sets)? {
-        tracing::warn!(
-            %error,
-            "the purge skips an unreadable backup, which may contain erased values; run `dgt backup delete`"
-        );
-    }
     for set in with_private_values(sets)? {
         let folder = set.folder.clone();
         // A power loss must not bring the dump back without the manifest by which it is found.

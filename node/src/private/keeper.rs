@@ -324,25 +324,25 @@ impl Keeper {
         let Some((_, height)) = self.last_round else { return };
         let Some(Purge { answer, .. }) = self.purge.take_if(|purge| purge.height <= height) else { return };
         let began = Instant::now();
-        let purged = self.rewrite(answer.is_some()).map(|drafts| Purged { drafts, height: U64(height) });
-        self.holder.progress.send_modify(|progress| progress.purge_failure = purged.clone().err());
+        let purged = self.rewrite(answer.is_some(), height);
+        let failure = match &purged {
+            Ok(purged) => purged.gap(),
+            Err(reason) => Some(reason.clone()),
+        };
+        self.holder.progress.send_modify(|progress| progress.purge_failure.clone_from(&failure));
         // Writes wait during a purge, also one that fails, so they must get their share of the time.
         self.rest_until = Instant::now() + 4 * began.elapsed();
-        match &purged {
-            Ok(_) => {
-                self.holder.progress.send_modify(|progress| progress.purged_height = height);
-                tracing::info!(height, ms = began.elapsed().as_millis(), "purged the private store");
-            }
-            Err(reason) => {
-                self.rest_until += LONG_PAUSE;
-                tracing::warn!(reason, "cannot purge the private store");
-            }
+        if let Some(reason) = failure {
+            self.rest_until += LONG_PAUSE;
+            tracing::warn!(reason, "cannot purge the private store");
+        } else {
+            self.holder.progress.send_modify(|progress| progress.purged_height = height);
+            tracing::info!(height, ms = began.elapsed().as_millis(), "purged the private store");
         }
         answer.into_iter().for_each(|answer| drop(answer.send(purged.clone())));
     }
 
-    /// Returns the number of drafts.
-    fn rewrite(&self, is_requested: bool) -> Result<u64, String> {
+    fn rewrite(&self, is_requested: bool, height: u64) -> Result<Purged, String> {
         let file = &self.holder.file;
         let rewriting = file.rewriting().ok_or("a backup is being written; try again when it is done")?;
         // Otherwise a node that purges after every erasure would break every night's backup.
@@ -356,14 +356,18 @@ impl Keeper {
         }
         let removed = remove_unfinished_dumps(&rewriting, &self.sets).map_err(anyhow::Error::from);
         let removed = removed.and(continuations::delete(&rewriting, &self.sets));
+        let unreadable = removed.and_then(|()| continuations::unreadable(&self.sets));
+        let is_complete = unreadable.as_ref().is_ok_and(Vec::is_empty);
         let rewritten = rewriting.rewrite(survives_purge, |writer| match writer.position()? {
-            Some(position) if removed.is_ok() => Position { unpurged: None, ..position }.put(writer),
+            Some(position) if is_complete => Position { unpurged: None, ..position }.put(writer),
             _ => Ok(()),
         });
         let count =
             || file.read(|view| view.starting_at(vec![DRAFT]).try_fold(0, |count, it| it.map(|_| count + 1)));
         let drafts = rewritten.and_then(|()| count()).map_err(|error| error.to_string())?;
-        removed.map(|()| drafts).map_err(|error| {
+        let purged =
+            unreadable.map(|unreadable_backups| Purged { drafts, height: U64(height), unreadable_backups });
+        purged.map_err(|error| {
             format!(
                 "the store was purged, but the unfinished backups in {} could not be deleted, and may still contain \
                  private values: {error}",

@@ -46,7 +46,19 @@ impl StoredSet {
         Ok(errors.filter(|error| !matches!(error, SetError::NoSet { .. })).collect())
     }
 
+    /// The folders of the sets that [`Self::all_in`] skips because their manifests are unreadable.
+    pub fn with_unreadable_manifest(parent: &Path) -> Result<Vec<PathBuf>, SetError> {
+        let mut folders = Self::folders_in(parent)?;
+        folders.retain(|folder| !matches!(Self::open(folder), Ok(_) | Err(SetError::NoSet { .. })));
+        folders.sort();
+        Ok(folders)
+    }
+
     fn open_all_in(parent: &Path) -> Result<Vec<Result<Self, SetError>>, SetError> {
+        Ok(Self::folders_in(parent)?.iter().map(|folder| Self::open(folder)).collect())
+    }
+
+    fn folders_in(parent: &Path) -> Result<Vec<PathBuf>, SetError> {
         let entries = match fs::read_dir(parent) {
             Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Vec::new()),
             entries => entries.map_err(SetError::io(parent, "reading"))?,
@@ -56,7 +68,7 @@ impl StoredSet {
         let folders = paths.filter(|path| path.is_dir() && !path.is_symlink() && !Self::is_temporary(path));
         // Only root can enter the folder that a mounted disk brings along.
         let folders = folders.filter(|path| !path.ends_with("lost+found"));
-        Ok(folders.map(|folder| Self::open(&folder)).collect())
+        Ok(folders.collect())
     }
 
     /// Whether a folder's name marks it as an unfinished backup set.

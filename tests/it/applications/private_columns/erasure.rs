@@ -200,6 +200,31 @@ fn a_purge_that_leaves_an_unfinished_dump_is_not_reported() {
 }
 
 #[test]
+fn a_purge_that_skips_an_unreadable_backup_erases_the_rest_and_is_incomplete() {
+    let members = Members::with_deals(1, "");
+    let user = members.at(0);
+    members.put("D-1", MARKER);
+    members.wait_counts(0, [1, 0, 0]);
+    user.ok(
+        "dgt backup create $DGT_HOME/backup/damaged; dgt backup create $DGT_HOME/backup/public --no-private
+        for set in damaged public; do echo no JSON > $DGT_HOME/backup/$set/manifest.json; done
+        dgt container delete deals D-1 --key m0.priv",
+    );
+    let deleted = members.network.client(0).head().height;
+    let purged =
+        || members.client(0).holder_reports("deals", &[]).unwrap()[0].holding.unwrap().purged_height.0;
+
+    let error = user.run(PURGE).failed(5);
+    assert!(error.contains("backup/damaged") && !error.contains("backup/public"), "{error}");
+    assert_eq!(marked_files(&members.network.home(0).data()), [""; 0]);
+    assert!(purged() < deleted);
+    assert_says(&user.ok("dgt status"), "the purge is incomplete");
+
+    user.ok(&format!("dgt backup delete $DGT_HOME/backup/damaged; {PURGE}"));
+    assert!(purged() >= deleted);
+}
+
+#[test]
 fn a_write_that_meets_a_purge_is_refused_and_can_be_repeated() {
     let members = Members::with_deals(1, "");
     let (container, client, user) = (members.definition(0, "deals"), members.client(0), members.at(0));
