@@ -72,9 +72,7 @@ impl PrivateFile {
         if self.exists() {
             // A killed purge or restore leaves values behind that may be erased later.
             remove_with_lock(&temp_path(&self.real_path()?)).map_err(failed("removing an old copy"))?;
-            if let Err(error) = self.keep_from_others() {
-                tracing::warn!(%error, "other users may be able to read {PRIVATE_FILE}");
-            }
+            self.keep_from_others()?;
         } else {
             let (unfinished, file) = begin(&self.path)?;
             file.change(|writer| writer.put(schema::META, META))?;
@@ -92,11 +90,24 @@ impl PrivateFile {
     }
 
     /// `mdb_load` and `cp` create files that all users can read.
-    fn keep_from_others(&self) -> io::Result<()> {
-        let mode = self.path.metadata()?.permissions().mode();
-        if mode & 0o077 != 0 {
-            fs::set_permissions(&self.path, fs::Permissions::from_mode(mode & 0o700))?;
+    fn keep_from_others(&self) -> Result<(), StoreError> {
+        let mode_of =
+            |path: &Path| path.metadata().map(|found| found.permissions().mode()).map_err(failed("finding"));
+        let path = self.real_path()?;
+        let mode = mode_of(&path)?;
+        let is_shared = mode & 0o077 != 0;
+        if !is_shared {
+            return Ok(());
+        }
+        let Err(error) = fs::set_permissions(&path, fs::Permissions::from_mode(mode & 0o700)) else {
             tracing::info!("other users had access to {PRIVATE_FILE}; restricted it to its owner");
+            return Ok(());
+        };
+        // The file probably has another owner. Its group may then be how this user gets access, as on Kubernetes.
+        let can_all_reach = mode_of(&path.with_file_name(""))? & 0o001 != 0;
+        if can_all_reach && mode & 0o006 != 0 {
+            let problem = format!("{error}. All users can read the file, so make the node's user its owner");
+            return Err(failed("restricting access")(io::Error::other(problem)));
         }
         Ok(())
     }

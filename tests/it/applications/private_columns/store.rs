@@ -1,16 +1,18 @@
 //! The file of the private store: the stock tools, kills and damage. `DGT_PRIVATE_KILLS` sets how often the node is
 //! killed (default 5).
 
+use std::ffi::OsString;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc;
 use std::time::Duration;
 
 use tests::faults::mount::Mount;
-use tests::lmdb;
 use tests::load::{batch, fresh};
 use tests::measure::number_from_env;
+use tests::node::Start;
 use tests::user::assert_says;
 use tests::wait::wait;
+use tests::{lmdb, tools};
 
 use super::common::{MARKER, Members, PURGE, STORE, sealed};
 
@@ -79,6 +81,29 @@ fn a_start_keeps_other_users_from_the_store_and_doctor_finds_a_dump_beside_it() 
     members.wait_counts(0, [1, 0, 0]);
     assert_eq!(user.ok(&format!("stat -c %a {store}")), "600\n");
     assert_says(&report, "private-01.lmdb.dump contains private values");
+}
+
+#[test]
+#[ignore = "needs strace"]
+fn a_store_that_all_users_can_read_and_that_cannot_be_restricted_stays_closed() {
+    tools::require("strace");
+    let mut members = Members::with_deals(1, "");
+    members.put("D-1", MARKER);
+    members.network.stop(0);
+    members.at(0).ok(&format!("chmod 755 $DGT_HOME/data; chmod 644 $DGT_HOME/data/{STORE}"));
+    // As if both belonged to another user.
+    let home = members.network.home(0);
+    let strace = "strace -f -o /dev/null -e trace=/chmod -e inject=/chmod:error=EPERM";
+    let mut wrapper: Vec<OsString> = strace.split(' ').map(OsString::from).collect();
+    for path in [home.data(), home.file(STORE)] {
+        wrapper.extend([OsString::from("-P"), path.into_os_string()]);
+    }
+    let mut node = Start::as_settled(home, &wrapper).serve();
+    node.await_warning("All users can read the file");
+    node.stop();
+
+    members.network.start_node(0);
+    members.wait_counts(0, [1, 0, 0]);
 }
 
 #[test]
