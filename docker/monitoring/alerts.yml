@@ -56,8 +56,8 @@ groups:
         for: 30s
         labels: {severity: page}
         annotations:
-          summary: "The validators' disks are nearly full, so clients' batches are refused and only governance is admitted"
-          description: "`dgt status` names the validators that need more space; see docs/operate/budgets.md."
+          summary: "The validators' disks are nearly full, so nodes refuse the batches of a member that has used up its share, or all but governance"
+          description: "`dgt status` names that member, or the validators that need more space; see docs/operate/budgets.md."
 
       - alert: DgtDiskFull
         expr: dgt_disk_free_bytes < 268435456 unless on (namespace, instance) dgt_obstacle{kind="disk_reserve"} == 1

@@ -53,8 +53,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page, job: dgt}
             exp_annotations:
-              summary: "The validators' disks are nearly full, so clients' batches are refused and only governance is admitted"
-              description: "`dgt status` names the validators that need more space; see docs/operate/budgets.md."
+              summary: "The validators' disks are nearly full, so nodes refuse the batches of a member that has used up its share, or all but governance"
+              description: "`dgt status` names that member, or the validators that need more space; see docs/operate/budgets.md."
 
   - name: A job begins on a network without a budget, and two nodes see it
     interval: 5s

@@ -39,7 +39,8 @@ words! {
         Behind = "behind",
         /// The pool has recently had no room for a client's batches.
         PoolFull = "pool_full",
-        /// The validators' disks are nearly full, so the node admits only governance.
+        /// The validators' disks are nearly full, so the node refuses a member that has used up its share of them, or
+        /// admits only governance.
         DiskReserve = "disk_reserve" as 11,
     } else Other as 10
 }
