@@ -7,6 +7,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use dgt_client::api::ErrorKind;
+use serde_json::json;
+
 pub struct Request {
     /// The request line and the headers.
     pub head: String,
@@ -146,5 +149,18 @@ pub fn delaying_first_post(node: &str) -> String {
             request.pass_to(&node)
         });
         response(&format!("202 Accepted\r\ndgt-position: {}", client.position().unwrap()))
+    })
+}
+
+/// Stands for a node that takes batches, but cannot confirm that it has the newest block.
+pub fn unconfirming(node: &str) -> String {
+    let node = node.to_owned();
+    serve(move |request| {
+        if !request.target().contains("fresh=") {
+            return request.pass_to(&node);
+        }
+        let (code, status, title, message) = ErrorKind::FreshUnconfirmed.row();
+        let body = json!({"error": {"code": code, "title": title, "message": message}});
+        response_with(&format!("{status} Error"), body.to_string())
     })
 }

@@ -202,6 +202,7 @@ fn check_admin_keys(connection: &Connection, keys: &[&str]) -> Result<()> {
 
 /// Requires consent to a change after which any key may sign what only known keys could.
 fn check_opening(connection: &Connection, change: impl FnOnce(&mut Permissions)) -> Result<()> {
+    connection.require_current()?;
     let RoleList { roles } = read_merged(connection, ROLE_PREFIX)?;
     let PolicyList { policies } = read_merged(connection, POLICY_PREFIX)?;
     let present = Permissions::of(&roles, &policies);

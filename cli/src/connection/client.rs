@@ -210,6 +210,20 @@ impl Connection {
         })
     }
 
+    /// Precedes the reads of a check that guards a write, because the ledger does not repeat that check. Makes a fresh
+    /// read if the node could not confirm the command's first one. A command that stops a payment must not call this.
+    pub(crate) fn require_current(&self) -> Result<()> {
+        let has_read = self.client()?.position().is_some();
+        if !has_read {
+            self.protocol()?;
+        }
+        if freshness::is_unconfirmed() {
+            self.ask(Client::confirm)
+                .context("nothing was sent, because this command's checks need the newest data")?;
+        }
+        Ok(())
+    }
+
     /// Like [`Self::ask`], for a health check. Uses `patience` as the timeout, and bypasses any proxy.
     pub(crate) fn probe<T>(
         &self,

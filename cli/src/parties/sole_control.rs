@@ -121,6 +121,7 @@ fn controlling_keys(node: &Connection, signers: &Signers) -> Result<Vec<PublicKe
     if signers.needed < 2 {
         return Ok(Vec::new());
     }
+    node.require_current()?;
     // Without a role among the signers, nobody needs to read all users.
     if !names::of_accounts(node, &signers.members)?.iter().any(|name| name.kind == KeyKind::Role) {
         return Ok(Vec::new());

@@ -56,6 +56,7 @@ impl VoteChecks {
             let message = format!("nothing was sent: {mismatch}. If it does, add --force");
             return Err(refusal(RefusalCode::Usage, message));
         }
+        self.require_current(connection, proposal.key())?;
         self.check(out, connection, (proposal.key(), proposal.value()), false)
     }
 
@@ -67,6 +68,7 @@ impl VoteChecks {
     ) -> Result<()> {
         let open = open_proposals::read(connection)?;
         for (index, setting @ (key, value)) in settings.iter().enumerate() {
+            self.require_current(connection, key)?;
             let twin = match open.iter().find(|it| it.is_of(key, value)) {
                 Some(proposal) => Some(format!(
                     "is already proposed, and a second proposal would split the votes. To accept the first proposal, \
@@ -85,6 +87,14 @@ impl VoteChecks {
             self.check(out, connection, (key, value), true)?;
         }
         Ok(())
+    }
+
+    /// No check refuses a budget for what the ledger contains, and nothing must delay the suspension of a member.
+    fn require_current(&self, connection: &Connection, key: &str) -> Result<()> {
+        if self.force || ledger_types::budget::is_key(key) {
+            return Ok(());
+        }
+        connection.require_current()
     }
 
     fn check(

@@ -236,6 +236,7 @@ impl AlterContainer {
             TableOptions { keep_ms: Some(age_ms), ..Default::default() }
                 .check(&definition.schema)
                 .map_err(Error::msg)?;
+            node.require_current()?;
             confirm_expiry(&writer, &definition, age_ms)?;
         }
         let payload = writer.payload_for(&definition, Verb::Alter(plan.alteration));

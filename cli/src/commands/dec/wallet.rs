@@ -208,6 +208,9 @@ impl<'a> Wallet<'a> {
 
     /// Resolves the account that an order gives something to. A payee who has left may have been paid by an earlier run.
     pub(super) fn payee(&mut self, name: &str) -> Result<AccountId> {
+        if let Err(error) = self.node.0.require_current() {
+            self.objection = Some(error);
+        }
         self.node.payee(name).or_else(|error| {
             let Some(&Departed { account, .. }) = Report::cause(&error) else { return Err(error) };
             self.objection = Some(error);

@@ -147,6 +147,9 @@ impl Admin {
                 gaining.push(record);
             }
         }
+        if gaining.iter().any(|record| !record.removed && !record.roles.is_empty()) {
+            self.node.require_current()?;
+        }
         let control = SoleControl::find(&self.node, gaining.iter().copied())?;
         let mut dangers: Vec<_> = control.gap.iter().cloned().collect();
         for record in gaining {

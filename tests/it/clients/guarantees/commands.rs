@@ -132,6 +132,30 @@ fn no_command_believes_a_node_that_is_cut_off() {
 }
 
 #[test]
+fn a_write_whose_checks_need_the_newest_data_fails_at_a_node_that_cannot_confirm_it() {
+    let node = Home::new().start();
+    let user = node.operator();
+    let contract = tests::notes::definition("notes", b"never stored").to_json();
+    user.ok(&format!(
+        "dgt proposal create dgt.contract.notes='{contract}'
+         dgt proposal create sawtooth.identity.allowed_keys=$(cat $DGT_HOME/keys/admin.pub)
+         dgt container create log 'at TIMESTAMP PRIMARY KEY' --key $DGT_HOME/keys/admin.priv"
+    ));
+    let (head, url) = (node.client().head().id, front::unconfirming(node.client().url()));
+    let unchecked = "this command's checks need the newest data";
+    for (command, words) in [
+        ("contract pause notes", "cannot confirm that it has the newest definition"),
+        ("proposal create example.motto=a", unchecked),
+        ("identity policy create all 'PERMIT_KEY *'", unchecked),
+        ("container alter log --keep 1d --key $DGT_HOME/keys/admin.priv", unchecked),
+    ] {
+        assert_says(&user.run(&format!("dgt {command} --url {url}")).failed(3), words);
+    }
+    assert_eq!(node.client().head().id, head);
+    user.ok(&format!("dgt proposal create example.motto=a --force --url {url}; dgt bgt set a 1 --url {url}"));
+}
+
+#[test]
 fn an_answer_that_reads_no_block_hides_no_rollback() {
     let home = Home::new();
     let node = home.start();

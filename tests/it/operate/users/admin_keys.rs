@@ -57,6 +57,17 @@ fn one_of_two_members_who_decide_together_needs_the_others_vote() {
     user.refused("dgt member replace-key heir.priv --lost a.pub", "needs two other members");
 }
 
+#[test]
+fn a_later_admin_key_is_listed_in_allowed_keys_only_with_force() {
+    let node = Home::new().start();
+    let user = node.operator();
+    user.ok("dgt member replace-key new.priv --key $DGT_HOME/keys/admin.priv");
+    let propose =
+        "dgt proposal create sawtooth.identity.allowed_keys=$(sed 's/.*://' new.pub) --key new.priv";
+    assert_says_all(&user.run(propose).failed(2), &["has no effect here", "add --force"]);
+    assert_says(&user.ok(&format!("{propose} --force")), "applied");
+}
+
 fn as_admin(company: &Company, command: &str) -> String {
     company.user().ok(&format!("{command} --key {}/admin.priv", company.name()))
 }

@@ -3,6 +3,7 @@
 use rustix::process::Signal;
 use serde_json::{Value, json};
 use tests::binary::run;
+use tests::front;
 use tests::testnet::free_ports;
 use tests::user::{assert_says, assert_says_all};
 
@@ -39,6 +40,18 @@ fn w3_a_first_run_and_its_retry_have_the_same_exit_code() {
         );
     }
     assert_eq!(bank.balance("bob"), "10");
+    bank.says("dgt dec transfer old --by alice.pub --proof > old.json");
+    let sealed = bank.exits(5, "dgt verify-proof old.json --network net/network.toml");
+    assert_says(&sealed, "proves only that an owner sealed the transfer id");
+}
+
+#[test]
+fn a_node_that_cannot_confirm_its_data_checks_no_payee_but_stops_a_payment() {
+    let bank = Bank::new();
+    let url = front::unconfirming(bank.0.client(0).url());
+    let send = format!("{SEND} --tid rent --by alice.pub");
+    assert_says(&bank.exits(3, &format!("{send} --url {url}")), "this command's checks need the newest data");
+    bank.says(&format!("dgt dec reject rent --by alice.pub --key alice.priv --wait 0 --url {url}"));
 }
 
 #[test]
