@@ -3,7 +3,7 @@
 
 use std::io::Write;
 
-use anyhow::{Result, bail};
+use anyhow::{Context as _, Result, bail};
 use dgt_client::proof::Anchor;
 use ledger_types::{Quorum, Topology, VoteKey};
 use txfamilies::topology::{ChangeStep, TopologyChange};
@@ -74,17 +74,13 @@ pub(crate) fn retired_keys(anchor: &Anchor, change: &TopologyChange, remedy: &st
     vote_keys(change).filter_map(warning).collect()
 }
 
-/// [`retired_keys`], by the epochs that this node tells. If it tells none, the voter learns that nothing was checked.
-pub(crate) fn retired_keys_at(node: &Connection, change: &TopologyChange) -> Vec<String> {
+/// [`retired_keys`], by the epochs that this node reports.
+pub(crate) fn retired_keys_at(node: &Connection, change: &TopologyChange) -> Result<Vec<String>> {
     if vote_keys(change).next().is_none() {
-        return Vec::new();
+        return Ok(Vec::new());
     }
-    match claimed_history::anchor(node) {
-        Ok(anchor) => retired_keys(&anchor, change, NEWER_KEYS),
-        Err(error) => {
-            vec![format!("cannot check whether a vote key was retired: {}", printable(&format!("{error:#}")))]
-        }
-    }
+    let anchor = claimed_history::anchor(node).context("cannot check whether a vote key was retired")?;
+    Ok(retired_keys(&anchor, change, NEWER_KEYS))
 }
 
 fn vote_keys(change: &TopologyChange) -> impl Iterator<Item = (&String, &VoteKey)> {

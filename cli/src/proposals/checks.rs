@@ -13,6 +13,7 @@ use crate::ask::{NoDoubt, confirm_or_refuse, has_person, refuse_incomplete, tell
 use crate::connection::client::Connection;
 use crate::connection::decodable::is_decodable_definition;
 use crate::families::Review;
+use crate::membership::cautions;
 use crate::outcome::{RefusalCode, refusal};
 use crate::output::printable;
 use crate::proposals::setting_slips::slip;
@@ -37,8 +38,8 @@ struct Findings {
 pub(crate) struct VoteChecks {
     /// Skip the safety checks and prompts. You can then vote for a dgt.protocol that this version does not support,
     /// which stops the nodes that do not support it. You can also vote to remove a validator although the evidence is
-    /// invalid, for a setting that looks mistyped or risky, or is already proposed, or to remove a member whose key
-    /// keeps other rights.
+    /// invalid, for a retired vote key, for a setting that looks mistyped or risky, or is already proposed, or to remove
+    /// a member whose key keeps other rights.
     #[arg(long)]
     force: bool,
 }
@@ -105,7 +106,11 @@ impl VoteChecks {
         is_new: bool,
     ) -> Result<()> {
         if let Some(change) = change_in(key, value) {
-            return topology::review(out, connection, &change, self.force);
+            topology::review(out, connection, &change, self.force)?;
+            if !self.force {
+                topology::confirm_retired_keys(connection, &change, "--force")?;
+            }
+            return Ok(());
         }
         self.check_protocol(connection, key, value)?;
         // Standard output has only the result of the vote, which scripts read.
@@ -203,7 +208,14 @@ pub(crate) fn print_notes(
     out.flush()?;
     let Some(change) = change_in(key, value) else { return describe(out, connection, key, value).map(drop) };
     match topology::describe(out, connection, &change, true) {
-        Ok(_) => {}
+        Ok(_) => match cautions::retired_keys_at(connection, &change) {
+            Ok(problems) => {
+                for problem in problems {
+                    warn(NoDoubt::Certain, problem);
+                }
+            }
+            Err(error) => refuse_incomplete(printable(&format!("{error:#}")))?,
+        },
         Err(error) if error.is::<dgt_client::Error>() => {
             refuse_incomplete(format_args!("the change was not fully checked: {error:#}"))?;
         }

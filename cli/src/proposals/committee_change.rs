@@ -19,6 +19,7 @@ pub(crate) fn propose_change(
     connection: &Connection,
     change: &TopologyChange,
     how: &Voting,
+    allow_retired_key: bool,
 ) -> Result<Report> {
     let value = change.to_json();
     // A change goes from the proposals to the membership. In this order, one that advances meanwhile is not missed.
@@ -40,5 +41,8 @@ pub(crate) fn propose_change(
         return Ok(Report::default());
     }
     topology::review(out, connection, change, false)?;
+    if !allow_retired_key {
+        topology::confirm_retired_keys(connection, change, "--allow-retired-key")?;
+    }
     how.create_or_accept(out, connection, setting::TOPOLOGY.to_owned(), value)
 }

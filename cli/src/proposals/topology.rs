@@ -23,7 +23,23 @@ pub(super) fn review(
     if has_warned && has_person() { confirm_or_refuse("Is that what you mean?", "") } else { Ok(()) }
 }
 
-/// Checks and prints a change. Returns whether it has warned of a key or of a name.
+/// Requires consent to a change that makes a retired vote key valid again. `flag` gives that consent.
+pub(super) fn confirm_retired_keys(
+    connection: &Connection,
+    change: &TopologyChange,
+    flag: &str,
+) -> Result<()> {
+    let problems = cautions::retired_keys_at(connection, change)?.join(". Also, ");
+    if problems.is_empty() {
+        return Ok(());
+    }
+    confirm_or_refuse(
+        &format!("{problems}.\nVote for the retired key?"),
+        format_args!("nothing was sent: {problems}. To vote for the retired key, add {flag}"),
+    )
+}
+
+/// Checks and prints a change. Returns whether it has warned of a name.
 ///
 /// # Errors
 /// If the ledger would reject the change, or if its evidence is invalid and `allow_false_evidence` is not set.
@@ -53,8 +69,7 @@ pub(super) fn describe(
         let keys = setting::AUTHORIZED_KEYS;
         writeln!(out, "The member's admin key can still propose and vote, until it is removed from {keys}.")?;
     }
-    let mut warnings = cautions::confusable(change, &membership.committee, &next);
-    warnings.extend(cautions::retired_keys_at(connection, change));
+    let warnings = cautions::confusable(change, &membership.committee, &next);
     warnings.iter().for_each(|warning| warn(NoDoubt::Certain, warning));
     Ok(!warnings.is_empty())
 }

@@ -54,6 +54,8 @@ enum Command {
         #[arg(long)]
         no_delegate: bool,
         #[command(flatten)]
+        retired: RetiredKey,
+        #[command(flatten)]
         how: Proposing,
     },
     /// Propose moving a validator to a new machine with new keys. To get the full command line, run `dgt join` on the
@@ -61,6 +63,8 @@ enum Command {
     Replace {
         #[command(flatten)]
         machine: MachineFlags,
+        #[command(flatten)]
+        retired: RetiredKey,
         #[command(flatten)]
         how: Proposing,
     },
@@ -104,6 +108,8 @@ enum Command {
         #[arg(required = true, value_name = "FILE")]
         files: Vec<PathBuf>,
         #[command(flatten)]
+        retired: RetiredKey,
+        #[command(flatten)]
         how: Proposing,
     },
     /// Announce a validator's new address. The announcement is signed with the validator's vote key and needs no
@@ -137,6 +143,13 @@ struct MachineFlags {
 }
 
 #[derive(Debug, Args)]
+struct RetiredKey {
+    /// Allow a vote key that an earlier committee has retired, as when a removed node returns with its old keys.
+    #[arg(long)]
+    allow_retired_key: bool,
+}
+
+#[derive(Debug, Args)]
 struct Proposing {
     #[command(flatten)]
     voting: Voting,
@@ -149,6 +162,7 @@ struct Proposing {
 impl Topology {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<Report> {
         let connection = &self.url.or(HomeFlag::default());
+        let mut allow_retired_key = false;
         let (step, how) = match self.command {
             Command::Show { home, style } => {
                 return show::run(out, &self.url.or(home), style).map(Report::from);
@@ -159,12 +173,16 @@ impl Topology {
             Command::Address { address, home, wait } => {
                 return announce(out, connection, &home, &address, wait).map(Report::from);
             }
-            Command::Change { files, how } => return how.propose(out, connection, read_changes(&files)?),
-            Command::Add { machine, cluster, no_delegate, how } => {
+            Command::Change { files, retired, how } => {
+                return how.propose(out, connection, read_changes(&files)?, retired.allow_retired_key);
+            }
+            Command::Add { machine, cluster, no_delegate, retired, how } => {
+                allow_retired_key = retired.allow_retired_key;
                 let MachineFlags { name, vote_key, net_key, address } = machine;
                 (ChangeStep::Add { name, cluster, vote_key, net_key, address, delegate: !no_delegate }, how)
             }
-            Command::Replace { machine: MachineFlags { name, vote_key, net_key, address }, how } => {
+            Command::Replace { machine: MachineFlags { name, vote_key, net_key, address }, retired, how } => {
+                allow_retired_key = retired.allow_retired_key;
                 (ChangeStep::Replace { name, vote_key, net_key, address }, how)
             }
             Command::Remove { name, evidence, how } => {
@@ -179,7 +197,7 @@ impl Topology {
         if steps.len() > 1 {
             writeln!(out, "The cluster would have too few delegates, so this change also appoints one.")?;
         }
-        how.propose(out, connection, TopologyChange { steps, force: false })
+        how.propose(out, connection, TopologyChange { steps, force: false }, allow_retired_key)
     }
 }
 
@@ -189,9 +207,10 @@ impl Proposing {
         out: &mut dyn Write,
         connection: &Connection,
         mut change: TopologyChange,
+        allow_retired_key: bool,
     ) -> Result<Report> {
         change.force |= self.force;
-        propose_change(out, connection, &change, &self.voting)
+        propose_change(out, connection, &change, &self.voting, allow_retired_key)
     }
 }
 

@@ -4,7 +4,7 @@ use tests::front;
 use tests::load::batch;
 use tests::membership::{ADMIN, Newcomer};
 use tests::node::Start;
-use tests::testnet::Testnet;
+use tests::testnet::{Testnet, free_ports};
 use tests::user::{assert_says, assert_says_all, suggested};
 
 use crate::operate::membership::common::{SECOND_ADMIN, require_two_votes};
@@ -52,6 +52,26 @@ fn two_members_replace_a_machine_and_the_old_one_is_told_when_it_returns() {
     user.ok(&format!("{deploy} --allow-retired-key"));
 }
 
+#[test]
+fn a_scripts_vote_for_a_retired_key_needs_a_flag() {
+    let network = Testnet::start(1, 1);
+    let user = network.user();
+    let key = user.read("net/dgt_clust/c1/dgt1/keys/vote.pub");
+    network.commit(0, &network.rotation(0));
+    network.wait_votes_in(1);
+    user.ok(&Newcomer::new(&network, "c1-2", "new").join);
+    let add = format!(
+        "dgt topology add c1-2 --cluster c1 --vote-key {key} --net-key $(cat new/keys/net.pub) \
+         --address 127.0.0.1:{} --force {ADMIN}",
+        free_ports(1)
+    );
+    assert_says_all(
+        &user.run(&add).failed(2),
+        &["c1-2 was retired after epoch 0", "add --allow-retired-key"],
+    );
+    assert_says(&user.ok(&format!("{add} --allow-retired-key")), "agreed on");
+}
+
 mod long {
     use super::*;
 
@@ -83,19 +103,13 @@ mod long {
         let declined = user.at_terminal(&stale.join, "n\n");
         assert_says_all(&declined.stdout, &["Join with the retired key?", "cancelled"]);
         require_two_votes(&user);
-        let warned = |command: &str| {
-            let ran = user.run(command);
-            assert_eq!(ran.code, Some(0), "{ran:?}");
-            assert_says_all(
-                &ran.stderr,
-                &["c1-3 was retired after epoch 0", "newer key bundle", "empty folder"],
-            );
-            ran.stdout
-        };
+        let retired = ["c1-3 was retired after epoch 0", "newer key bundle", "empty folder"];
         assert_says(&user.run(&stale.join).failed(2), "add --allow-retired-key");
         let joined = user.ok(&format!("{} --allow-retired-key", stale.join));
         let replace = suggested(&joined, "dgt topology replace c1-3");
-        let proposed = warned(&format!("{replace} --for-approval {ADMIN}"));
+        let propose = format!("{replace} --for-approval {ADMIN}");
+        assert_says_all(&user.run(&propose).failed(2), &retired);
+        let proposed = user.ok(&format!("{propose} --allow-retired-key"));
         let url = network.client(0).url().to_owned();
         let withholding = front::serve(move |request| match request.target().starts_with("/network") {
             true => front::response("404 Not Found"),
@@ -103,8 +117,11 @@ mod long {
         });
         let vote = suggested(&proposed, "dgt proposal vote");
         let id = vote.split(' ').nth(3).unwrap();
-        let shown = user.ok(&format!("dgt proposal show {id} --url {withholding} 2>&1"));
-        assert_says(&shown, "cannot check whether a vote key was retired");
-        warned(&format!("{vote} {SECOND_ADMIN}"));
+        assert_says_all(&user.ok(&format!("dgt proposal show {id} 2>&1")), &retired);
+        let unchecked = "cannot check whether a vote key was retired";
+        user.refused(&format!("dgt proposal show {id} --url {withholding}"), unchecked);
+        let vote = format!("{vote} {SECOND_ADMIN}");
+        assert_says(&user.run(&vote).failed(2), "To vote for the retired key, add --force");
+        user.ok(&format!("{vote} --force"));
     }
 }
