@@ -29,6 +29,8 @@ pub(crate) struct Review {
     pub(crate) obstacles: Vec<String>,
     /// Whether a warning says that rows could be hidden, unreadable or planted.
     pub(crate) endangers_rows: bool,
+    /// Whether a warning says that the family could change another family's data, or that one of them hides the other.
+    pub(crate) intrudes: bool,
 }
 
 impl Review {
@@ -64,7 +66,7 @@ impl Review {
         if families.contracts.contains_key(name) {
             warnings.push(format!("the contract {name} hides an external family of the same name"));
         }
-        Self { warnings, ..Self::default() }
+        Self { intrudes: !warnings.is_empty(), warnings, ..Self::default() }
     }
 
     pub(crate) fn of_removal(name: &str, old: &ContractSetting) -> Self {
@@ -122,6 +124,10 @@ impl Review {
         facts.insert(0, ("contract", format!("{name}, {kind}")));
 
         let mut warnings = new_overlaps(families, name, old.map(|it| &it.writes[..]), &new.writes);
+        if old.is_none() && families.external.contains_key(name) {
+            warnings.push(format!("the contract would hide the external family {name}"));
+        }
+        let intrudes = !warnings.is_empty();
         if loses_schema {
             warnings.push(
                 "the new module has no schema of its payloads; `dgt contract build` adds one".to_owned(),
@@ -139,20 +145,18 @@ impl Review {
                  coins in escrow, is locked until the contract is deployed with --roles again"
             ));
         }
-        if old.is_none() && families.external.contains_key(name) {
-            warnings.push(format!("the contract would hide the external family {name}"));
-        }
-        if let Some(first) = old.and_then(|it| it.writes.first()).filter(|it| new.writes.first() != Some(it))
-        {
-            warnings.push(format!(
-                "the first prefix changes in the contract's --writes list, so {name} may no longer find its existing \
-                 state under {first}"
-            ));
-        }
         // A paused contract is later resumed without a comparison, so an upgrade must tell of its tables now.
         let only_pauses = new.paused && old.is_some_and(|it| it.code == new.code && it.tables == new.tables);
         let (mut obstacles, types) = (Vec::new(), RustTypes::of(code));
         let mut risks = old.map_or(Ok(Vec::new()), |old| abandoned(connection, name, old, new))?;
+        if let Some(first) = old.and_then(|old| old.writes.first())
+            && new.writes.first() != Some(first)
+        {
+            risks.push(format!(
+                "the first prefix changes in the contract's --writes list, so {name} may no longer find its existing \
+                 state under {first}"
+            ));
+        }
         for table in &tables_of(code) {
             match opening(
                 connection,
@@ -197,7 +201,7 @@ impl Review {
                 warnings.extend(limit_warnings(connection, name)?);
             }
         }
-        Ok(Self { facts, warnings, obstacles, endangers_rows })
+        Ok(Self { facts, warnings, obstacles, endangers_rows, intrudes })
     }
 
     /// Prints the facts to `out`, and the warnings to standard error.

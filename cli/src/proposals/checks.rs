@@ -260,6 +260,9 @@ fn describe(out: &mut dyn Write, connection: &Connection, key: &str, value: &str
     let protocol = connection.protocol()?;
     let mut review = review_of(connection, key, value)?;
     let mut harm = None;
+    if review.intrudes {
+        harm = Some("the definition interferes with another family");
+    }
     if review.endangers_rows {
         harm = Some("the upgrade endangers stored rows");
     }

@@ -1,7 +1,10 @@
 //! `dgt processor`, without a processor.
 
+use ledger_types::contract::default_prefix;
 use tests::governance::{governed_under, key_file, keygen};
 use tests::node::{Home, Node};
+use tests::notes::definition;
+use tests::user::assert_says;
 
 /// Starts a node in the folder in which commands look for its admin key.
 fn lone() -> Node {
@@ -24,6 +27,27 @@ fn a_family_is_enabled_extended_paused_and_resumed_with_the_default_key() {
     ] {
         let printed = node.user().ok(&format!("dgt processor {words}"));
         assert_eq!(printed, format!("{verb} dgt.processor.jar = {{{fields}}}\n"), "{words}");
+    }
+}
+
+#[test]
+fn a_vote_for_a_definition_that_overlaps_a_family_or_moves_a_contracts_state_needs_force() {
+    let node = lone();
+    let user = node.user();
+    let notes = definition("notes", b"never stored");
+    user.ok(&format!("dgt proposal create dgt.contract.notes='{}'", notes.to_json()));
+    let mut moved = notes;
+    moved.writes = vec![default_prefix("other")];
+    for (setting, objection) in [
+        (
+            r#"dgt.processor.jar={"versions":["1"],"writes":["1cf126"]}"#.to_owned(),
+            "interferes with another family",
+        ),
+        (format!("dgt.contract.notes={}", moved.to_json()), "endangers stored rows"),
+    ] {
+        let propose = format!("dgt proposal create '{setting}'");
+        assert_says(&user.run(&propose).failed(2), objection);
+        assert_says(&user.ok(&format!("{propose} --force")), "applied");
     }
 }
 
