@@ -2,12 +2,12 @@
 
 use anyhow::Result;
 use ledger_types::proto::client as proto;
-use ledger_types::{Rule, nonce};
+use ledger_types::{Rule, nonce, setting};
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 use txfamilies::{BatchSigner as _, UnsignedTransaction};
 
-use crate::ask::{NoDoubt, warn};
+use crate::ask::confirm_or_refuse;
 use crate::connection::client::Connection;
 use crate::connection::signing_network::check_network;
 use dgt::home::signing_key::SigningKey;
@@ -28,19 +28,35 @@ pub(crate) fn sign(
 ) -> Result<proto::Batch> {
     check_network(connection, &key.public_key())?;
     let network = connection.network_id()?;
-    if !connection.protocol()?.has(Rule::NetworkNonces) && was_rolled_back(connection)? {
-        warn(
-            NoDoubt::Certain,
-            "if this network is a trial copy, anybody can post this batch to the original network. A \
-             network rejects another network's batches only from dgt.protocol 3 on",
-        );
-    }
+    let transactions: Vec<UnsignedTransaction> = transactions.into_iter().collect();
+    check_replay(connection, &transactions)?;
     let until_ms = deadline_ms(connection)?;
     let named = |it: UnsignedTransaction| {
         let unique = dgt_client::new_nonce()? + &it.nonce;
         Ok(it.with_nonce(nonce::expiring(network, until_ms, unique)))
     };
     Ok(key.sign_round(&transactions.into_iter().map(named).collect::<Result<Vec<_>>>()?, 1)?)
+}
+
+/// A network that was rolled back may be a trial copy, and before protocol 3 its original would accept these
+/// transactions. A vote on the protocol passes: it ends that risk, and the original needs it too before it can write.
+fn check_replay(connection: &Connection, transactions: &[UnsignedTransaction]) -> Result<()> {
+    let address = setting::address(setting::PROTOCOL).to_string();
+    let is_on_protocol = transactions.iter().all(|transaction| transaction.outputs.contains(&address));
+    let protocol = connection.protocol()?;
+    if is_on_protocol || protocol.has(Rule::NetworkNonces) || !was_rolled_back(connection)? {
+        return Ok(());
+    }
+    let risk = "if this network is a trial copy, anybody can post this batch to the original network";
+    confirm_or_refuse(
+        &format!("Before dgt.protocol 3, {risk}.\nSign it anyway?"),
+        format_args!(
+            "nothing was signed: {risk}. First vote up to protocol 3, which prevents that: `dgt proposal create \
+             dgt.protocol={}{}`",
+            protocol.number() + 1,
+            connection.flag()
+        ),
+    )
 }
 
 fn was_rolled_back(connection: &Connection) -> Result<bool> {

@@ -127,10 +127,12 @@ fn what_a_rollback_undid_cannot_be_posted_again_even_if_protocol_2_decided_it() 
     let after = Lone::rolled_back(&home, &origin);
     // Protocol 2 is frozen, and ignores the name.
     after.node.client().commit(&foreign);
+    let early = after.node.operator().run("dgt proposal create example.motto=b").failed(2);
+    assert_says(&early, "anybody can post this batch to the original");
     let raised = after.node.operator().run("dgt proposal create dgt.protocol=3");
     after.assert_rejects(takeover, FOREIGN);
     after.assert_rejects(unnamed, UNNAMED);
-    assert!(raised.stderr.contains("anybody can post this batch to the original"), "{raised:?}");
+    assert!(raised.code == Some(0) && !raised.stderr.contains("anybody can post"), "{raised:?}");
     after.node.client().commit(&payment);
     after.node.client().commit(&after.named(&admin, propose("example.motto", "from a library", "")));
     let until =
