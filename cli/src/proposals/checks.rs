@@ -38,8 +38,8 @@ struct Findings {
 pub(crate) struct VoteChecks {
     /// Skip the safety checks and prompts. You can then vote for a dgt.protocol that this version does not support,
     /// which stops the nodes that do not support it. You can also vote to remove a validator although the evidence is
-    /// invalid, for a retired vote key, for a setting that looks mistyped or risky, or is already proposed, or to remove
-    /// a member whose key keeps other rights.
+    /// invalid, for a retired vote key, for a setting that looks mistyped or risky, or is already proposed, or to
+    /// remove a member whose key keeps other rights.
     #[arg(long)]
     force: bool,
 }

@@ -33,8 +33,8 @@ pub(super) fn may_be_downloading(sets: &Path) -> bool {
     found.iter().filter_map(age).max().is_some_and(|oldest| oldest < DOWNLOAD_TIME)
 }
 
-/// The folders of the sets that may be continuations with private values. A purge must not delete them, because they may
-/// as well be whole backups that can be repaired.
+/// The folders of the sets that may be continuations with private values. A purge must not delete them, because they
+/// may as well be whole backups that can be repaired.
 pub(super) fn unreadable(sets: &Path) -> Result<Vec<String>> {
     let mut folders = Vec::new();
     for folder in StoredSet::with_unreadable_manifest(sets)? {

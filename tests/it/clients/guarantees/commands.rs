@@ -139,7 +139,7 @@ fn a_write_whose_checks_need_the_newest_data_fails_at_a_node_that_cannot_confirm
     user.ok(&format!(
         "dgt proposal create dgt.contract.notes='{contract}'
          dgt proposal create sawtooth.identity.allowed_keys=$(cat $DGT_HOME/keys/admin.pub)
-         dgt container create log 'at TIMESTAMP PRIMARY KEY' --key $DGT_HOME/keys/admin.priv"
+         dgt container create pings 'ts TIMESTAMP PRIMARY KEY' --key $DGT_HOME/keys/admin.priv"
     ));
     let (head, url) = (node.client().head().id, front::unconfirming(node.client().url()));
     let unchecked = "this command's checks need the newest data";
@@ -147,7 +147,7 @@ fn a_write_whose_checks_need_the_newest_data_fails_at_a_node_that_cannot_confirm
         ("contract pause notes", "cannot confirm that it has the newest definition"),
         ("proposal create example.motto=a", unchecked),
         ("identity policy create all 'PERMIT_KEY *'", unchecked),
-        ("container alter log --keep 1d --key $DGT_HOME/keys/admin.priv", unchecked),
+        ("container alter pings --keep 1d --key $DGT_HOME/keys/admin.priv", unchecked),
     ] {
         assert_says(&user.run(&format!("dgt {command} --url {url}")).failed(3), words);
     }
