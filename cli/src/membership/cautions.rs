@@ -83,7 +83,7 @@ pub(crate) fn retired_keys_at(node: &Connection, change: &TopologyChange) -> Res
     Ok(retired_keys(&anchor, change, NEWER_KEYS))
 }
 
-fn vote_keys(change: &TopologyChange) -> impl Iterator<Item = (&String, &VoteKey)> {
+pub(crate) fn vote_keys(change: &TopologyChange) -> impl Iterator<Item = (&String, &VoteKey)> {
     change.steps.iter().filter_map(|step| match step {
         ChangeStep::Add { name, vote_key, .. } | ChangeStep::Replace { name, vote_key, .. } => {
             Some((name, vote_key))

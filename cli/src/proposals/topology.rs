@@ -29,6 +29,9 @@ pub(super) fn confirm_retired_keys(
     change: &TopologyChange,
     flag: &str,
 ) -> Result<()> {
+    if cautions::vote_keys(change).next().is_some() {
+        connection.require_current()?;
+    }
     let problems = cautions::retired_keys_at(connection, change)?.join(". Also, ");
     if problems.is_empty() {
         return Ok(());
