@@ -14,7 +14,7 @@ use super::arriving::{Arriving, VerifiedBatch};
 use super::governors::Governors;
 use super::reserve::Reserve;
 use super::signatures::Signatures;
-use crate::budget::{Budgets, Permit};
+use crate::budget::{Budgets, DiskShare, Permit};
 use crate::clock::Clock;
 use crate::usage::Accounts;
 
@@ -155,23 +155,23 @@ impl Admission {
                 new.push((batch, self.governors.of(batch).map_err(unreadable)?));
             }
         }
-        let spare_bytes = self.spare_bytes(new.iter().map(|(batch, _)| *batch));
-        let new = budgets.classify(&new, self.pool.held(PoolQueue::Governance)).map_err(unreadable)?;
-        let excess = spare_bytes.and_then(|spare_bytes| budgets.beyond_share(&new, spare_bytes));
-        // The budget's refusal comes first, because only it has the time to wait.
-        let permit = budgets.check(new, &self.pool.estimates()).map_err(IntakeError::OverBudget)?;
-        match excess {
-            Some(reason) => Err(self.reserve.refuse(reason)),
-            None => Ok(Some(permit)),
+        let batches = new.iter().map(|(batch, _)| *batch);
+        let classified = budgets.classify(&new, self.pool.held(PoolQueue::Governance)).map_err(unreadable)?;
+        let pending = self.pool.estimates();
+        let share = match &self.usage {
+            Some(usage) => {
+                self.reserve.share(usage.stored_bytes(), batches.clone().map(Batch::encoded_len).sum())
+            }
+            None => DiskShare::UNLIMITED,
+        };
+        match budgets.check(classified, &pending, share) {
+            Err(IntakeError::DiskReserve(reason)) => {
+                // If the reserve refuses the list, too, its message names the validators that need space.
+                self.check_reserve(batches)?;
+                Err(self.reserve.refuse(reason))
+            }
+            checked => checked.map(Some),
         }
-    }
-
-    /// The room beyond the reserve once the pool and this list are committed. `None` if the reserve alone decides.
-    fn spare_bytes<'a>(&self, batches: impl Iterator<Item = &'a Batch> + Clone) -> Option<u64> {
-        let usage = self.usage.as_ref()?;
-        let list_bytes: usize = batches.clone().map(Batch::encoded_len).sum();
-        let waiting_bytes = self.competing_bytes(batches) + list_bytes;
-        self.reserve.spare_bytes(usage.stored_bytes(), waiting_bytes)
     }
 
     /// Notes that the verified list of this permit has entered the pool.

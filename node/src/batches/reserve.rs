@@ -29,6 +29,7 @@ use ledger::store::RESERVE_BYTES;
 use ledger_types::ValidatorId;
 use parking_lot::Mutex;
 
+use crate::budget::DiskShare;
 use crate::clock::quorum_time_ms;
 
 /// The free space that only governance may use. A validator stops at [`RESERVE_BYTES`], which is half of it.
@@ -82,10 +83,13 @@ impl Reserve {
         self.0.lock().shortage(committed_cost, waiting_bytes)
     }
 
-    /// The room that a quorum has beyond the reserve, once `waiting_bytes` are committed. `None` if there is a shortage,
-    /// or no reserve to keep.
-    pub(super) fn spare_bytes(&self, committed_cost: u64, waiting_bytes: usize) -> Option<u64> {
-        self.0.lock().quorum_full_at?.checked_sub(needed(committed_cost, waiting_bytes))
+    /// What decides whether a list of `list_bytes` is within its payers' shares of the room beyond the reserve.
+    pub(super) fn share(&self, committed_cost: u64, list_bytes: usize) -> DiskShare {
+        let Some(full_at) = self.0.lock().quorum_full_at else { return DiskShare::UNLIMITED };
+        DiskShare {
+            spare_bytes: full_at.saturating_sub(needed(committed_cost, 0)),
+            list_estimate: COST_PER_BYTE.saturating_mul(list_bytes as u64),
+        }
     }
 
     /// Notes that a list is refused because of this shortage.

@@ -1,8 +1,10 @@
-//! One payer's token buckets.
+//! One payer's token buckets, and what it has stored recently.
 
 use ledger::execute::BatchKind;
 use ledger_types::budget::{Budget, MAX_BYTES};
 use serde::{Deserialize, Serialize};
+
+use super::shares::RecentBytes;
 
 const DAY_MS: u128 = 86_400_000;
 /// For this long after a debt began, blocks may still contain batches that nodes admitted before.
@@ -48,6 +50,11 @@ pub(super) struct Account {
     pub(super) refilled_ms: u64,
     pub(super) level: i64,
     pub(super) payment_level: i64,
+    /// The counts for the payer's share of the disks, which correspond to the two levels. 0.6.0 saved none.
+    #[serde(default)]
+    pub(super) stored: RecentBytes,
+    #[serde(default)]
+    pub(super) stored_by_payments: RecentBytes,
     /// Present from the charge that uses up `level` until `level` is above zero again.
     debt: Option<Debt>,
 }
@@ -63,7 +70,16 @@ struct Debt {
 impl Account {
     pub(super) fn full(limit: Limit, time_ms: u64) -> Self {
         let level = limit.burst.cast_signed();
-        Self { limit, refilled_ms: time_ms, level, payment_level: level, debt: None }
+        let stored = RecentBytes::default();
+        Self {
+            limit,
+            refilled_ms: time_ms,
+            level,
+            payment_level: level,
+            stored,
+            stored_by_payments: stored,
+            debt: None,
+        }
     }
 
     /// The account at a later time. An earlier time changes nothing.
@@ -75,15 +91,32 @@ impl Account {
         let level = raised(self.level);
         let debt = self.debt.filter(|_| level <= 0);
         let debt = debt.map(|debt| Debt { late_cost: debt.late_cost.saturating_sub(refill), ..debt });
-        Self { limit, refilled_ms, level, payment_level: raised(self.payment_level), debt }
+        Self {
+            limit,
+            refilled_ms,
+            level,
+            payment_level: raised(self.payment_level),
+            stored: self.stored.decayed(self.refilled_ms, refilled_ms),
+            stored_by_payments: self.stored_by_payments.decayed(self.refilled_ms, refilled_ms),
+            debt,
+        }
     }
 
-    pub(super) fn charge(&mut self, kind: BatchKind, is_stop: bool, cost: u64, time_ms: u64) {
+    pub(super) fn charge(
+        &mut self,
+        kind: BatchKind,
+        is_stop: bool,
+        cost: u64,
+        stored_bytes: u64,
+        time_ms: u64,
+    ) {
         *self = self.refilled(time_ms);
         let lowered = |level: i64| level.saturating_sub_unsigned(cost).max(LOWEST_LEVEL);
         self.level = lowered(self.level);
+        self.stored.add(stored_bytes);
         if kind == BatchKind::Payment {
             self.payment_level = lowered(self.payment_level);
+            self.stored_by_payments.add(stored_bytes);
         }
         if self.level > 0 {
             return;

@@ -1,4 +1,5 @@
-//! Decides whether a list is within its payers' budgets. The meter is a state machine without a clock or I/O of its own.
+//! Decides whether a list is within its payers' budgets and shares of the disks. The meter is a state machine without a
+//! clock or I/O of its own.
 //!
 //! [`Meter::check`] changes nothing, so it is safe for batches whose signatures are not verified yet. Only
 //! [`Meter::spend`], for a list that has entered the pool, and [`Meter::charge`], for a committed block, lower anything.
@@ -17,6 +18,7 @@ use thiserror::Error;
 use super::account::{Account, Limit};
 use super::allowance::{Allowance, Draw};
 use super::clock::RefillClock;
+use super::shares::DiskShare;
 use super::table::BudgetTable;
 
 /// The wait if only the batches in the pool are in the way. The next blocks will probably decide them.
@@ -44,8 +46,16 @@ pub(crate) struct Permit {
 pub(super) struct Denial {
     pub(super) payer: PayerId,
     pub(super) budget: Budget,
-    /// `None` if only a vote ends the refusal.
+    pub(super) cause: Cause,
+    /// `None` if waiting does not help: the payer is suspended, or the list alone exceeds the share.
     pub(super) wait_ms: Option<u64>,
+}
+
+/// What the payer has used up.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Cause {
+    Budget,
+    DiskShare,
 }
 
 impl Denial {
@@ -61,6 +71,8 @@ pub(super) struct Cost {
     pub(super) kind: BatchKind,
     pub(super) is_stop: bool,
     pub(super) bytes: u64,
+    /// The part of `bytes` that takes disk space.
+    pub(super) stored_bytes: u64,
 }
 
 /// What is wrong with the state of a meter. It always means a bug.
@@ -107,11 +119,17 @@ impl Meter {
         self.table = table;
     }
 
-    /// `pending` has the batches in the pool, without the list. So a list of any size passes sooner or later.
+    /// `pending` has the batches in the pool, without the list. So a level refuses no list for its size.
     ///
     /// # Errors
     /// Of all reasons to refuse the list, the one that lasts longest.
-    pub(super) fn check(&self, list: &[Request], pending: &Estimates, now: Now) -> Result<Permit, Denial> {
+    pub(super) fn check(
+        &self,
+        list: &[Request],
+        pending: &Estimates,
+        share: DiskShare,
+        now: Now,
+    ) -> Result<Permit, Denial> {
         let time_ms = self.clock.time_ms(now);
         let (mut permit, mut denials) = (Permit::default(), Vec::new());
         let mut over_budget: BTreeMap<PublicKey, (Draw, Denial)> = BTreeMap::new();
@@ -125,20 +143,25 @@ impl Meter {
                 Request::OfVoteKey(draw) => {
                     needs_allowance(
                         draw,
-                        Denial { payer: Some(draw.key), budget: Budget::Suspended, wait_ms: None },
+                        Denial {
+                            payer: Some(draw.key),
+                            budget: Budget::Suspended,
+                            cause: Cause::Budget,
+                            wait_ms: None,
+                        },
                     );
                 }
                 Request::Billed { billing, draw } => {
                     permit.payers.insert(billing.payer);
                     // Anybody can post a repeat, so a repeat must not use up its signer's allowance.
                     let draw = draw.filter(|_| !billing.is_repeat);
-                    match (self.denial_by_own_level(billing, pending, time_ms), draw) {
+                    match (self.denial_by_own_account(billing, pending, share, time_ms), draw) {
                         (Some(denial), Some(draw)) => needs_allowance(draw, denial),
                         (denial, _) => denials.extend(denial),
                     }
                     if billing.is_repeat {
                         permit.payers.insert(None);
-                        denials.extend(self.denial_of_repeats(pending, time_ms));
+                        denials.extend(self.denial_of_repeats(pending, share, time_ms));
                     }
                 }
             }
@@ -155,28 +178,47 @@ impl Meter {
         denials.into_iter().max_by_key(Denial::duration_ms).map_or(Ok(permit), Err)
     }
 
-    fn denial_by_own_level(&self, billing: Billing, pending: &Estimates, time_ms: u64) -> Option<Denial> {
-        let account = self.account(billing.payer, time_ms)?;
-        let level = if billing.is_payment { account.payment_level } else { account.level };
+    fn denial_by_own_account(
+        &self,
+        billing: Billing,
+        pending: &Estimates,
+        share: DiskShare,
+        time_ms: u64,
+    ) -> Option<Denial> {
         let repeats = if billing.is_repeat { pending.of(billing) } else { 0 };
         let estimate = pending.of(Billing { is_repeat: false, ..billing }) + repeats;
-        self.denial(billing.payer, account.limit, level, estimate)
+        self.denial(billing, estimate, share, time_ms)
     }
 
     /// The shared payer pays if a repeat is rejected again.
-    fn denial_of_repeats(&self, pending: &Estimates, time_ms: u64) -> Option<Denial> {
-        let account = self.account(None, time_ms)?;
-        let own = pending.of(Billing { payer: None, is_payment: false, is_repeat: false });
-        self.denial(None, account.limit, account.level, own + pending.of_repeats())
+    fn denial_of_repeats(&self, pending: &Estimates, share: DiskShare, time_ms: u64) -> Option<Denial> {
+        let shared = Billing { payer: None, is_payment: false, is_repeat: false };
+        self.denial(shared, pending.of(shared) + pending.of_repeats(), share, time_ms)
     }
 
-    fn denial(&self, payer: PayerId, limit: Limit, level: i64, estimate: u64) -> Option<Denial> {
-        let wait_ms = if level > 0 { Some(POOL_WAIT_MS) } else { limit.wait_ms(level) };
-        (i128::from(level) <= estimate.into()).then(|| Denial {
-            payer,
-            budget: self.table.of(payer),
-            wait_ms,
-        })
+    /// The denial by the level or by the share, whichever lasts longer.
+    fn denial(&self, billing: Billing, estimate: u64, share: DiskShare, time_ms: u64) -> Option<Denial> {
+        let Billing { payer, is_payment, .. } = billing;
+        let account = self.account(payer, time_ms)?;
+        let (level, stored) = if is_payment {
+            (account.payment_level, account.stored_by_payments)
+        } else {
+            (account.level, account.stored)
+        };
+        let (budget, mut denials) = (self.table.of(payer), Vec::new());
+        if !share.admits(stored, estimate) {
+            let wait_ms = match share.wait_ms(stored, time_ms) {
+                Some(0) => Some(POOL_WAIT_MS),
+                wait_ms => wait_ms,
+            };
+            denials.push(Denial { payer, budget, cause: Cause::DiskShare, wait_ms });
+        }
+        // The last of equal denials counts, so a suspension is reported as one.
+        if i128::from(level) <= estimate.into() {
+            let wait_ms = if level > 0 { Some(POOL_WAIT_MS) } else { account.limit.wait_ms(level) };
+            denials.push(Denial { payer, budget, cause: Cause::Budget, wait_ms });
+        }
+        denials.into_iter().max_by_key(Denial::duration_ms)
     }
 
     /// Notes that the list of this permit has entered the pool.
@@ -197,10 +239,10 @@ impl Meter {
     /// Lowers the levels by the costs of a committed block, perhaps below zero.
     pub(super) fn charge(&mut self, block_ms: u64, costs: impl IntoIterator<Item = Cost>, now: Now) {
         let time_ms = self.clock.date_block(block_ms, now);
-        for Cost { payer, kind, is_stop, bytes } in costs {
+        for Cost { payer, kind, is_stop, bytes, stored_bytes } in costs {
             let Some(limit) = Limit::of(self.table.of(payer)) else { continue };
             let account = self.accounts.entry(payer).or_insert_with(|| Account::full(limit, time_ms));
-            account.charge(kind, is_stop, bytes, time_ms);
+            account.charge(kind, is_stop, bytes, stored_bytes, time_ms);
         }
     }
 

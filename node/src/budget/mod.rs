@@ -15,8 +15,8 @@
 //! - Over budget, a governing key still has an *allowance* of governance batches.
 //! - Over budget, a member also has one allowance of *stops*: batches that only reject or cancel transfer ids.
 //! - Anybody can repeat a rejected batch. A repeat also needs the shared payer's level, and uses no allowance.
-//! - A changed budget starts full.
-//! - Within its budget, a payer still gets only a share of the validators' free space (`shares`).
+//! - A payer that exceeds its share of the validators' free space (`shares`) counts as over budget in these rules.
+//! - A changed budget starts full, and with an unused share.
 //!
 //! # Invariants
 //!
@@ -45,12 +45,12 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use api::IntakeError;
 use dgt_client::api::{BudgetStatus, OverBudget};
 use ledger::Reader;
 use ledger::execute::{BatchKind, Origin};
 use ledger::pool::{Billing, Estimates, PayerId, PoolSize};
 use ledger::reader::ReadError;
-use ledger_types::budget::Budget;
 use ledger_types::{Batch, PublicKey};
 use parking_lot::Mutex;
 
@@ -58,9 +58,9 @@ use crate::clock::{Clock, wall_ms};
 use crate::usage::{self, Debit, Payer, Payers};
 use allowance::Draw;
 pub(crate) use meter::Permit;
-use meter::{Cost, Denial, Meter, Request};
+use meter::{Cause, Cost, Denial, Meter, Request};
 use proposals::{ProposalsSize, ballots};
-use shares::DiskShares;
+pub(crate) use shares::DiskShare;
 use table::BudgetTable;
 
 pub(crate) struct Budgets {
@@ -77,7 +77,6 @@ struct MeterAtHeight {
     /// The block whose budgets the meter has. `None` until they are first read.
     height: Option<u64>,
     refusals: HashMap<PayerId, u64>,
-    shares: DiskShares,
 }
 
 /// A batch that is neither pending nor committed, as the meter sees it.
@@ -87,12 +86,7 @@ impl Budgets {
     pub(crate) fn new(reader: Reader, payers: Arc<Payers>) -> Self {
         let clock = Clock::start();
         let meter = Meter::new(BudgetTable::default(), clock.now());
-        let state = Mutex::new(MeterAtHeight {
-            meter,
-            height: None,
-            refusals: HashMap::new(),
-            shares: DiskShares::default(),
-        });
+        let state = Mutex::new(MeterAtHeight { meter, height: None, refusals: HashMap::new() });
         Self { reader, payers, clock, is_in_force: AtomicBool::new(false), state }
     }
 
@@ -168,40 +162,28 @@ impl Budgets {
 
     /// Uses nothing up, so the signatures need not be verified. Read `pending` before this call: a block is charged before
     /// its batches leave the pool, so they then count at least once.
-    pub(crate) fn check(&self, list: Vec<NewBatch>, pending: &Estimates) -> Result<Permit, Box<OverBudget>> {
+    pub(crate) fn check(
+        &self,
+        list: Vec<NewBatch>,
+        pending: &Estimates,
+        share: DiskShare,
+    ) -> Result<Permit, IntakeError> {
         let list = Vec::from_iter(list.into_iter().map(|NewBatch(request)| request));
         let state = &mut *self.state.lock();
-        state.meter.check(&list, pending, self.clock.now()).map_err(|Denial { payer, budget, wait_ms }| {
-            *state.refusals.entry(payer).or_default() += 1;
-            let member = payer.map(|id| id.to_string());
-            Box::new(OverBudget { budget: budget.to_string(), member, name: None, wait_ms })
+        let checked = state.meter.check(&list, pending, share, self.clock.now());
+        checked.map_err(|Denial { payer, budget, cause, wait_ms }| match cause {
+            Cause::DiskShare => IntakeError::DiskReserve(beyond_share(payer, wait_ms)),
+            Cause::Budget => {
+                *state.refusals.entry(payer).or_default() += 1;
+                let member = payer.map(|id| id.to_string());
+                IntakeError::OverBudget(Box::new(OverBudget {
+                    budget: budget.to_string(),
+                    member,
+                    name: None,
+                    wait_ms,
+                }))
+            }
         })
-    }
-
-    /// Why the list exceeds a payer's share of the `spare_bytes` that the validators have beyond their reserve. `None`
-    /// if it does not. Governance and stops always pass.
-    pub(crate) fn beyond_share(&self, list: &[NewBatch], spare_bytes: u64) -> Option<String> {
-        let state = &mut *self.state.lock();
-        for NewBatch(request) in list {
-            let Request::Billed { billing, draw: None } = request else { continue };
-            if state.meter.table().of(billing.payer) == Budget::Unlimited {
-                continue;
-            }
-            if let Some(stored_bytes) = state.shares.excess(billing.payer, billing.is_payment, spare_bytes) {
-                let payer = match billing.payer {
-                    Some(id) => format!("the member {:.16}", id.to_string()),
-                    None => "the keys without a member".to_owned(),
-                };
-                return Some(format!(
-                    "the validators' disks are nearly full, and the share of {payer} is used up: {} MiB were stored, \
-                     and {} MiB are left for the others. Stop the job that `dgt member usage --by signer` shows, and \
-                     free some space; see docs/operate/budgets.md",
-                    stored_bytes >> 20,
-                    spare_bytes >> 20
-                ));
-            }
-        }
-        None
     }
 
     /// Notes that a verified list has entered the pool.
@@ -224,11 +206,6 @@ impl usage::Meter for Budgets {
         if let Some(table) = &of_block {
             self.advance(state, height, table);
         }
-        for debit in debits {
-            if let Some(payer) = payer_id(debit.payer) {
-                state.shares.add(time_ms, payer, debit.kind == BatchKind::Payment, debit.stored_bytes);
-            }
-        }
         // The meter may be ahead of this block. A budget starts full, so it pays for no block from before its vote.
         let present = state.meter.table();
         let counts = |cost: &Cost| {
@@ -241,6 +218,7 @@ impl usage::Meter for Budgets {
                 kind: debit.kind,
                 is_stop: debit.is_stop,
                 bytes: debit.cost,
+                stored_bytes: debit.stored_bytes,
             })
         });
         let (costs, now) = (Vec::from_iter(costs.filter(counts)), self.clock.now());
@@ -269,6 +247,25 @@ impl usage::Meter for Budgets {
         let refusals = state.refusals.get(&payer).copied().unwrap_or_default();
         Some(BudgetStatus { refusals, ..state.meter.status(payer, self.clock.now())? })
     }
+}
+
+/// The message for a list that exceeds its payer's share of the disks.
+fn beyond_share(payer: PayerId, wait_ms: Option<u64>) -> String {
+    let payer = match payer {
+        Some(id) => format!("the member {:.16}", id.to_string()),
+        None => "the keys without a member".to_owned(),
+    };
+    let advice = match wait_ms {
+        Some(wait_ms) => format!(
+            "is used up; retry in {} min. Stop the job that `dgt member usage --by signer` shows",
+            wait_ms.div_ceil(60_000)
+        ),
+        None => "is too small for this list. Post smaller lists".to_owned(),
+    };
+    format!(
+        "the validators' disks are nearly full, and the share of {payer} {advice}, or free some space; see \
+         docs/operate/budgets.md"
+    )
 }
 
 /// `None` for a payer that cannot have a budget.

@@ -1,76 +1,78 @@
 //! Each payer's share of the validators' free space. A budget assumes large disks, so on small or nearly full ones a
 //! job within its budget would reach the reserve for governance, and that stops every member's payments.
 //!
-//! A payer must leave [`LEFT_PER_BYTE`] times as much spare room as it has stored today. So a runaway job stops after a
-//! third of the room. As with the levels, payments are counted apart from other batches.
+//! What a payer has stored recently, and is about to store, may be at most half of the spare room. Storing shrinks that
+//! room, so a runaway job stops after about a third of it.
 //!
-//! The count starts anew with each day of the chain, or a member's normal use would add up over the years. But the
-//! count of a payer that was refused is carried into the next day, or a job would take another third each day.
+//! The count of stored bytes decays, so a refusal needs no step to end, and normal use does not add up over the years.
+//! The speed of the decay balances two needs:
+//!
+//! - It is slow enough that a job which never stops needs four days to halve the remaining room.
+//! - It is fast enough that the default budget keeps the count below 22 GB, far from half of an ordinary disk.
 
-use std::collections::HashMap;
+use serde::{Deserialize, Serialize};
 
-use ledger::pool::PayerId;
+const HOUR_MS: u64 = 3_600_000;
+/// A count loses one of so many parts at each full hour.
+const DECAY_PARTS: u64 = 50;
 
-const LEFT_PER_BYTE: u64 = 2;
-const DAY_MS: u64 = 86_400_000;
+/// The bytes that a payer has stored, less their decay.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct RecentBytes(u64);
 
-#[derive(Default)]
-pub(super) struct DiskShares {
-    day: u64,
-    /// By payer, and by whether the batches are payments.
-    counts: HashMap<(PayerId, bool), Count>,
-}
-
-#[derive(Default)]
-struct Count {
-    stored_bytes: u64,
-    was_refused_today: bool,
-}
-
-impl DiskShares {
-    /// Counts an entry of a committed block.
-    pub(super) fn add(&mut self, block_ms: u64, payer: PayerId, is_payment: bool, stored_bytes: u64) {
-        let day = block_ms / DAY_MS;
-        if day > self.day {
-            self.day = day;
-            self.counts.retain(|_, count| std::mem::take(&mut count.was_refused_today));
-        }
-        let count = self.counts.entry((payer, is_payment)).or_default();
-        count.stored_bytes = count.stored_bytes.saturating_add(stored_bytes);
+impl RecentBytes {
+    pub(super) fn add(&mut self, bytes: u64) {
+        self.0 = self.0.saturating_add(bytes);
     }
 
-    /// Returns what the payer has stored if that exceeds its share, and notes the refusal.
-    pub(super) fn excess(&mut self, payer: PayerId, is_payment: bool, spare_bytes: u64) -> Option<u64> {
-        let count = self.counts.get_mut(&(payer, is_payment))?;
-        if count.stored_bytes.saturating_mul(LEFT_PER_BYTE) <= spare_bytes {
-            return None;
-        }
-        count.was_refused_today = true;
-        Some(count.stored_bytes)
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use ledger_types::PublicKey;
-
-    use super::{DAY_MS, DiskShares};
-
-    const OTHER: Option<PublicKey> = Some(PublicKey::Ed25519([1; 32]));
-
-    #[test]
-    fn a_job_gets_a_third_of_the_room_however_many_days_it_runs() {
-        let (mut shares, mut spare_bytes) = (DiskShares::default(), 3_000);
-        for day in 1..10 {
-            shares.add(day * DAY_MS, OTHER, true, 100);
-            while shares.excess(None, false, spare_bytes).is_none() {
-                shares.add(day * DAY_MS, None, false, 10);
-                spare_bytes -= 10;
+    /// The count at `until_ms`, if this is the count at `from_ms`.
+    pub(super) fn decayed(mut self, from_ms: u64, until_ms: u64) -> Self {
+        for _ in from_ms / HOUR_MS..until_ms / HOUR_MS {
+            if self.0 == 0 {
+                break;
             }
+            self = self.after_an_hour();
         }
-        assert_eq!(spare_bytes, 1_990);
-        assert_eq!(shares.excess(None, true, spare_bytes), None, "its member's payments");
-        assert_eq!(shares.excess(OTHER, true, 200), None, "earlier days do not count");
-        assert_eq!(shares.excess(None, false, 3_000), None, "the disks were enlarged");
+        self
+    }
+
+    /// The loss is rounded up, so every count reaches zero.
+    fn after_an_hour(self) -> Self {
+        Self(self.0 - self.0.div_ceil(DECAY_PARTS))
+    }
+}
+
+/// The share against which one list is checked.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct DiskShare {
+    /// The free space that a quorum has beyond the reserve. The pool is not subtracted, or a member could cause
+    /// another's refusal with batches that store nothing.
+    pub(crate) spare_bytes: u64,
+    /// What the list may store. Unlike a level, a disk allows no debt.
+    pub(crate) list_estimate: u64,
+}
+
+impl DiskShare {
+    pub(crate) const UNLIMITED: Self = Self { spare_bytes: u64::MAX, list_estimate: 0 };
+
+    /// `None` if the list alone exceeds the share.
+    fn beside_list(self) -> Option<u64> {
+        (self.spare_bytes / 2).checked_sub(self.list_estimate)
+    }
+
+    /// `pending` is the estimate for the payer's batches in the pool.
+    pub(super) fn admits(self, stored: RecentBytes, pending: u64) -> bool {
+        self.beside_list() >= Some(stored.0.saturating_add(pending))
+    }
+
+    /// How long the count must decay until the list fits. `None` if the list alone exceeds the share.
+    pub(super) fn wait_ms(self, mut stored: RecentBytes, time_ms: u64) -> Option<u64> {
+        let allowed = self.beside_list()?;
+        let mut hours: u64 = 0;
+        while stored.0 > allowed {
+            stored = stored.after_an_hour();
+            hours += 1;
+        }
+        Some((hours * HOUR_MS).saturating_sub(time_ms % HOUR_MS))
     }
 }

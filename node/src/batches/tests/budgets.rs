@@ -20,7 +20,7 @@ use super::clients::intake;
 use super::{Bench, occupy};
 use crate::clock::wall_ms;
 use crate::network::Links;
-use crate::testing::{batch, commit_at, forged, key, net_key, outbox_frame, rejected_batch};
+use crate::testing::{batch, commit_at, forged, key, large_batch, net_key, outbox_frame, rejected_batch};
 use crate::usage::{Meter as _, Payer};
 
 /// The key of the only member. All other keys belong to the shared payer.
@@ -33,6 +33,15 @@ fn signed(signer: u8, transaction: UnsignedTransaction) -> Verified<Batch> {
 
 fn proposal(signer: u8, number: u32) -> Verified<Batch> {
     signed(signer, propose("app.flag", &number.to_string(), ""))
+}
+
+fn members_batch() -> Verified<Batch> {
+    signed(ADMIN, Payload { verb: Verb::Set, name: "own".to_owned(), value: 1 }.transaction())
+}
+
+#[track_caller]
+fn assert_refused_for_disks(result: &Result<(), IntakeError>, words: &str) {
+    assert!(matches!(result, Err(IntakeError::DiskReserve(reason)) if reason.contains(words)), "{result:?}");
 }
 
 impl Bench {
@@ -51,6 +60,22 @@ impl Bench {
 
     fn shared(&self) -> Option<BudgetStatus> {
         self.budgets.status(Payer::Shared)
+    }
+
+    /// Leaves so many bytes free beyond the reserve.
+    fn leave_spare(&self, spare_bytes: u64) {
+        let topology = &self.network.topology;
+        let rooms = topology.validators().map(|(validator, listed)| Room {
+            validator,
+            name: listed.name.clone(),
+            free_bytes: (64 << 20) + spare_bytes,
+            committed_cost: self.usage.stored_bytes(),
+        });
+        self.admission.reserve.set_rooms(&Quorum::of(topology), rooms.collect());
+    }
+
+    fn check(&self, batch: &Batch) -> Result<(), IntakeError> {
+        self.admission.check_budgets([batch].into_iter()).map(drop)
     }
 }
 
@@ -255,26 +280,35 @@ fn a_payer_within_its_budget_gets_only_a_share_of_small_disks() {
     for number in 0..40 {
         bench.decide(batch(number));
     }
-    let (topology, committed_cost) = (&bench.network.topology, bench.usage.stored_bytes());
     let next = batch(40);
-    // Beyond the reserve and the next batch, as much is free as the job has stored.
-    let free_bytes = (64 << 20) + 50 * next.encoded_len() as u64 + committed_cost - before;
-    let rooms = topology.validators().map(|(validator, listed)| Room {
-        validator,
-        name: listed.name.clone(),
-        free_bytes,
-        committed_cost,
-    });
-    bench.admission.reserve.set_rooms(&Quorum::of(topology), rooms.collect());
-    let check = |batch: &Verified<Batch>| bench.admission.check_budgets([&**batch].into_iter()).map(drop);
-
-    let refusal = check(&next);
-    assert!(
-        matches!(&refusal, Err(IntakeError::DiskReserve(reason)) if reason.contains("share")),
-        "{refusal:?}"
-    );
-    let of_member = Payload { verb: Verb::Set, name: "own".to_owned(), value: 1 }.transaction();
-    check(&signed(ADMIN, of_member)).unwrap();
+    // Beside the next batch, the share is half of what the job has stored.
+    bench.leave_spare(100 * next.encoded_len() as u64 + bench.usage.stored_bytes() - before);
+    assert_refused_for_disks(&bench.check(&next), "the keys without a member is used up; retry in");
+    bench.check(&members_batch()).unwrap();
+    bench.leave_spare(99 * next.encoded_len() as u64);
+    assert_refused_for_disks(&bench.check(&next), "Post smaller lists");
     bench.set(&key_of(None), "unlimited");
-    check(&next).unwrap();
+    bench.check(&next).unwrap();
+}
+
+#[test]
+fn another_payers_backlog_does_not_shrink_a_share() {
+    let bench = Bench::new();
+    bench.set(DEFAULT_KEY, "10GB/day 1GB");
+    let (backlog, own) = (large_batch(1, 100), members_batch());
+    bench.leave_spare(50 * (backlog.encoded_len() + own.encoded_len()) as u64);
+    drop(bench.admission.admit(vec![backlog]).unwrap());
+    bench.check(&own).unwrap();
+}
+
+#[tokio::test]
+async fn within_the_reserve_a_member_with_a_budget_has_only_its_allowance_of_governance() {
+    let bench = Bench::new();
+    let intake = intake(&bench, &Links::none());
+    bench.set(DEFAULT_KEY, "10GB/day 1GB");
+    bench.leave_spare(0);
+    assert_refused_for_disks(&bench.check(&members_batch()), "reserved for governance");
+    let hundred: Vec<_> = (0..100).map(|number| proposal(ADMIN, number)).collect();
+    post(&intake, &hundred).await.unwrap();
+    assert_refused_for_disks(&bench.check(&proposal(ADMIN, 100)), "retry in 1 min");
 }

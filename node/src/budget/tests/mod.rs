@@ -5,6 +5,7 @@ mod attempts;
 mod network;
 mod rules;
 mod seeded;
+mod shares;
 
 use ledger::pool::PayerId;
 use ledger_types::PublicKey;

@@ -11,6 +11,7 @@ use ledger_types::limits::{BLOCK_BYTES, POOL_BATCHES, POOL_BYTES};
 
 use super::super::allowance::Draw;
 use super::super::meter::{Cost, Denial, Meter, Request};
+use super::super::shares::DiskShare;
 use super::super::table::BudgetTable;
 use super::{EPOCH_MS, MB, SHARED};
 
@@ -99,6 +100,8 @@ pub(super) struct Network {
     pub(super) gossip_ms: u64,
     /// A block is full once its batches have cost this much.
     pub(super) block_cost: u64,
+    /// The free space beyond the reserve. Each cost is subtracted.
+    pub(super) spare_bytes: u64,
     pub(super) decided: Vec<Decided>,
     table: BudgetTable,
     /// The batches that only their origin has, and those that all nodes have.
@@ -122,6 +125,7 @@ impl Network {
             time_ms: 0,
             gossip_ms: 0,
             block_cost: 48 * MB,
+            spare_bytes: u64::MAX,
             decided,
             table,
             unsent,
@@ -141,16 +145,21 @@ impl Network {
             && self.pool_bytes + list.batches * list.bytes <= POOL_BYTES
     }
 
+    pub(super) fn share_for(&self, list: List) -> DiskShare {
+        DiskShare { spare_bytes: self.spare_bytes, list_estimate: 50 * (list.bytes * list.batches) as u64 }
+    }
+
     /// The check before the signatures are verified, which is as far as a forged list gets.
     pub(super) fn screen(&self, node: usize, list: List) -> Result<(), Denial> {
-        self.nodes[node].meter.check(&list.requests(), &self.nodes[node].pending, self.now(node)).map(drop)
+        let Node { meter, pending, .. } = &self.nodes[node];
+        meter.check(&list.requests(), pending, self.share_for(list), self.now(node)).map(drop)
     }
 
     pub(super) fn post(&mut self, origin: usize, list: List) -> Result<(), Denial> {
-        let now = self.now(origin);
+        let (share, now) = (self.share_for(list), self.now(origin));
         let Node { meter, pending, checks, .. } = &mut self.nodes[origin];
         if *checks {
-            let permit = meter.check(&list.requests(), pending, now)?;
+            let permit = meter.check(&list.requests(), pending, share, now)?;
             meter.spend(permit, now);
         }
         for _ in 0..list.batches {
@@ -189,12 +198,14 @@ impl Network {
             block.push(batch);
         }
         self.pool_bytes -= bytes;
+        self.spare_bytes = self.spare_bytes.saturating_sub(cost);
         let payer_of = |batch: &List| if batch.is_repeat { SHARED } else { batch.payer };
         let costs = block.iter().map(|batch| Cost {
             payer: payer_of(batch),
             kind: batch.kind,
             is_stop: false,
             bytes: batch.cost,
+            stored_bytes: batch.cost,
         });
         for node in (0..NODES).filter(|_| !block.is_empty()) {
             let now = self.now(node);

@@ -6,7 +6,8 @@ use ledger::pool::Estimates;
 use ledger_types::budget::Budget;
 
 use super::super::allowance::Draw;
-use super::super::meter::{Cost, Denial, Meter, Request};
+use super::super::meter::{Cause, Cost, Denial, Meter, Request};
+use super::super::shares::DiskShare;
 use super::network::{List, Network};
 use super::{ALPHA, BETA, DAY, EPOCH_MS, GAMMA, GB, HOUR, MB, MINUTE, SECOND, member, table};
 
@@ -31,7 +32,7 @@ fn at(elapsed_ms: u64) -> Now {
 }
 
 fn spent(bytes: u64) -> [Cost; 1] {
-    [Cost { payer: BETA, kind: BatchKind::Other, is_stop: false, bytes }]
+    [Cost { payer: BETA, kind: BatchKind::Other, is_stop: false, bytes, stored_bytes: bytes }]
 }
 
 #[test]
@@ -39,7 +40,7 @@ fn a_stop_lowers_the_level_of_payments_but_is_no_overdraft() {
     for (is_stop, overdraft) in [(true, 0), (false, 1_000)] {
         let mut meter = Meter::new(table("0", &[]), at(0));
         meter.charge(EPOCH_MS, spent(1), at(0));
-        let cost = Cost { payer: BETA, kind: BatchKind::Payment, is_stop, bytes: 1_000 };
+        let cost = Cost { payer: BETA, kind: BatchKind::Payment, is_stop, bytes: 1_000, stored_bytes: 1_000 };
         meter.charge(EPOCH_MS + HOUR, [cost], at(HOUR));
         let status = meter.status(BETA, at(HOUR)).unwrap();
         assert_eq!((status.payment_level, status.overdraft), (-1_000, overdraft));
@@ -74,14 +75,17 @@ fn a_list_is_refused_for_the_payer_that_must_wait_longest() {
     network.vote(table(BUDGET, &[(GAMMA, "0")]));
     let check = |lists: &[List]| {
         let requests = Vec::from_iter(lists.iter().flat_map(|list| list.requests()));
-        network.nodes[0].meter.check(&requests, &Estimates::default(), network.now(0)).map(drop)
+        network.nodes[0]
+            .meter
+            .check(&requests, &Estimates::default(), DiskShare::UNLIMITED, network.now(0))
+            .map(drop)
     };
     assert_eq!(
         check(&[List::payment(ALPHA), List::payment(BETA), List::vote(BETA), List::vote(GAMMA)]),
         Ok(())
     );
     assert_eq!(check(&[List::vote(BETA), job(1)]).unwrap_err().payer, BETA, "a vote carries no other batch");
-    let suspended = Denial { payer: GAMMA, budget: Budget::Suspended, wait_ms: None };
+    let suspended = Denial { payer: GAMMA, budget: Budget::Suspended, cause: Cause::Budget, wait_ms: None };
     assert_eq!(check(&[job(1), List::payment(GAMMA), job(1)]), Err(suspended));
     assert_eq!(check(&[List::vote(GAMMA).times(101)]), Err(suspended));
 }
@@ -99,9 +103,10 @@ fn governance_within_the_budget_leaves_the_allowance_full() {
 fn a_vote_key_has_only_its_allowance() {
     let mut meter = Meter::new(table("unlimited", &[(BETA, "0")]), at(0));
     let list = [Request::OfVoteKey(Draw::of(member(9).unwrap(), 1_000)); 100];
-    let permit = meter.check(&list, &Estimates::default(), at(0)).unwrap();
+    let permit = meter.check(&list, &Estimates::default(), DiskShare::UNLIMITED, at(0)).unwrap();
     meter.spend(permit, at(0));
-    assert_eq!(meter.check(&list[..1], &Estimates::default(), at(0)).unwrap_err().wait_ms, Some(MINUTE));
+    let denial = meter.check(&list[..1], &Estimates::default(), DiskShare::UNLIMITED, at(0)).unwrap_err();
+    assert_eq!(denial.wait_ms, Some(MINUTE));
 }
 
 #[test]
@@ -192,6 +197,7 @@ fn extreme_budgets_and_costs_stay_exact() {
         kind: BatchKind::Payment,
         is_stop: false,
         bytes: u64::MAX,
+        stored_bytes: u64::MAX,
     });
     meter.charge(u64::MAX, huge, at(DAY));
     assert_eq!(meter.status(BETA, at(DAY)).unwrap().wait_ms, Some(1_000_000 * GB));
