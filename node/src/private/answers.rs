@@ -8,6 +8,7 @@ use api::{Holdings, PrivateError, U64};
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use ledger::store::StoreError;
+use ledger_types::PublicKey;
 use ledger_types::topology::NetKey;
 use parking_lot::Mutex;
 use tokio::time::timeout;
@@ -15,7 +16,7 @@ use txfamilies::container::limits::BODY_BYTES;
 use txfamilies::container::{BodyStatus, Definition};
 
 use super::chain::ChainView;
-use super::former::has_left;
+use super::former::exclusion;
 use super::holder::Holder;
 use super::records::{CONTAINER, ContainerRecord, ROW, Record as _, Records as _, RowRecord, key};
 use super::tally::tallies;
@@ -64,7 +65,8 @@ impl Answers {
                 warned_at.insert(peer, Instant::now());
                 let peer = self.holder.links.name(&peer);
                 tracing::warn!(%peer, %container, "refused private values to a peer, because that node is not \
-                     registered for any member that holds the container, or its member has left the network");
+                     registered for any member that holds the container, or its member may have left the network; \
+                     see `dgt private status`");
             }
         }
         answer.unwrap_or_else(|error| match error {
@@ -88,7 +90,7 @@ fn answer(holder: &Holder, from: Option<NetKey>, question: &Question) -> Result<
         };
         let (is_holder, is_for_report) = (container.is_holder(&member), question.purpose != Purpose::Bodies);
         let is_listed = match from {
-            Some(peer) => may_receive(chain, &container, &peer)?,
+            Some(peer) => may_receive(chain, &container, &peer, member)?,
             None => true,
         };
         // A dropped holder still reports how far it has purged.
@@ -111,10 +113,17 @@ fn answer(holder: &Holder, from: Option<NetKey>, question: &Question) -> Result<
     answer().map_err(|error| holder.failed(&error))
 }
 
-/// Whether a holder that has not left the network lists the peer (P2, P11).
-fn may_receive(chain: ChainView<'_>, container: &Definition, peer: &NetKey) -> Result<bool, StoreError> {
+/// Whether a holder that is not excluded lists the peer (P2, P11).
+fn may_receive(
+    chain: ChainView<'_>,
+    container: &Definition,
+    peer: &NetKey,
+    own_member: PublicKey,
+) -> Result<bool, StoreError> {
     for holder in container.holders() {
-        if chain.listed_nodes(&holder)?.contains(peer) && !has_left(chain, &holder)? {
+        if chain.listed_nodes(&holder)?.contains(peer)
+            && exclusion(chain, &holder, Some(own_member))?.is_none()
+        {
             return Ok(true);
         }
     }

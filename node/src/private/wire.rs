@@ -48,7 +48,8 @@ pub(super) enum Refusal {
     )]
     NotHolder,
     #[error(
-        "this node is not registered for a member that holds the container. Register this node with `dgt member set`"
+        "this node is not registered for a member that holds the container. Register this node with `dgt member set`. \
+         If it is registered, run `dgt private status` on that node, which shows why it excludes this node's member"
     )]
     NotListed,
     #[error("that node's private store is unavailable; run `dgt status` there")]
