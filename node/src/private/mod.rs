@@ -43,7 +43,9 @@
 //! - **P10** A missing row is *lost* unless the store knows that this node never stored its body. Only lost rows make a
 //!   backup incomplete.
 //! - **P11** A holder that has left the network (`former`) gets no body and no report, and counts as no copy. Its own
-//!   nodes take no drafts. They still serve what they have, so that the remaining holders can fetch it.
+//!   nodes take no drafts. They still serve what they have, so that the remaining holders can fetch it. A node that
+//!   lacks the history to decide this also excludes other holders that are neither members nor users, but writers
+//!   still need their copies.
 
 mod accepted;
 mod answers;
@@ -200,7 +202,7 @@ impl PrivateService {
             );
         };
         let chain = ChainView::at_head(&self.holder.reader).ok()?;
-        if former::has_left(chain, member).ok()? {
+        if former::exclusion(chain, member, Some(*member)).ok()?.is_some() {
             return Some(
                 "this node's member has left the network, so the node gets no new private values. Write through the \
                  node of another holder"

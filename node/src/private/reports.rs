@@ -16,7 +16,7 @@ use txfamilies::member;
 
 use super::answers::Answers;
 use super::chain::ChainView;
-use super::former::has_left;
+use super::former::{Exclusion, exclusion};
 use super::holder::Holder;
 use super::wire::{Answer, Purpose, Question, Refusal};
 
@@ -28,6 +28,9 @@ const NO_NODE: &str = "the member has no registered node; register one with `dgt
 const NO_RESPONSE_YET: &str = "that node has not responded yet";
 const HAS_LEFT: &str =
     "that member has left the network. It gets no new values, but may keep those that it has";
+const MAY_HAVE_LEFT: &str = "that holder gets no values from this node, which lacks the history that shows whether the \
+    holder was voted out. Enrol the holder's key as a user with `dgt member enrol`, or remove the holder with `dgt \
+    container alter --drop-holder`";
 
 /// A report that is still empty, unless its trouble is known in advance.
 struct Asked {
@@ -72,7 +75,8 @@ pub(super) async fn await_copies(
     let (_, asked) = answers.holder.blocking(find_nodes).await?;
     let (mut reports, mut open) = (Vec::new(), FuturesUnordered::new());
     for (at, one) in asked.iter().enumerate() {
-        let trouble = if one.node.is_some() { NO_RESPONSE_YET } else { NO_NODE };
+        let unknown = if one.node.is_some() { NO_RESPONSE_YET } else { NO_NODE };
+        let trouble = one.report.trouble.as_deref().unwrap_or(unknown);
         reports.push(HolderReport { trouble: Some(trouble.to_owned()), ..one.report.clone() });
         open.push(poll(answers, Arc::clone(&subject), (at, one), Duration::ZERO));
     }
@@ -181,8 +185,10 @@ fn prepare(
         let dropped = dropped.get(&member).copied();
         let record = member_record(&holder.reader, &member)?;
         let member_name = record.as_ref().and_then(|record| unless_imitation(record, &names));
+        let can_be_excluded = dropped.is_none() && record.is_some();
+        let excluded = if can_be_excluded { exclusion(chain, &member, holder.setting)? } else { None };
         // A former member is no copy, and writers must not wait for it. Only an overview of the holders lists it.
-        if dropped.is_none() && record.is_some() && has_left(chain, &member)? {
+        if excluded == Some(Exclusion::HasLeft) {
             if with_dropped {
                 let (member, trouble) = (member.to_string(), Some(HAS_LEFT.to_owned()));
                 let report = HolderReport { holding: None, member, member_name, node: None, trouble };
@@ -198,10 +204,13 @@ fn prepare(
         if has_roles && record.is_none() && nodes.is_empty() {
             continue;
         }
+        // Such a holder may never have left, so a writer must learn that its copy is missing.
+        let trouble = if excluded == Some(Exclusion::MayHaveLeft) { Some(MAY_HAVE_LEFT) } else { None };
         for node in nodes.iter().copied().map(Some).chain(nodes.is_empty().then_some(None)) {
             let (member, member_name) = (member.to_string(), member_name.clone());
+            let trouble = trouble.map(str::to_owned);
             let report =
-                HolderReport { holding: None, member, member_name, node: node.map(name_of), trouble: None };
+                HolderReport { holding: None, member, member_name, node: node.map(name_of), trouble };
             asked.push(Asked { report, node, dropped });
         }
     }
