@@ -5,6 +5,7 @@
 //! together use up a kind, they take turns. A slot stays taken until its thread is done, even if the caller has gone.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use api::gateway::{declared_length, read_reserved};
@@ -23,6 +24,8 @@ pub(crate) const BODY_BYTES: usize = 4 * MIB;
 /// Smaller bodies need no reservation, because the slots bound their total size.
 const SMALL_BODY_BYTES: usize = 64 * 1024;
 const BODIES: Limit = Limit { total: 64 * MIB, per_caller: 16 * MIB };
+/// What one caller's stops may add to a full audit log: an eighth of the room that the log keeps for important lines.
+const AUDIT_BYTES: usize = MIB / 8;
 /// How long a request waits for its turn.
 const TURN_TIMEOUT: Duration = Duration::from_secs(10);
 
@@ -73,6 +76,19 @@ impl Lane {
 pub(crate) struct Quota {
     slots: [Arc<Semaphore>; Lane::ALL.len()],
     body_bytes: Arc<Semaphore>,
+    used_audit_bytes: AtomicUsize,
+}
+
+impl Quota {
+    /// Counts a line for a full audit log. Returns whether the caller has room for it.
+    pub(crate) fn take_audit_bytes(&self, bytes: usize) -> bool {
+        self.used_audit_bytes.fetch_add(bytes, Ordering::Relaxed) + bytes <= AUDIT_BYTES
+    }
+
+    /// Call this when the audit log has room again.
+    pub(crate) fn renew_audit_bytes(&self) {
+        self.used_audit_bytes.store(0, Ordering::Relaxed);
+    }
 }
 
 impl Default for Quota {
@@ -80,6 +96,7 @@ impl Default for Quota {
         Self {
             slots: Lane::ALL.map(|lane| Arc::new(Semaphore::new(lane.limit().per_caller))),
             body_bytes: Arc::new(Semaphore::new(BODIES.per_caller)),
+            used_audit_bytes: AtomicUsize::new(0),
         }
     }
 }

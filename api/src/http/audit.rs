@@ -75,9 +75,10 @@ pub struct AuditEvent {
 }
 
 impl AuditEvent {
-    /// Whether it is from an operator, or from a known client about private values.
+    /// Whether it is from an operator, from a known client about private values, or has made a gateway sign.
     pub fn is_important(&self) -> bool {
-        self.fields.operator.is_some() || (self.category == AuditCategory::Private && self.fields.has_role)
+        let is_private = self.category == AuditCategory::Private && self.fields.has_role;
+        self.fields.operator.is_some() || is_private || self.fields.may_sign
     }
 }
 
@@ -99,6 +100,8 @@ struct HandlerFields {
     /// Whether `client` has a role here. Some identity providers give a valid token to anybody.
     #[serde(skip)]
     has_role: bool,
+    #[serde(skip)]
+    may_sign: bool,
     #[serde(skip)]
     room: LogRoom,
 }
@@ -157,11 +160,17 @@ impl AuditNote {
         self.update(|fields| fields.detail = Some(truncated(detail)));
     }
 
+    /// Records that a gateway may sign for this request, so that other lines cannot crowd its line out of the log.
+    pub fn mark_signing(&self) {
+        self.update(|fields| fields.may_sign = true);
+    }
+
     pub(super) fn mark_log_full(&self) {
         self.update(|fields| fields.room = LogRoom::Full);
     }
 
-    pub(super) fn is_log_full(&self) -> bool {
+    /// Whether this write has found the audit log full.
+    pub fn is_log_full(&self) -> bool {
         self.0.as_ref().is_some_and(|fields| fields.lock().room == LogRoom::Full)
     }
 

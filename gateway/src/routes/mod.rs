@@ -69,12 +69,14 @@ fn category_of(request: &Request) -> Option<AuditCategory> {
 }
 
 /// Refuses what a full audit log could not record. As at a node, a caller can still look up and stop a key or an id.
+/// A stop is only marked here, and [`writing`] rations it once the caller is known.
 async fn guard_audit_log(State(sink): State<Arc<dyn AuditSink>>, request: Request, next: Next) -> Response {
     let has_outcome = Resource::at(request.uri().path()).is_some();
-    let is_lookup_or_stop = has_outcome && request.method() != Method::PUT;
-    let passes = is_lookup_or_stop
+    let is_stop = has_outcome && request.method() == Method::DELETE;
+    let is_lookup = has_outcome && !is_stop && request.method() != Method::PUT;
+    let passes = is_lookup
         || (screen_request(sink.as_ref(), category_of, &request).is_ok()
-            && check_write(&AuditNote::of(request.extensions())).is_ok());
+            && (is_stop || check_write(&AuditNote::of(request.extensions())).is_ok()));
     if passes {
         return next.run(request).await;
     }

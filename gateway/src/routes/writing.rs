@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use api::gateway::AuditNote;
+use api::gateway::{AuditNote, LOG_IS_FULL, check_write};
 use axum::Extension;
 use axum::extract::{Request, State};
 use axum::http::Method;
@@ -14,13 +14,15 @@ use percent_encoding::percent_decode_str;
 
 use super::shared::{BodyRead, Shared};
 use crate::caller::Caller;
-use crate::capacity::Lane;
+use crate::capacity::{Lane, Quota};
 use crate::directory::ListedCaller;
 use crate::error::{GatewayError, outcome_response};
 use crate::writes::{self, Reply};
 
 /// The parameter with the public reason for which an order is rejected.
 pub(super) const REASON: &str = "reason";
+/// The size of an audit line without its key or id, rounded up.
+const AUDIT_LINE_BYTES: usize = 350;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Resource {
@@ -69,6 +71,9 @@ async fn serve(
     let (note, subject) =
         (AuditNote::of(request.extensions()), format!("{} {:?}", resource.parameter(), operation.name));
     note.detail(&subject);
+    if matches!(operation.method, Method::PUT | Method::DELETE) {
+        reserve_audit_line(&note, &listed.quota, &subject)?;
+    }
     let (slot, body) = shared.admit(Lane::Writes, &listed, request).await?;
     if operation.method != Method::PUT && !body.is_empty() {
         return Err(GatewayError::Invalid(format!("{} takes no body", operation.method)));
@@ -90,6 +95,20 @@ async fn serve(
     let code = reply.body.code.as_ref().map(|code| format!(" ({code})")).unwrap_or_default();
     note.detail(&format!("{subject}: {}{code}", reply.body.name()));
     Ok(BodyRead::mark(outcome_response(&reply)))
+}
+
+/// Nothing is signed without room for its line. Only stops get here while the log is full. They are rationed by caller,
+/// so that one caller can neither block the others' stops nor crowd their lines out.
+fn reserve_audit_line(note: &AuditNote, quota: &Quota, subject: &str) -> Result<(), GatewayError> {
+    // JSON's escapes can double the subject.
+    let bytes = AUDIT_LINE_BYTES + 2 * subject.len();
+    if !note.is_log_full() {
+        quota.renew_audit_bytes();
+    } else if !quota.take_audit_bytes(bytes) {
+        check_write(note).map_err(|_refusal| GatewayError::NotReady(LOG_IS_FULL))?;
+    }
+    note.mark_signing();
+    Ok(())
 }
 
 /// A request without its body.

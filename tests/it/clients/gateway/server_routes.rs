@@ -41,11 +41,12 @@ fn put_notes(caller: &Caller, ids: std::ops::Range<u64>, message: &str) {
 fn a_full_audit_log_refuses_writes_and_private_reads_but_not_stops() {
     let node = node_with_notes();
     let mut gateway = Gateway::init(&node.user(), &[node.client().url()], WRITER);
+    let looping = gateway.add("looping", WRITER);
     // The gateway's standard error is a pipe that nothing reads. Each end opens only while the other is open.
     let log = gateway.folder().with_extension("log");
     node.user().ok(&format!("mkfifo '{}'", log.display()));
     let both_ends = File::options().read(true).write(true).open(&log).unwrap();
-    let mut reader = File::open(&log).unwrap();
+    let reader = File::open(&log).unwrap();
     gateway.restart();
     drop(both_ends);
     let app = gateway.app();
@@ -60,12 +61,15 @@ fn a_full_audit_log_refuses_writes_and_private_reads_but_not_stops() {
     assert_says(&app.get("/containers/notes/rows?private=true").text, "its audit log is full");
     let passing = ["/containers/notes/rows", "/healthz", "/writes?key=late"];
     assert_eq!(passing.map(|path| app.get(path).status), [200, 200, 404]);
+    let mut stops = (0..2_000).map(|_| looping.delete(&invalid));
+    assert!(stops.any(|response| response.status == 503), "one caller's stops have filled the log");
     assert_eq!(app.delete("/writes?key=stopped").json()["outcome"], "cancelled");
 
-    let read = std::thread::spawn(move || reader.read_to_end(&mut Vec::new()).unwrap());
+    let read = std::thread::spawn(move || std::io::read_to_string(reader).unwrap());
     until("the log has room again", || app.put("/writes?key=late", &steps).status, |status| *status == 200);
-    gateway.kill();
-    read.join().unwrap();
+    // Unlike a kill, this signal lets the gateway write the lines that still wait.
+    node.user().ok(&format!("kill {}", gateway.pid()));
+    assert_says(&read.join().unwrap(), r#"stopped\": cancelled"#);
 }
 
 #[test]
