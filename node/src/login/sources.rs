@@ -23,10 +23,14 @@ pub(crate) fn credentials(home: &Home, settings: &Settings) -> Option<Credential
     if settings.has_login_choice() { Some(of_node(home)) } else { None }
 }
 
-/// The first of the node's sources for which it has a token or a password.
+/// The first source that the node follows with a token, or that has a password.
+///
+/// A token for a source in `network.join` does not count. That setting stays long after the node has joined, so a token
+/// that the operator saves for commands would stop the validator at its next start.
 pub(crate) fn with_login<'a>(home: &Home, settings: &'a Settings) -> Option<&'a ChainSource> {
     let credentials = of_node(home);
-    settings.follow.iter().chain(&settings.join).find(|source| logs_in_at(source, &credentials))
+    let followed = settings.follow.iter().find(|source| logs_in_at(source, &credentials));
+    followed.or_else(|| settings.join.iter().find(|source| has_password(source)))
 }
 
 /// Marks the folder if a command with these `credentials` logs in at one of the `sources`.
@@ -52,7 +56,11 @@ pub(crate) fn forget_login(home: &Home) {
 
 fn logs_in_at(source: &ChainSource, credentials: &Credentials) -> bool {
     let ChainSource::Node(url) = source else { return false };
-    without_password(url) != *url || credentials.has_token_for(url)
+    has_password(source) || credentials.has_token_for(url)
+}
+
+fn has_password(source: &ChainSource) -> bool {
+    matches!(source, ChainSource::Node(url) if without_password(url) != *url)
 }
 
 fn mark(home: &Home) -> PathBuf {

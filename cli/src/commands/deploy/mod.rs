@@ -91,7 +91,7 @@ impl Deploy {
     }
 }
 
-/// The first URL for which this user has a token or a password. A node that logs in there does not start while its own
+/// The first URL for which this user has a token or a password. A node does not log in there while its own
 /// `api.login` is unset.
 fn source_with_login(urls: &[String]) -> Option<String> {
     let tokens = credentials::all();

@@ -111,6 +111,17 @@ fn a_folder_that_was_set_up_with_a_login_needs_the_choice_even_without_the_token
 }
 
 #[test]
+fn a_saved_token_for_a_source_of_the_join_does_not_stop_a_validator() {
+    let source = serve(|_| response("401 Unauthorized"));
+    let home = Home::new();
+    home.start().stop();
+    std::fs::write(home.path().join("keys/credentials"), format!("{source} a-long-test-token\n")).unwrap();
+    let joining = |url: &str| Start::new(&home).set(&[format!("network.join={url}").as_str()]);
+    assert_says(&joining(&source.replace("//", "//node:a-long-test-token@")).refusal(), UNSET);
+    joining(&source).serve().stop();
+}
+
+#[test]
 fn a_loopback_port_without_a_login_refuses_foreign_host_names() {
     let home = Home::new();
     let node = home.start();
