@@ -8,7 +8,7 @@ use anyhow::{Result, anyhow, ensure};
 use clap::Args;
 use ledger_types::Epoch;
 
-use crate::ask::refuse_incomplete;
+use crate::ask::{refuse_gaps, refuse_incomplete};
 use crate::connection::sources::{Confirmation, NetworkChoice, SourceTracker, check_copied};
 use crate::local::block_0::execute_block_0;
 use crate::proof::unvoted::{AcceptUnvoted, UnvotedRuns};
@@ -96,7 +96,7 @@ impl Archive {
         reader.ensure_checkpoint()?;
         writeln!(out, "the archive ends at block {height}")?;
         if !confirmation.is_given {
-            refuse_incomplete(format_args!(
+            refuse_gaps(format_args!(
                 "there may be blocks after {height} that the archive lacks, because no source can confirm that it has \
                  the newest block"
             ))?;

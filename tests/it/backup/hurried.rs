@@ -98,7 +98,7 @@ fn an_archive_fails_if_its_source_is_cut_off() {
     archive(&network).ok();
     network.stop_all();
     network.start_node(0);
-    assert_says(&archive(&network).failed(1), "that the archive lacks");
+    assert_says(&archive(&network).failed(5), "that the archive lacks");
 }
 
 #[test]

@@ -3,7 +3,7 @@
 use std::io::Write;
 use std::time::Duration;
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Context as _, Result, anyhow, ensure};
 use ledger_types::BatchId;
 use mirror::connect::{ConnectError, DatabaseSession};
 use mirror::{Mirror, MirrorCursor, MirrorError, MirrorScope, SchemaRemark};
@@ -18,6 +18,7 @@ use super::report::FeedReport;
 use crate::ask::{NoDoubt, refuse_gaps, refuse_incomplete, tell, warn};
 use crate::connection::slowdown;
 use crate::connection::sources::check_copied;
+use crate::outcome::{Outcome, Report};
 use crate::output::printable;
 use dgt::home::signing_key::SigningKey;
 use dgt::runs::Cursor;
@@ -168,9 +169,11 @@ impl<'a, 'out> Following<'a, 'out> {
         let height = self.mirror.cursor().height;
         self.report.progress(height, height, true)?;
         // These rows are lost writes, which --strict=false must not hide from the feed that publishes them.
-        ensure!(!has_unpublished || self.plan.key.is_none(), REFUSED_ROWS);
+        if has_unpublished && self.plan.key.is_some() {
+            return Err(Report::of(Outcome::Incomplete).failing(anyhow!(REFUSED_ROWS)));
+        }
         if !self.has_current_source {
-            refuse_incomplete(format_args!(
+            refuse_gaps(format_args!(
                 "there may be blocks after {height} that the mirror lacks, because no source can confirm that it has \
                  the newest block"
             ))?;
@@ -181,7 +184,7 @@ impl<'a, 'out> Following<'a, 'out> {
             )?;
         }
         if has_unpublished {
-            refuse_incomplete(REFUSED_ROWS)?;
+            refuse_gaps(REFUSED_ROWS)?;
         }
         Ok(())
     }

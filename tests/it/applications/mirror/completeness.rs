@@ -85,6 +85,6 @@ mod long {
             || network.client(0).try_get("/readyz").unwrap().status,
             |status| *status != 200,
         );
-        assert_says(&run(&mut feed).failed(1), "there may be blocks after");
+        assert_says(&run(&mut feed).failed(5), "there may be blocks after");
     }
 }

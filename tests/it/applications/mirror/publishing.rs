@@ -125,7 +125,7 @@ fn transactions_arrive_in_order_and_an_invalid_one_fails_alone() {
     );
     let source = delaying_first_post(site.client.url());
     let mut feed = feed_command(&site.home, &source, &site.postgres.url(MIRROR));
-    assert_says(&run(feed.args(["--key", ".dgt/keys/member.priv", "--once"])).failed(1), "refused rows");
+    assert_says(&run(feed.args(["--key", ".dgt/keys/member.priv", "--once"])).failed(5), "refused rows");
 
     let expected = [40, 2, 1].into_iter().chain(3..40).chain(41..=60);
     assert_eq!(
@@ -215,14 +215,14 @@ mod long {
         let publish = || run(site.publishing_feed().arg("--once"));
         let reason = "row 2: a different row with this key exists";
         assert_says(
-            &publish().failed(1),
+            &publish().failed(5),
             &format!("2 rows of ledger.outbox could not be published: {reason}"),
         );
         assert_says(
             &site.sql("SELECT refusal FROM ledger.outbox WHERE fields[1] = '50' AND height IS NULL"),
             reason,
         );
-        let again = run(site.publishing_feed().args(["--once", "--strict=false"])).failed(1);
+        let again = run(site.publishing_feed().args(["--once", "--strict=false"])).failed(5);
         assert!(
             again.contains("ledger.outbox contains refused rows") && !again.contains("warning"),
             "{again}"
