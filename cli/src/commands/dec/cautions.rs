@@ -160,7 +160,9 @@ fn check_hold(wallet: &Wallet<'_>, payee: AccountId, arbiter: Option<AccountId>)
     );
     confirm_or_refuse(
         &format!("{danger}\n{GO_ON}"),
-        format_args!("nothing was sent: {danger}\nTo approve only the hold, add --without-call"),
+        format_args!(
+            "nothing was sent: {danger}\nIf the hold is meant to allow any call, add --without-call"
+        ),
     )
 }
 

@@ -113,7 +113,9 @@ fn a_hold_that_leaves_the_call_open_and_a_release_without_a_call_are_refused() {
         )
     };
     assert_says_all(&bank.asked(&hold("H", "contract:notes 5"), "true", "n").stdout, &warning);
-    assert_says_all(&bank.exits(2, &hold("H", "contract:notes 5")), &warning);
+    let refusal = bank.exits(2, &hold("H", "contract:notes 5"));
+    assert_says_all(&refusal, &warning);
+    assert_says_all(&refusal, &["If the hold is meant to allow any call, add --without-call"]);
     assert!(!bank.says(&hold("H", "contract:notes 5 --without-call")).contains("warning"));
     let approval = format!("{} --key bank2.priv", bank.approval("H --by joint.pub"));
     assert_says_all(&bank.exits(2, &approval), &warning);
