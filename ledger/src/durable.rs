@@ -8,6 +8,13 @@ use std::path::{Path, PathBuf};
 use std::time::UNIX_EPOCH;
 
 use ledger_types::hash::sha256;
+use rustix::fs::{Mode, OFlags, openat};
+use rustix::io::Errno;
+
+/// The mode of the files of backups, archives and snapshots. Their folder decides whether a group reaches them.
+pub const GROUP_READABLE: u32 = 0o640;
+const OTHERS: u32 = 0o007;
+const SETGID: u32 = 0o2000;
 
 /// A new file, written as `TARGET.tmp`. It is removed on drop unless it was published.
 pub struct TempFile {
@@ -28,6 +35,16 @@ impl TempFile {
 
     pub fn path(&self) -> &Path {
         &self.path
+    }
+
+    /// Change the owner only through this descriptor: the folder's owner can replace the path with a link.
+    pub fn file(&self) -> &File {
+        &self.file
+    }
+
+    /// Sets the permissions, whatever the umask is.
+    pub fn set_mode(&self, mode: u32) -> io::Result<()> {
+        self.file.set_permissions(Permissions::from_mode(mode))
     }
 
     /// Syncs what has been written so far.
@@ -66,8 +83,20 @@ impl TempFolder {
     /// Creates an empty folder that only its owner can use, and its parents if needed. First removes any folder left
     /// there by a killed process.
     pub fn create(path: &Path) -> io::Result<Self> {
+        Self::create_with_mode(path, 0o700)
+    }
+
+    /// Like [`Self::create`], for a backup set. The group may read the folder if the parent is set up for that group:
+    /// the group can read the parent, which is closed to other users or has the setgid bit.
+    pub fn create_for_backup(path: &Path) -> io::Result<Self> {
+        let parent = parent_of(path).metadata().map_or(0, |parent| parent.mode());
+        let is_for_group = parent & OTHERS == 0 || parent & SETGID != 0;
+        Self::create_with_mode(path, if is_for_group { 0o700 | (parent & 0o050) } else { 0o700 })
+    }
+
+    fn create_with_mode(path: &Path, mode: u32) -> io::Result<Self> {
         unless_missing(fs::remove_dir_all(path))?;
-        create_private_folder(path)?;
+        create_folder(path, mode)?;
         Ok(Self(path.to_owned()))
     }
 
@@ -92,26 +121,65 @@ impl Drop for TempFolder {
 
 /// Creates a folder that only its owner can use, unless it exists. Missing parents get the usual permissions.
 pub fn create_private_folder(path: &Path) -> io::Result<()> {
+    create_folder(path, 0o700)
+}
+
+fn create_folder(path: &Path, mode: u32) -> io::Result<()> {
     if let Some(parent) = path.parent()
         && !parent.exists()
     {
         fs::create_dir_all(parent)?;
     }
-    DirBuilder::new().recursive(true).mode(0o700).create(path)
+    DirBuilder::new().recursive(true).mode(mode).create(path)
 }
 
-/// Takes all permissions for a file or a folder from its group and from other users. Follows a symbolic link.
+/// Takes all permissions for a file or a folder from its group and from other users.
 pub fn restrict_to_owner(path: &Path) -> io::Result<()> {
     remove_permissions(path, 0o077)
 }
 
-/// Clears these bits in the mode of a file or a folder. Follows a symbolic link.
-pub fn remove_permissions(path: &Path, bits: u32) -> io::Result<()> {
-    let mode = path.metadata()?.mode() & 0o7777;
-    if mode & bits == 0 {
+/// Takes all permissions for a file or a folder from the users outside its group.
+pub fn restrict_to_group(path: &Path) -> io::Result<()> {
+    remove_permissions(path, OTHERS)
+}
+
+fn remove_permissions(path: &Path, bits: u32) -> io::Result<()> {
+    // Nothing is opened needlessly: closing a file releases this process's `fcntl` locks on it.
+    let found = path.metadata()?;
+    if found.mode() & bits == 0 || !(found.is_file() || found.is_dir()) {
         return Ok(());
     }
-    fs::set_permissions(path, Permissions::from_mode(mode & !bits))
+    let file = open_to_change_mode(path)?;
+    file.set_permissions(Permissions::from_mode(file.metadata()?.mode() & 0o7777 & !bits))
+}
+
+/// The owner of a folder decides where its symbolic links lead. So in another user's folder, root follows a link only to
+/// what that user owns.
+fn open_to_change_mode(path: &Path) -> io::Result<File> {
+    let flags = OFlags::RDONLY | OFlags::NONBLOCK | OFlags::CLOEXEC;
+    if !rustix::process::geteuid().is_root() {
+        return Ok(File::from(rustix::fs::open(path, flags, Mode::empty())?));
+    }
+    let folder = File::open(parent_of(path))?;
+    let name = path.file_name().ok_or(ErrorKind::InvalidInput)?;
+    match openat(&folder, name, flags | OFlags::NOFOLLOW, Mode::empty()) {
+        Err(Errno::LOOP) => {}
+        opened => return Ok(File::from(opened?)),
+    }
+    let target = File::from(openat(&folder, name, flags, Mode::empty())?);
+    let owner = folder.metadata()?.uid();
+    if owner != 0 && target.metadata()?.uid() != owner {
+        return Err(io::Error::other("a symbolic link leads to another user's file"));
+    }
+    Ok(target)
+}
+
+/// The parent of a bare file name is the current folder.
+fn parent_of(path: &Path) -> &Path {
+    match path.parent() {
+        Some(parent) if !parent.as_os_str().is_empty() => parent,
+        _ => Path::new("."),
+    }
 }
 
 /// Identifies a file by its inode and creation time. The id survives a rename, and a file-level copy gets a different one.

@@ -32,6 +32,17 @@ pub fn write_with_mode(path: &Path, text: &str, mode: u32) -> anyhow::Result<()>
     write().with_context(|| format!("writing {}", path.display()))
 }
 
+/// Like [`write_with_mode`], but ignores the umask.
+pub fn write_with_exact_mode(path: &Path, text: &str, mode: u32) -> anyhow::Result<()> {
+    let write = || {
+        let mut file = TempFile::create(path, mode)?;
+        file.set_mode(mode)?;
+        file.write_all(text.as_bytes())?;
+        file.publish()
+    };
+    write().with_context(|| format!("writing {}", path.display()))
+}
+
 /// Reads all text from `source`. Accepts UTF-8 with or without a byte-order mark, and UTF-16 with a byte-order mark.
 ///
 /// # Errors

@@ -1,9 +1,8 @@
 //! The files of operators and clients: their names, their roles, and the hashes of their tokens.
 
-use std::fs::{File, Permissions};
+use std::fs::File;
 use std::io::{ErrorKind, Write as _};
 use std::marker::PhantomData;
-use std::os::unix::fs::PermissionsExt as _;
 use std::path::PathBuf;
 
 use anyhow::{Context as _, Result, anyhow, ensure};
@@ -126,7 +125,7 @@ impl<List: TokenList> TokenFile<List> {
         write!(file, "# {}\n\n{}", List::HEADING, toml::to_string(list)?)?;
         // Make the file world-readable, so that the node can read it even if root wrote it with a strict umask. The
         // file contains no secrets.
-        std::fs::set_permissions(file.path(), Permissions::from_mode(0o644))?;
+        file.set_mode(0o644)?;
         Ok(file.publish()?)
     }
 }

@@ -1,13 +1,13 @@
 //! Reads and edits `gateway.toml`. Commands change only the lines of one caller, so the operator's comments stay.
 
-use std::fs::{File, Permissions};
+use std::fs::File;
 use std::net::SocketAddr;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use api::SafeName;
-use dgt::text_file::{read_text, write_whole};
+use dgt::text_file::{read_text, write_with_exact_mode};
 use dgt::token_file::TOKEN_PREFIX;
 use ledger_types::NetworkId;
 use strsim::levenshtein;
@@ -141,9 +141,8 @@ impl SettingsFile {
     fn write(&self, text: &str) -> Result<()> {
         let path = self.path();
         // The file contains no secret, and the gateway must be able to read it even if root wrote it with a strict umask.
-        let permissions = path.metadata().map_or(Permissions::from_mode(0o644), |old| old.permissions());
-        write_whole(&path, text)?;
-        std::fs::set_permissions(&path, permissions).with_context(|| format!("writing {}", path.display()))
+        let mode = path.metadata().map_or(0o644, |old| old.permissions().mode() & 0o777);
+        write_with_exact_mode(&path, text, mode)
     }
 }
 

@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 use std::ffi::OsStr;
-use std::fs::{self, File, Metadata, Permissions};
+use std::fs::{self, File, Metadata};
 use std::io::{self, ErrorKind, Read as _, Write as _};
 use std::os::unix::ffi::OsStrExt as _;
 use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
@@ -271,7 +271,7 @@ pub fn put(home: &Home, name: &Path, content: &[u8], mode: u32) -> Result<()> {
         fs::create_dir_all(path.parent().unwrap_or(&path))?;
         let mut file = TempFile::create(&path, 0o600)?;
         file.write_all(content)?;
-        fs::set_permissions(file.path(), Permissions::from_mode(mode & 0o777))?;
+        file.set_mode(mode & 0o777)?;
         file.publish()
     };
     write().with_context(|| format!("writing {}", path.display()))

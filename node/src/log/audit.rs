@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result};
 use api::{AuditCategory, AuditEvent, AuditSink};
-use ledger::durable::{create_private_folder, remove_permissions};
+use ledger::durable::{create_private_folder, restrict_to_group};
 use serde::Serialize;
 use tracing::{Level, enabled};
 use tracing_appender::rolling::{RollingFileAppender, Rotation};
@@ -54,7 +54,7 @@ impl DailyFiles {
         File::options().append(true).create(true).mode(0o640).open(folder.join(Self::todays_name()))?;
         for name in Self::daily_names(folder).unwrap_or_default() {
             // The file may belong to another user.
-            let _ = remove_permissions(&folder.join(name), 0o007);
+            let _ = restrict_to_group(&folder.join(name));
         }
         let appender = RollingFileAppender::builder()
             .rotation(Rotation::DAILY)

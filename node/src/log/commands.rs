@@ -4,9 +4,8 @@
 //! created would lock the node out. So the command leaves a small file in `keys`, which the node moves into the log
 //! within a second, or at its next start.
 
-use std::fs::Permissions;
 use std::io::{self, Write as _};
-use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _, lchown};
+use std::os::unix::fs::{MetadataExt as _, fchown};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::mpsc::{self, RecvTimeoutError};
@@ -52,8 +51,8 @@ impl CommandRecord {
             // The node must be able to read a file that another user has written, and only root can give a file away.
             // The folder may be a volume that belongs to root.
             let node_user = keys.join("net.priv").metadata().or_else(|_| keys.metadata())?.uid();
-            if lchown(file.path(), Some(node_user), None).is_err() {
-                std::fs::set_permissions(file.path(), Permissions::from_mode(0o644))?;
+            if fchown(file.file(), Some(node_user), None).is_err() {
+                file.set_mode(0o644)?;
             }
             file.publish()
         };

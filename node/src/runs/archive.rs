@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result};
-use ledger::durable::{TempFile, create_private_folder};
+use ledger::durable::{GROUP_READABLE, TempFile, create_private_folder};
 use ledger::store::FileLock;
 use ledger_types::{BlockId, Epoch, Lineage, NetworkId};
 use serde::{Deserialize, Serialize};
@@ -106,7 +106,8 @@ impl Archive {
         let name =
             RunFileName { rollbacks: self.lineage.rollbacks().len(), first_height: self.cursor.height + 1 };
         let path = self.folder.join(name.to_string());
-        let file = TempFile::create(&path, 0o600).with_context(|| format!("creating {}", path.display()))?;
+        let file = TempFile::create(&path, GROUP_READABLE)
+            .with_context(|| format!("creating {}", path.display()))?;
         Ok(UnfinishedFile { file, name, path, bytes: 0, created: Instant::now() })
     }
 

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use anyhow::{Context as _, Result};
 use ledger::Ledger;
-use ledger::durable::TempFile;
+use ledger::durable::{GROUP_READABLE, TempFile};
 use ledger_types::Lineage;
 
 use super::file::RunFileName;
@@ -30,7 +30,7 @@ pub(crate) fn export_runs(
     let name = RunFileName { rollbacks: lineage.rollbacks().len(), first_height: after + 1 }.to_string();
     let path = folder.join(&name);
     let writing = || format!("writing {}", path.display());
-    let mut file = TempFile::create(&path, 0o600).with_context(writing)?;
+    let mut file = TempFile::create(&path, GROUP_READABLE).with_context(writing)?;
     let mut height = after;
     let mut bytes = 0;
     while let Some(run) = prepare(ledger, height + 1)? {

@@ -14,7 +14,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Result, ensure};
 use bytes::Bytes;
 use dgt_client::api::{self, Base64};
-use ledger::durable::{TempFile, create_private_folder, sync_folder, unless_missing};
+use ledger::durable::{GROUP_READABLE, TempFile, create_private_folder, sync_folder, unless_missing};
 use ledger::ids::IdChunk;
 use ledger::snapshot::{ChunkPath, StateChunk};
 use ledger::store::FileLock;
@@ -209,7 +209,7 @@ fn retain(folder: &Path, chunks: &BTreeSet<PathBuf>) -> io::Result<()> {
 
 pub(super) fn write(path: &Path, bytes: &[u8]) -> Result<()> {
     let write = || {
-        let mut file = TempFile::create(path, 0o600)?;
+        let mut file = TempFile::create(path, GROUP_READABLE)?;
         file.write_all(bytes)?;
         file.publish()
     };

@@ -1,6 +1,8 @@
 //! Under the usual umask, other users of the machine can read neither the ledger nor its copies.
 
 use std::ffi::OsString;
+use std::fs::Permissions;
+use std::os::unix::fs::PermissionsExt as _;
 
 use tests::node::{Home, Node, Start};
 use tests::user::User;
@@ -90,6 +92,30 @@ fn a_start_closes_what_an_earlier_release_has_left_open() {
 
     let node = start(&home, &["log.audit=audit"]);
     node.operator().wait_for("dgt query 'SELECT * FROM invoices'", "Meier-4711");
-    assert_eq!(run(&user, "readable disk $DGT_HOME/logs; find $DGT_HOME/audit -type f -perm /007"), "");
-    assert_eq!(run(&user, "stat -c %a disk/data disk/data/query.sqlite"), "700\n600\n");
+    assert_eq!(run(&user, "find $DGT_HOME/audit -type f -perm /007"), "");
+    let modes = "stat -c %a disk/data disk/data/query.sqlite disk/backup/first $DGT_HOME/logs";
+    assert_eq!(run(&user, modes), "700\n600\n750\n750\n");
+}
+
+#[test]
+fn a_group_can_read_the_copies_in_folders_that_are_set_up_for_it() {
+    let home = Home::new();
+    start(&home, &[]).stop();
+    std::fs::set_permissions(home.path().join("backup"), Permissions::from_mode(0o750)).unwrap();
+    let node = start(&home, &[]);
+    write_row(&node);
+    let (user, url, block) = (node.operator(), node.client().url().to_owned(), node.client().head().id);
+    let network = "--network $DGT_HOME/etc/network.toml";
+    let copy = format!(
+        "mkdir -m 750 copies copies/{{archive,snapshot,fetched}}; cd copies
+         admin=$(awk '/^http/ {{ print $1 }}' $DGT_HOME/keys/own-admin-token)
+         dgt backup create $DGT_HOME/backup/first
+         dgt backup create second --url $admin --fetch fetched
+         dgt archive archive --from {url} {network}
+         dgt snapshot save snapshot --from {url} {network} --block {block}"
+    );
+    run(&user, &copy);
+    let closed =
+        r"find copies $DGT_HOME/backup \( -type d ! -perm -050 -o ! -perm -040 \) ! -name 'private-*'";
+    assert_eq!(run(&user, closed), "");
 }

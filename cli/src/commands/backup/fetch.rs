@@ -14,7 +14,8 @@ use api::{BackupOptions, BackupRequest, CreatedBackup, SafeName};
 use ledger::backup::{
     CreatedSet, Manifest, OnProgress, SetError, SetFile, SetProgress, Sharing, StoredSet, check_files,
 };
-use ledger::durable::TempFolder;
+use ledger::durable::{GROUP_READABLE, TempFolder};
+use ledger::private::is_private_dump;
 use ledger_types::Hash;
 
 use super::remote;
@@ -88,9 +89,10 @@ impl Fetch<'_> {
 
     fn empty_draft(&self) -> Result<Draft> {
         let writing = || format!("writing to {}", self.folder.display());
-        let unfinished = TempFolder::create(&self.folder.join(UNFINISHED)).with_context(writing)?;
+        let unfinished =
+            TempFolder::create_for_backup(&self.folder.join(UNFINISHED)).with_context(writing)?;
         let name = format!("{}-{}", clock::wall_ms(), std::process::id());
-        let folder = TempFolder::create(&unfinished.path().join(name)).with_context(writing)?;
+        let folder = TempFolder::create_for_backup(&unfinished.path().join(name)).with_context(writing)?;
         Ok(Draft { folder, _unfinished: unfinished, base: None, maker: None, linked_bytes: 0 })
     }
 
@@ -215,8 +217,9 @@ impl Download<'_> {
             name.parse().map_err(|rule| anyhow!("the backup contains a file {name:?}, but {rule}"))?;
         let path = self.folder.join(name.as_str());
         let writing = || format!("writing {}", path.display());
+        let mode = if is_private_dump(name.as_str()) { 0o600 } else { GROUP_READABLE };
         let mut file =
-            File::options().write(true).create_new(true).mode(0o600).open(&path).with_context(writing)?;
+            File::options().write(true).create_new(true).mode(mode).open(&path).with_context(writing)?;
         let mut offset = 0;
         loop {
             let part = self.client.bytes(&format!("/backups/{}/{name}?offset={offset}", self.set))?;

@@ -1,8 +1,7 @@
 //! Writes the files of a deployment. Repeating the command completes an interrupted run, and loses no edit.
 
-use std::fs::{File, Permissions};
+use std::fs::File;
 use std::io::{Read as _, Write as _};
-use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, ensure};
@@ -102,7 +101,7 @@ pub(super) fn write(site: &Path, files: &[SiteFile], force: bool) -> Result<()> 
 /// Ignores the umask, because a container reads the network file as another user.
 fn write_file(path: &Path, bytes: &[u8], mode: u32) -> std::io::Result<()> {
     let mut file = TempFile::create(path, mode)?;
-    std::fs::set_permissions(file.path(), Permissions::from_mode(mode))?;
+    file.set_mode(mode)?;
     file.write_all(bytes)?;
     file.publish()
 }

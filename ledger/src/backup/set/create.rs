@@ -20,6 +20,7 @@ use super::sharing::Sharing;
 use crate::backup::FileDigest;
 use crate::backup::dump::{Encoding, write_held_dump};
 use crate::backup::verify::{Files, check_presence};
+use crate::durable::GROUP_READABLE;
 use crate::private::{BackingUp, PRIVATE_FILE};
 use crate::store::{FileKind, FileLock, FileName, HeldFile, KeyValue, existing_files, pages};
 use crate::{Ledger, Moment, MomentFile};
@@ -178,7 +179,7 @@ impl SetWriter<'_, '_> {
 
     fn dump(&mut self, file: &MomentFile<'_>) -> Result<WrittenDump, SetError> {
         let path = self.draft.path().join(self.new.dump_name(file.name));
-        let output = create_dump(&path)?;
+        let output = create_dump(&path, GROUP_READABLE)?;
         let replaced = self.vote_record.filter(|_| file.name.kind == FileKind::Consensus);
         let records = write_dump(self.new, &file.records, replaced, (output, &path), self.progress)?;
         Ok(WrittenDump { file: file.name, closed: file.closed, records })
@@ -195,7 +196,7 @@ pub(super) fn save_private(
     let Some(file) = new.private.map(|it| it.file).filter(|file| file.exists()) else { return Ok(None) };
     let dump = new.dump_name(PRIVATE_FILE);
     let path = folder.join(&dump);
-    let output = create_dump(&path)?;
+    let output = create_dump(&path, 0o600)?;
     let records = file.hold(|held| write_dump(new, held, None, (output, &path), progress)).map_err(
         |error| match error {
             SetError::Ledger(cause) => SetError::Private(cause),
@@ -206,8 +207,8 @@ pub(super) fn save_private(
     Ok(Some(SetPrivate { dump, records, sha256 }))
 }
 
-fn create_dump(path: &Path) -> Result<fs::File, SetError> {
-    let file = fs::OpenOptions::new().write(true).create_new(true).mode(0o600).open(path);
+fn create_dump(path: &Path, mode: u32) -> Result<fs::File, SetError> {
+    let file = fs::OpenOptions::new().write(true).create_new(true).mode(mode).open(path);
     file.map_err(SetError::io(path, "creating"))
 }
 

@@ -42,7 +42,8 @@ impl SetDraft {
                 advice: "; choose a new folder, such as one named after the date and time",
             });
         }
-        let folder = TempFolder::create(&temp_path(target)).map_err(SetError::io(target, "creating"))?;
+        let folder =
+            TempFolder::create_for_backup(&temp_path(target)).map_err(SetError::io(target, "creating"))?;
         sealed.map(|content| configuration::write(folder.path(), content)).transpose()?;
         Ok(Self { folder, target: target.to_owned(), linked_bytes: 0 })
     }
