@@ -66,8 +66,11 @@ use self::verify_certificate::VerifyCertificate;
 use self::verify_proof::VerifyProof;
 use crate::connection::network_pin;
 use crate::local::files;
+use crate::local::own_node::OwnNode;
+use crate::local::place::home_of_data_dir;
 use crate::outcome::{Invocation, Report, with_outcome_flags};
 use crate::{ask, help};
+use dgt::home::Home;
 use dgt::sql_worker;
 
 /// A permissioned blockchain ledger node.
@@ -225,18 +228,22 @@ enum Command {
 pub(crate) fn run() -> ExitCode {
     let mut words = std::env::args_os();
     let program = words.next().unwrap_or_default();
-    let (command, invocation) = match mdb::Mdb::named(&program, words.collect()) {
-        Some(tool) => (Command::Mdb(tool), Invocation::default()),
+    let (command, invocation, home) = match mdb::Mdb::named(&program, words.collect()) {
+        Some(tool) => (Command::Mdb(tool), Invocation::default(), None),
         None => parse().unwrap_or_else(|error| exit_with(&without_passwords(help::with_tips(error)))),
     };
-    ending::run(&invocation, |out| execute(command, out))
+    ending::run(&invocation, |out| match home.as_ref().and_then(Home::ownership) {
+        Some(ownership) => ownership.give_new_files_of(|| execute(command, out)),
+        None => execute(command, out),
+    })
 }
 
 fn program() -> clap::Command {
     network_pin::offered(with_outcome_flags(Cli::command()))
 }
 
-fn parse() -> Result<(Command, Invocation), clap::Error> {
+/// Also returns the node's folder on which the command works.
+fn parse() -> Result<(Command, Invocation, Option<Home>), clap::Error> {
     let mut program = program();
     let mut matches = program.try_get_matches_from_mut(std::env::args_os()).map_err(with_full_help)?;
     if let Some(url) = files::url_among_paths(&matches) {
@@ -258,10 +265,11 @@ fn parse() -> Result<(Command, Invocation), clap::Error> {
     } else {
         crate::connection::freshness::note_read(&matches);
     }
+    let home = home_of_data_dir(&matches).or_else(|| OwnNode::noted().map(|own| own.home.clone()));
     let Cli { command, strict } =
         Cli::from_arg_matches_mut(&mut matches).map_err(|error| error.format(&mut program))?;
     ask::set_strict(strict);
-    Ok((command, invocation))
+    Ok((command, invocation, home))
 }
 
 /// clap returns help as an error. This replaces its plain help with that of [`help`], which no other run has to build.

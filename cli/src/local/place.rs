@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result};
-use clap::Args;
+use clap::{ArgMatches, Args};
 use genesis::Genesis;
 use ledger::store::{FileLock, epochs};
 use ledger_types::Topology;
@@ -36,6 +36,16 @@ impl Place {
         let file = Home::new(data.parent().unwrap_or(&data))?.network_file();
         Ok(file.exists().then_some(file))
     }
+}
+
+/// The node's folder whose `data` the command line names as DATA_DIR.
+pub(crate) fn home_of_data_dir(mut matches: &ArgMatches) -> Option<Home> {
+    while let Some((_, inner)) = matches.subcommand() {
+        matches = inner;
+    }
+    let data = std::path::absolute(matches.try_get_one::<PathBuf>("directory").ok()??).ok()?;
+    let home = Home::new(data.parent()?).ok()?;
+    if home.data() == data { Some(home) } else { None }
 }
 
 pub(crate) fn read_network(file: &Path) -> Result<Genesis> {

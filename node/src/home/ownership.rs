@@ -1,9 +1,13 @@
 //! Finds the files in a node's folder that belong to another user, and gives them back. Tools that root runs leave them.
+//! dgt's own commands give back what they create.
 
+use std::collections::BTreeSet;
+use std::ffi::OsStr;
 use std::fs::{File, Metadata, Permissions};
 use std::io;
 use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _, fchown};
 use std::path::{Path, PathBuf};
+use std::time::{Duration, SystemTime};
 
 use ledger::store::{FileName, sees_all_locks};
 use rustix::fs::{Access, Mode, OFlags, access, openat};
@@ -13,6 +17,10 @@ use crate::home::volume::group_of_volume;
 /// A folder that `mkfs` creates in a new file system. It does not belong to the node.
 const OF_THE_DISK: &str = "lost+found";
 const EVERYBODY_READS: u32 = 0o004;
+/// More levels than a command creates below a new folder.
+const NEW_LEVELS: u8 = 8;
+/// File systems round the times of files, and take them from a coarse clock.
+const TIME_ROUNDING: Duration = Duration::from_secs(2);
 
 /// A node's folder, and the user and group that own it.
 #[derive(Clone, Copy, Debug)]
@@ -157,8 +165,71 @@ impl Ownership<'_> {
         parts.map(|part| (part.path.clone(), self.give(&part))).collect()
     }
 
-    /// The node's user decides where links lead, also while this runs. So it gets only what is in a folder of its own.
+    /// Whether this process is root, and the folder belongs to another user.
+    pub(crate) fn is_used_by_root(&self) -> bool {
+        self.user != 0 && rustix::process::geteuid().is_root()
+    }
+
+    /// Runs a command. If root runs it, what the command has created in the folder then goes to the node's user, who
+    /// could otherwise neither restore nor delete root's backup, for example.
+    pub fn give_new_files_of<T>(&self, command: impl FnOnce() -> T) -> T {
+        if !self.is_used_by_root() || self.links_to_foreign_store() {
+            return command();
+        }
+        let began = SystemTime::now() - TIME_ROUNDING;
+        let id_of = |found: &Metadata| (found.dev(), found.ino());
+        let old: BTreeSet<_> = self.parts_of_root().iter().map(|part| id_of(&part.found)).collect();
+        let result = command();
+        // The node's user can move or link root's older files into view meanwhile, but cannot change their times.
+        let is_new = |found: &Metadata| {
+            let is_recent = found.modified().is_ok_and(|time| time >= began);
+            let has_one_name = found.is_dir() || found.nlink() == 1;
+            found.uid() == 0 && is_recent && has_one_name && !old.contains(&id_of(found))
+        };
+        let mut parts = Vec::new();
+        for part in self.parts_of_root().iter().filter(|part| is_new(&part.found)) {
+            collect(&part.path, NEW_LEVELS, part.area, &mut parts);
+        }
+        for part in parts {
+            // The command has ended. `dgt doctor` reports what is left.
+            if let Ok(file) = self.open(&part)
+                && let Ok(found) = file.metadata()
+                && is_new(&found)
+            {
+                // Any other group comes from a folder with the setgid bit.
+                let group = if found.gid() == 0 { self.group } else { found.gid() };
+                let _ = fchown(&file, Some(self.user), Some(group));
+            }
+        }
+        result
+    }
+
+    /// The node's user must not get root's backup of a store that belongs to somebody else.
+    fn links_to_foreign_store(&self) -> bool {
+        self.parts().iter().any(|part| {
+            let is_store = part.path.extension() == Some(OsStr::new("lmdb"));
+            is_store && !part.path.starts_with(self.home) && part.found.uid() != self.user
+        })
+    }
+
+    /// Root's parts, also those behind a link `backup`.
+    fn parts_of_root(&self) -> Vec<Part> {
+        let mut parts = self.parts();
+        if let Some(target) = target_of(&self.home.join("backup")) {
+            collect(&target, 1, Area::Other, &mut parts);
+        }
+        parts.retain(|part| part.found.uid() == 0);
+        parts
+    }
+
     fn give(&self, part: &Part) -> io::Result<()> {
+        let file = self.open(part)?;
+        file.set_permissions(Permissions::from_mode(file.metadata()?.mode() | part.rights()))?;
+        fchown(&file, Some(self.user), Some(self.group))
+    }
+
+    /// The node's user decides where links lead, also while this runs. So it gets only what is in a folder of its own.
+    fn open(&self, part: &Part) -> io::Result<File> {
         let (parent, name) =
             part.path.parent().zip(part.path.file_name()).ok_or(io::ErrorKind::InvalidInput)?;
         let folder = File::open(parent)?;
@@ -171,9 +242,7 @@ impl Ownership<'_> {
             ));
         }
         let flags = OFlags::RDONLY | OFlags::NOFOLLOW | OFlags::NONBLOCK | OFlags::CLOEXEC;
-        let file = File::from(openat(&folder, name, flags, Mode::empty())?);
-        file.set_permissions(Permissions::from_mode(file.metadata()?.mode() | part.rights()))?;
-        fchown(&file, Some(self.user), Some(self.group))
+        Ok(File::from(openat(&folder, name, flags, Mode::empty())?))
     }
 }
 

@@ -93,6 +93,8 @@ fn what_roots_own_commands_leave_is_given_back_but_no_target_of_a_link() {
          dgt backup restore $DGT_HOME/backup/set; dgt {}; dgt client add teller --role read",
         head.rollback()
     ));
+    assert_eq!(node.root.ok("find $DGT_HOME -user 0"), "");
+    node.root.ok("chown -R 0:0 $DGT_HOME/data");
     assert_says(&node.start().refusal(), &node.fix());
     node.root.ok("dgt doctor --fix-owners");
     assert_eq!(node.root.ok("find $DGT_HOME -user 0 ! -perm -004"), "");
@@ -113,6 +115,39 @@ fn what_roots_own_commands_leave_is_given_back_but_no_target_of_a_link() {
     node.root
         .refused("chown 0 $DGT_HOME $DGT_HOME/data; dgt doctor --fix-owners", "the node's user is unknown");
     assert_eq!(node.root.ok("find $DGT_HOME/keys -user 0"), "");
+}
+
+#[test]
+#[ignore = "needs the LMDB tools and root"]
+fn the_nodes_user_can_restore_and_delete_a_backup_that_root_has_made() {
+    let node = Lent::new(&stopped::node().0);
+    node.root.ok("install -m 600 /dev/null $DGT_HOME/backup/notes
+        dgt backup create $DGT_HOME/backup/first
+        DGT_HOME= dgt backup create $DGT_HOME/backup/second $DGT_HOME/data
+        dgt backup create outside");
+    assert_eq!(node.root.ok("find $DGT_HOME -user 0 -printf '%f\\n'; stat -c %u outside"), "notes\n0\n");
+    node.root.ok("rm $DGT_HOME/backup/notes
+        $AS_NODE backup create $DGT_HOME/backup/third --keep 2
+        rm -r $DGT_HOME/data; $AS_NODE backup restore $DGT_HOME/backup/second");
+    assert_eq!(node.root.ok("ls $DGT_HOME/backup"), "second\nthird\n");
+
+    let linked = "mv $DGT_HOME/data other; chown -R 12345 other; ln -s ~/other $DGT_HOME/data
+        dgt backup create $DGT_HOME/backup/foreign > /dev/null; stat -c %u $DGT_HOME/backup/foreign";
+    assert_eq!(node.root.ok(linked), "0\n", "the node's user has got another user's ledger");
+}
+
+#[test]
+#[ignore = "needs the LMDB tools and root"]
+fn a_start_as_root_changes_no_mode_through_a_link_of_the_nodes_user() {
+    let node = Lent::new(&stopped::node().0);
+    node.root.ok(&format!(
+        "mv $DGT_HOME/data disk; chown 0 disk; chmod 755 disk
+         install -m 644 /dev/null disk/public
+         cd $DGT_HOME; mkdir audit; ln -s ~/disk data; ln -s ~/disk/public audit/audit.2020-01-01.jsonl
+         chown -hR {USER}:{USER} ."
+    ));
+    Start::new(&node.home).set(&["log.audit=audit"]).serve().stop();
+    assert_eq!(node.root.ok("stat -c '%a %u' disk disk/public"), "755 0\n644 0\n");
 }
 
 mod long {
