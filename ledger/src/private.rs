@@ -9,7 +9,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use parking_lot::{FairMutex, Mutex, MutexGuard, RecursiveRwLock};
 
-use crate::durable::{TempFile, sync_folder, temp_path, unless_missing};
+use crate::durable::{TempFile, restrict_to_owner, sync_folder, temp_path, unless_missing};
 use crate::store::{Durability, File, HeldFile, Snapshot, StoreError, Writer, pages, schema};
 
 pub const PRIVATE_FILE: &str = "private-01.lmdb";
@@ -99,7 +99,7 @@ impl PrivateFile {
         if !is_shared {
             return Ok(());
         }
-        let Err(error) = fs::set_permissions(&path, fs::Permissions::from_mode(mode & 0o700)) else {
+        let Err(error) = restrict_to_owner(&self.path) else {
             tracing::info!("other users had access to {PRIVATE_FILE}; restricted it to its owner");
             return Ok(());
         };

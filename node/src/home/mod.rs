@@ -32,7 +32,7 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result};
-use ledger::durable::{create_private_folder, restrict_to_owner};
+use ledger::durable::{create_private_folder, restrict_to_group, restrict_to_owner};
 use ledger::store::{FileKind, FileName};
 use rustix::fs::{Access, access};
 
@@ -81,19 +81,31 @@ impl Home {
         Ok(())
     }
 
-    /// Takes the ledger, its backups and the logs from other users, whatever has created their folders.
+    /// Takes the ledger, its backups and the logs from other users, whatever has created their folders. The group keeps
+    /// its access to backups and logs, which other programs may collect.
     ///
     /// The node may not own a folder, such as a mount point. That is no reason to fail, because what the node writes
     /// there is private by itself.
     pub(crate) fn keep_from_others(&self) {
-        if restrict_to_owner(&self.data()).is_err() {
-            restrict_entries(&self.data(), |_| true);
-        }
+        let is_data_private = restrict_to_owner(&self.data()).is_ok();
         // The target of such a link may belong to other programs too, as /var/log does.
         for folder in [self.backup(), self.logs()].iter().filter(|folder| !folder.is_symlink()) {
-            let _ = restrict_to_owner(folder);
+            let _ = restrict_to_group(folder);
         }
-        restrict_entries(&self.backup(), |set| set.join("manifest.json").exists());
+        // The folder's owner could link `data` or `backup` to any folder of the machine.
+        if self.ownership().is_some_and(|ownership| ownership.is_used_by_root()) {
+            return;
+        }
+        if !is_data_private {
+            for path in entries_without_links(&self.data()) {
+                let _ = restrict_to_owner(&path);
+            }
+        }
+        for set in entries_without_links(&self.backup()) {
+            if set.join("manifest.json").exists() {
+                let _ = restrict_to_group(&set);
+            }
+        }
     }
 
     /// The folders that a running node writes to.
@@ -269,14 +281,9 @@ impl Home {
     }
 }
 
-/// Restricts the chosen files and subfolders of a folder to their owner, where this user may do so.
-fn restrict_entries(folder: &Path, is_chosen: impl Fn(&Path) -> bool) {
-    for entry in folder.read_dir().into_iter().flatten().flatten() {
-        let path = entry.path();
-        if !path.is_symlink() && is_chosen(&path) {
-            let _ = restrict_to_owner(&path);
-        }
-    }
+fn entries_without_links(folder: &Path) -> Vec<PathBuf> {
+    let entries = folder.read_dir().into_iter().flatten().flatten();
+    entries.map(|entry| entry.path()).filter(|path| !path.is_symlink()).collect()
 }
 
 /// Checks that this process may write to a file or folder, or may create it if it does not exist.
