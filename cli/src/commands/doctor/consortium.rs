@@ -38,7 +38,7 @@ pub(super) fn examine(report: &mut Report, node: &Connection, state: &NodeState,
     match writers(node) {
         Ok(Writers::Known) => report.add("writers", "only permitted keys", Vec::new()),
         Ok(Writers::AnyByDecision) => {
-            report.add("writers", "any key, as the members have decided", Vec::new())
+            report.add("writers", "any key, as the members have decided", Vec::new());
         }
         Ok(Writers::Any) => {
             let finding = Finding::error(
