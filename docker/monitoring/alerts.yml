@@ -100,7 +100,7 @@ groups:
         for: 2m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} cannot accept or exchange some private values"
+          summary: "{{ $labels.instance }} cannot accept, exchange or purge some private values"
           description: "`dgt status` shows the reason. The node accepts no private values below 1 GiB of free disk, and withholds a member's values until that member's new admin key is accepted."
 
       - alert: DgtPrivateValuesMissing

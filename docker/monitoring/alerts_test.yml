@@ -333,7 +333,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page, instance: a}
             exp_annotations:
-              summary: "a cannot accept or exchange some private values"
+              summary: "a cannot accept, exchange or purge some private values"
               description: "`dgt status` shows the reason. The node accepts no private values below 1 GiB of free disk, and withholds a member's values until that member's new admin key is accepted."
       - eval_time: 40m
         alertname: DgtPrivateValuesMissing
