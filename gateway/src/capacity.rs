@@ -38,6 +38,8 @@ struct Limit {
 #[derive(Clone, Copy)]
 pub(crate) enum Lane {
     Writes,
+    /// Committed writes that wait for copies of their private values. Another member's node decides for how long.
+    Copies,
     Reads,
     /// Long polls and streams.
     Waits,
@@ -46,7 +48,7 @@ pub(crate) enum Lane {
 }
 
 impl Lane {
-    const ALL: [Self; 4] = [Self::Writes, Self::Reads, Self::Waits, Self::Proofs];
+    const ALL: [Self; 5] = [Self::Writes, Self::Copies, Self::Reads, Self::Waits, Self::Proofs];
 
     /// The threads that all lanes together may need.
     pub(crate) fn threads() -> usize {
@@ -55,7 +57,7 @@ impl Lane {
 
     fn limit(self) -> Limit {
         match self {
-            Self::Writes => Limit { total: 512, per_caller: 256 },
+            Self::Writes | Self::Copies => Limit { total: 512, per_caller: 256 },
             Self::Reads => Limit { total: 256, per_caller: 128 },
             Self::Waits => Limit { total: 256, per_caller: 64 },
             Self::Proofs => Limit { total: 4, per_caller: 64 },
@@ -65,6 +67,7 @@ impl Lane {
     fn noun(self) -> &'static str {
         match self {
             Self::Writes => "requests to /writes and /orders",
+            Self::Copies => "waits for copies",
             Self::Reads => "reads",
             Self::Waits => "long polls and streams",
             Self::Proofs => "requests to /verify",
@@ -153,6 +156,16 @@ impl Capacity {
         Ok((Slot { _of_caller: of_caller, _thread: thread, _memory: memory }, bytes))
     }
 
+    /// Exchanges a slot for one of another lane, without memory for a body. Returns whether that lane had room.
+    pub(crate) fn try_move(&self, slot: &mut Slot, lane: Lane, (name, quota): (&SafeName, &Quota)) -> bool {
+        let Ok(of_caller) = Arc::clone(&quota.slots[lane as usize]).try_acquire_owned() else { return false };
+        let Some(thread) = self.threads[lane as usize].try_claim(Claimant::named(name.as_str()), 1) else {
+            return false;
+        };
+        *slot = Slot { _of_caller: of_caller, _thread: thread, _memory: None };
+        true
+    }
+
     async fn reserve(
         &self,
         claimant: &Claimant,
@@ -172,9 +185,17 @@ impl Slot {
         self,
         work: impl FnOnce() -> T + Send + 'static,
     ) -> Result<T, GatewayError> {
+        self.run_with(|_slot| work()).await
+    }
+
+    /// Like [`Self::run`], for work that [moves to another lane](Capacity::try_move).
+    pub(crate) async fn run_with<T: Send + 'static>(
+        self,
+        work: impl FnOnce(&mut Self) -> T + Send + 'static,
+    ) -> Result<T, GatewayError> {
         let running = tokio::task::spawn_blocking(move || {
-            let _slot = self;
-            work()
+            let mut slot = self;
+            work(&mut slot)
         });
         running.await.map_err(|_panic| GatewayError::Internal)
     }

@@ -91,7 +91,7 @@ pub mod url;
 #[doc(hidden)]
 pub use batch_log::{BatchLog, Delivery, LoggedBatch};
 #[doc(hidden)]
-pub use keyed::{JSON_DEPTH, JsonMembers};
+pub use keyed::{JSON_DEPTH, JsonMembers, UncheckedWrite};
 #[doc(hidden)]
 pub use relay::Relayed;
 #[doc(hidden)]

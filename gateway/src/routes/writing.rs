@@ -10,11 +10,12 @@ use axum::extract::{Request, State};
 use axum::http::Method;
 use axum::response::Response;
 use axum::routing::{MethodRouter, get};
+use bytes::Bytes;
 use percent_encoding::percent_decode_str;
 
 use super::shared::{BodyRead, Shared};
 use crate::caller::Caller;
-use crate::capacity::{Lane, Quota};
+use crate::capacity::{Lane, Quota, Slot};
 use crate::directory::ListedCaller;
 use crate::error::{GatewayError, outcome_response};
 use crate::writes::{self, Reply};
@@ -78,8 +79,10 @@ async fn serve(
     if operation.method != Method::PUT && !body.is_empty() {
         return Err(GatewayError::Invalid(format!("{} takes no body", operation.method)));
     }
-    let work = move || {
-        let mut reply = operation.carry_out(&listed.caller, &body);
+    let work = move |slot: &mut Slot| {
+        // Payments and stops need the lane of writes, so a stopped holder must not fill it.
+        let may_wait = || shared.capacity.try_move(slot, Lane::Copies, (&listed.caller.name, &listed.quota));
+        let mut reply = operation.carry_out(&listed.caller, body, may_wait);
         // It shows the caller if its HTTP client has dropped a part, such as everything after `#`.
         match resource {
             Resource::Writes => reply.body.key = Some(operation.name),
@@ -90,7 +93,7 @@ async fn serve(
         }
         reply
     };
-    let reply = slot.run(work).await?;
+    let reply = slot.run_with(work).await?;
     // The message stays out of the log, because it may quote a private value.
     let code = reply.body.code.as_ref().map(|code| format!(" ({code})")).unwrap_or_default();
     note.detail(&format!("{subject}: {}{code}", reply.body.name()));
@@ -138,13 +141,13 @@ impl Operation {
         }
     }
 
-    fn carry_out(&self, caller: &Caller, body: &[u8]) -> Reply {
+    fn carry_out(&self, caller: &Caller, body: Bytes, may_wait: impl FnOnce() -> bool) -> Reply {
         let name = self.name.as_str();
         match (self.resource, &self.method) {
-            (Resource::Writes, &Method::PUT) => writes::put_write(caller, name, body),
+            (Resource::Writes, &Method::PUT) => writes::put_write(caller, name, body, may_wait),
             (Resource::Writes, &Method::DELETE) => writes::delete_write(caller, name),
             (Resource::Writes, _) => writes::get_write(caller, name),
-            (Resource::Orders, &Method::PUT) => writes::put_order(caller, name, body),
+            (Resource::Orders, &Method::PUT) => writes::put_order(caller, name, &body),
             (Resource::Orders, &Method::DELETE) => writes::delete_order(caller, name, self.reason.as_deref()),
             (Resource::Orders, _) => writes::get_order(caller, name),
         }

@@ -6,6 +6,7 @@
 
 use std::fmt::Display;
 
+use bytes::Bytes;
 use dgt_client::{
     Client, Delete, KeyState, Put, StatusCode, Step, StepProblem, WriteError, Written, check_idempotency_key,
 };
@@ -19,13 +20,15 @@ use super::step_request::{PutOptions, UntypedRows, UntypedStep, WriteRequest};
 use crate::caller::Caller;
 use crate::values::{NoRoom, Reservation};
 
-pub(crate) fn put_write(caller: &Caller, key: &str, body: &[u8]) -> Reply {
+/// `may_wait` is called if the write has taken effect and its private values need copies. If it returns false, the
+/// copies are checked only once.
+pub(crate) fn put_write(caller: &Caller, key: &str, body: Bytes, may_wait: impl FnOnce() -> bool) -> Reply {
     if let Err(problem) = check_idempotency_key(key) {
         return Problem::Malformed(problem.to_string()).into();
     }
-    let parsed = parse_body::<WriteRequest>(body, &caller.values)
+    let parsed = parse_body::<WriteRequest>(&body, &caller.values)
         .and_then(|(request, reservation)| Ok((request.into_steps(caller.wallet.account())?, reservation)));
-    let (steps, _for_json) = match parsed {
+    let (steps, for_json) = match parsed {
         Ok(parsed) => parsed,
         Err(problem) => return problem.into(),
     };
@@ -47,7 +50,20 @@ pub(crate) fn put_write(caller: &Caller, key: &str, body: &[u8]) -> Reply {
             own => WriteError::Caller(own),
         })
     };
-    match caller.signer.write_with(key, build) {
+    let unchecked = caller.signer.write_unchecked(key, build);
+    // The wait for copies has no reservation of memory.
+    drop((body, steps, for_json, for_rows));
+    let checked = match unchecked {
+        Ok(write) => {
+            if write.needs_copies() && may_wait() {
+                write.confirm_copies()
+            } else {
+                write.without_waiting().confirm_copies()
+            }
+        }
+        Err(error) => Err(error),
+    };
+    match checked {
         Ok(written) => Reply::done(written.is_repeat).of(written),
         Err(WriteError::Caller(problem)) => problem.into(),
         Err(error) => reply_to_failure(error),

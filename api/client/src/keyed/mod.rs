@@ -27,7 +27,8 @@ pub use self::json_payload::{JSON_DEPTH, JsonMembers, canonical_json};
 pub(crate) use self::known::KnownForWrites;
 pub use self::outcome::{CallResult, Cancellation, InvalidKey, KeyState, StepProblem, WriteError, Written};
 use self::plan::Plan;
-use self::private_values::{Comparison, CopyCheck, copy_checks};
+pub use self::private_values::UncheckedWrite;
+use self::private_values::{Comparison, copy_checks};
 use self::record::{Record, Usage};
 use self::signed::SignedWrite;
 pub use self::steps::{Call, Coins, ContainerRef, Delete, HoldName, Put, Step};
@@ -61,6 +62,16 @@ impl Signer {
         key: &str,
         steps: impl FnMut(&Client) -> Result<Vec<Step>, WriteError<E>>,
     ) -> Result<Written, WriteError<E>> {
+        self.write_unchecked(key, steps)?.confirm_copies()
+    }
+
+    /// The first half of [`Signer::write_with`]. The gateway counts the wait for copies against a limit of its own.
+    #[doc(hidden)]
+    pub fn write_unchecked<E: Display>(
+        &self,
+        key: &str,
+        steps: impl FnMut(&Client) -> Result<Vec<Step>, WriteError<E>>,
+    ) -> Result<UncheckedWrite, WriteError<E>> {
         Attempt::begin(self, key)?.write(steps)
     }
 
@@ -157,24 +168,14 @@ impl<'a> Attempt<'a> {
     fn write<E: Display>(
         &self,
         mut steps: impl FnMut(&Client) -> Result<Vec<Step>, WriteError<E>>,
-    ) -> Result<Written, WriteError<E>> {
+    ) -> Result<UncheckedWrite, WriteError<E>> {
         let mut checks = Vec::new();
         let written = self.execute::<E>(|| {
             let plan = Plan::new::<E>(&self.client(), self.signer, steps(&self.client())?)?;
             checks = copy_checks(&plan);
             Ok(plan)
         })?;
-        // A repeat is checked too, because the first attempt may have ended with too few copies.
-        for CopyCheck { container, rows, wanted } in checks {
-            let reason =
-                match self.client().confirm_copies(container.as_str(), &rows, wanted, self.time_left()) {
-                    Ok(()) => continue,
-                    Err(Error::TooFewCopies { reason }) => reason,
-                    Err(error) => error.to_string(),
-                };
-            return Err(WriteError::TooFewCopies { reason, written: Box::new(written) });
-        }
-        Ok(written)
+        Ok(UncheckedWrite { written, checks, client: self.client(), time_left: self.time_left() })
     }
 
     fn execute<E: Display>(

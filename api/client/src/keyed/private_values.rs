@@ -1,8 +1,10 @@
-//! Compares a retry's private values with those of the attempt that has used its key, and lists the rows whose
-//! copies a write must confirm.
+//! Compares a retry's private values with those of the attempt that has used its key, and confirms the copies
+//! of a write's private values.
 //!
 //! The record contains only a hash of that attempt's commitments, whose salts are random. So the client gets the rows'
 //! bodies from a holder, checks that they are the recorded ones, and compares the values in them.
+
+use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use dgt_api_types::ErrorKind;
@@ -10,10 +12,11 @@ use ledger_types::Address;
 use txfamilies::container::{Definition, Identifier, Row, RowError, StoredRow};
 use txfamilies::request::private_digest;
 
+use super::outcome::{WriteError, Written};
 use super::plan::{Operation, Plan};
 use super::record::{Usage, is_lasting};
 use crate::client::Client;
-use crate::error::{Refusal, Result};
+use crate::error::{Error, Refusal, Result};
 
 /// For this long after a commit, a holder that is missing a body is expected to get it from another holder.
 const COPYING_MS: u64 = 600_000;
@@ -43,9 +46,45 @@ pub(super) fn seal(container: &Definition, row: &Row, salt: [u8; 32]) -> Result<
 
 /// The private rows of one put, and how many holders must store them.
 pub(super) struct CopyCheck {
-    pub(super) container: Identifier,
-    pub(super) rows: Vec<Address>,
-    pub(super) wanted: Option<usize>,
+    container: Identifier,
+    rows: Vec<Address>,
+    wanted: Option<usize>,
+}
+
+/// A write that has taken effect, but whose private values may have too few copies.
+#[must_use = "call `confirm_copies`"]
+pub struct UncheckedWrite {
+    pub(super) written: Written,
+    pub(super) checks: Vec<CopyCheck>,
+    pub(super) client: Client,
+    /// What the write has left of the signer's timeout.
+    pub(super) time_left: Duration,
+}
+
+impl UncheckedWrite {
+    pub fn needs_copies(&self) -> bool {
+        !self.checks.is_empty()
+    }
+
+    /// The copies are then checked once, without waiting for them.
+    pub fn without_waiting(self) -> Self {
+        Self { time_left: Duration::ZERO, ..self }
+    }
+
+    /// A repeat is checked too, because the first attempt may have ended with too few copies.
+    pub fn confirm_copies<E>(self) -> Result<Written, WriteError<E>> {
+        let began = Instant::now();
+        for CopyCheck { container, rows, wanted } in self.checks {
+            let time_left = self.time_left.saturating_sub(began.elapsed());
+            let reason = match self.client.confirm_copies(container.as_str(), &rows, wanted, time_left) {
+                Ok(()) => continue,
+                Err(Error::TooFewCopies { reason }) => reason,
+                Err(error) => error.to_string(),
+            };
+            return Err(WriteError::TooFewCopies { reason, written: Box::new(self.written) });
+        }
+        Ok(self.written)
+    }
 }
 
 pub(super) fn copy_checks(plan: &Plan) -> Vec<CopyCheck> {

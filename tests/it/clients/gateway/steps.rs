@@ -2,6 +2,7 @@
 
 use serde_json::{Value, json};
 use tests::memory;
+use tests::wait::PATIENCE;
 
 use super::bank::{Bank, echo, expect, expect_saying, in_a_day, put, steps};
 use super::tap::{Fate, Tap};
@@ -292,14 +293,44 @@ fn private_values_are_neither_erased_nor_published_nor_quoted_by_mistake() {
     assert!(!gateway.stop().contains("4711000"));
 }
 
+/// Creates `deals` with a second holder, whose node never runs. Returns the flags of a caller.
+fn create_deals_with_absent_holder(bank: &Bank) -> String {
+    let flags = bank.create_deals(bank.url());
+    bank.user.ok("dgt member set beta --node bob.pub --force --key bob.priv
+         dgt container alter deals --holder bob.pub --key net/keys/admin.priv");
+    flags
+}
+
+#[test]
+#[ignore = "slow"]
+fn writes_that_wait_for_a_stopped_holder_leave_room_for_stops() {
+    let bank = Bank::new();
+    let mut gateway = bank.gateway(&create_deals_with_absent_holder(&bank));
+    gateway.configure("timeout_seconds = 120");
+    gateway.restart_with(&format!("--url {}", bank.url()));
+    let (sender, responses) = std::sync::mpsc::channel();
+    // One more than may wait for copies.
+    for number in 0..257 {
+        let (app, sender) = (gateway.app(), sender.clone());
+        let body = steps([put("deals", &json!({"id": format!("D{number}"), "price": 1}))]).to_string();
+        std::thread::spawn(move || {
+            // The gateway's end ends the requests that still wait.
+            while let Ok(response) = app.try_send("PUT", &format!("/writes?key=k{number}"), &body) {
+                if response.text.contains("too_few_copies") {
+                    let _ = sender.send(());
+                    break;
+                }
+            }
+        });
+    }
+    responses.recv_timeout(PATIENCE / 2).expect("the last write does not wait");
+    expect(gateway.app().delete("/writes?key=unused"), "200 cancelled");
+}
+
 #[test]
 fn private_values_with_one_copy_are_incomplete_unless_the_caller_accepts_that() {
     let bank = Bank::new();
-    let flags = bank.create_deals(bank.url());
-    // The node of this holder never runs.
-    bank.user.ok("dgt member set beta --node bob.pub --key bob.priv
-         dgt container alter deals --holder bob.pub --key net/keys/admin.priv");
-    let mut gateway = bank.gateway(&flags);
+    let mut gateway = bank.gateway(&create_deals_with_absent_holder(&bank));
     let deal = put("deals", &json!({"id": "D", "price": 1}));
     let mut with_one_copy = deal.clone();
     with_one_copy["put"]["copies"] = 1.into();
