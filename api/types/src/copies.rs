@@ -32,13 +32,13 @@ pub struct Copies {
 }
 
 impl Copies {
-    /// `wanted` is a number of holders. The default is two holders, or two nodes if only one holder has nodes.
+    /// `wanted` is a number of holders. The default is two holders, or two nodes if only one holder has nodes, and several.
     pub fn of(reports: &[HolderReport], wanted: Option<usize>) -> Self {
         let nodes: Vec<_> = reports.iter().filter(|report| report.node.is_some()).collect();
         let members: BTreeSet<_> = nodes.iter().map(|report| &report.member).collect();
-        let counts_nodes = wanted.is_none() && members.len() == 1;
-        // The only node has stored the values before it accepted the batch.
-        let required = wanted.unwrap_or(if nodes.len() > 1 { DEFAULT_COPIES } else { 0 });
+        let counts_nodes = wanted.is_none() && members.len() == 1 && nodes.len() > 1;
+        // The only node of an only holder has stored the values before it accepted the batch.
+        let required = wanted.unwrap_or(if reports.len() > 1 { DEFAULT_COPIES } else { 0 });
         let mut best_reports = BTreeMap::new();
         for report in reports {
             let place = if counts_nodes { report.node.as_ref() } else { Some(&report.member) };
@@ -58,7 +58,11 @@ impl Copies {
             have.len()
         )];
         for report in &lack {
-            let name = if counts_nodes { report.node.as_ref() } else { report.member_name.as_ref() };
+            let name = if counts_nodes && report.node.is_some() {
+                report.node.as_ref()
+            } else {
+                report.member_name.as_ref()
+            };
             sentences.push(format!(
                 "Not confirmed: {} ({})",
                 name.unwrap_or(&report.member),
@@ -75,9 +79,11 @@ impl HolderReport {
         self.holding.is_some_and(|holding| holding.has_rows)
     }
 
-    /// Whether the node has not confirmed the rows, and does not decline them.
+    /// Whether the node has not confirmed the rows, but may still do so.
     pub fn may_confirm_later(&self) -> bool {
-        self.node.is_some() && self.holding.is_none_or(|holding| !holding.has_rows && !holding.declines_rows)
+        self.node.is_some()
+            && !self.is_lasting
+            && self.holding.is_none_or(|holding| !holding.has_rows && !holding.declines_rows)
     }
 
     /// Why the node has not confirmed the rows.

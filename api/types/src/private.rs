@@ -74,6 +74,9 @@ pub struct NamedRows {
 pub struct HolderReport {
     /// Null if there is `trouble`.
     pub holding: Option<Holdings>,
+    /// Whether `trouble` lasts until an operator acts, so that waiting does not help. Left out if it does not.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_lasting: bool,
     /// The holder's public key.
     pub member: String,
     /// Null if the member has no record, or imitates another member's name.

@@ -83,22 +83,26 @@ fn answer(holder: &Holder, from: Option<NetKey>, question: &Question) -> Result<
     if from.is_some() && !(is_following && holder.is_ready()) {
         return Ok(Answer::Refused(Refusal::NotReady));
     }
-    let answer = || {
+    let answer = || -> Result<Answer, StoreError> {
         let chain = ChainView::at_head(&holder.reader)?;
+        let is_for_report = question.purpose != Purpose::Bodies;
+        // A writer stops waiting after these refusals, so they must not come from an older block than its own.
+        let is_behind = is_for_report && chain.height < question.height;
+        let refuse = |refusal| Ok(Answer::Refused(if is_behind { Refusal::NotReady } else { refusal }));
         let Some(container) = chain.container(&question.container)? else {
-            return Ok(Answer::Refused(Refusal::NotHolder));
+            return refuse(Refusal::NotHolder);
         };
-        let (is_holder, is_for_report) = (container.is_holder(&member), question.purpose != Purpose::Bodies);
+        let is_holder = container.is_holder(&member);
         let is_listed = match from {
             Some(peer) => may_receive(chain, &container, &peer, member)?,
             None => true,
         };
         // A dropped holder still reports how far it has purged.
         if !(is_holder || (is_listed && is_for_report)) {
-            return Ok(Answer::Refused(Refusal::NotHolder));
+            return refuse(Refusal::NotHolder);
         }
         if !is_listed {
-            return Ok(Answer::Refused(Refusal::NotListed));
+            return refuse(Refusal::NotListed);
         }
         match is_for_report {
             true => report(holder, &container, question)

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use api::{Copies, HolderReport, PrivateError, member_record, unless_imitation};
+use api::{BodyCounts, Copies, HolderReport, Holdings, PrivateError, U64, member_record, unless_imitation};
 use futures_util::future::join_all;
 use futures_util::stream::{FuturesUnordered, StreamExt as _};
 use ledger::store::StoreError;
@@ -38,6 +38,15 @@ struct Asked {
     node: Option<NetKey>,
     /// The block that dropped the member from the holders.
     dropped: Option<u64>,
+}
+
+/// The result of one request for a node's report.
+enum Polled {
+    Report(HolderReport),
+    /// The node cannot be asked now.
+    Busy,
+    /// Rows were named, but none of them exists at this height.
+    NothingToCopy(u64),
 }
 
 pub(super) async fn collect(
@@ -82,9 +91,13 @@ pub(super) async fn await_copies(
     }
     while !Copies::of(&reports, wanted).is_final {
         let Some(polled) = open.next().await else { break };
-        let (at, report) = polled?;
-        if let Some(report) = report {
-            reports[at] = report;
+        let (at, polled) = polled?;
+        match polled {
+            Polled::Report(report) => reports[at] = report,
+            Polled::Busy => {}
+            Polled::NothingToCopy(height) => {
+                return Ok(reports.into_iter().map(|report| lacking_nothing(report, height)).collect());
+            }
         }
         if reports[at].may_confirm_later() && began.elapsed() < patience {
             let pause = (began.elapsed() / 4).clamp(SHORTEST_PAUSE, LONGEST_PAUSE);
@@ -94,25 +107,43 @@ pub(super) async fn await_copies(
     Ok(reports)
 }
 
-/// Returns `at` with the node's report, or without one if the node cannot be asked now.
+/// The report on rows that no longer exist. No node was asked, so it has no counts.
+fn lacking_nothing(report: HolderReport, height: u64) -> HolderReport {
+    let holding = Holdings {
+        counts: BodyCounts::default(),
+        declined: 0,
+        declines_rows: false,
+        has_rows: true,
+        height: U64(height),
+        purged_height: U64(0),
+    };
+    HolderReport { holding: Some(holding), is_lasting: false, trouble: None, ..report }
+}
+
+/// Returns `at` with the result.
 async fn poll(
     answers: &Answers,
     subject: Arc<(Definition, Vec<Address>)>,
     (at, asked): (usize, &Asked),
     pause: Duration,
-) -> Result<(usize, Option<HolderReport>), PrivateError> {
+) -> Result<(usize, Polled), PrivateError> {
     sleep(pause).await;
+    let names_rows = !subject.1.is_empty();
     // Another write may have replaced a row, whose earlier version no node will confirm.
     let newest = move |holder: &Holder| {
         let chain = ChainView::at_head(&holder.reader).map_err(|error| holder.failed(&error))?;
         question_about(chain, &subject.0, &subject.1).map_err(|error| holder.failed(&error))
     };
     let question = answers.holder.blocking(newest).await?;
+    // A question without rows would be about the whole container.
+    if names_rows && question.rows.is_empty() {
+        return Ok((at, Polled::NothingToCopy(question.height)));
+    }
     // Waiting writers must leave room for the questions that fetch values.
     if asked.node.is_some_and(|node| answers.holder.links.has_many_questions(&node)) {
-        return Ok((at, None));
+        return Ok((at, Polled::Busy));
     }
-    Ok((at, Some(fill(answers, &question, asked.report.clone(), asked.node).await)))
+    Ok((at, Polled::Report(fill(answers, &question, asked.report.clone(), asked.node).await)))
 }
 
 async fn fill(
@@ -135,6 +166,8 @@ async fn fill(
             .flatten()
             .ok_or("that node does not respond"),
     };
+    let is_lasting =
+        matches!(answer, Ok(Answer::Report(..) | Answer::Refused(Refusal::NotHolder | Refusal::NotListed)));
     let trouble = match answer {
         Ok(Answer::Report(of, holding))
             if report.member.parse().is_ok_and(|key| member::address(&key) == of) =>
@@ -148,7 +181,7 @@ async fn fill(
         Ok(Answer::Bodies(_)) => Refusal::Unavailable.to_string(),
         Err(trouble) => trouble.to_owned(),
     };
-    HolderReport { trouble: Some(trouble), ..report }
+    HolderReport { is_lasting, trouble: Some(trouble), ..report }
 }
 
 /// The report on a holder that was dropped at `height`, while its node's file may have the values.
@@ -191,7 +224,14 @@ fn prepare(
         if excluded == Some(Exclusion::HasLeft) {
             if with_dropped {
                 let (member, trouble) = (member.to_string(), Some(HAS_LEFT.to_owned()));
-                let report = HolderReport { holding: None, member, member_name, node: None, trouble };
+                let report = HolderReport {
+                    holding: None,
+                    is_lasting: true,
+                    member,
+                    member_name,
+                    node: None,
+                    trouble,
+                };
                 asked.push(Asked { report, node: None, dropped });
             }
             continue;
@@ -200,17 +240,24 @@ fn prepare(
         // This node speaks only for its own member, whoever else lists it.
         nodes.retain(|node| Some(*node) != holder.net_key);
         nodes.extend(holder.net_key.filter(|_| holder.setting == Some(member)));
-        // A role that owns the container, or did, has no record. Writers would wait for its report in vain.
-        if has_roles && record.is_none() && nodes.is_empty() {
+        // A role that owns the container, or did, has no record. Writers would wait for its report in vain. But a
+        // voter without a record is a holder whose copy is missing.
+        if has_roles && record.is_none() && nodes.is_empty() && !chain.voters()?.0.contains(&member) {
             continue;
         }
         // Such a holder may never have left, so a writer must learn that its copy is missing.
         let trouble = if excluded == Some(Exclusion::MayHaveLeft) { Some(MAY_HAVE_LEFT) } else { None };
         for node in nodes.iter().copied().map(Some).chain(nodes.is_empty().then_some(None)) {
             let (member, member_name) = (member.to_string(), member_name.clone());
-            let trouble = trouble.map(str::to_owned);
-            let report =
-                HolderReport { holding: None, member, member_name, node: node.map(name_of), trouble };
+            let (is_lasting, trouble) = (trouble.is_some(), trouble.map(str::to_owned));
+            let report = HolderReport {
+                holding: None,
+                is_lasting,
+                member,
+                member_name,
+                node: node.map(name_of),
+                trouble,
+            };
             asked.push(Asked { report, node, dropped });
         }
     }

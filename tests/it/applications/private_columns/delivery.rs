@@ -29,13 +29,14 @@ fn the_last_copy_is_not_given_up_by_mistake() {
 }
 
 #[test]
-fn a_second_copy_is_required_whenever_the_holders_have_a_second_node() {
+fn a_second_copy_is_required_whenever_there_is_a_second_holder_or_node() {
     let mut members = Members::voting(2);
     members.create("deals", 0, "--holder m1.pub");
     let (container, client) = (members.definition(0, "deals"), members.client(0));
     let put = sealed(&container, [("D-1".to_owned(), "x".to_owned())]);
     client.commit_private(&members.sign(0, &put), &put.bodies, PATIENCE).unwrap();
-    assert!(members.client(1).bodies("deals", &put.addresses).unwrap()[0].is_some());
+    let first = put.addresses;
+    assert!(members.client(1).bodies("deals", &first).unwrap()[0].is_some());
 
     members.network.stop(1);
     members.network.start_with(1, &["--set", "private.accept=*=0"]);
@@ -45,13 +46,20 @@ fn a_second_copy_is_required_whenever_the_holders_have_a_second_node() {
     let error = client.commit_private(&members.sign(0, &put), &put.bodies, PATIENCE).unwrap_err();
     assert!(matches!(error, Error::TooFewCopies { .. }), "{error}");
     assert_says(&error.to_string(), "m1 (it declines to store the values)");
+    // A deleted row needs no copy, whatever else the holders lack.
+    members.at(0).ok("dgt container delete deals D-1 --key m0.priv");
+    client.confirm_copies("deals", &first, None, PATIENCE).unwrap();
 
     members.at(0).ok("dgt member set m1 --no-nodes --key m1.priv");
-    members.at(0).ok("dgt container put deals id=D-3 note=x --key m0.priv");
+    let put = members.at(0).run("dgt container put deals id=D-3 note=x --key m0.priv");
+    assert_says(&put.failed(5), "m1 (the member has no registered node");
     // The second node is listed, but holds the values of m1.
     members.at(0).ok("dgt member set m0 --node c1-1 c1-2 --force --key m0.priv");
     let put = members.at(0).run("dgt container put deals id=D-4 note=x --key m0.priv --wait 3");
     assert_says(&put.failed(5), "only 1 of 2 nodes have confirmed");
+    let reports = client.holder_reports("deals", &[]).unwrap();
+    let misconfigured = reports.iter().find(|report| report.node.as_deref() == Some("c1-2")).unwrap();
+    assert!(misconfigured.is_lasting, "{reports:?}");
 }
 
 #[test]
