@@ -21,7 +21,7 @@ use super::continuations;
 use super::custody::Witness;
 use super::holder::{Halt, Holder};
 use super::policy::{Verdict, purge_bytes};
-use super::records::{BODY, CONTAINER, DRAFT, Position, Record as _, Records as _};
+use super::records::{BODY, CONTAINER, DRAFT, Position, Record as _, Records as _, Unpurged};
 use super::tally::{RowCounts, parties};
 use super::update::PORTION;
 use crate::clock::wall_ms;
@@ -324,7 +324,8 @@ impl Keeper {
         let Some((_, height)) = self.last_round else { return };
         let Some(Purge { answer, .. }) = self.purge.take_if(|purge| purge.height <= height) else { return };
         let began = Instant::now();
-        let purged = self.rewrite(answer.is_some(), height);
+        let is_file_clean = position.unpurged.is_some_and(Unpurged::is_only_in_backups);
+        let purged = self.rewrite(answer.is_some(), is_file_clean, height);
         let failure = match &purged {
             Ok(purged) => purged.gap(),
             Err(reason) => Some(reason.clone()),
@@ -342,7 +343,7 @@ impl Keeper {
         answer.into_iter().for_each(|answer| drop(answer.send(purged.clone())));
     }
 
-    fn rewrite(&self, is_requested: bool, height: u64) -> Result<Purged, String> {
+    fn rewrite(&self, is_requested: bool, is_file_clean: bool, height: u64) -> Result<Purged, String> {
         let file = &self.holder.file;
         let rewriting = file.rewriting().ok_or("a backup is being written; try again when it is done")?;
         // Otherwise a node that purges after every erasure would break every night's backup.
@@ -358,10 +359,18 @@ impl Keeper {
         let removed = removed.and(continuations::delete(&rewriting, &self.sets));
         let unreadable = removed.and_then(|()| continuations::unreadable(&self.sets));
         let is_complete = unreadable.as_ref().is_ok_and(Vec::is_empty);
-        let rewritten = rewriting.rewrite(survives_purge, |writer| match writer.position()? {
-            Some(position) if is_complete => Position { unpurged: None, ..position }.put(writer),
-            _ => Ok(()),
-        });
+        // A backup may be in the way for days, and each rewrite copies the whole file while writes wait.
+        let rewritten = if is_file_clean && !is_complete && !is_requested {
+            drop(rewriting);
+            Ok(())
+        } else {
+            rewriting.rewrite(survives_purge, |writer| {
+                let Some(position) = writer.position()? else { return Ok(()) };
+                let unpurged =
+                    if is_complete { None } else { position.unpurged.map(Unpurged::only_in_backups) };
+                Position { unpurged, ..position }.put(writer)
+            })
+        };
         let count =
             || file.read(|view| view.starting_at(vec![DRAFT]).try_fold(0, |count, it| it.map(|_| count + 1)));
         let drafts = rewritten.and_then(|()| count()).map_err(|error| error.to_string())?;

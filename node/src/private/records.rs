@@ -76,6 +76,17 @@ pub(super) struct Unpurged {
     pub(super) clean_height: u64,
 }
 
+impl Unpurged {
+    /// The state after a purge that has cleaned the file, but not the backups. The next attempt is always due.
+    pub(super) fn only_in_backups(self) -> Self {
+        Self { since_ms: 0, ..self }
+    }
+
+    pub(super) fn is_only_in_backups(self) -> bool {
+        self.since_ms == 0
+    }
+}
+
 /// A container of which the store has rows, or should have.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct ContainerRecord {

@@ -224,7 +224,10 @@ impl<'a, 'w> Update<'a, 'w> {
     fn erase(&mut self, row: &RowVersion) -> Result<(), StoreError> {
         if self.delete(&version_key(BODY, row))? {
             let first = Unpurged { since_ms: wall_ms(), clean_height: self.erased_height };
-            self.position.unpurged.get_or_insert(first);
+            let unpurged = self.position.unpurged.get_or_insert(first);
+            if unpurged.is_only_in_backups() {
+                unpurged.since_ms = first.since_ms;
+            }
         }
         Ok(())
     }

@@ -201,8 +201,8 @@ fn a_purge_that_leaves_an_unfinished_dump_is_not_reported() {
 
 #[test]
 fn a_purge_that_skips_an_unreadable_backup_erases_the_rest_and_is_incomplete() {
-    let members = Members::with_deals(1, "");
-    let user = members.at(0);
+    let mut members = Members::with_deals(1, "");
+    let user = members.at(0).clone();
     members.put("D-1", MARKER);
     members.wait_counts(0, [1, 0, 0]);
     user.ok(
@@ -211,17 +211,28 @@ fn a_purge_that_skips_an_unreadable_backup_erases_the_rest_and_is_incomplete() {
         dgt container delete deals D-1 --key m0.priv",
     );
     let deleted = members.network.client(0).head().height;
-    let purged =
-        || members.client(0).holder_reports("deals", &[]).unwrap()[0].holding.unwrap().purged_height.0;
+    let purged = |members: &Members| {
+        members.client(0).holder_reports("deals", &[]).unwrap()[0].holding.unwrap().purged_height.0
+    };
 
     let error = user.run(PURGE).failed(5);
     assert!(error.contains("backup/damaged") && !error.contains("backup/public"), "{error}");
     assert_eq!(marked_files(&members.network.home(0).data()), [""; 0]);
-    assert!(purged() < deleted);
+    assert!(purged(&members) < deleted);
     assert_says(&user.ok("dgt status"), "the purge is incomplete");
 
+    // A start checks the backups again, as each minute does, but keeps the store's file.
+    let store = members.network.home(0).file(STORE);
+    let rewritten = ledger::durable::file_id(&store).unwrap();
+    members.network.stop(0);
+    members.network.start_node(0);
+    members.network.wait_ready();
+    user.wait_for("dgt status", "the purge is incomplete");
+    assert_eq!(ledger::durable::file_id(&store).unwrap(), rewritten);
+    assert!(purged(&members) < deleted);
+
     user.ok(&format!("dgt backup delete $DGT_HOME/backup/damaged; {PURGE}"));
-    assert!(purged() >= deleted);
+    assert!(purged(&members) >= deleted);
 }
 
 #[test]
