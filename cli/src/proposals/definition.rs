@@ -8,8 +8,7 @@ use ledger_types::external::{self, ExternalFamily};
 
 use crate::ask::tell;
 use crate::connection::client::Connection;
-use crate::connection::freshness;
-use crate::outcome::{RefusalCode, Report, refusal};
+use crate::outcome::Report;
 use crate::output::{printable, shell_word};
 use crate::proposals::{Voting, set_up_tables};
 use crate::reading::open_proposals;
@@ -23,6 +22,13 @@ pub(crate) struct Definition {
 }
 
 impl Definition {
+    /// Precedes the read of the old definition, because a value that builds on an outdated one would undo a newer vote.
+    /// A pause goes on even so: a family that must be stopped may be the very reason why confirmations are slow.
+    pub(crate) fn require_newest(connection: &Connection, is_pause: bool) -> Result<()> {
+        let confirmed = connection.require_current();
+        if is_pause { Ok(()) } else { confirmed }
+    }
+
     pub(crate) fn external(name: &str, old: Option<&ExternalFamily>, new: &ExternalFamily) -> Self {
         Self {
             key: external::key(name),
@@ -90,14 +96,6 @@ impl Definition {
                 set_up_tables(out, connection, &signer, (&self.key, &self.value))?;
             }
             return Ok(Report::default());
-        }
-        // The value builds on the definition that was read, and an outdated one would undo a newer vote.
-        if freshness::is_unconfirmed() {
-            return Err(refusal(
-                RefusalCode::NodeBusy,
-                "nothing was sent, because the node cannot confirm that it has the newest definition. Retry, or use \
-                 another node",
-            ));
         }
         how.create_or_accept(out, connection, self.key, self.value)
     }

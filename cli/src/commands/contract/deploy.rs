@@ -69,6 +69,9 @@ impl Deploy {
         let code = Code::of(&module);
         let compiled = code.module.as_ref().map_err(|reason| source.refusal(reason))?;
         let needs = code.needs.as_ref().map_err(|error| source.refusal(&format!("{error:#}")))?;
+        if !self.dry_run {
+            Definition::require_newest(connection, false)?;
+        }
         // Read again: a definition from before the build could undo a vote to pause.
         let families = Families::read(connection)?;
         let old = families.contracts.get(name);

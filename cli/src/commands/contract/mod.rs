@@ -95,6 +95,7 @@ impl Contracts {
 impl Switch {
     fn set_paused(&self, out: &mut dyn Write, paused: bool) -> Result<Report> {
         let connection = &self.url.or(HomeFlag::default());
+        Definition::require_newest(connection, paused)?;
         let old = contract_named(connection, &self.name)?;
         if old.paused == paused {
             eprintln!("note: {} is {}", self.name, if paused { "already paused" } else { "not paused" });
@@ -106,6 +107,7 @@ impl Switch {
 
     fn remove(&self, out: &mut dyn Write) -> Result<Report> {
         let connection = &self.url.or(HomeFlag::default());
+        Definition::require_newest(connection, false)?;
         let old = contract_named(connection, &self.name)?;
         Review::of_removal(&self.name, &old).print(out)?;
         if has_person() {

@@ -67,6 +67,7 @@ impl Processor {
         match self.command {
             Command::List { home, style } => list(out, &self.url.or(home), style.format).map(Report::from),
             Command::Enable { what, how } => {
+                Definition::require_newest(connection, false)?;
                 let families = Families::with_processors(connection)?;
                 let new = what.definition(&connection.node_state()?, &families)?;
                 if check_name(&what.name).is_err() {
@@ -92,6 +93,7 @@ impl Processor {
 impl Switch {
     fn run(&self, out: &mut dyn Write, connection: &Connection, paused: bool) -> Result<Report> {
         let Self { name, how } = self;
+        Definition::require_newest(connection, paused)?;
         let Families { external: enabled, contracts, .. } = Families::with_processors(connection)?;
         let old = enabled.get(name).with_context(|| match contracts.contains_key(name) {
             true => format!("{name} is a contract: see `dgt contract`"),

@@ -144,7 +144,8 @@ fn a_write_whose_checks_need_the_newest_data_fails_at_a_node_that_cannot_confirm
     let (head, url) = (node.client().head().id, front::unconfirming(node.client().url()));
     let unchecked = "this command's checks need the newest data";
     for (command, words) in [
-        ("contract pause notes", "cannot confirm that it has the newest definition"),
+        ("contract remove notes", unchecked),
+        ("processor enable jar --versions 1 --writes a4d219", unchecked),
         ("proposal create example.motto=a", unchecked),
         ("identity policy create all 'PERMIT_KEY *'", unchecked),
         ("container alter pings --keep 1d --key $DGT_HOME/keys/admin.priv", unchecked),
@@ -153,6 +154,8 @@ fn a_write_whose_checks_need_the_newest_data_fails_at_a_node_that_cannot_confirm
     }
     assert_eq!(node.client().head().id, head);
     user.ok(&format!("dgt proposal create example.motto=a --force --url {url}; dgt bgt set a 1 --url {url}"));
+    assert_says(&user.ok(&format!("dgt contract pause notes --url {url}")), "applied");
+    assert_says(&user.run(&format!("dgt contract resume notes --url {url}")).failed(3), unchecked);
 }
 
 #[test]
