@@ -84,6 +84,9 @@ struct Cli {
     #[arg(action = ArgAction::Set, num_args = 0..=1, require_equals = true, value_parser = ask::switch)]
     #[arg(default_missing_value = "true", display_order = 900)]
     strict: Option<bool>,
+    /// Confirm that a network that was rolled back is no trial copy. Only protocols 1 and 2 need this.
+    #[arg(long, global = true, hide = true)]
+    not_a_copy: bool,
 }
 
 #[derive(Debug, Subcommand)]
@@ -266,9 +269,10 @@ fn parse() -> Result<(Command, Invocation, Option<Home>), clap::Error> {
         crate::connection::freshness::note_read(&matches);
     }
     let home = home_of_data_dir(&matches).or_else(|| OwnNode::noted().map(|own| own.home.clone()));
-    let Cli { command, strict } =
+    let Cli { command, strict, not_a_copy } =
         Cli::from_arg_matches_mut(&mut matches).map_err(|error| error.format(&mut program))?;
     ask::set_strict(strict);
+    crate::writing::governance::set_not_a_copy(not_a_copy);
     Ok((command, invocation, home))
 }
 

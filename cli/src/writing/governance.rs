@@ -1,5 +1,7 @@
 //! Signs governance transactions, so that they are valid on one network only, and not for long.
 
+use std::sync::atomic::{AtomicBool, Ordering};
+
 use anyhow::Result;
 use ledger_types::proto::client as proto;
 use ledger_types::{Rule, nonce, setting};
@@ -14,6 +16,13 @@ use dgt::home::signing_key::SigningKey;
 
 /// How long a transaction is valid. Until then, anybody can post it again if it was rejected.
 pub(crate) const LIFETIME_MS: u64 = 15 * 60 * 1000;
+
+static IS_NOT_A_COPY: AtomicBool = AtomicBool::new(false);
+
+/// Notes the value of `--not-a-copy`.
+pub(crate) fn set_not_a_copy(is_not_a_copy: bool) {
+    IS_NOT_A_COPY.store(is_not_a_copy, Ordering::Relaxed);
+}
 
 /// When a transaction that is signed now expires.
 pub(crate) fn deadline_ms(connection: &Connection) -> Result<u64> {
@@ -41,6 +50,9 @@ pub(crate) fn sign(
 /// A network that was rolled back may be a trial copy, and before protocol 3 its original would accept these
 /// transactions. A vote on the protocol passes: it ends that risk, and the original needs it too before it can write.
 fn check_replay(connection: &Connection, transactions: &[UnsignedTransaction]) -> Result<()> {
+    if IS_NOT_A_COPY.load(Ordering::Relaxed) {
+        return Ok(());
+    }
     let address = setting::address(setting::PROTOCOL).to_string();
     let is_on_protocol = transactions.iter().all(|transaction| transaction.outputs.contains(&address));
     let protocol = connection.protocol()?;
@@ -51,8 +63,8 @@ fn check_replay(connection: &Connection, transactions: &[UnsignedTransaction]) -
     confirm_or_refuse(
         &format!("Before dgt.protocol 3, {risk}.\nSign it anyway?"),
         format_args!(
-            "nothing was signed: {risk}. First vote up to protocol 3, which prevents that: `dgt proposal create \
-             dgt.protocol={}{}`",
+            "nothing was signed: {risk}. If this is the real network, add --not-a-copy. On a copy, first vote up \
+             to protocol 3, which prevents that: `dgt proposal create dgt.protocol={}{}`",
             protocol.number() + 1,
             connection.flag()
         ),

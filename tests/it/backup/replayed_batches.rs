@@ -8,6 +8,7 @@ use ledger_types::signature::Curve;
 use ledger_types::{Entry, NetworkId, PrivateKey, nonce};
 use serde_json::json;
 use tests::client::{HeadBlock, Outcome};
+use tests::governance::{governed_under, key_file, keygen};
 use tests::load::{key, set};
 use tests::node::{Home, Node, Start};
 use tests::user::assert_says;
@@ -63,6 +64,20 @@ impl Lone {
         let batch = |entry: Entry| entry.batch().map(|batch| batch.to_proto());
         blocks.flat_map(|block| block.entries).filter_map(batch).collect()
     }
+}
+
+#[test]
+fn after_a_rollback_under_protocol_2_a_script_must_state_that_the_network_is_no_copy() {
+    let home = Home::new();
+    let node = governed_under("2", &home, &[&keygen(&home, "a", "secp256k1")], "1");
+    let propose =
+        |motto: &str| format!("dgt proposal create example.motto={motto} --key {}", key_file(&home, "a"));
+    node.operator().ok(&propose("before"));
+    let kept = node.client().head();
+    node.stop();
+    let after = Lone::rolled_back(&home, &kept);
+    assert_says(&after.node.operator().run(&propose("after")).failed(2), "add --not-a-copy");
+    assert_says(&after.node.operator().ok(&format!("{} --not-a-copy", propose("after"))), "applied");
 }
 
 #[test]
