@@ -155,7 +155,8 @@ impl Meter {
                     permit.payers.insert(billing.payer);
                     // Anybody can post a repeat, so a repeat must not use up its signer's allowance.
                     let draw = draw.filter(|_| !billing.is_repeat);
-                    match (self.denial_by_own_account(billing, pending, share, time_ms), draw) {
+                    let own_share = if draw.is_some() { share.doubled() } else { share };
+                    match (self.denial_by_own_account(billing, pending, own_share, time_ms), draw) {
                         (Some(denial), Some(draw)) => needs_allowance(draw, denial),
                         (denial, _) => denials.extend(denial),
                     }

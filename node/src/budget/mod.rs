@@ -15,7 +15,8 @@
 //! - Over budget, a governing key still has an *allowance* of governance batches.
 //! - Over budget, a member also has one allowance of *stops*: batches that only reject or cancel transfer ids.
 //! - Anybody can repeat a rejected batch. A repeat also needs the shared payer's level, and uses no allowance.
-//! - A payer that exceeds its share of the validators' free space (`shares`) counts as over budget in these rules.
+//! - A payer that exceeds its share of the validators' free space (`shares`) counts as over budget in these rules. For
+//!   governance and stops, the share is twice as large.
 //! - A changed budget starts full, and with an unused share.
 //!
 //! # Invariants

@@ -2,7 +2,8 @@
 //! job within its budget would reach the reserve for governance, and that stops every member's payments.
 //!
 //! What a payer has stored recently, and is about to store, may be at most half of the spare room. Storing shrinks that
-//! room, so a runaway job stops after about a third of it.
+//! room, so a runaway job stops after about a third of it. Stops and governance may have all of the spare room, so that
+//! the member can still reject what that job has left pending. A loop of them stops after about half of the room.
 //!
 //! The count of stored bytes decays, so a refusal needs no step to end, and normal use does not add up over the years.
 //! The speed of the decay balances two needs:
@@ -54,6 +55,11 @@ pub(crate) struct DiskShare {
 
 impl DiskShare {
     pub(crate) const UNLIMITED: Self = Self { spare_bytes: u64::MAX, list_estimate: 0 };
+
+    /// The share for stops and governance.
+    pub(super) fn doubled(self) -> Self {
+        Self { spare_bytes: self.spare_bytes.saturating_mul(2), ..self }
+    }
 
     /// `None` if the list alone exceeds the share.
     fn beside_list(self) -> Option<u64> {

@@ -4,6 +4,7 @@ use ledger::pool::Estimates;
 
 use super::super::allowance::Draw;
 use super::super::meter::{Cause, Request};
+use super::super::shares::DiskShare;
 use super::network::{List, Network};
 use super::{ALPHA, BETA, DAY, GB, HOUR, MB, MINUTE, SHARED, table};
 
@@ -85,7 +86,7 @@ fn a_member_that_uses_its_whole_budget_never_reaches_its_share_of_100_gb() {
 }
 
 #[test]
-fn beyond_the_share_governance_and_stops_have_only_their_allowances() {
+fn governance_and_stops_have_twice_the_share_and_then_their_allowances() {
     let payment = List::payment(BETA);
     let draw = Some(Draw::of(BETA.unwrap(), payment.bytes));
     for request in [List::vote(BETA).requests()[0], Request::Billed { billing: payment.billing(), draw }] {
@@ -93,6 +94,9 @@ fn beyond_the_share_governance_and_stops_have_only_their_allowances() {
         flood(&mut network, payment);
         let (share, now) = (network.share_for(payment), network.now(0));
         let meter = &mut network.nodes[0].meter;
+        let permit = meter.check(&[request; 200], &Estimates::default(), share, now).unwrap();
+        meter.spend(permit, now);
+        let share = DiskShare { spare_bytes: share.spare_bytes / 2, ..share };
         let permit = meter.check(&[request; 100], &Estimates::default(), share, now).unwrap();
         meter.spend(permit, now);
         let denial = meter.check(&[request], &Estimates::default(), share, now).unwrap_err();
