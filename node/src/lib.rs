@@ -27,6 +27,7 @@ mod file_check;
 mod follower;
 mod forecast;
 mod full_disk;
+mod group_access;
 mod network;
 mod node;
 mod outdated;

@@ -32,9 +32,11 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result};
-use ledger::durable::{create_private_folder, restrict_to_group, restrict_to_owner};
+use ledger::durable::{create_private_folder, restrict_to_owner};
 use ledger::store::{FileKind, FileName};
 use rustix::fs::{Access, access};
+
+use crate::group_access;
 
 use crate::home::ownership::Ownership;
 use crate::home::refusal::{Refusal, Subject};
@@ -81,8 +83,8 @@ impl Home {
         Ok(())
     }
 
-    /// Takes the ledger, its backups and the logs from other users, whatever has created their folders. The group keeps
-    /// its access to backups and logs, which other programs may collect.
+    /// Takes the ledger, its backups and the logs from other users, whatever has created their folders. Other programs
+    /// may collect backups and logs, so a group keeps the folders that were set up for it.
     ///
     /// The node may not own a folder, such as a mount point. That is no reason to fail, because what the node writes
     /// there is private by itself.
@@ -90,7 +92,7 @@ impl Home {
         let is_data_private = restrict_to_owner(&self.data()).is_ok();
         // The target of such a link may belong to other programs too, as /var/log does.
         for folder in [self.backup(), self.logs()].iter().filter(|folder| !folder.is_symlink()) {
-            let _ = restrict_to_group(folder);
+            let _ = group_access::restrict(folder, folder);
         }
         // The folder's owner could link `data` or `backup` to any folder of the machine.
         if self.ownership().is_some_and(|ownership| ownership.is_used_by_root()) {
@@ -103,7 +105,7 @@ impl Home {
         }
         for set in entries_without_links(&self.backup()) {
             if set.join("manifest.json").exists() {
-                let _ = restrict_to_group(&set);
+                let _ = group_access::restrict(&set, &self.backup());
             }
         }
     }

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result};
 use api::{AuditCategory, AuditEvent, AuditSink};
-use ledger::durable::{create_private_folder, restrict_to_group};
+use ledger::durable::create_private_folder;
 use serde::Serialize;
 use tracing::{Level, enabled};
 use tracing_appender::rolling::{RollingFileAppender, Rotation};
@@ -49,12 +49,13 @@ struct DailyFiles {
 impl DailyFiles {
     fn open(folder: &Path, kept: usize) -> Result<Self> {
         create_private_folder(folder)?;
-        // The appender would let all users read its file. The group may, so that an operator can prepare a folder for a
-        // log shipper.
-        File::options().append(true).create(true).mode(0o640).open(folder.join(Self::todays_name()))?;
+        // The appender would let all users read its file. An operator can set up the folder for the group of a log
+        // shipper.
+        let mode = crate::group_access::file_mode(folder);
+        File::options().append(true).create(true).mode(mode).open(folder.join(Self::todays_name()))?;
         for name in Self::daily_names(folder).unwrap_or_default() {
             // The file may belong to another user.
-            let _ = restrict_to_group(&folder.join(name));
+            let _ = crate::group_access::restrict(&folder.join(name), folder);
         }
         let appender = RollingFileAppender::builder()
             .rotation(Rotation::DAILY)

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result};
-use ledger::durable::{GROUP_READABLE, TempFile, create_private_folder};
+use ledger::durable::{TempFile, create_private_folder};
 use ledger::store::FileLock;
 use ledger_types::{BlockId, Epoch, Lineage, NetworkId};
 use serde::{Deserialize, Serialize};
@@ -13,6 +13,7 @@ use super::base::ArchiveBase;
 use super::file::{RunFile, RunFileName};
 use super::folder::RunFolder;
 use super::verify::{Cursor, VerifiedRun};
+use crate::group_access;
 use crate::text_file::{read_text_file, write_whole};
 
 /// A file is considered full once it reaches this size.
@@ -106,7 +107,7 @@ impl Archive {
         let name =
             RunFileName { rollbacks: self.lineage.rollbacks().len(), first_height: self.cursor.height + 1 };
         let path = self.folder.join(name.to_string());
-        let file = TempFile::create(&path, GROUP_READABLE)
+        let file = TempFile::create(&path, group_access::file_mode(&self.folder))
             .with_context(|| format!("creating {}", path.display()))?;
         Ok(UnfinishedFile { file, name, path, bytes: 0, created: Instant::now() })
     }

@@ -17,7 +17,7 @@ use ledger::snapshot::StateChunk;
 use ledger::store::{RESERVE_BYTES, free_bytes};
 use ledger_types::{BlockHeader, Hash};
 
-use super::folder::{self, SnapshotFolder, read_id_chunk};
+use super::folder::{SnapshotFolder, read_id_chunk};
 use super::report::{Event, Outcome, Report};
 use super::source::{Part, Source};
 use super::trust::{Offer, Trust};
@@ -296,7 +296,7 @@ impl Download<'_, '_> {
             folder.display()
         );
         self.fetched += 1;
-        folder::write(file, bytes)
+        self.folder.write(file, bytes)
     }
 
     fn show(&mut self, task: &'static str, unit: &'static str, done: u64, all: u64) {

@@ -14,11 +14,13 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Result, ensure};
 use bytes::Bytes;
 use dgt_client::api::{self, Base64};
-use ledger::durable::{GROUP_READABLE, TempFile, create_private_folder, sync_folder, unless_missing};
+use ledger::durable::{TempFile, create_private_folder, sync_folder, unless_missing};
 use ledger::ids::IdChunk;
 use ledger::snapshot::{ChunkPath, StateChunk};
 use ledger::store::FileLock;
 use serde::{Deserialize, Serialize};
+
+use crate::group_access;
 
 const PROOF: &str = "snapshot.json";
 const LOCK: &str = "snapshot.lock";
@@ -129,12 +131,22 @@ impl SnapshotFolder {
         self.target().join(id_name(heights))
     }
 
+    /// Writes one of the snapshot's files.
+    pub(super) fn write(&self, path: &Path, bytes: &[u8]) -> Result<()> {
+        let write = || {
+            let mut file = TempFile::create(path, group_access::file_mode(&self.path))?;
+            file.write_all(bytes)?;
+            file.publish()
+        };
+        write().with_context(|| format!("writing {}", path.display()))
+    }
+
     /// Must precede the chunks, because this file marks the folder as a snapshot's.
     pub(super) fn write_proof(&self, proof: &Proof) -> Result<()> {
         let target = self.target();
         let writing = || format!("writing to {}", target.display());
         fs::create_dir_all(&target).with_context(writing)?;
-        write(&target.join(PROOF), &serde_json::to_vec(proof)?)?;
+        self.write(&target.join(PROOF), &serde_json::to_vec(proof)?)?;
         create_subfolders(&target).with_context(writing)
     }
 
@@ -205,15 +217,6 @@ fn retain(folder: &Path, chunks: &BTreeSet<PathBuf>) -> io::Result<()> {
         sync_folder(&subfolder)?;
     }
     Ok(())
-}
-
-pub(super) fn write(path: &Path, bytes: &[u8]) -> Result<()> {
-    let write = || {
-        let mut file = TempFile::create(path, GROUP_READABLE)?;
-        file.write_all(bytes)?;
-        file.publish()
-    };
-    write().with_context(|| format!("writing {}", path.display()))
 }
 
 pub(super) fn read_id_chunk(file: &Path) -> io::Result<Bytes> {

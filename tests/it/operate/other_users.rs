@@ -60,9 +60,13 @@ fn copies_of_the_ledger_and_the_folders_that_they_restore_are_private() {
          dgt backup create first --url $admin --fetch fetched
          mkdir unpacked; dgt backup create - | tar -x -C unpacked
          dgt archive archive --from {url} {network}
-         dgt snapshot save snapshot --from {url} {network} --block {block}"
+         dgt snapshot save snapshot --from {url} {network} --block {block}
+         mkdir -p ../open/{{archive,snapshot}}
+         dgt archive ../open/archive --from {url} {network}
+         dgt snapshot save ../open/snapshot --from {url} {network} --block {block}"
     );
     run(&user, &online);
+    assert_eq!(run(&user, "find open -type f -perm /044 ! -name next ! -name '*.lock'"), "");
     node.stop();
     let offline = format!(
         "cd copies; file=$DGT_HOME/data/block-01.lmdb
@@ -92,9 +96,9 @@ fn a_start_closes_what_an_earlier_release_has_left_open() {
 
     let node = start(&home, &["log.audit=audit"]);
     node.operator().wait_for("dgt query 'SELECT * FROM invoices'", "Meier-4711");
-    assert_eq!(run(&user, "find $DGT_HOME/audit -type f -perm /007"), "");
+    assert_eq!(run(&user, "find $DGT_HOME/audit -type f -perm /077"), "");
     let modes = "stat -c %a disk/data disk/data/query.sqlite disk/backup/first $DGT_HOME/logs";
-    assert_eq!(run(&user, modes), "700\n600\n750\n750\n");
+    assert_eq!(run(&user, modes), "700\n600\n700\n700\n");
 }
 
 #[test]
