@@ -170,7 +170,7 @@ def test_a_put_and_its_retry_fail_while_private_values_have_one_copy(node, proxy
 
     # The node of this holder never runs.
     absent = dgt.Key.generate()
-    node.run("member", "set", name, "--node", absent.public, "--key", node.key_file(absent))
+    node.run("member", "set", name, "--node", absent.public, "--force", "--key", node.key_file(absent))
     deals.alter(holders=[absent.public])
     impatient = dgt.Container(dgt.Client(node.url, token=node.token, timeout=3), name, key)
     with pytest.raises(dgt.TooFewCopies, match="pass copies=1"):

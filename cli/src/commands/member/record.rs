@@ -13,7 +13,7 @@ use ledger_types::topology::NetKey;
 use txfamilies::BatchSigner as _;
 use txfamilies::member::{self, MemberRecord};
 
-use crate::ask::{NoDoubt, confirm_or_refuse, tell, warn};
+use crate::ask::{NoDoubt, confirm_at_terminal, confirm_or_refuse, tell, warn};
 use crate::connection::client::Connection;
 use crate::connection::pages::{Window, read_values};
 use crate::connection::signing_network::check_network;
@@ -44,7 +44,8 @@ pub(crate) struct SetMember {
     /// List no node.
     #[arg(long, conflicts_with = "nodes")]
     no_nodes: bool,
-    /// Continue even if another member's record has the same or a similar name, or lists one of the nodes.
+    /// Continue even if another member's record has the same or a similar name, or lists one of the nodes. Also
+    /// if --node leaves out a validator that the record lists, or adds a net key that no validator has.
     #[arg(long)]
     force: bool,
     /// The member's private key file, normally its admin key.
@@ -74,6 +75,7 @@ impl SetMember {
         MemberRecord::decode(&record.encode()).map_err(Error::msg)?;
         if !self.force {
             check_not_taken(node, old.as_ref(), &record)?;
+            check_nodes(old.as_ref(), &record, &validators)?;
         }
         let dropped = names(old.iter().flat_map(|old| old.nodes.difference(&record.nodes)), &validators);
         let nonce = nonce::naming(node.network_id()?, dgt_client::new_nonce()?);
@@ -183,6 +185,39 @@ fn check_not_taken(node: &Connection, old: Option<&MemberRecord>, new: &MemberRe
     confirm_or_refuse(
         &format!("{effect}. Go on?"),
         format_args!("nothing was sent: {effect}. Choose another name, or add --force"),
+    )
+}
+
+/// Only validators can store private values. So dropping any other key loses nothing, as after a machine was replaced.
+fn check_nodes(
+    old: Option<&MemberRecord>,
+    new: &MemberRecord,
+    validators: &BTreeMap<NetKey, String>,
+) -> Result<()> {
+    let listed = old.map(|old| old.nodes.clone()).unwrap_or_default();
+    let mut effects = Vec::new();
+    let dropped = names(listed.difference(&new.nodes).filter(|key| validators.contains_key(key)), validators);
+    if !dropped.is_empty() {
+        effects.push(format!(
+            "these nodes would no longer receive the member's private values: {}",
+            printable(&dropped)
+        ));
+    }
+    for unknown in new.nodes.difference(&listed).filter(|key| !validators.contains_key(key)) {
+        effects.push(format!("no validator has the net key {unknown}"));
+    }
+    if effects.is_empty() {
+        return Ok(());
+    }
+    let effect = effects.join(". Also, ");
+    let question = format!("{effect}. Go on?");
+    // `--no-nodes` names its act.
+    if new.nodes.is_empty() {
+        return confirm_at_terminal(&question);
+    }
+    confirm_or_refuse(
+        &question,
+        format_args!("nothing was sent: {effect}. Name all of the member's validators, or add --force"),
     )
 }
 

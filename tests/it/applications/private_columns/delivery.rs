@@ -60,6 +60,9 @@ fn a_second_copy_is_required_whenever_there_is_a_second_holder_or_node() {
     let reports = client.holder_reports("deals", &[]).unwrap();
     let misconfigured = reports.iter().find(|report| report.node.as_deref() == Some("c1-2")).unwrap();
     assert!(misconfigured.is_lasting, "{reports:?}");
+
+    let dropping = members.at(0).run("dgt member set m0 --node c1-2 --key m0.priv");
+    assert_says(&dropping.failed(2), "would no longer receive the member's private values: c1-1");
 }
 
 #[test]

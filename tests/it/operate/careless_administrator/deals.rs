@@ -103,7 +103,7 @@ impl Fleet {
         let names =
             String::from_iter(self.members.iter().map(|it| format!(" --node {}", self.machines[it].name)));
         let machine = &self.machines[self.running().first().unwrap()];
-        machine.asker().ok(&format!("dgt member set bank {names} {ADMIN}"));
+        machine.asker().ok(&format!("dgt member set bank {names} --force {ADMIN}"));
     }
 
     pub(super) fn put(&mut self, key: &str, number: Number) {

@@ -120,7 +120,7 @@ fn a_write_and_its_retry_fail_while_private_values_have_one_copy() {
     assert_writes(&shop.ann, "k", [put().into()], "already_done");
 
     // The node of this holder never runs.
-    shop.user.ok("dgt keygen bob --key-dir .; dgt member set bob --node bob.pub --key bob.priv
+    shop.user.ok("dgt keygen bob --key-dir .; dgt member set bob --node bob.pub --force --key bob.priv
          dgt container alter deals --holder bob.pub --key ann.priv");
     let impatient = shop.client.signer(&shop.key("ann")).unwrap().waiting_for(Duration::from_secs(2));
     let error = impatient.write("k", vec![put().into()]).unwrap_err().to_string();
