@@ -71,26 +71,35 @@ fn a_wrong_command_is_refused_and_writes_nothing() {
 fn a_departed_key_that_keeps_its_rights_needs_a_flag_and_gets_its_vote() {
     let mut consortium = Consortium::start();
     let Consortium { alpha, beta, gamma, .. } = &consortium;
-    let proposed = alpha
-        .as_admin("dgt proposal create dgt.container.admins=$(cat {alpha,gamma}/admin.pub | paste -sd,)");
-    let id = suggested(&proposed, "dgt proposal vote").split(' ').nth(3).unwrap();
-    for partner in [beta, gamma] {
+    let settings = ["sawtooth.identity.allowed_keys", "dgt.container.admins"];
+    for setting in settings {
         consortium.wait_same_head();
-        partner.as_admin(&format!("dgt proposal vote {id} accept"));
+        let keys = "$(cat {alpha,gamma}/admin.pub | paste -sd,)";
+        let proposed = alpha.as_admin(&format!("dgt proposal create {setting}={keys}"));
+        let id = suggested(&proposed, "dgt proposal vote").split(' ').nth(3).unwrap();
+        for partner in [beta, gamma] {
+            consortium.wait_same_head();
+            partner.as_admin(&format!("dgt proposal vote {id} accept"));
+        }
     }
     let (home, key) = (alpha.home.clone(), alpha.user().read("alpha/admin.pub"));
     let agreed = consortium.stop_all();
     home.on_folder(&agreed.rollback()).ok();
     let report = dry_run(&home, TWO_STAY).ok();
-    let vote = format!("dgt.container.admins={key}");
-    assert_says(&shown(&report, "rights"), &vote);
+    let [policies, containers] = settings.map(|setting| format!("{setting}={key}"));
+    assert_says(&shown(&report, "rights"), &policies);
+    assert_says(&report, &containers);
 
     let command = format!("relaunch {TWO_STAY} --to-network {}", shown(&report, "network"));
     let before = contents(&home);
-    assert_says_all(&home.on_folder(&command).failed(2), &[&vote, "--accept-remaining-rights"]);
+    assert_says_all(
+        &home.on_folder(&command).failed(2),
+        &[&policies, &containers, "--accept-remaining-rights"],
+    );
     assert_eq!(contents(&home), before);
     let done = home.on_folder(&format!("{command} --accept-remaining-rights")).ok();
-    assert_says(suggested(&done, "dgt proposal create"), &vote);
+    let votes: String = done.lines().filter(|line| line.trim().starts_with("dgt proposal create")).collect();
+    assert_says_all(&votes, &[&policies, &containers]);
 }
 
 #[test]
