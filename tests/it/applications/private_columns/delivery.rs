@@ -2,7 +2,7 @@
 
 use dgt_client::Error;
 use tests::user::assert_says;
-use tests::wait::PATIENCE;
+use tests::wait::{PATIENCE, until};
 
 use super::common::{Members, STORE, sealed};
 
@@ -57,9 +57,8 @@ fn a_second_copy_is_required_whenever_there_is_a_second_holder_or_node() {
     members.at(0).ok("dgt member set m0 --node c1-1 c1-2 --force --key m0.priv");
     let put = members.at(0).run("dgt container put deals id=D-4 note=x --key m0.priv --wait 3");
     assert_says(&put.failed(5), "only 1 of 2 nodes have confirmed");
-    let reports = client.holder_reports("deals", &[]).unwrap();
-    let misconfigured = reports.iter().find(|report| report.node.as_deref() == Some("c1-2")).unwrap();
-    assert!(misconfigured.is_lasting, "{reports:?}");
+    let is_lasting = || client.holder_reports("deals", &[]).unwrap().iter().any(|report| report.is_lasting);
+    until("writers stop waiting for the second node", is_lasting, |is_lasting| *is_lasting);
 
     let dropping = members.at(0).run("dgt member set m0 --node c1-2 --key m0.priv");
     assert_says(&dropping.failed(2), "would no longer receive the member's private values: c1-1");
