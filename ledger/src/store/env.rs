@@ -298,8 +298,12 @@ fn open_patiently(
 ) -> Result<Env<WithoutTls>, StoreError> {
     let deadline = Instant::now() + STOCK_TOOL_PATIENCE;
     loop {
-        let is_free = access.contains(EnvFlags::NO_LOCK)
-            || table.take_over().map_err(StoreError::io(name, "replacing its lock file"))?;
+        let needs_table = !access.contains(EnvFlags::NO_LOCK);
+        let is_free =
+            !needs_table || table.take_over().map_err(StoreError::io(name, "replacing its lock file"))?;
+        if needs_table {
+            table.allocate().map_err(StoreError::io(name, "creating its lock file"))?;
+        }
         // A tool that holds another user's table is waited for like one that holds ours.
         let held = Err(heed::Error::Mdb(MdbError::VersionMismatch));
         match if is_free { open_env(path, options, access) } else { held } {

@@ -2,6 +2,7 @@
 
 use std::fs::{File, OpenOptions, TryLockError};
 use std::io::{ErrorKind, Seek as _, Write as _};
+use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -147,6 +148,23 @@ impl ReaderTable {
     /// Makes way if the table is another user's. Returns `false` if a process still has the data file open through it.
     pub(super) fn take_over(&self) -> std::io::Result<bool> {
         Ok(!foreign_lock::is_in_the_way(&self.0) || foreign_lock::remove(&self.0)?)
+    }
+
+    /// Creates a missing table with its disk space. LMDB would create a sparse file and map it, so that a full disk
+    /// kills the process with SIGBUS. Any other failure is left to LMDB, which can do without a table or reports it.
+    pub(super) fn allocate(&self) -> std::io::Result<()> {
+        /// The size of LMDB's table for its default number of readers.
+        const TABLE_BYTES: u64 = 8192;
+        let created = OpenOptions::new().write(true).create_new(true).mode(0o600).open(&self.0);
+        let allocated = created.and_then(|table| {
+            Ok(rustix::fs::fallocate(&table, rustix::fs::FallocateFlags::empty(), 0, TABLE_BYTES)?)
+        });
+        match allocated {
+            Err(error) if matches!(error.kind(), ErrorKind::StorageFull | ErrorKind::QuotaExceeded) => {
+                Err(error)
+            }
+            _ => Ok(()),
+        }
     }
 
     /// Unlinks the table's file. Processes that have the file open keep using it. Other processes create a new file.

@@ -89,9 +89,12 @@ fn check_full_disk(layout: Layout) {
     let post = || node.client().try_submit(std::slice::from_ref(&amid)).map(|answer| answer.status);
     let _ = until("no reserve is left", post, |status| !matches!(status, Ok(429)));
     check_only_reads(node, &committed, &[".lmdb", "must stay free"]);
-    let refusal = home.refusal();
-    // Startup may fail with either message, because creating a lock file also needs space.
-    assert!(refusal.contains("must stay free") || refusal.contains("No space left"), "{refusal}");
+    // Lock files need space too, and the last page can go to any of them.
+    for pages in 0..12 {
+        disk.fill_but(pages);
+        let refusal = home.refusal();
+        assert!(refusal.contains("must stay free") || refusal.contains("No space left"), "{refusal}");
+    }
 
     disk.make_room();
     let node = home.start();
