@@ -267,7 +267,10 @@ fn files_of_another_user_are_found() {
     chown(home.file(MERKLE), Some(12_345), None).unwrap();
     fix(examine(&home).only("folder", "error", &[MERKLE, "another user"]));
     // Simulate a setup in which `data` and `keys` are mount points owned by the node's user, while root owns their
-    // parent folder.
+    // parent folder, with the other folders as an operator would create them.
+    for folder in ["backup", "logs"] {
+        set_mode(&home.path().join(folder), 0o755);
+    }
     let entries = [&home.data(), &home.file("usage"), &keys].map(|folder| std::fs::read_dir(folder).unwrap());
     let mut mounted: Vec<PathBuf> =
         entries.into_iter().flatten().map(|entry| entry.unwrap().path()).collect();

@@ -153,7 +153,9 @@ fn judge(clocks: Clocks) {
         "dgt keygen m0 --key-dir . && dgt container create plain 'id LONG PRIMARY KEY, v LONG' --key m0.priv",
     );
     let mut urls = Vec::from_iter((0..NODES).map(|it| network.client(it).url().to_owned()));
-    let replica = follow(&network.home(0).beside("replica"), network.home(0), urls[2..].join(",")).serve();
+    let replica = follow(&network.home(0).beside("replica"), network.home(0), urls[2..].join(","));
+    // This is the name that the manual's nginx sends.
+    let replica = replica.set(&["api.hosts=dgt"]).serve();
     replica.client().wait_same_head(network.client(0));
     urls.push(replica.client().url().to_owned());
     let surroundings = &Surroundings::new(Firewall::new(&namespaces), network.home(0), &urls);
