@@ -8,13 +8,14 @@ use clap::parser::ValueSource;
 use dgt_client::{Builder, Error, Session};
 use parking_lot::Mutex;
 
-use crate::ask::{NoDoubt, accepts_incomplete, warn};
+use crate::ask::{NoDoubt, accepts_incomplete, tell, warn};
 
 /// By URL. A command builds many clients, and some commands compare nodes.
 static SESSIONS: Mutex<BTreeMap<String, Session>> = Mutex::new(BTreeMap::new());
 static IS_UNCONFIRMED: AtomicBool = AtomicBool::new(false);
 static IS_EXAMINING: AtomicBool = AtomicBool::new(false);
 static IS_REPORT: AtomicBool = AtomicBool::new(false);
+static IS_OF_BLOCKS: AtomicBool = AtomicBool::new(false);
 
 /// Notes whether a command that writes nothing reports the newest state. The other commands must keep
 /// working without a quorum, because they examine or repair the network.
@@ -33,6 +34,7 @@ pub(crate) fn note_read(matches: &ArgMatches) {
         ["bgt", "container", "contract", "dec", "export", "identity", "query", "settings", "state"]
             .contains(&group);
     IS_REPORT.store(is_of_state && !is_status && !names_block, Ordering::Relaxed);
+    IS_OF_BLOCKS.store(group == "block", Ordering::Relaxed);
 }
 
 /// Whether the command fails if its node cannot confirm that it has the newest block.
@@ -60,7 +62,17 @@ pub(crate) fn of_command(builder: Builder, url: &str) -> Builder {
     }
     let unconfirmed = |error: &Error| {
         IS_UNCONFIRMED.store(true, Ordering::Relaxed);
-        warn(NoDoubt::Certain, format_args!("the data that this command reads may be out of date. {error}"));
+        if IS_OF_BLOCKS.load(Ordering::Relaxed) {
+            // A recovery lists blocks while there is no quorum, and no block that it sees can become outdated.
+            tell(format_args!(
+                "note: the node's blocks are final, but other nodes may have newer ones. {error}"
+            ));
+        } else {
+            warn(
+                NoDoubt::Certain,
+                format_args!("the data that this command reads may be out of date. {error}"),
+            );
+        }
     };
     let open = || if refuses_stale() { Session::strict() } else { Session::opening_fresh(unconfirmed) };
     builder.session(SESSIONS.lock().entry(url.to_owned()).or_insert_with(open).clone())

@@ -42,9 +42,10 @@ fn two_companies_continue_by_the_guide() {
     consortium.gamma.stop();
     consortium.delta.stop();
     let old_id = network_id(consortium.alpha.client());
-    let newest = consortium.alpha.user().ok(&page.block("newest-block"));
+    let newest = consortium.alpha.user().run(&page.block("newest-block"));
+    assert_says_all(&newest.stderr, &["note: the node's blocks are final", "2 of 4 validators are heard"]);
     let agreed = consortium.stop_all();
-    assert_says(&newest, &format!("{},{}", agreed.height, agreed.id));
+    assert_says(&newest.ok(), &format!("{},{}", agreed.height, agreed.id));
 
     let Consortium { alpha, beta, .. } = &mut consortium;
     let roll_back =
