@@ -86,7 +86,7 @@ fn a_url_is_never_taken_for_a_path() {
         assert_says(&user.run(&format!("dgt {command}")).failed(2), "is a URL");
         assert!(!user.file("s3:").exists(), "{command}");
     }
-    user.refused("dgt backup create vault:sets", "is a folder on this machine");
+    assert_says(&user.run("dgt backup create vault:sets").failed(2), "is a folder on this machine");
 }
 
 struct Server(Child);

@@ -115,12 +115,12 @@ fn a_contract_whose_table_a_stranger_has_taken_is_not_called_healthy() {
 }
 
 #[test]
-fn roles_are_warned_of_and_outlast_an_upgrade() {
+fn roles_are_explained_and_outlast_an_upgrade() {
     let (_node, user) = network("1");
     save_module(&user, "a.wasm", &["a"]);
     save_module(&user, "b.wasm", &["a", "b"]);
     let deploy = |arguments: &str| format!("dgt contract deploy {arguments} --name c --force {FIRST}");
-    assert_says(&user.run(&deploy("a.wasm --roles")).stderr, "can count as several signers");
+    assert_says(&user.ok(&deploy("a.wasm --roles")), "can count as several signers");
     user.ok(&deploy("b.wasm"));
     assert_eq!(user.json("dgt contract show c")["definition"]["roles"], true);
     assert_says(&user.ok(&deploy("b.wasm --roles=false")), "roles     yes -> no");

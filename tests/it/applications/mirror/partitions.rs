@@ -108,7 +108,9 @@ fn configurations_are_read_as_people_save_them() {
         let tried = configured(&Home::new(), configuration).follow(&transcript).pop().unwrap();
         assert_eq!(tried.printed, tried.shown);
     }
-    assert_says(&try_keys(&letters, "Key{1..9} Keyz").stderr, "part_1 gets 9 of 10 keys");
+    let uneven = try_keys(&letters, "Key{1..9} Keyz");
+    assert_eq!(uneven.stderr, "");
+    assert_eq!(uneven.ok().matches("part_1").count(), 9);
 }
 
 #[test]

@@ -82,7 +82,8 @@ fn a_background_job_ignores_ctrl_c() {
     assert_says(&Ran::from(job.wait_with_output().unwrap()).ok(), "paid 10 from");
 }
 
-/// A relay that says once that the newest block is 71 hours ahead.
+/// A relay that says once that the newest block is 71.5 hours ahead. The half hour keeps the printed hours the
+/// same while the command runs.
 fn postdating(bank: &Bank) -> String {
     let (node, is_first) = (bank.0.client(0).url().to_owned(), AtomicBool::new(true));
     serve(move |request| {
@@ -90,7 +91,7 @@ fn postdating(bank: &Bank) -> String {
             return request.pass_to(&node);
         }
         let mut dag = Client::new(&node).get(request.target());
-        dag["data"][0]["time_ms"] = json!((now_ms() + 71 * 3_600_000).to_string());
+        dag["data"][0]["time_ms"] = json!((now_ms() + 71 * 3_600_000 + 1_800_000).to_string());
         response_with("200 OK", dag.to_string())
     })
 }

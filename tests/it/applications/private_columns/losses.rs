@@ -44,7 +44,7 @@ fn a_value_that_the_node_never_had_spares_no_backup() {
     members.network.start_node(1);
     members.network.wait_ready();
     members.wait_counts(1, [0, 2, 0]);
-    holder.refused(&back_up("thursday"), "Rows concerned: 2 (2 in deals written by m0)");
+    assert_says(&holder.run(&back_up("thursday")).failed(5), "Rows concerned: 2 (2 in deals written by m0)");
     assert_eq!(sets(&members, 1), ["thursday", "wednesday"]);
 
     members.network.stop(1);

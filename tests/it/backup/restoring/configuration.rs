@@ -102,7 +102,7 @@ fn what_a_restore_cannot_bring_back_is_named() {
     user.refused("dgt backup verify set", "configuration.sealed: damaged");
     sealed.truncate(sealed.len() - 32);
     user.save(file, [&sealed[..], &sha256(&[&sealed]).0].concat());
-    on_new_machine(&user, "forged").refused(RESTORE, "the file was changed");
+    assert_says(&on_new_machine(&user, "forged").run(RESTORE).failed(5), "the file was changed");
     user.ok("test -z \"$(find other forged -name clients.toml)\"");
 }
 

@@ -10,13 +10,14 @@ use std::time::Duration;
 use dgt_client::api::EventBlock;
 use tests::client::Client;
 use tests::measure::number_from_env;
+use tests::notes::{NOTES, deploy, module};
 use tests::processors::Processor;
 use tests::random::Random;
 use tests::testnet::{Testnet, free_ports};
 use tests::tools;
 use tests::wait::{until, wait};
 
-use super::common::{Stop, emit_until, with_notes};
+use super::common::{Stop, emit_until};
 
 /// Starts nginx with its defaults for everything but its files, and returns its URL. It takes the nodes in turn.
 fn nginx(network: &Testnet) -> (Processor, String) {
@@ -50,7 +51,14 @@ fn nginx(network: &Testnet) -> (Processor, String) {
 fn a_subscriber_that_is_killed_has_each_event_exactly_once() {
     let kills = number_from_env("DGT_SUBSCRIBER_KILLS", 8);
     let mut random = Random::from_env();
-    let mut network = with_notes(4);
+    let mut network = Testnet::create(1, 4);
+    for node in 0..network.len() {
+        // By default, nginx sends the name of its upstream as `Host`.
+        network.home(node).configure("api.hosts", "\"nodes\"");
+    }
+    network.start_all();
+    network.wait_linked();
+    deploy(&network, "notes", &module(NOTES));
     let (_nginx, url) = nginx(&network);
     let (user, writer) = (network.user(), Client::new(network.client(0).url()));
     let subscribe = format!("dgt contract events notes --from 0 --append events.jsonl --url {url}");

@@ -6,6 +6,7 @@ use tests::binary::run;
 use tests::front;
 use tests::testnet::free_ports;
 use tests::user::{assert_says, assert_says_all};
+use txfamilies::dec::TransferRecord;
 
 use super::SEND;
 use crate::applications::money::bank::Bank;
@@ -40,7 +41,10 @@ fn w3_a_first_run_and_its_retry_have_the_same_exit_code() {
         );
     }
     assert_eq!(bank.balance("bob"), "10");
-    bank.says("dgt dec transfer old --by alice.pub --proof > old.json");
+    bank.0.user().refused("dgt dec transfer old --by alice.pub --proof", "no payment to prove");
+    let record = TransferRecord::address(bank.account("alice"), &"old".parse().unwrap());
+    let proof = bank.0.client(0).get(&format!("/state/{record}?proof=true"));
+    bank.0.user().save("old.json", proof.to_string());
     let sealed = bank.exits(5, "dgt verify-proof old.json --network net/network.toml");
     assert_says(&sealed, "proves only that an owner sealed the transfer id");
 }
