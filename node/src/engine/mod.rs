@@ -94,6 +94,11 @@ pub(crate) struct Engine {
     threads: Vec<JoinHandle<()>>,
 }
 
+/// Fails if a fork has halted the node under this network id.
+pub(crate) fn ensure_not_halted(home: &Home, network_id: NetworkId) -> Result<()> {
+    halt::HaltFile::new(&home.keys(), network_id).check()
+}
+
 /// Predicts whether a stopped node's votes let it vote right after its next start. Returns `None` if they do, or the
 /// reason why they do not.
 ///
@@ -105,7 +110,7 @@ pub(crate) fn foresee(
     network_id: NetworkId,
     committee: &Topology,
 ) -> Result<Option<String>> {
-    halt::HaltFile::new(&home.keys(), network_id).check()?;
+    ensure_not_halted(home, network_id)?;
     let operator = DeclaredStart::read(home)?.operator();
     vote_store::foresee(votes, &home.vote_generation_file(), network_id, committee, operator)
 }

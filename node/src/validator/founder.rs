@@ -12,7 +12,7 @@
 use std::sync::Arc;
 use std::time::{Duration, UNIX_EPOCH};
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Context as _, Result, bail};
 use bytes::Bytes;
 use consensus::message::{BlockRange, Entries};
 use consensus::store::Operator;
@@ -25,7 +25,7 @@ use tokio::time::timeout;
 
 use super::reached;
 use crate::config::Settings;
-use crate::engine::{VoteHistory, vote_history};
+use crate::engine::{VoteHistory, ensure_not_halted, vote_history};
 use crate::home::Home;
 use crate::network::{self, Inbox, Links, Roster, StreamKind};
 use crate::role::RoleContext;
@@ -100,7 +100,11 @@ pub(super) fn examine(
         has_sign = true;
     }
     let operator = if has_sign { Operator::Restored } else { operator };
-    ensure!(!needs_consent(history, home, operator), OLD_COPIES);
+    if needs_consent(history, home, operator) {
+        // The flag cannot start a halted node, whose operator must first save its files.
+        ensure_not_halted(home, network_id)?;
+        bail!(OLD_COPIES);
+    }
     if operator == Operator::Trusts {
         unless_missing(std::fs::remove_file(&marker))
             .with_context(|| format!("removing {}", marker.display()))?;
