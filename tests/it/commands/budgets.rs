@@ -123,7 +123,10 @@ fn a_new_consortium_has_a_budget_unless_the_founder_declines_it() {
     assert_says(&unlimited, "their users\nbudget      none");
     user.ok("dgt genesis new --home lone --out lone.toml");
     assert_says(&user.ok("dgt genesis show lone.toml"), "writers     any key\nbudget      none");
-    user.refused("dgt genesis new --member alpha.pub --budget 0 --out none.toml", "suspends every member");
+    assert_says(
+        &user.run("dgt genesis new --member alpha.pub --budget 0 --out none.toml").failed(2),
+        "suspends every member",
+    );
     user.ok("dgt testnet create --nodes 1 --budget 1GB/day --out net");
     assert_says(&user.ok("dgt genesis show net/network.toml"), "1GB/day 100MB");
 }

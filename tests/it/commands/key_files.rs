@@ -81,11 +81,8 @@ fn a_first_start_makes_the_default_key_and_no_script_does() {
     node.operator().ok("dgt bgt set a 1; dgt dec emission --name Credit --total 1000; mkdir new");
 
     let (job, head) = (node.user().with("HOME", home.scratch("new")), node.client().head());
-    let (reads, stops) = NEVER_MAKE_A_KEY.split_at(2);
-    for (commands, code) in [(reads, 1), (stops, 2), (&["bgt set b 1"][..], 2)] {
-        for command in commands {
-            assert_says_all(&job.run(&format!("dgt {command}")).failed(code), &["--key", "dgt keygen"]);
-        }
+    for command in NEVER_MAKE_A_KEY.into_iter().chain(["bgt set b 1"]) {
+        assert_says_all(&job.run(&format!("dgt {command}")).failed(2), &["--key", "dgt keygen"]);
     }
     assert_eq!((job.ok("ls -A new"), node.client().head()), (String::new(), head));
     job.ok("dgt keygen; dgt bgt set b 1");

@@ -110,6 +110,6 @@ fn doctor_names_a_suspended_member_and_a_misspelt_name_in_private_accept() {
 fn the_advice_on_a_first_budget_of_0_needs_no_network() {
     let user = Home::new().user();
     user.ok("dgt member init alpha --node a1=alpha.example:8101");
-    user.refused("dgt genesis new --member alpha.pub --budget 0", "use `unlimited`");
+    assert_says(&user.run("dgt genesis new --member alpha.pub --budget 0").failed(2), "use `unlimited`");
     user.ok("dgt --strict genesis new --member alpha.pub --budget unlimited");
 }

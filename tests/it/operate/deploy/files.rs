@@ -47,7 +47,7 @@ fn a_network_file_that_gives_the_member_no_vote_needs_a_flag() {
     user.ok("dgt member init alpha --node a1=a.example:8101; dgt member init beta --node b1=b.example:8101
          dgt genesis new --open --member alpha.pub beta.pub --authorized-key $(cat beta/admin.pub)");
     let deploy = "dgt deploy compose alpha --network network.toml --network-id $(dgt genesis id network.toml) --out site";
-    user.refused(deploy, "add --allow-unlisted-admin-key");
+    assert_says(&user.run(deploy).failed(2), "add --allow-unlisted-admin-key");
     assert!(!user.file("site").exists());
     user.ok(&format!("{deploy} --allow-unlisted-admin-key"));
 }
@@ -59,7 +59,7 @@ fn a_node_with_the_name_of_a_validator_replaces_it_only_with_a_flag() {
     user.ok("dgt member init epsilon --node c1-1=e.example:8101");
     let (url, id) = (network.client(0).url(), network.status(0)["network_id"].take());
     let deploy = format!("dgt deploy compose epsilon --join {url} --network-id {id} --out site");
-    user.refused(&deploy, "add --replace-validator");
+    assert_says(&user.run(&deploy).failed(2), "add --replace-validator");
     assert!(!user.file("site").exists());
     let replaced = user.run(&format!("{deploy} --replace-validator"));
     assert_eq!(replaced.stderr, "");
@@ -150,7 +150,7 @@ fn a_bundle_from_before_a_rotation_is_refused() {
     let deploy = format!("dgt deploy compose alpha --join {url} --network-id {id} --out site --force");
     user.ok(&deploy);
     user.ok("dgt rotate");
-    user.refused(&deploy, "alpha/c1-1.keys is outdated");
+    assert_says(&user.run(&deploy).failed(2), "alpha/c1-1.keys is outdated");
     user.ok(&format!("{deploy} --allow-outdated-bundle"));
     user.ok("dgt keys export alpha/c1-1.keys --force");
     user.ok(&deploy);

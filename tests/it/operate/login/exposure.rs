@@ -8,6 +8,7 @@ use tests::load::batch;
 use tests::login::Closed;
 use tests::node::{Home, Node, Start};
 use tests::replicas::follow;
+use tests::testnet::free_ports;
 use tests::user::{assert_says, assert_says_all};
 
 const UNSET: &str = "api.login is not set";
@@ -116,7 +117,8 @@ fn a_saved_token_for_a_source_of_the_join_does_not_stop_a_validator() {
     let home = Home::new();
     home.start().stop();
     std::fs::write(home.path().join("keys/credentials"), format!("{source} a-long-test-token\n")).unwrap();
-    let joining = |url: &str| Start::new(&home).set(&[format!("network.join={url}").as_str()]);
+    let address = format!("network.address=127.0.0.1:{}", free_ports(1));
+    let joining = |url: &str| Start::new(&home).set(&[address.as_str(), &format!("network.join={url}")]);
     assert_says(&joining(&source.replace("//", "//node:a-long-test-token@")).refusal(), UNSET);
     joining(&source).serve().stop();
 }

@@ -47,7 +47,7 @@ fn two_members_replace_a_machine_and_the_old_one_is_told_when_it_returns() {
     let (url, id) = (network.client(0).url(), network.status(0)["network_id"].take());
     let deploy =
         format!("dgt deploy compose alpha --join {url} --network-id {id} --out site --replace-validator");
-    let refusal = user.fails(&deploy);
+    let refusal = user.run(&deploy).failed(2);
     assert_says_all(&refusal, &["c1-3 was retired after epoch 0", "make new keys with `dgt member init`"]);
     user.ok(&format!("{deploy} --allow-retired-key"));
 }

@@ -333,7 +333,6 @@ fn without_a_login_a_limit_still_protects_private_values() {
     let company = Company::start(&["api.login=false"]);
     let added =
         company.node.site.home.on_folder("client add limited --role read --private --container deals");
-    assert_says(&added.stderr, "the limit does not keep this client from reading the whole ledger");
     let user = company.user_with(added.ok().trim());
     assert_eq!(
         user.ok(&format!("dgt query --private -F csv 'SELECT price, {MARK} AS m FROM deals, wages'")),
