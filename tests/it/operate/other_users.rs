@@ -71,7 +71,7 @@ fn copies_of_the_ledger_and_the_folders_that_they_restore_are_private() {
     let offline = format!(
         "cd copies; file=$DGT_HOME/data/block-01.lmdb
          dgt backup create set; dgt dump $file -o dump; dgt mdb dump -n -f mdb.dump $file; dgt mdb copy -n $file copy
-         dgt backup restore set --home ../restored {network}
+         dgt backup restore set --home ../restored {network} --trial
          dgt snapshot install snapshot --home ../installed {network} --block {block}
          dgt load ../loaded/data/block-01.lmdb -f dump"
     );

@@ -208,8 +208,10 @@ fn a_network_with_protocol_2_is_told_what_needs_protocol_3() {
         ran.ok();
     }
     let many = by(&node, "a", &format!("create {}", "example.motto=a ".repeat(21)));
-    assert!(many.stderr.contains("24 of at most 32 proposals"), "{many:?}");
     let id = id_in(many.ok());
+    // 24 of at most 32 proposals are open.
+    let filling = by(&node, "a", &format!("create {}", "example.motto=b ".repeat(8)));
+    assert_says(&filling.failed(1), "the last one is kept for raising dgt.protocol");
     by(&node, "b", &format!("vote {id} reject")).ok();
     for (name, words) in [("a", format!("withdraw {id}")), ("b", format!("vote {id} accept"))] {
         assert_says(&by(&node, name, &words).failed(1), "needs dgt.protocol 3, but the network runs 2");
