@@ -142,6 +142,11 @@ impl User {
         ran
     }
 
+    /// Cleans up the test network in `net`. The kill prints a warning, which is no fault of the manual.
+    pub fn kill_testnet(&self) {
+        run(&mut self.command("dgt testnet down net --timeout 0"));
+    }
+
     /// The standard output of a script that must succeed.
     #[track_caller]
     pub fn ok(&self, script: &str) -> String {

@@ -179,7 +179,7 @@ struct Down(User);
 
 impl Drop for Down {
     fn drop(&mut self) {
-        self.0.run("dgt testnet down net --timeout 0");
+        self.0.kill_testnet();
     }
 }
 

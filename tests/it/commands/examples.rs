@@ -264,7 +264,7 @@ struct Detached(User);
 
 impl Drop for Detached {
     fn drop(&mut self) {
-        self.0.run("dgt testnet down net --timeout 0");
+        self.0.kill_testnet();
     }
 }
 

@@ -85,7 +85,7 @@ struct Stopper<'a>(&'a User);
 
 impl Drop for Stopper<'_> {
     fn drop(&mut self) {
-        self.0.run("dgt testnet down net --timeout 0");
+        self.0.kill_testnet();
     }
 }
 

@@ -59,7 +59,7 @@ impl Network {
 
 impl Drop for Network {
     fn drop(&mut self) {
-        self.user.run("dgt testnet down net --timeout 0");
+        self.user.kill_testnet();
     }
 }
 
