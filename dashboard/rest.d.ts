@@ -46,7 +46,7 @@ declare namespace Rest {
   type Health = { status: string };
   type History = { addresses: Record<string, string>; cfg_hash: string; epoch: string; epochs: Array<Epoch>; first_network_id: string; network_file: string; network_id: string; rollbacks: Array<{ block_id: string; height: string; network_id: string }>; topology: Committee };
   type HistoryAnswer = { data: History; link: string };
-  type HolderReport = { holding: { counts: BodyCounts; declined?: number; declines_rows?: boolean; has_rows: boolean; height: string; purged_height: string } | null; member: string; member_name: string | null; node: string | null; trouble: string | null };
+  type HolderReport = { holding: { counts: BodyCounts; declined?: number; declines_rows?: boolean; has_rows: boolean; height: string; purged_height: string } | null; is_lasting?: boolean; member: string; member_name: string | null; node: string | null; trouble: string | null };
   type HolderReports = { copies?: { is_final: boolean; shortfall: string | null }; data: Array<HolderReport> };
   type HoldingList = { data: Array<{ amount: string; kind: "fungible" | "unique"; token: string }>; head: string; link: string; paging: Paging };
   type IdempotencyKey = { address: string; batch_id: string | null; block_num: string | null; digest: string | null; key: string; private_digest: string | null; receipts: Array<Receipt> | null; signer: string; status: "unused" | "done" | "cancelled"; time_ms: string | null; transaction_id: string | null };
