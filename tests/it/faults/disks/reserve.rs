@@ -92,7 +92,9 @@ mod long {
             partner.as_admin("dgt dec emission coin.toml");
             consortium.wait_same_head();
         }
-        alpha.as_admin("dgt dec payout sale 100 --to member:alpha --tid funds");
+        // Gamma pays, because alpha has the consortium's account, which must pause between payments.
+        alpha.as_admin("dgt dec payout sale 100 --to member:gamma --tid funds");
+        consortium.wait_same_head();
         disks.iter().for_each(|disk| disk.leave_free(80));
         for link in 0..3 {
             let reported =
@@ -117,7 +119,7 @@ mod long {
             assert_says(&message, "the share of the member");
         }
         for number in 0..40 {
-            alpha.as_admin(&format!("dgt dec send member:gamma 1 --tid after-{number}"));
+            gamma.as_admin(&format!("dgt dec send member:alpha 1 --tid after-{number}"));
         }
         consortium.stop_all();
     }

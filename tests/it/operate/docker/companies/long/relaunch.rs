@@ -72,7 +72,7 @@ fn two_of_four_companies_relaunch_pay_admit_a_third_and_verify() {
     }
 
     let alpha = &companies[0];
-    assert_says(&alpha.run(&format!("! {invoice} 2>&1")), "already paid");
+    assert_says(&alpha.run(&invoice), "already paid");
     alpha.run(&next);
     companies[1].wait_for(&balance, "60\n");
     alpha.run("dgt dec transfer beta-1044 --by member:alpha:teller --proof > paid.json");

@@ -105,6 +105,12 @@ fn user_cannot_use_the_admin_port(user: &User, company: &Company) {
 }
 
 fn user_cannot_read_data_or_keys(user: &User, company: &Company) {
+    // A node builds its SQL file only once the ledger has a container.
+    company.run(
+        "dgt container create invoices 'id LONG PRIMARY KEY, customer STRING' --key ../alpha/admin.priv
+         dgt container put invoices id=1 customer=Meier-4711 --key ../alpha/admin.priv",
+    );
+    company.wait_for("dgt query 'SELECT * FROM invoices'", "Meier-4711");
     company.run("chmod 755 ~");
     user.ok(&format!("cat '{}'", company.file("site/docker-compose.yml").display()));
     let keys = ["admin.priv".to_owned(), format!("{}.keys", company.nodes[0])];
