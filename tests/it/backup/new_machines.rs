@@ -111,9 +111,10 @@ fn a_restore_from_a_set_without_a_vote_names_the_command_against_signing_twice()
     network.commit_until_all_vote("before");
     network.stop_all();
     std::fs::remove_file(network.home(0).path().join("keys/vote-generation")).unwrap();
-    let warnings = network.home(0).on_folder("backup restore set --replace").stderr;
-    assert!(warnings.contains("dgt next-start --restored"), "{warnings}");
+    let refusal = network.home(0).on_folder("backup restore set --replace").failed(1);
+    assert!(refusal.contains("dgt next-start --restored"), "{refusal}");
 
+    network.home(0).on_folder("backup restore set --replace --strict=false").ok();
     network.home(0).on_folder("next-start --restored").ok();
     network.start_node(0);
     assert_eq!(network.status(0)["duty"], "forgot");

@@ -246,11 +246,11 @@ fn come_back_without_the_bundle(site: &FullSite) {
     beta.lose_machine();
     let [init, deploy, cd, import, up, propose, _] = joining(site, &beta.address());
     let force = quoted(PAGE, "Restoring", "--force");
-    let script = format!("rm alpha.pub alpha/a1.keys\n{init}\n{deploy} {force}\n{cd}\n{import}\n{restore}");
+    let script = format!("rm alpha.pub alpha/a1.keys\n{init}\n{deploy} {force}\n{cd}\n{import}");
     run(beta, &script, &[("epsilon", "beta"), ("e1", "b1")]);
     let_reach_alpha(site, beta.user(), "b1");
     set_up_the_login_again(beta);
-    in_site(beta, &up, &[]);
+    in_site(beta, &format!("{restore}\n{up}"), &[]);
     vote_on_change(site, beta.user(), &propose, "replace b1");
     takes_part(beta);
     in_site(beta, &quoted(PAGE, "Restoring", "dgt member set"), &[]);
