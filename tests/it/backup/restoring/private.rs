@@ -28,7 +28,7 @@ fn a_private_store_gives_way_only_when_the_operator_says_so() {
 
     // The operator has started the node before restoring it.
     let new = on_new_machine(&user, "new");
-    assert_says(&new.run("dgt backup restore public").stderr, "the node has no private values");
+    assert_says(&new.run("dgt backup restore public").stderr, "note: the node has no private values");
     let node = Start::new(&home.beside("new")).arg("--trust-vote-store").serve();
     tests::wait::wait_for_file(&home.beside("new").file("private-01.lmdb"));
     node.stop();

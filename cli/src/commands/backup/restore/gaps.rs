@@ -24,10 +24,11 @@ pub(super) fn of(home: &Home) -> Vec<String> {
                 .to_owned(),
         );
     }
-    if settings.private_member.is_some() && !PrivateFile::in_folder(&home.data()).exists() {
-        gaps.push(
-            "the node has no private values; it will fetch the values that other holders store".to_owned(),
-        );
-    }
     gaps
+}
+
+/// Whether a holder's node has no private store. That is expected after `--no-private` and `--private none`.
+pub(super) fn lacks_private_store(home: &Home) -> bool {
+    let is_holder = settings_of(home).is_ok_and(|settings| settings.private_member.is_some());
+    is_holder && !PrivateFile::in_folder(&home.data()).exists()
 }

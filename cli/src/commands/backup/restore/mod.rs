@@ -202,6 +202,9 @@ impl Restore {
         }
         private.report(out)?;
         notes.iter().try_for_each(|note| writeln!(out, "{note}"))?;
+        if home.is_some_and(gaps::lacks_private_store) {
+            tell("note: the node has no private values; it will fetch the values that other holders store");
+        }
         gaps.extend(home.into_iter().flat_map(gaps::of));
         gaps.iter().for_each(|gap| warn(NoDoubt::TooLate, printable(gap)));
         if !self.no_ledger
