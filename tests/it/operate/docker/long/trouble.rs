@@ -7,7 +7,7 @@ use tests::client::Outcome;
 use tests::crowd::Crowd;
 use tests::docker::Containers;
 use tests::random::Random;
-use tests::wait::wait;
+use tests::wait::{now_ms, wait};
 
 use crate::operate::docker::new_batch;
 
@@ -125,9 +125,10 @@ fn cut_cluster(network: &Containers, name: &'static str) -> Cure {
 }
 
 /// Disconnects the second cluster from the backbone, the Docker network that links the clusters. Neither side has a
-/// quorum, so nothing commits.
+/// quorum, so no block that is proposed afterwards commits.
 fn cut_backbone(network: &Containers) -> Cure {
     let undo = cut_cluster(network, "backbone");
+    let cut_ms = now_ms();
     wait("neither side can reach a quorum", || {
         let hears = |node: usize| network.status(node)["is_quorum_heard"] == true;
         match [FIRST.start, SECOND.start].into_iter().filter(|node| hears(*node)).count() {
@@ -135,16 +136,18 @@ fn cut_backbone(network: &Containers) -> Cure {
             some => Err(format!("{some} of the two sides can still reach a quorum")),
         }
     });
-    let heads = || [FIRST.start, SECOND.start].map(|node| network.client(node).head().height);
     let batch = new_batch();
     for node in [FIRST.start, SECOND.start] {
         let answer = network.client(node).try_submit(std::slice::from_ref(&batch)).unwrap();
         assert_eq!(answer.status, 503, "{answer:?}");
     }
-    let before = heads();
     Box::new(move |network| {
-        let after = [FIRST.start, SECOND.start].map(|node| network.client(node).head().height);
-        assert_eq!(after, before, "a block was committed without a quorum");
+        // A height may still rise: a node can learn late of a block that got its votes before the cut.
+        for node in [FIRST.start, SECOND.start] {
+            let newest = network.client(node).get("/dag?limit=1")["data"][0].take();
+            let proposed_ms: u64 = newest["time_ms"].as_str().unwrap().parse().unwrap();
+            assert!(proposed_ms <= cut_ms, "a block was committed without a quorum after {cut_ms}: {newest}");
+        }
         undo(network);
     })
 }
