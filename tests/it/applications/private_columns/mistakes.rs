@@ -41,12 +41,13 @@ fn commands_refuse_what_cannot_be_undone() {
         ("container alter deals --rename note=memo --key m0.priv", "note is a private column"),
         ("member set m0 --no-nodes --key m9.priv", "has already recorded that name"),
         ("member set m9 --node c1-1 --key m9.priv", "has already recorded one of these nodes"),
-        ("member set m0 --node c1-1 m0.pub --key m0.priv", "no validator has the net key"),
     ] {
         let said = members.at(0).fails(&format!("dgt {command}"));
         assert_says(&said, words);
         assert!(!said.contains(&stranger), "a key that is no member's may be a private one: {said}");
     }
+    let refusal = members.at(0).run("dgt member set m0 --node c1-1 m0.pub --key m0.priv").failed(2);
+    assert_says(&refusal, "no validator has the net key");
     let refusal = members.at(0).run("dgt container put deals id=D-1 contract=00 --key m0.priv").failed(2);
     assert_says(&refusal, "Add --merge to keep those values");
     members.at(0).save("changed.csv", "id,note\nD-1,confidential\n");
