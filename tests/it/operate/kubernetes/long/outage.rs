@@ -78,7 +78,7 @@ fn three_reverted_data_claims_commit_nothing_until_a_rollback() {
         run(std::process::Command::new("cp").arg("-rT").arg(company.file("snapshot")).arg(data)).ok();
         company.run("start");
     });
-    together(three, |company| company.wait_for("dgt healthcheck", "Missing: d1"));
+    together(three, |company| company.wait_for("kubectl exec a1-0 -- dgt healthcheck", "Missing: d1"));
     alpha.wait_for("dgt status", "3 of 4 heard");
     alpha.try_on("a1", "dgt bgt trans alice bob 69 --wait 5").failed(3);
     together(three, |company| {
@@ -86,7 +86,7 @@ fn three_reverted_data_claims_commit_nothing_until_a_rollback() {
         assert_eq!(company.status()["head"], old["head"]);
     });
     delta.run("start");
-    delta.wait_for("dgt healthcheck", "too many nodes were restored");
+    delta.wait_for("kubectl exec a1-0 -- dgt healthcheck", "too many nodes were restored");
     delta.try_on("d1", "dgt bgt set carol 1 --wait 5").failed(3);
 
     let text = |field: &str| old[field].as_str().unwrap();

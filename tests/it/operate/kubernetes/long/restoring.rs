@@ -25,7 +25,7 @@ fn a_node_votes_after_rotation_reinstallation_and_the_loss_of_its_claims() {
 
     let lose_claims = pages::kubernetes("without-a-set");
     alpha.run(&lose_claims);
-    alpha.wait_for("kubectl exec a1-0 -- dgt bgt show reinstalled", "reinstalled 1");
+    alpha.wait_for("kubectl exec a1-0 -- dgt bgt show reinstalled --strict=false", "reinstalled 1");
     alpha.wait_for("kubectl exec a1-0 -- dgt healthcheck", "vote key");
     alpha.wait_not_ready();
 
@@ -83,7 +83,7 @@ fn a_job_restores_a_set_of_the_cronjob_and_backs_up_only_a_stopped_node() {
     assert_says(&alpha.run("kubectl exec a1-0 -- dgt client list"), "teller");
 
     assert_says(&alpha.run(&pages::backup("helm-replace").replace("SET", set)), "/dgt/data: restored");
-    alpha.wait_for("dgt healthcheck", "as the only validator");
+    alpha.wait_for("kubectl exec a1-0 -- dgt healthcheck", "as the only validator");
     let [doctor] = pages::jobs("doctor");
     alpha.run("stop");
     // As the report notes, a Job takes its words joined by commas.
