@@ -5,6 +5,7 @@
 //! voting under its own. That also protects a node that is restored with `mdb_load`.
 
 pub mod configuration;
+pub mod gap_mark;
 mod incremental;
 pub mod last_backup;
 mod seal;
@@ -115,10 +116,19 @@ pub fn finish(
     Gaps { skipped, mut omitted, loss_ms }: Gaps,
 ) -> Result<CreatedBackup> {
     let folder = set.folder.display().to_string();
+    // A set from which the user has excluded private values has no such omission. The client marks a continuation's set.
+    let lacks_values = omitted.iter().any(|what| what.starts_with("private values"));
+    if loss_ms.is_some() && lacks_values && !set.manifest.is_continuation() {
+        gap_mark::write(&set.folder)
+            .with_context(|| format!("{folder} lacks private values, but cannot be marked as incomplete"))?;
+    }
     let loss = loss_ms.as_ref().map(|loss| clock::utc(loss.start)..clock::utc(loss.end));
     let deleted = keep.map(|keep| set.delete_older(keep, loss)).transpose();
     let deleted =
         deleted.with_context(|| format!("{folder} was created, but deleting an older backup failed"))?;
+    for folder in deleted.iter().flatten() {
+        gap_mark::remove_from_deleted(folder);
+    }
     // A loss has its own warning.
     if let Some(keep) = keep.filter(|_| loss_ms.is_none())
         && let Some(spared) = set.last_with_private_values(keep)?
@@ -131,7 +141,7 @@ pub fn finish(
     }
     let size = |name: &str| Some((name.to_owned(), set.folder.join(name).metadata().ok()?.len()));
     Ok(CreatedBackup {
-        sizes: set.names().chain(["manifest.json"]).filter_map(size).collect(),
+        sizes: set.names().chain([gap_mark::FILE, "manifest.json"]).filter_map(size).collect(),
         deleted: deleted.iter().flatten().map(|folder| folder.display().to_string()).collect(),
         folder,
         has_configuration: set.has_configuration(),
@@ -153,7 +163,7 @@ pub fn finish(
 pub fn delete_in_transit(folder: &Path, is_abandoned: impl Fn(&StoredSet) -> bool) -> Result<(), SetError> {
     let mut sets = StoredSet::all_in(folder)?;
     sets.retain(|set| set.is_in_transit() && is_abandoned(set));
-    sets.into_iter().try_for_each(StoredSet::delete)
+    sets.iter().try_for_each(|set| gap_mark::delete_set(&set.folder))
 }
 
 pub fn summary(set: &StoredSet, name: &Path) -> BackupSummary {
@@ -161,6 +171,7 @@ pub fn summary(set: &StoredSet, name: &Path) -> BackupSummary {
     BackupSummary {
         bytes: set.bytes(),
         height,
+        lacks_private_values: gap_mark::is_in(&set.folder),
         name: name.display().to_string(),
         network_id,
         time: time.clone(),

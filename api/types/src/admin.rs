@@ -56,6 +56,9 @@ pub struct BackupSummary {
     /// The size of all files, including those shared with other sets.
     pub bytes: u64,
     pub height: u64,
+    /// Whether the node had lost private values, or may have, when it created the set.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub lacks_private_values: bool,
     pub name: String,
     #[schemars(with = "Hex<64>")]
     pub network_id: NetworkId,

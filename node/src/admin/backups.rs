@@ -277,6 +277,6 @@ impl BackupStore for LiveBackups {
             StoredSet::open(&folder).map_err(admin_error)?;
             self.note_success();
         }
-        StoredSet::delete_at(&folder).map_err(admin_error)
+        backup::gap_mark::delete_set(&folder).map_err(admin_error)
     }
 }

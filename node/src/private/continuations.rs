@@ -59,7 +59,7 @@ pub(super) fn delete(_no_backup_runs: &Rewriting<'_>, sets: &Path) -> Result<()>
             unless_missing(fs::remove_file(folder.join(&private.dump)))?;
             unless_missing(sync_folder(&folder))?;
         }
-        match set.delete() {
+        match crate::backup::gap_mark::delete_set(&folder) {
             Err(error) if folder.exists() => return Err(error.into()),
             _ => tracing::info!(?folder, "the purge deleted a backup that was never fetched"),
         }

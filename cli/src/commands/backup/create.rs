@@ -355,7 +355,11 @@ fn looks_remote(path: &Path) -> bool {
 fn with_advice(error: Error, home: Option<&Home>) -> Error {
     match (error.downcast_ref(), home) {
         (Some(SetError::Lock(lock)), Some(home)) if lock.may_be_node() => {
-            anyhow!("{error} A running node can write a backup to {}", home.backup().join("NAME").display())
+            anyhow!(
+                "{error} A running node can write a backup to its own folder: run `dgt backup create {}`. For another \
+                 folder, run `dgt backup create NAME --fetch FOLDER --url URL` with the URL of the node's admin port",
+                home.backup().join("NAME").display()
+            )
         }
         _ => error,
     }

@@ -67,9 +67,15 @@ fn folders_in(folder: &Path) -> Result<Vec<PathBuf>> {
 /// Fails only after the list, because whoever looks for a backup to restore needs the sound ones.
 pub(super) fn print(out: &mut dyn Write, Listing { data, unreadable }: Listing) -> Result<()> {
     writeln!(out, "{:<20}  {:<SHORT$}  {:>8}  {:>10}  SET", "CREATED", "NETWORK", "HEIGHT", "BYTES")?;
-    for BackupSummary { bytes, height, name, network_id, time } in data {
+    for BackupSummary { bytes, height, lacks_private_values, name, network_id, time } in data {
         let network = &network_id.to_string()[..SHORT];
-        writeln!(out, "{:<20}  {network}  {height:>8}  {bytes:>10}  {}", printable(&time), printable(&name))?;
+        let mark = if lacks_private_values { "  (lacks private values)" } else { "" };
+        writeln!(
+            out,
+            "{:<20}  {network}  {height:>8}  {bytes:>10}  {}{mark}",
+            printable(&time),
+            printable(&name)
+        )?;
     }
     let problems: Vec<String> = unreadable.iter().map(|reason| printable(reason)).collect();
     if problems.is_empty() { Ok(()) } else { refuse_incomplete(problems.join("\n")) }

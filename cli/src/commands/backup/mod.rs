@@ -15,9 +15,9 @@ use std::path::PathBuf;
 
 use anyhow::Result;
 use clap::Subcommand;
-use ledger::backup::StoredSet;
 
 use crate::connection::admin_client::OptionalAdmin;
+use dgt::backup::gap_mark;
 
 #[derive(Debug, Subcommand)]
 pub(super) enum Backup {
@@ -63,7 +63,7 @@ impl Backup {
             Self::Delete { set, admin } => {
                 match admin.client()? {
                     Some(client) => client.delete(&format!("/backups/{}", remote::name_of(&set)?))?,
-                    None => StoredSet::delete_at(&set)?,
+                    None => gap_mark::delete_set(&set)?,
                 }
                 Ok(writeln!(out, "{}: deleted", set.display())?)
             }

@@ -13,6 +13,7 @@ use ledger::backup::{SetProgress, StoredSet};
 use super::remote;
 use super::report::with_progress;
 use crate::connection::admin_client::AdminClient;
+use dgt::backup::gap_mark;
 use dgt::clock;
 
 const MANIFEST: &str = "manifest.json";
@@ -41,13 +42,16 @@ pub(super) fn from_node(
 /// Moves a set of this machine into the stream.
 pub(super) fn from_folder(folder: &Path, created: &CreatedBackup) -> Result<()> {
     let written = write(created, |file| File::open(folder.join(file)));
-    let deleted = StoredSet::open(folder).and_then(StoredSet::delete);
+    let deleted = gap_mark::delete_set(folder);
     written.and(deleted.map_err(Error::from))
 }
 
 fn write<R: Read>(created: &CreatedBackup, open: impl Fn(&str) -> io::Result<R>) -> Result<()> {
     let configuration = created.has_configuration.then_some(StoredSet::CONFIGURATION);
-    let names = created.manifest.names().map(String::as_str).chain(configuration).chain([MANIFEST]);
+    // The mark is empty, so nothing is downloaded for it.
+    let mark = created.sizes.contains_key(gap_mark::FILE).then_some(gap_mark::FILE);
+    let names =
+        created.manifest.names().map(String::as_str).chain(configuration).chain(mark).chain([MANIFEST]);
     // Other commands succeed if nobody reads their output. This one must not.
     let mut out = BufWriter::with_capacity(1 << 20, io::stdout().lock());
     let (mut done, total) = (0, created.sizes.values().fold(0, |sum: u64, size| sum.saturating_add(*size)));

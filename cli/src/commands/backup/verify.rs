@@ -10,7 +10,8 @@ use ledger::store::FileKind;
 
 use super::report::{print_configuration, print_manifest, with_progress};
 use super::unpack::Unpacked;
-use crate::ask::refuse_incomplete;
+use crate::ask::{refuse_gaps, refuse_incomplete};
+use dgt::backup::gap_mark;
 
 pub(super) fn run(out: &mut dyn Write, path: &Path) -> Result<()> {
     // If this command is killed, private values then lie only beside an archive that has them, too.
@@ -29,9 +30,19 @@ pub(super) fn run(out: &mut dyn Write, path: &Path) -> Result<()> {
             StoredSet::CONFIGURATION
         ))?;
     }
-    writeln!(out, "{}: complete and unchanged", unpacked.name())?;
+    let gap = private_gap(&set.folder);
+    let verdict = if gap.is_some() { "unchanged, but incomplete" } else { "complete and unchanged" };
+    writeln!(out, "{}: {verdict}", unpacked.name())?;
     print_manifest(out, &set.manifest)?;
-    print_configuration(out, set.has_configuration())
+    print_configuration(out, set.has_configuration())?;
+    gap.map_or(Ok(()), refuse_gaps)
+}
+
+pub(super) fn private_gap(set: &Path) -> Option<&'static str> {
+    gap_mark::is_in(set).then_some(
+        "the set lacks private values that the node had lost, or may have lost, when the backup was made. An older \
+         backup may contain them; `dgt backup list` marks the backups that lack values",
+    )
 }
 
 /// Only a node that has started as a validator stores an incarnation in its vote store.

@@ -99,6 +99,23 @@ fn a_node_that_is_only_backed_up_while_stopped_notices_a_lost_store() {
     let warnings = back_up(&members, "after --keep 1");
     assert_eq!(sets(&members), ["after", "before"]);
     assert_says(&warnings, "the set lacks private values");
+
+    let user = members.at(0);
+    let list = user.ok("dgt backup list $DGT_HOME/backup");
+    assert_says(&list, "after  (lacks private values)");
+    assert_eq!(list.matches("lacks private values").count(), 1, "{list}");
+    user.ok("dgt backup verify $DGT_HOME/backup/before");
+    user.ok("dgt backup create - --home $DGT_HOME --strict=false > after.tar");
+    for command in [
+        "verify $DGT_HOME/backup/after",
+        "verify after.tar",
+        "restore $DGT_HOME/backup/after --no-ledger --home $DGT_HOME",
+    ] {
+        assert_says(&user.run(&format!("dgt backup {command}")).failed(5), "the set lacks private values");
+        user.ok(&format!("dgt backup {command} --strict=false"));
+    }
+    user.ok("dgt backup delete $DGT_HOME/backup/after");
+    assert_eq!(sets(&members), ["before"]);
 }
 
 #[test]
@@ -139,7 +156,7 @@ fn the_restore_of_a_spared_set_costs_no_set_with_a_newer_value() {
     back_up(&members, "second-value --keep 1");
     members.network.stop(0);
     let set = "$DGT_HOME/backup/first-value --home $DGT_HOME";
-    members.at(0).ok(&format!("dgt backup restore {set} --no-ledger --private set"));
+    members.at(0).ok(&format!("dgt backup restore {set} --no-ledger --private set --discard-private"));
     members.network.start_all();
     members.wait_counts(0, [1, 1, 0]);
     back_up(&members, "restored --keep 1");

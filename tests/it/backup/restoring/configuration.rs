@@ -57,6 +57,18 @@ fn verify_notices_that_a_validators_backup_has_lost_its_configuration() {
 }
 
 #[test]
+fn a_restore_fails_if_the_settings_name_certificates_in_the_old_folder() {
+    let (_home, user) = owner();
+    configure(&user);
+    user.ok("echo 'api.tls_key = \"/no-such-folder/etc/tls/api.key\"' >> $DGT_HOME/etc/dgt.toml
+             echo 'api.tls_certificate = \"/no-such-folder/etc/tls/api.crt\"' >> $DGT_HOME/etc/dgt.toml
+             dgt backup create set");
+    let new = on_new_machine(&user, "new");
+    assert_says(&new.run(RESTORE).failed(5), "Correct the paths in etc/dgt.toml");
+    new.ok("dgt verify --quick");
+}
+
+#[test]
 fn a_restore_replaces_no_file_of_the_configuration() {
     let (_home, user) = owner();
     configure(&user);

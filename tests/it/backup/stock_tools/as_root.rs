@@ -240,7 +240,10 @@ mod long {
         for (tool, command) in [
             ("umask 077; mdb_dump", "$AS_NODE verify --quick"),
             ("umask 022; mdb_copy", "$AS_NODE backup create set"),
-            ("umask 077; mdb_stat", "$AS_NODE backup restore set --replace --no-verify --private set"),
+            (
+                "umask 077; mdb_stat",
+                "$AS_NODE backup restore set --replace --no-verify --private set --discard-private",
+            ),
         ] {
             leave(tool);
             node.root.ok(command);

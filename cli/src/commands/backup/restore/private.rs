@@ -5,7 +5,7 @@ use std::path::Path;
 
 use anyhow::{Context as _, Result, ensure};
 use clap::ValueEnum;
-use ledger::backup::Staged;
+use ledger::backup::{Staged, digest};
 use ledger::private::{PRIVATE_FILE, PrivateFile};
 use ledger_types::PublicKey;
 
@@ -21,7 +21,7 @@ use dgt::private::member_in_set;
 pub(super) enum PrivateStore {
     /// Keep the node's own private store, if there is one.
     Node,
-    /// Load the backup's private store, and delete the node's own values.
+    /// Load the backup's private store. If the node has another one, this needs --discard-private.
     Set,
     /// Load no private store, and delete the node's own values.
     None,
@@ -42,6 +42,8 @@ pub(super) struct PrivateChoice {
     store: PrivateStore,
     is_in_folder: bool,
     is_in_set: bool,
+    /// Whether the node's store already has exactly the set's records.
+    is_loaded: bool,
     maker: Maker,
     /// Whose values the set has, if that is not this node's member.
     stranger: Option<PublicKey>,
@@ -50,6 +52,7 @@ pub(super) struct PrivateChoice {
 impl PrivateChoice {
     pub(super) fn new(
         asked: Option<PrivateStore>,
+        may_discard: bool,
         staged: &Staged,
         set: &Path,
         data: &Path,
@@ -66,11 +69,22 @@ impl PrivateChoice {
             is_in_set || store != PrivateStore::Set,
             "--private set: the backup contains no private values"
         );
-        if is_in_folder && store != PrivateStore::Node && has_person() {
+        let is_loaded = is_in_folder && store != PrivateStore::None && has_records_of(staged, data);
+        // The value `none` names the loss itself, so a script needs no flag for it.
+        let needs_consent = match store {
+            PrivateStore::Node => false,
+            PrivateStore::Set => !is_loaded,
+            PrivateStore::None => has_person(),
+        };
+        if is_in_folder && needs_consent && !may_discard {
             let question = format!("{PRIVATE_FILE} may contain the only copy of its values. Delete them?");
-            confirm_or_refuse(&question, "nothing was changed")?;
+            let refusal = format!(
+                "--private set would delete {PRIVATE_FILE}, which may contain the only copy of newer values. Export \
+                 them first with `dgt container export --private`, and then add --discard-private"
+            );
+            confirm_or_refuse(&question, refusal)?;
         }
-        Ok(Self { store, is_in_folder, is_in_set, maker, stranger })
+        Ok(Self { store, is_in_folder, is_in_set, is_loaded, maker, stranger })
     }
 
     pub(super) fn apply(&self, staged: &Staged, set: &Path, home: Option<&Home>) -> Result<()> {
@@ -95,6 +109,9 @@ impl PrivateChoice {
     }
 
     pub(super) fn report(&self, out: &mut dyn Write) -> Result<()> {
+        if self.is_loaded && self.store == PrivateStore::Node {
+            return Ok(writeln!(out, "{PRIVATE_FILE} already contains the backup's private values.")?);
+        }
         match self.store {
             PrivateStore::Set if self.maker != Maker::Unknown => writeln!(out, "{PRIVATE_FILE} was loaded.")?,
             PrivateStore::Set => writeln!(
@@ -121,9 +138,16 @@ impl PrivateChoice {
             writeln!(
                 out,
                 "The backup's private values were NOT loaded. To load them instead of the node's, restore again with \
-                 --replace --private set."
+                 --replace --private set. If the node has values, export the newer ones first, and add \
+                 --discard-private, which deletes them."
             )?;
         }
         Ok(())
     }
+}
+
+/// A store that cannot be read counts as different.
+fn has_records_of(staged: &Staged, data: &Path) -> bool {
+    let Some(saved) = &staged.manifest().private else { return false };
+    digest(&data.join(PRIVATE_FILE)).is_ok_and(|found| found.sha256 == saved.sha256)
 }

@@ -111,7 +111,7 @@ fn restore_over_what_the_node_has(site: &FullSite) {
     beta.user().refused("dgt backup restore later", "--replace");
     restore("later --replace --private none");
     assert!(!beta.user().ok("dgt container rows own --private --strict=false").contains(OWN));
-    restore("later --replace --private set");
+    restore("later --replace --private set --discard-private");
     has_own_value(site);
 
     alpha.user().ok("dgt backup create node/backup/for-beta --no-private");
