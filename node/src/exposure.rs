@@ -72,9 +72,10 @@ fn missing_login(home: &Home, settings: &Settings) -> Option<Refusal> {
     if let Some(ip) = settings.published {
         return refuse(&format!("the REST port is published beyond loopback, on {ip}"), CHOOSE_LOGIN);
     }
+    // The message does not name `api.published`, which would open the port of a node outside a container.
     let fix = format!(
-        "{CHOOSE_LOGIN}. In a container whose port is published only on the host's loopback, set api.published \
-         (DGT_API_PUBLISHED) to 127.0.0.1 instead"
+        "{CHOOSE_LOGIN}. Under Compose, write the site again with `dgt deploy compose`. For other containers, see \
+         docs/operate/docker.md#the-image"
     );
     refuse(&format!("the REST port listens beyond loopback, on {}", settings.api), &fix)
 }

@@ -45,7 +45,7 @@ pub(crate) struct FoundToken {
     /// The node's URL to which the token may be sent.
     pub(crate) url: String,
     /// Its file and line.
-    place: String,
+    pub(crate) place: String,
 }
 
 impl Credentials {

@@ -38,6 +38,7 @@ mod session;
 mod shared_reads;
 mod signer;
 mod signing;
+mod slips;
 mod snapshots;
 mod stopper;
 mod stream;
@@ -94,6 +95,8 @@ pub use batch_log::{BatchLog, Delivery, LoggedBatch};
 pub use keyed::{JSON_DEPTH, JsonMembers, UncheckedWrite};
 #[doc(hidden)]
 pub use relay::Relayed;
+#[doc(hidden)]
+pub use slips::{slip_in, trailing_slip_in};
 #[doc(hidden)]
 pub use transfers::{typed_rejections, typed_signers};
 #[doc(hidden)]

@@ -93,6 +93,8 @@ pub(crate) struct Opened {
     limit: u64,
     /// The token that was sent. Errors end up in logs, and a server may quote it.
     token: Option<String>,
+    /// The file and line of that token.
+    token_place: Option<String>,
     /// Whether the request had left once before, on a connection that gave no answer.
     pub(crate) is_repeated: bool,
     turn: Option<Turn>,
@@ -272,7 +274,8 @@ impl Node {
             return Err(Error::Unexpected { url, problem });
         }
         let (limit, token) = (self.rules.response_bytes, token.map(str::to_owned));
-        let opened = Opened { url, response, limit, token, is_repeated, turn };
+        let token_place = search.found.as_ref().map(|found| found.place.clone());
+        let opened = Opened { url, response, limit, token, token_place, is_repeated, turn };
         self.network_pin.iter().try_for_each(|pin| pin.check(&self.url, &opened))?;
         self.readiness.note(&opened);
         let pause =
@@ -388,6 +391,15 @@ fn check_confidential(url: &str) -> Result<()> {
     }
 }
 
+/// Adds the token's file and line to a node's refusal. Any other body stays as it is.
+fn add_token_place(body: &mut Vec<u8>, place: &str) {
+    let Ok(mut refusal) = serde_json::from_slice::<serde_json::Value>(body) else { return };
+    if let Some(serde_json::Value::String(message)) = refusal.pointer_mut("/error/message") {
+        *message = format!("{message}; the token came from {place}");
+        *body = refusal.to_string().into_bytes();
+    }
+}
+
 impl fmt::Debug for Node {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.url)
@@ -405,9 +417,14 @@ impl Opened {
 
     /// Reads the body. An error keeps its status even if its body cannot be read.
     pub(crate) fn read(self) -> Result<Response> {
-        let Self { url, mut response, limit, token, turn, .. } = self;
+        let Self { url, mut response, limit, token, token_place, turn, .. } = self;
         let status = response.status();
-        let body = response.body_mut().with_config().limit(limit).read_to_vec();
+        let mut body = response.body_mut().with_config().limit(limit).read_to_vec();
+        if status == StatusCode::FORBIDDEN
+            && let (Ok(body), Some(place)) = (&mut body, token_place)
+        {
+            add_token_place(body, &place);
+        }
         if let Some(turn) = turn.filter(|_| body.is_ok()) {
             turn.note_answer();
         }

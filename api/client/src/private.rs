@@ -23,6 +23,7 @@ use crate::error::{Refusal, Result};
 use crate::items::Items;
 use crate::request::Request;
 use crate::signing::random;
+use crate::slips::slip_in;
 
 /// How long a put of private rows stays valid. A node refuses more than an hour, and clocks differ.
 const VALID_MS: u64 = 1_800_000;
@@ -45,7 +46,7 @@ impl SealedPut {
     /// It fails on a [`Slip`].
     pub fn new(container: &Definition, rows: Vec<Row>, now_ms: u64) -> io::Result<Self> {
         for (at, row) in rows.iter().enumerate() {
-            if let Some(Slip::Certain(slip) | Slip::Possible(slip)) = container.slip_in(row, false) {
+            if let Some(Slip::Certain(slip) | Slip::Possible(slip)) = slip_in(container, row) {
                 let reason = format!(
                     "rows[{at}]: {slip}. If you intend to publish the value, use \
                      SealedPut::publishing"

@@ -4,6 +4,14 @@
 const SEPARATOR = /[,;\t|=]/;
 /** What precedes a name that is whole, unlike the end of `max_price` or a link's `?price`. */
 const BOUNDARY = `(?<![^\\s,;|"'])`;
+/** The form of a value of each type. Every text would be a valid STRING, and short hex is often a word or a number. */
+const FORMS = [
+  { types: /^BOOL/, form: 'true|false' },
+  { types: /^(BYTE|SHORT|INTEGER|LONG)/, form: '[+-]?[0-9]+' },
+  { types: /^(FLOAT|DOUBLE|DECIMAL)/, form: '[+-]?[0-9]+([.][0-9]+)?' },
+  { types: /^BLOB/, form: '[0-9a-f]{16,}' },
+  { types: /^TIMESTAMP/, form: '[0-9]{4}-[0-9]{2}-[0-9]{2}[0-9TZ:.+ -]{0,25}' },
+].map(({ types, form }) => ({ types, ending: new RegExp(`[,;|= \\t](${form})[ \\t]*$`, 'i') }));
 
 /**
  * Why a public text of the row seems to contain the private values that it lacks. The slip `isCertain` if the text
@@ -27,6 +35,16 @@ export function slipIn(row, key) {
         return { isCertain, reason: `${risk} it looks like several values, and the other columns are empty` };
       }
     }
+  }
+  const omitted = [...row.keys()].filter(({ name }) => lacking.includes(name));
+  for (const [column, text] of row) {
+    if (column.private || column.type !== 'STRING' || typeof text !== 'string') continue;
+    const forms = FORMS.filter(({ ending }) => ending.test(text));
+    const fitting = omitted.find(({ type }) => forms.some(({ types }) => types.test(type)));
+    if (!fitting) continue;
+    const risk = `column ${column.name}: this text will be public for ever, but`;
+    const reason = `${risk} its end looks like a value of ${fitting.name}, and that private column is empty`;
+    return { isCertain: false, reason };
   }
   return undefined;
 }

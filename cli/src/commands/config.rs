@@ -74,7 +74,7 @@ impl Config {
             }
             Command::Validate { node } => {
                 check_variables(environment())?;
-                let (home, settings) = (Home::new(&node.folder.home)?, node.resolve()?.settings);
+                let (home, settings) = (Home::new(&node.folder.home)?, node.resolve_for_start()?.settings);
                 check_peers(&home, &settings)?;
                 // The node's service may have flags and variables that this command does not see.
                 if let Err(refusal) = exposure::check(&home, &settings) {

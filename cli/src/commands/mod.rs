@@ -259,6 +259,7 @@ fn parse() -> Result<(Command, Invocation, Option<Home>), clap::Error> {
         let reason = format!("{url} is a URL, where a file or folder on this machine is expected{advice}\n");
         return Err(clap::Error::raw(ErrorKind::ValueValidation, masked(&reason)));
     }
+    crate::connection::credentials::protect_user_file();
     crate::connection::credentials::note_home(&matches);
     network_pin::note(&matches);
     crate::connection::slowdown::note_flags(&matches);

@@ -54,7 +54,7 @@ pub(super) struct Start {
 impl Start {
     pub(super) fn run(self) -> Result<()> {
         check_variables(environment())?;
-        let own = self.node.resolve()?.settings;
+        let own = self.node.resolve_for_start()?.settings;
         let home = Home::new(&self.node.folder.home)?;
         let is_alone = own.peers.is_empty() && own.follow.is_empty() && own.join.is_empty();
         if is_alone && self.network.is_none() && !self.new_network {

@@ -3,6 +3,8 @@
 //! Neither can reach a wrong node: a token goes only to the URL in its line, and a certificate counts only at the
 //! address of its node.
 
+use std::fs::{self, Permissions};
+use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
 use std::sync::{Arc, OnceLock};
 
 use clap::ArgMatches;
@@ -16,6 +18,19 @@ use dgt::login::credentials::{of_command, own};
 const OWN_TOKEN_FIRST: [&str; 2] = ["doctor", "rotate"];
 
 static ALL: OnceLock<Credentials> = OnceLock::new();
+
+/// Removes other users' access to `~/.dgt/credentials`, which a shell's `>>` creates readable for all.
+pub(crate) fn protect_user_file() {
+    let Some(home) = std::env::home_dir() else { return };
+    let file = home.join(".dgt").join("credentials");
+    // A link's target, or another user's file, may be shared on purpose.
+    let Ok(metadata) = file.symlink_metadata() else { return };
+    let is_own = metadata.is_file() && metadata.uid() == rustix::process::geteuid().as_raw();
+    if is_own && metadata.mode() & 0o077 != 0 {
+        // A file on a read-only mount must remain usable.
+        _ = fs::set_permissions(&file, Permissions::from_mode(metadata.mode() & 0o700));
+    }
+}
 
 /// Notes the `--home` of the command line.
 pub(crate) fn note_home(matches: &ArgMatches) {

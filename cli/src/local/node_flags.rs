@@ -95,6 +95,18 @@ impl NodeFlags {
         self.folder.resolve_with(self.flags()?)
     }
 
+    /// Like [`Self::resolve`], but fails if a settings file beside `etc` would be ignored, and with it a login.
+    pub(crate) fn resolve_for_start(&self) -> Result<ResolvedSettings> {
+        let misplaced = self.folder.home.join("dgt.toml");
+        if self.folder.config.is_none() && misplaced.is_file() {
+            bail!(
+                "the node does not read {}; move its settings to etc/dgt.toml, or name the file with --config",
+                misplaced.display()
+            );
+        }
+        self.resolve()
+    }
+
     /// If the node last ran as a replica only through a flag, repeats that flag, the addresses of its ports, and the
     /// settings without which those may be refused.
     pub(crate) fn repeat_replica_flags(&mut self, home: &Home) {

@@ -77,7 +77,7 @@ impl<'a> RowReader<'a> {
         }
         let gaps = (0..self.first_private).filter(|at| values[*at].is_none()).collect();
         let row = Row::from_iter(values.into_iter().map(|value| value.unwrap_or(Value::Null)));
-        match self.definition.slip_in(&row, false).filter(|_| !consent.may_publish) {
+        match dgt_client::slip_in(self.definition, &row).filter(|_| !consent.may_publish) {
             Some(Slip::Certain(slip) | Slip::Possible(slip)) => {
                 Err(Problem::Risky(format!("{}. If you intend that, set publish", slip.at(place))))
             }

@@ -73,6 +73,15 @@ fn invalid_settings_are_refused_before_any_file_is_created() {
         assert_says_all(&home.on_folder(command).failed(1), &["dgt.toml:2", "api.adress"]);
     }
     write_settings(&home, "");
+    let misplaced = home.path().join("dgt.toml");
+    std::fs::write(&misplaced, "[api]\nlogin = true\n").unwrap();
+    let advice = "move its settings to etc/dgt.toml";
+    for command in ["config validate", "start"] {
+        assert_says(&home.on_folder(command).failed(1), advice);
+    }
+    assert_says(&home.on_folder("doctor").stdout, advice);
+    home.on_folder(&format!("config validate --config {}", misplaced.display())).ok();
+    std::fs::remove_file(misplaced).unwrap();
     assert_says(&home.on_folder("start --set api.limits.ids=0").failed(1), "flag --set: api.limits.ids");
     home.user().refused("DGT_LOG_LEVEL=inof dgt start --home c1/dgt1", "environment DGT_LOG_LEVEL");
     assert_says(&home.on_folder("start --config /no/such.toml").failed(1), "/no/such.toml");

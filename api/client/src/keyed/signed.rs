@@ -21,6 +21,7 @@ use crate::client::Client;
 use crate::error::Result;
 use crate::signer::{Signer, hold_for};
 use crate::signing::random;
+use crate::slips::slip_in;
 
 /// How long the batch can be committed. It cannot take effect twice, but must not surprise anybody long after a crash.
 const VALID_SECONDS: u64 = 900;
@@ -130,7 +131,7 @@ impl<'a> Draft<'a> {
         let mut stored = Vec::new();
         for (at, row) in rows.values.iter().enumerate() {
             if !may_publish
-                && let Some(Slip::Certain(error) | Slip::Possible(error)) = container.slip_in(row, false)
+                && let Some(Slip::Certain(error) | Slip::Possible(error)) = slip_in(container, row)
             {
                 return Err(StepProblem::Slip { row: at, error }.in_step(step));
             }

@@ -442,7 +442,8 @@ class Container:
                 omissions.append(_Omission(index, key, left_out, cast(str | None, version)))
             if private:
                 named = {column.name: cell for column, cell in encoded.items()}
-                slip = slip_in(named, [it.name for it in definition.primary_key], [it.name for it in private])
+                types = {column.name: column.type for column in private}
+                slip = slip_in(named, [it.name for it in definition.primary_key], types)
                 if slip and not publish:
                     if slip.is_certain:
                         raise ValueError(f"rows[{index}]: {slip.reason}; separate the values, or pass publish=True")

@@ -57,7 +57,9 @@ impl SlipGuard<'_> {
         };
         let advised =
             |slip: RowError, advice| RowError { reason: format!("{}; {advice}", slip.reason), ..slip };
-        match self.container.slip_in(&Vec::from_iter(row.iter().enumerate().map(given)), self.is_numbered) {
+        let line: Vec<Value> = row.iter().enumerate().map(given).collect();
+        let slip = self.container.slip_in(&line, self.is_numbered);
+        match slip.or_else(|| dgt_client::trailing_slip_in(self.container, row)) {
             Some(Slip::Certain(slip)) => Err(advised(slip, "separate the values, or add --publish")),
             Some(Slip::Possible(slip)) => Ok(Some(advised(slip, "to write it anyway, add --publish"))),
             None => Ok(None),

@@ -158,7 +158,7 @@ impl Doctor {
         let mut keys = folder::keys(home);
         let keys_place = home.keys().display().to_string();
         // All other checks need the settings.
-        let resolved = match self.node.resolve() {
+        let resolved = match self.node.resolve_for_start() {
             Ok(resolved) => resolved,
             Err(error) => {
                 let fix = "correct this setting; `dgt config validate` checks the result";

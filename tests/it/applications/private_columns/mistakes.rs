@@ -154,6 +154,10 @@ fn a_script_publishes_nothing_by_a_slip() {
     let user = members.at(0);
     user.save("unsplit.csv", "id,note\nD-2,a\n\"D-3,950000\",\n");
     user.save("deals.csv", "ID,No te\nD-2,950000\n");
+    let columns = "'ref STRING PRIMARY KEY, memo STRING, price LONG PRIVATE, terms STRING PRIVATE'";
+    user.ok(&format!("dgt container create offers {columns} --key m0.priv"));
+    user.ok("dgt container put offers ref=O-1 'memo=Smith, net 30' price=1 --key m0.priv");
+    user.ok("dgt container put offers ref=O-2 'memo=Smith, Ann' --key m0.priv");
     let head = members.network.client(0).head();
     for (command, words) in [
         ("import deals unsplit.csv", "private values into public columns"),
@@ -161,6 +165,10 @@ fn a_script_publishes_nothing_by_a_slip() {
         ("import dealz deals.csv --create", "note is private in deals"),
         ("put deals id=D-2,950000", "several values"),
         ("put deals id=D-2,950000 --strict=false", "several values"),
+        ("put offers ref=O-3,950000 terms=a", "looks like a value of price"),
+        ("put offers 'ref=O-3 950000'", "looks like a value of price"),
+        ("put offers ref=O-3,prise=950000 terms=a", "looks like a value of price"),
+        ("put offers ref=O-3 memo=a,950000", "looks like a value of price"),
     ] {
         let refusal = user.run(&format!("dgt container {command} --key m0.priv")).failed(2);
         assert_says_all(&refusal, &[words, "add --publish"]);

@@ -20,8 +20,12 @@ fn a_command_says_which_line_is_missing_or_refused() {
     let file = node.site.home.scratch(".dgt/credentials");
     user.refused("dgt status", &format!("add the line `{url} TOKEN` to {}", file.display()));
     node.save(format!("{url} {reader}\n"));
+    user.ok(&format!("chmod 644 {}", file.display()));
+    assert_eq!(user.run("dgt block list").stderr, "");
+    assert_eq!(file.metadata().unwrap().mode() & 0o777, 0o600);
     user.ok("dgt block list");
     user.refused("dgt bgt set wallet 1", "requires the role write");
+    user.refused("dgt bgt set wallet 1", &format!("the token came from {}, line 1", file.display()));
     node.save(format!("{url} {reader}\n{url} \n{url} {writer}\n"));
     user.ok("dgt bgt set wallet 1");
     node.save(format!("# old\n{url} dgt_old\n"));

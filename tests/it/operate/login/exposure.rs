@@ -24,7 +24,9 @@ fn status_under(node: &Node, host: &str, path: &str) -> u16 {
 #[test]
 fn a_rest_port_beyond_loopback_needs_a_choice_of_the_login() {
     let home = Home::new();
-    assert_says_all(&on_all_addresses(&home).refusal(), &[UNSET, "DGT_API_LOGIN", "DGT_API_PUBLISHED"]);
+    let refusal = on_all_addresses(&home).refusal();
+    assert_says_all(&refusal, &[UNSET, "DGT_API_LOGIN", "dgt deploy compose", "docker.md#the-image"]);
+    assert!(!refusal.contains("api.published") && !refusal.contains("DGT_API_PUBLISHED"), "{refusal}");
     assert_says(&Start::new(&home).set(&["api.published=0.0.0.0"]).refusal(), UNSET);
     assert!(!home.path().exists());
 
