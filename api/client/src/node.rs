@@ -94,7 +94,7 @@ pub(crate) struct Opened {
     /// The token that was sent. Errors end up in logs, and a server may quote it.
     token: Option<String>,
     /// The file and line of that token.
-    token_place: Option<String>,
+    pub(crate) token_place: Option<String>,
     /// Whether the request had left once before, on a connection that gave no answer.
     pub(crate) is_repeated: bool,
     turn: Option<Turn>,

@@ -51,7 +51,9 @@ impl Client {
         let seen = self.position().map(|position| position.to_string());
         let added = Vec::from_iter(seen.as_deref().map(|seen| ("seen", seen)));
         let silence = matches!(request.time, TimeLimit::Exactly(None)).then_some(SILENCE);
-        let opened = self.node().open(request, &added, silence)?;
+        let mut opened = self.node().open(request, &added, silence)?;
+        // A relayed refusal goes to another program, which must not learn this machine's paths.
+        opened.token_place = None;
         let (status, mut headers) = (opened.response.status(), opened.response.headers().clone());
         // A request's own `seen` replaces the client's, and the response may echo it.
         let is_own_position = !request.query.contains_key("seen");
