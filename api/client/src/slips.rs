@@ -2,8 +2,9 @@
 
 use txfamilies::container::{ColumnType, Definition, RowError, Slip, Value};
 
-/// With `=`, the rule also covers a misspelt name, as in `D-1,prise=950000`.
-const SEPARATORS: [char; 6] = [',', ';', '|', '=', ' ', '\t'];
+/// With `=`, the rule also covers a misspelt name, as in `D-1,prise=950000`. A space is no separator, because
+/// texts such as `Lot 7` and `Main Street 12` are ordinary.
+const SEPARATORS: [char; 5] = [',', ';', '|', '=', '\t'];
 /// Shorter hex is often a word or a number, such as `cafe` or `30`.
 const BLOB_DIGITS: usize = 16;
 const DATE: &str = "0000-00-00";
@@ -60,8 +61,7 @@ fn ends_in_value(text: &str, kind: ColumnType) -> bool {
             unsigned.splitn(2, '.').all(is_digits)
         }
         ColumnType::Blob => last.len() >= BLOB_DIGITS && last.bytes().all(|byte| byte.is_ascii_hexdigit()),
-        // A time may contain a space.
-        ColumnType::Timestamp => text.match_indices(SEPARATORS).any(|(at, _)| is_time(&text[at + 1..])),
+        ColumnType::Timestamp => is_time(last),
     }
 }
 

@@ -11,7 +11,7 @@ const FORMS = [
   { types: /^(FLOAT|DOUBLE|DECIMAL)/, form: '[+-]?[0-9]+([.][0-9]+)?' },
   { types: /^BLOB/, form: '[0-9a-f]{16,}' },
   { types: /^TIMESTAMP/, form: '[0-9]{4}-[0-9]{2}-[0-9]{2}[0-9TZ:.+ -]{0,25}' },
-].map(({ types, form }) => ({ types, ending: new RegExp(`[,;|= \\t](${form})[ \\t]*$`, 'i') }));
+].map(({ types, form }) => ({ types, ending: new RegExp(`[,;|=\\t](${form})[ \\t]*$`, 'i') }));
 
 /**
  * Why a public text of the row seems to contain the private values that it lacks. The slip `isCertain` if the text

@@ -79,10 +79,10 @@ def test_slips_are_those_of_the_vectors(client, name):
 def test_a_text_that_ends_in_an_omitted_value_is_refused(client, name):
     table = dgt.Container(client, name, MEMBER)
     table.create(DEALS, ["id"])
-    for text in ("D-2,950000", "D-3 950000", "D-4,prise=950000"):
+    for text in ("D-2,950000", "D-3;950000", "D-4,prise=950000"):
         with pytest.raises(dgt.Risky, match="looks like a value of price"):
             table.put([{"id": text, "note": "a", "price": None}])
-    table.put([{"id": "D-2", "note": "Smith, Ann", "price": None}, {"id": "D-3", "note": "net 30", "price": 1}])
+    table.put([{"id": "Lot 2", "note": "Smith, Ann", "price": None}, {"id": "D-3", "note": "net 30", "price": 1}])
     table.drop(erase=True)
 
 

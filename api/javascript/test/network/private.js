@@ -75,6 +75,6 @@ export async function aStrictClientPublishesNothingByASlip({ nodes, member }) {
   const client = new Client(nodes[0]);
   const deals = await newContainer(client, { id: 'STRING', price: 'LONG PRIVATE' }, ['id'], { holders: [member] });
   await fails(deals.put([{ id: '2024|0017', price: null }]), /if you intend it, set publish/);
-  await fails(deals.put([{ id: 'D-3 950000', price: null }]), /looks like a value of price/);
+  await fails(deals.put([{ id: 'D-3;950000', price: null }]), /looks like a value of price/);
   equal(await all(deals.rows()), []);
 }

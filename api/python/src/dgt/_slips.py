@@ -59,4 +59,4 @@ def _ends_in_value(text: str, kind: str) -> bool:
     form = _FORMS.get(kind.partition("(")[0])
     if form is None:
         return False
-    return re.search(rf"[,;|= \t]({form})\Z", text.rstrip(" \t"), re.IGNORECASE | re.ASCII) is not None
+    return re.search(rf"[,;|=\t]({form})\Z", text.rstrip(" \t"), re.IGNORECASE | re.ASCII) is not None

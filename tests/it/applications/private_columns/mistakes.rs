@@ -157,7 +157,7 @@ fn a_script_publishes_nothing_by_a_slip() {
     let columns = "'ref STRING PRIMARY KEY, memo STRING, price LONG PRIVATE, terms STRING PRIVATE'";
     user.ok(&format!("dgt container create offers {columns} --key m0.priv"));
     user.ok("dgt container put offers ref=O-1 'memo=Smith, net 30' price=1 --key m0.priv");
-    user.ok("dgt container put offers ref=O-2 'memo=Smith, Ann' --key m0.priv");
+    user.ok("dgt container put offers 'ref=Lot 2' 'memo=Smith, Ann' --key m0.priv");
     let head = members.network.client(0).head();
     for (command, words) in [
         ("import deals unsplit.csv", "private values into public columns"),
@@ -166,7 +166,7 @@ fn a_script_publishes_nothing_by_a_slip() {
         ("put deals id=D-2,950000", "several values"),
         ("put deals id=D-2,950000 --strict=false", "several values"),
         ("put offers ref=O-3,950000 terms=a", "looks like a value of price"),
-        ("put offers 'ref=O-3 950000'", "looks like a value of price"),
+        ("put offers 'ref=O-3;950000'", "looks like a value of price"),
         ("put offers ref=O-3,prise=950000 terms=a", "looks like a value of price"),
         ("put offers ref=O-3 memo=a,950000", "looks like a value of price"),
     ] {
