@@ -34,7 +34,10 @@ fn a_private_store_gives_way_only_when_the_operator_says_so() {
     node.stop();
     assert_says(&new.ok("dgt backup restore set --replace"), "restore again with --replace --private set");
     assert_eq!(new.ok(values), "");
-    new.ok("dgt backup restore set --replace --private set");
+    new.ok("dgt backup restore set --replace --private set --discard-private");
+    let repeated = new.ok("dgt backup restore set --no-ledger");
+    assert_says(&repeated, "already contains the backup's private values");
+    assert!(!repeated.contains("NOT loaded"), "{repeated}");
     assert_eq!(new.ok(values), "on-monday\n");
 
     let stranger = user.clone().with("DGT_HOME", user.file("stranger"));
@@ -58,8 +61,12 @@ fn a_private_store_gives_way_only_when_the_operator_says_so() {
         "dgt backup restore public --replace --private set",
         "the backup contains no private values",
     );
+    assert_says(
+        &user.run("dgt backup restore set --replace --private set").failed(2),
+        "add --discard-private",
+    );
     assert_eq!(user.ok(values), "on-monday\non-tuesday\n");
-    user.ok("dgt backup restore set --replace --private set");
+    user.ok("dgt backup restore set --replace --private set --discard-private");
     assert_eq!(user.ok(values), "on-monday\n");
     user.ok("dgt backup restore set --replace --private none; test ! -e $DGT_HOME/data/private-01.lmdb");
 }

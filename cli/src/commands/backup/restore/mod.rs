@@ -24,7 +24,7 @@ use self::private::{Maker, PrivateChoice, PrivateStore};
 use super::create::{home_around, open_existing};
 use super::report::{print_manifest, with_progress};
 use super::unpack::Unpacked;
-use super::verify::is_from_validator;
+use super::verify::{is_from_validator, private_gap};
 use crate::ask::{NoDoubt, refuse_gaps, refuse_incomplete, tell, warn};
 use crate::local::node_flags::settings_of;
 use crate::local::place::{Place, next_start};
@@ -58,6 +58,9 @@ pub(crate) struct Restore {
     /// none].
     #[arg(long, value_name = "WHOSE")]
     private: Option<PrivateStore>,
+    /// Let --private delete the node's own private store, which may contain the only copy of newer values.
+    #[arg(long, requires = "private")]
+    discard_private: bool,
     /// Restore from plain LMDB dumps. BACKUP is then a folder without a manifest, which contains a NAME.lmdb.dump for
     /// each file of a stopped node, and a copy of the node's folder `etc`.
     #[arg(long)]
@@ -171,7 +174,8 @@ impl Restore {
             _ => Maker::Unknown,
         };
         let private =
-            PrivateChoice::new(self.private, &staged, set.folder(), data, maker).with_context(failure)?;
+            PrivateChoice::new(self.private, self.discard_private, &staged, set.folder(), data, maker)
+                .with_context(failure)?;
 
         // The configuration goes first: without it, a node would serve this ledger without its login.
         let placed = saved.as_ref().ok().zip(home).map(|(saved, home)| saved.restore(home)).transpose();
@@ -212,7 +216,18 @@ impl Restore {
         {
             advise(out, data, &network.genesis)?;
         }
-        loss.map_or(Ok(()), |loss| refuse_gaps(printable(&loss)))
+        self.refuse_losses(loss, set.folder(), home)
+    }
+
+    /// Ends a finished restore with exit code 5 if the node lacks something. `loss` concerns its configuration.
+    fn refuse_losses(&self, loss: Option<String>, set: &Path, home: Option<&Home>) -> Result<()> {
+        let mut losses: Vec<String> = loss.into_iter().collect();
+        losses.extend(private_gap(set).map(str::to_owned));
+        if !self.trial {
+            losses.extend(home.and_then(gaps::moved_certificate));
+        }
+        let lines: Vec<String> = losses.iter().map(|loss| printable(loss)).collect();
+        if lines.is_empty() { Ok(()) } else { refuse_gaps(lines.join("\n")) }
     }
 
     /// Whether the backed-up node had settings, tokens or certificates, or may have had them.
