@@ -40,7 +40,7 @@ pub struct Settings {
     /// The address of the admin port.
     pub admin: SocketAddr,
     pub admin_tls_certificate: Option<PathBuf>,
-    pub(crate) admin_tls_key: Option<PathBuf>,
+    pub admin_tls_key: Option<PathBuf>,
     /// The address of the component port. `None` if it is closed.
     pub component: Option<SocketAddr>,
     /// Whether the component port may listen beyond loopback.
