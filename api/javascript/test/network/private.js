@@ -75,6 +75,9 @@ export async function aStrictClientPublishesNothingByASlip({ nodes, member }) {
   const client = new Client(nodes[0]);
   const deals = await newContainer(client, { id: 'STRING', price: 'LONG PRIVATE' }, ['id'], { holders: [member] });
   await fails(deals.put([{ id: '2024|0017', price: null }]), /if you intend it, set publish/);
-  await fails(deals.put([{ id: 'D-3;950000', price: null }]), /looks like a value of price/);
   equal(await all(deals.rows()), []);
+  const columns = { id: 'STRING', note: 'STRING', price: 'LONG PRIVATE' };
+  const offers = await newContainer(client, columns, ['id'], { holders: [member] });
+  await fails(offers.put([{ id: 'D-3;950000', note: 'a', price: null }]), /looks like a value of price/);
+  equal(await all(offers.rows()), []);
 }

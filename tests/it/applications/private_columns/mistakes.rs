@@ -166,7 +166,7 @@ fn a_script_publishes_nothing_by_a_slip() {
         ("put deals id=D-2,950000", "several values"),
         ("put deals id=D-2,950000 --strict=false", "several values"),
         ("put offers ref=O-3,950000 terms=a", "looks like a value of price"),
-        ("put offers 'ref=O-3;950000'", "looks like a value of price"),
+        ("put offers 'ref=O-3;950000' terms=a", "looks like a value of price"),
         ("put offers ref=O-3,prise=950000 terms=a", "looks like a value of price"),
         ("put offers ref=O-3 memo=a,950000", "looks like a value of price"),
     ] {
