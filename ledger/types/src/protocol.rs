@@ -26,6 +26,7 @@ pub enum Protocol {
     V5,
     V6,
     V7,
+    V8,
 }
 
 /// The network uses newer rules than this program supports.
@@ -43,7 +44,7 @@ impl Protocol {
     /// The rules of a network that has no valid `dgt.protocol`.
     pub const OLDEST: Self = Self::V1;
     /// The newest version of the execution rules that this program supports.
-    pub const NEWEST: Self = Self::V7;
+    pub const NEWEST: Self = Self::V8;
 
     /// Whether this protocol has the rule.
     pub const fn has(self, rule: Rule) -> bool {
@@ -60,12 +61,13 @@ impl Protocol {
             Self::V5 => 5,
             Self::V6 => 6,
             Self::V7 => 7,
+            Self::V8 => 8,
         }
     }
 
     /// The rules that have this version number, if this program supports them.
     pub fn with_number(number: u64) -> Option<Self> {
-        [Self::V1, Self::V2, Self::V3, Self::V4, Self::V5, Self::V6, Self::V7]
+        [Self::V1, Self::V2, Self::V3, Self::V4, Self::V5, Self::V6, Self::V7, Self::V8]
             .into_iter()
             .find(|protocol| protocol.number() == number)
     }
@@ -138,12 +140,13 @@ mod tests {
         assert_eq!(voted("4", "5"), Ok(Protocol::V5));
         assert_eq!(voted("5", "6"), Ok(Protocol::V6));
         assert_eq!(voted("6", "7"), Ok(Protocol::V7));
-        assert_eq!(voted("7", "8"), Err(UnknownProtocol { needed: 8 }));
+        assert_eq!(voted("7", "8"), Ok(Protocol::V8));
         assert_eq!(voted("8", "9"), Err(UnknownProtocol { needed: 9 }));
+        assert_eq!(voted("9", "10"), Err(UnknownProtocol { needed: 10 }));
         for (before, now) in [("1", "3"), ("2", "4"), ("0", "1"), ("18446744073709551615", "0")] {
             assert_eq!(voted(before, now), Ok(Protocol::V1), "{before} {now}");
         }
-        let message = UnknownProtocol { needed: 8 }.to_string();
-        assert!(message.contains("dgt.protocol is 8") && message.contains("up to 7"), "{message}");
+        let message = UnknownProtocol { needed: 9 }.to_string();
+        assert!(message.contains("dgt.protocol is 9") && message.contains("up to 8"), "{message}");
     }
 }

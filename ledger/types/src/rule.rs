@@ -167,4 +167,8 @@ rules! {
         /// Idempotency keys: the family `dgt_request`.
         IdempotencyKeys,
     }
+    V8 {
+        /// An idempotency key may have 255 bytes instead of 64.
+        LongIdempotencyKeys,
+    }
 }
