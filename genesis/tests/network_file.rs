@@ -176,8 +176,8 @@ fn invalid_networks_are_refused_with_a_specific_message() {
         ("sawtooth.validator.transaction_families must permit", |s, _| {
             s.other.insert("sawtooth.validator.transaction_families".into(), "[]".into());
         }),
-        ("settings.protocol: 8 is invalid; this dgt supports 2 to 7. Install the newer", |s, _| {
-            s.protocol = Some(8);
+        ("settings.protocol: 9 is invalid; this dgt supports 2 to 8. Install the newer", |s, _| {
+            s.protocol = Some(9);
         }),
         ("settings.protocol: 1 is invalid", |s, _| s.protocol = Some(1)),
         ("settings.other must not contain dgt.protocol", |s, _| {

@@ -91,10 +91,15 @@ pub struct Mirrored {
 
 impl Mirrored {
     pub fn start() -> Self {
+        Self::start_in(Home::new())
+    }
+
+    /// The node continues the network that `home` may already have.
+    pub fn start_in(home: Home) -> Self {
         let postgres = Postgres::start();
         postgres.create_database(MIRROR);
         let client = Client::new(&format!("http://127.0.0.1:{}", free_ports(1)));
-        let mut site = Self { node: None, client, home: Home::new(), postgres };
+        let mut site = Self { node: None, client, home, postgres };
         site.start_node();
         site.user().ok("dgt keygen member");
         site

@@ -627,11 +627,11 @@ fn an_unsupported_protocol_is_found() {
     let home = Home::new();
     let node = home.start();
     // Ignore the results: the node exits before the next block, possibly before it has responded to these commands.
-    node.user().run("dgt proposal create dgt.protocol=8 --force --key c1/dgt1/keys/admin.priv");
+    node.user().run("dgt proposal create dgt.protocol=9 --force --key c1/dgt1/keys/admin.priv");
     node.user().run("dgt bgt set alice 1 --wait 1");
-    assert_says(&node.await_end().failed(1), "dgt.protocol is 8");
-    examine(&home).only("files", "error", &["dgt.protocol is 8"]);
-    assert_says(&home.refusal(), "dgt.protocol is 8");
+    assert_says(&node.await_end().failed(1), "dgt.protocol is 9");
+    examine(&home).only("files", "error", &["dgt.protocol is 9"]);
+    assert_says(&home.refusal(), "dgt.protocol is 9");
 }
 
 #[test]

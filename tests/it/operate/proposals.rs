@@ -90,7 +90,7 @@ fn the_key_of_a_new_node_changes_settings() {
     let node = home.start();
     assert_eq!(
         setting(&node, "dgt.protocol").as_deref(),
-        Some("7"),
+        Some("8"),
         "a new network must use the newest protocol"
     );
     let done = proposal(&node, "create dgt.state.keep_versions=1000 'example.motto=a = b'").ok();
@@ -274,16 +274,16 @@ fn after_a_rollback_a_network_with_protocol_1_votes_its_way_up_and_then_takes_wr
 fn a_node_stops_before_the_first_block_of_an_unsupported_protocol() {
     let home = Home::new();
     let node = home.start();
-    assert_says(&proposal(&node, "create dgt.protocol=8").failed(1), "supports dgt.protocol up to 7");
-    let refused = proposal(&node, "create dgt.protocol=9 --force").failed(1);
-    assert_eq!(refused, "error: rejected: dgt.protocol is 7 and can only be raised to 8\n");
+    assert_says(&proposal(&node, "create dgt.protocol=9").failed(1), "supports dgt.protocol up to 8");
+    let refused = proposal(&node, "create dgt.protocol=10 --force").failed(1);
+    assert_eq!(refused, "error: rejected: dgt.protocol is 8 and can only be raised to 9\n");
     // The node may stop before it reports the outcome of the vote.
-    let voted = proposal(&node, "create dgt.protocol=8 --force");
+    let voted = proposal(&node, "create dgt.protocol=9 --force");
     let is_explained = voted
         .stderr
-        .contains("put dgt.protocol=8 into effect. A node that does not support this setting stops");
-    assert!(is_explained || voted.stdout == "applied dgt.protocol = 8\n", "{voted:?}");
-    let words = "the network's setting dgt.protocol is 8, but this dgt supports only up to 7: install a newer version";
+        .contains("put dgt.protocol=9 into effect. A node that does not support this setting stops");
+    assert!(is_explained || voted.stdout == "applied dgt.protocol = 9\n", "{voted:?}");
+    let words = "the network's setting dgt.protocol is 9, but this dgt supports only up to 8: install a newer version";
     let ended = node.await_end();
     assert_eq!(ended.code, Some(1), "{ended:?}");
     assert!(ended.stderr.contains(words), "{ended:?}");

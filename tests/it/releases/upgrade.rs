@@ -233,6 +233,49 @@ mod long {
 
     #[test]
     #[ignore = "needs the previous release"]
+    fn a_node_of_the_previous_release_stops_at_the_vote_and_continues_after_its_upgrade() {
+        let mut network = Testnet::create_by(&PREVIOUS.dgt(), 1, 4);
+        network.run_under(3, PREVIOUS.instead());
+        network.start_all();
+        network.wait_linked();
+        let (user, next) = (network.user_of(0), PREVIOUS.protocol() + 1);
+        let vote = format!("dgt proposal create dgt.protocol={next} --key net/keys/admin.priv");
+        wait("the old node's version", || {
+            let status = network.status(0);
+            let is_known = status["links"][2]["version"] == PREVIOUS.version();
+            if is_known { Ok(()) } else { Err(status.to_string()) }
+        });
+        assert_says(&user.fails(&vote), &format!("has {}", PREVIOUS.version()));
+        user.ok(&format!("{vote} --force"));
+        network.commit(0, &batch("after the vote"));
+        assert_says(&network.await_end(3).failed(1), "install a newer version");
+
+        // The release's commands still write, also beside the record of a key that they could not use.
+        user.ok("dgt container create events 'id LONG PRIMARY KEY'");
+        user.ok(&format!("dgt container put events id=1 --idempotency-key {}", "k".repeat(255)));
+        let released = user.clone().using(&PREVIOUS.dgt());
+        for outcome in ["committed", "already_done"] {
+            assert_eq!(
+                released.json("dgt container put events id=2 --idempotency-key k")["outcome"],
+                outcome
+            );
+        }
+
+        // The release halts if it learns that the next block is final before it has committed the vote.
+        let halted = network.home(3).path().join("keys/halted.json");
+        if halted.exists() {
+            std::fs::remove_file(halted).unwrap();
+        }
+        network.run_under(3, Vec::new());
+        network.start_node(3);
+        network.commit_until_all_vote("upgraded");
+        network.wait_same_head();
+        network.stop_all();
+        network.check_same_files();
+    }
+
+    #[test]
+    #[ignore = "needs the previous release"]
     fn the_previous_release_agrees_on_ten_thousand_mixed_calls() {
         let mut network = Testnet::create_by(&PREVIOUS.dgt(), 1, 4);
         network.run_under(3, PREVIOUS.instead());

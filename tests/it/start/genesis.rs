@@ -76,10 +76,10 @@ fn members_create_a_network_from_their_public_key_files() {
     assert_eq!(shown(&shown_one, "may be down"), "c1: 1 of 4");
     assert_eq!(shown(&shown_one, "name"), "banks");
     assert_eq!(shown(&shown_one, "writers"), "only the members and their users");
-    assert_eq!(shown(&shown_one, "protocol"), "7");
+    assert_eq!(shown(&shown_one, "protocol"), "8");
     assert!(shown(&shown_one, "time").starts_with("20"), "{shown_one}");
     let text = std::fs::read_to_string(home.scratch("one.toml")).unwrap();
-    assert_says_all(&text, &["approval_threshold = 3", "protocol = 7"]);
+    assert_says_all(&text, &["approval_threshold = 3", "protocol = 8"]);
     assert_eq!(text.matches("delegate = true").count(), 2, "{text}");
     for file in &members {
         let handed_out = std::fs::read_to_string(file).unwrap();
@@ -149,7 +149,7 @@ fn a_family_in_a_network_file_needs_quotes_and_protocol_3() {
     let show = |protocol: u64, key: &str| {
         let value = r#"{"versions":["1"],"writes":["a4d219"]}"#;
         let settings = format!("protocol = {protocol}\nother = {{ {key} = '{value}' }}");
-        std::fs::write(home.scratch("jar.toml"), text.replace("protocol = 7", &settings)).unwrap();
+        std::fs::write(home.scratch("jar.toml"), text.replace("protocol = 8", &settings)).unwrap();
         home.user().run("dgt genesis show jar.toml")
     };
     for (protocol, is_lost) in [(2, true), (3, false)] {

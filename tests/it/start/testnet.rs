@@ -145,7 +145,7 @@ fn a_closed_network_has_named_members_and_its_status_says_so() {
     let user = node.user();
     assert_says(
         &user.ok("dgt status"),
-        "\nprotocol   7\nclosed     only the members and their users may write\n",
+        "\nprotocol   8\nclosed     only the members and their users may write\n",
     );
     user.refused("dgt bgt set a 1", "no member has enrolled it");
     user.ok("dgt member request beta ann | dgt member enrol - --key net/keys/admin2.priv; dgt bgt set a 1");

@@ -69,8 +69,11 @@ fn from_protocol_2_on_a_vote_can_only_raise_it_by_one() {
     context.begin_block().unwrap();
     assert_eq!(protocol(&context), Ok(Protocol::V7));
     propose_protocol(&mut context, "8").unwrap();
-    assert_eq!(protocol(&context), Err(UnknownProtocol { needed: 8 }));
-    assert_eq!(context.begin_block(), Err(UnknownProtocol { needed: 8 }));
+    context.begin_block().unwrap();
+    assert_eq!(protocol(&context), Ok(Protocol::V8));
+    propose_protocol(&mut context, "9").unwrap();
+    assert_eq!(protocol(&context), Err(UnknownProtocol { needed: 9 }));
+    assert_eq!(context.begin_block(), Err(UnknownProtocol { needed: 9 }));
 }
 
 /// A later protocol will accept more in a declaration, as protocol 3 did with DECIMAL.

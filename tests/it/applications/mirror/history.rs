@@ -86,6 +86,7 @@ fn an_approval_is_not_listed_as_a_payment() {
 }
 
 mod long {
+    use tests::node::Start;
     use tests::released::PREVIOUS;
 
     use super::*;
@@ -93,7 +94,10 @@ mod long {
     #[test]
     #[ignore = "needs PostgreSQL and the previous release"]
     fn the_feeds_of_both_releases_continue_each_others_mirror() {
-        let site = Mirrored::start();
+        // The release founds the network, because its feed stops under a later protocol.
+        let home = Home::new();
+        Start::under(&home, &PREVIOUS.instead()).serve().stop();
+        let site = Mirrored::start_in(home);
         let run_previous =
             || run(site.home.at_home(PREVIOUS.dgt()).args(site.feed(MIRROR).get_args()).arg("--once")).ok();
         site.client.commit(&batch(&[create("t", "k LONG"), put("t", &[&[1]])]));

@@ -100,7 +100,7 @@ mod long {
                 .until("probe.text().match(/meter-/g)?.length === 10 && !/Next|propose/.test(probe.text())");
         }
         browser.search(&signer()).see("delete game lunch");
-        browser.search("dgt.protocol").see("Value 7");
+        browser.search("dgt.protocol").see("Value 8");
         browser.search("449095").see("bob 36");
         let waiting = signed(&[pay(4).after("1".repeat(128))]);
         client.submit(std::slice::from_ref(&waiting));

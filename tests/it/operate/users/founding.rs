@@ -48,8 +48,8 @@ fn members_that_cannot_be_recorded_are_refused_with_the_cause() {
     let (user, _) = founded(&home);
     let text = user.read("network.toml");
     for (old, new, error) in [
-        ("protocol = 7", "protocol = 3", "need settings.protocol = 4"),
-        ("protocol = 7", "protocol = 3", "dgt genesis new --open"),
+        ("protocol = 8", "protocol = 3", "need settings.protocol = 4"),
+        ("protocol = 8", "protocol = 3", "dgt genesis new --open"),
         ("name = \"beta\"", "name = \"A1pha\"", "looks like the name of another member"),
         ("name = \"beta\"", "name = \"be/ta\"", "use 1 to 64 characters"),
         ("[\"b1\"]", "[\"a1\"]", "the node \"a1\" is listed twice"),

@@ -71,28 +71,30 @@ fn calls() {
 
 #[test]
 fn tables() {
-    (4..=7).for_each(|protocol| check_under(protocol, "tables", |_| Keys::new()));
+    (4..=8).for_each(|protocol| check_under(protocol, "tables", |_| Keys::new()));
 }
 
 #[test]
 fn users() {
-    (4..=7).for_each(|protocol| check_under(protocol, "users", enrol_clerk));
+    (4..=8).for_each(|protocol| check_under(protocol, "users", enrol_clerk));
 }
 
 #[test]
 fn trades() {
-    for protocol in 6..=7 {
+    for protocol in 6..=8 {
         check_under(protocol, "trades", |chain| [issue_coins(chain), prepare_trades(chain)].concat());
     }
 }
 
 #[test]
 fn protocol_7() {
-    check_under(7, "protocol_7", |chain| [issue_coins(chain), prepare_protocol_7(chain)].concat());
+    for protocol in 7..=8 {
+        check_under(protocol, "protocol_7", |chain| [issue_coins(chain), prepare_protocol_7(chain)].concat());
+    }
 }
 
 fn check(file: &str, prepare: fn(&mut Chain) -> Keys) {
-    (3..=7).for_each(|protocol| check_under(protocol, file, prepare));
+    (3..=8).for_each(|protocol| check_under(protocol, file, prepare));
 }
 
 fn read(file: &str) -> Vec<Vector> {

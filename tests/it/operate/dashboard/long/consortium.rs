@@ -127,7 +127,7 @@ fn ten_questions(browser: &mut Browser, client: &Client, sample: &Sample) {
     });
     ask("What are the rules, and who votes on a change?", "", &|it| {
         it.click("State").until(
-            r"/A change needs \d of \d votes Keys that vote \w{10}.*dgt.protocol 7/.test(probe.text())",
+            r"/A change needs \d of \d votes Keys that vote \w{10}.*dgt.protocol 8/.test(probe.text())",
         );
     });
     ask("How do these nodes agree?", "check", &|it| it.click("Network").see("in slow motion"));
