@@ -55,9 +55,10 @@ pub enum Error {
     /// The response is not what the route promises.
     #[error("{url}: {problem}")]
     Unexpected { url: String, problem: String },
-    /// The network's protocol is older than [`WRITE_PROTOCOL`](crate::WRITE_PROTOCOL). Nothing was sent.
-    #[error("{}", upgrade_advice(*protocol))]
-    Unsupported { protocol: u64 },
+    /// Nothing was sent, because the network runs `protocol`, and the `feature` needs the protocol `needed`. All writes
+    /// need [`WRITE_PROTOCOL`](crate::WRITE_PROTOCOL).
+    #[error("{}", upgrade_advice(*protocol, *needed, feature))]
+    Unsupported { protocol: u64, needed: u64, feature: &'static str },
     /// The node is too old to compare an order with what its transfer id has done.
     #[error("{url} cannot say what this retry means; upgrade that node to 0.7.0, or ask another")]
     NoVerdict { url: String },

@@ -5,7 +5,7 @@ use std::sync::atomic::Ordering;
 use dgt_api_types::ErrorKind;
 use ledger_types::{Protocol, Rule, identity, setting};
 use txfamilies::dec::{Command, Ticket};
-use txfamilies::{UnsignedTransaction, user};
+use txfamilies::{UnsignedTransaction, request, user};
 
 use crate::client::Client;
 use crate::error::{Error, Result};
@@ -20,41 +20,55 @@ impl Client {
     /// The library calls this before it signs a write. After the first success, the client and its clones make no
     /// further request for it, until they notice a rollback.
     pub fn require_write_protocol(&self) -> Result<()> {
+        self.require_protocol(WRITE_PROTOCOL, "writes")
+    }
+
+    /// Like [`Client::require_write_protocol`], for a write with this idempotency key.
+    pub(crate) fn require_protocol_for_key(&self, key: &request::Key) -> Result<()> {
+        if key.since() <= WRITE_PROTOCOL {
+            return self.require_write_protocol();
+        }
+        self.require_protocol(key.since(), "idempotency keys of more than 64 bytes")
+    }
+
+    /// `feature` is a plural, such as "writes".
+    pub(crate) fn require_protocol(&self, needed: Protocol, feature: &'static str) -> Result<()> {
         self.require_pinned_network()?;
-        if self.knows_write_protocol() {
+        if self.knows_protocol(needed) {
             return Ok(());
         }
+        let needed = needed.number();
         let newest = self.at_newest();
         let mut protocol = newest.sharing_reads().protocol_number()?;
-        if protocol < WRITE_PROTOCOL.number() {
+        if protocol < needed {
             // The node may be behind the vote, and an earlier attempt may have taken effect since.
             protocol = match newest.fresh().protocol_number() {
                 Err(error) if error.is(ErrorKind::FreshUnsupported) => protocol,
                 confirmed => confirmed?,
             };
         }
-        if protocol < WRITE_PROTOCOL.number() {
-            return Err(Error::Unsupported { protocol });
+        if protocol < needed {
+            return Err(Error::Unsupported { protocol, needed, feature });
         }
-        self.has_write_protocol.store(true, Ordering::Relaxed);
+        self.known_protocol.fetch_max(protocol, Ordering::Relaxed);
         Ok(())
     }
 
     /// Like [`Client::require_write_protocol`], unless the transaction is allowed under any protocol.
     pub(crate) fn require_protocol_for(&self, transaction: &UnsignedTransaction) -> Result<()> {
-        if self.knows_write_protocol() || is_exempt(transaction) {
+        if self.knows_protocol(WRITE_PROTOCOL) || is_exempt(transaction) {
             return self.require_pinned_network();
         }
         self.require_write_protocol()
     }
 
-    fn knows_write_protocol(&self) -> bool {
-        self.has_write_protocol.load(Ordering::Relaxed)
+    fn knows_protocol(&self, needed: Protocol) -> bool {
+        self.known_protocol.load(Ordering::Relaxed) >= needed.number()
     }
 
     /// A rollback can undo the vote.
     pub(crate) fn forget_write_protocol(&self) {
-        self.has_write_protocol.store(false, Ordering::Relaxed);
+        self.known_protocol.store(0, Ordering::Relaxed);
     }
 
     pub(crate) fn protocol_number(&self) -> Result<u64> {
@@ -77,14 +91,19 @@ fn is_exempt(transaction: &UnsignedTransaction) -> bool {
 }
 
 /// The text of [`Error::Unsupported`].
-pub(crate) fn upgrade_advice(protocol: u64) -> String {
-    let missing = protocol.saturating_add(1)..=WRITE_PROTOCOL.number();
+pub(crate) fn upgrade_advice(protocol: u64, needed: u64, feature: &str) -> String {
+    let missing = protocol.saturating_add(1)..=needed;
     let votes: Vec<String> =
         missing.map(|number| format!("`dgt proposal create dgt.protocol={number}`")).collect();
+    let about_payments = if protocol < WRITE_PROTOCOL.number() {
+        ". Until then, `withdraw` still stops a payment. Ids that paid before protocol 6 can pay again, so seal them \
+         after the vote"
+    } else {
+        ""
+    };
     format!(
-        "writes need dgt.protocol {WRITE_PROTOCOL}, but the network runs {protocol}. Upgrade all nodes, then vote with \
-         {}. Until then, `withdraw` still stops a payment. Ids that paid before protocol 6 can pay again, so seal them \
-         after the vote: see docs/operate/upgrading.md",
+        "{feature} need dgt.protocol {needed}, but the network runs {protocol}. Upgrade all nodes, then vote with \
+         {}{about_payments}: see docs/operate/upgrading.md",
         votes.join(" and then ")
     )
 }

@@ -7,7 +7,7 @@ use axum::http::Uri;
 use dgt_api_types::{IdempotencyKey, KeyStatus, Receipt, U64};
 use ledger::reader::ReadError;
 use ledger_types::{BatchId, PublicKey, TransactionId};
-use txfamilies::request::{self, Record};
+use txfamilies::request::{self, Key, Record};
 
 use super::dec::transfer::requested_label;
 use super::receipts;
@@ -20,7 +20,7 @@ use crate::reading::shared::ApiContext;
 pub(crate) async fn fetch(State(shared): State<Arc<ApiContext>>, uri: Uri, call: Call) -> ApiResult {
     let signer = call.query.get("signer").and_then(|text| text.parse::<PublicKey>().ok());
     let signer = signer.ok_or(ErrorKind::SignerInvalid)?;
-    let key = requested_label(&call, &uri, "key").ok_or(ErrorKind::IdempotencyKeyInvalid)?;
+    let key: Key = requested_label(&call, &uri, "key").ok_or(ErrorKind::IdempotencyKeyInvalid)?;
     shared
         .heavy(move |shared| {
             let (pin, state) = shared.state_at(call.query.head()?)?;

@@ -138,13 +138,13 @@ impl Parameter {
                 ("query", "id", true, schema, "The transfer id, of up to 64 bytes. Write a `+` as `%2B`.")
             }
             IdempotencyKey => {
-                let schema = json!({"type": "string", "minLength": 1, "maxLength": 64});
+                let schema = json!({"type": "string", "minLength": 1, "maxLength": 255});
                 (
                     "query",
                     "key",
                     true,
                     schema,
-                    "The idempotency key, of up to 64 bytes. Write a `+` as `%2B`.",
+                    "The idempotency key, of up to 255 bytes. Write a `+` as `%2B`.",
                 )
             }
             KeyOwner => {

@@ -296,7 +296,7 @@ error_table! {
     ItemNameInvalid 166 400 "Invalid Item Name"
         "The 'item' query parameter must be an item's name: 1 to 64 bytes of UTF-8, percent-encoded."
     IdempotencyKeyInvalid 167 400 "Invalid Idempotency Key"
-        "The 'key' query parameter must be an idempotency key: 1 to 64 bytes of UTF-8, percent-encoded."
+        "The 'key' query parameter must be an idempotency key: 1 to 255 bytes of UTF-8, percent-encoded."
     SignerQueryInvalid 168 400 "Invalid Signer Query"
         "The query does not name a signer: "
     VerdictRequestInvalid 169 400 "Invalid Verdict Request"

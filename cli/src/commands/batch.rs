@@ -12,7 +12,7 @@ use anyhow::Result;
 use clap::{Args, Subcommand};
 use dgt_client::{CallResult, KeyState, api, check_idempotency_key};
 use serde_json::{Value, json};
-use txfamilies::dec::Label;
+use txfamilies::request::Key;
 
 use crate::ask::refuse_incomplete;
 use crate::connection::client::Connection;
@@ -85,7 +85,7 @@ enum Command {
     KeyStatus {
         /// The value of --idempotency-key.
         #[arg(value_parser = check_idempotency_key)]
-        idempotency_key: Label,
+        idempotency_key: Key,
         /// The private key file of the signer that the idempotency key belongs to [default: ~/.dgt/keys/default.priv].
         #[arg(long, value_name = "FILE")]
         key: Option<PathBuf>,
@@ -99,7 +99,7 @@ enum Command {
     CancelKey {
         /// The value of --idempotency-key.
         #[arg(value_parser = check_idempotency_key)]
-        idempotency_key: Label,
+        idempotency_key: Key,
         #[command(flatten)]
         signing: Box<Signing>,
     },
@@ -152,7 +152,7 @@ impl Batch {
     }
 }
 
-fn key_status(signer: &dgt_client::Signer, key: &Label) -> Result<Value> {
+fn key_status(signer: &dgt_client::Signer, key: &Key) -> Result<Value> {
     let (status, written) = match signer.waiting_for(Duration::ZERO).write_status(key.as_str())? {
         KeyState::Unused => (api::KeyStatus::Unused, None),
         KeyState::Cancelled => (api::KeyStatus::Cancelled, None),

@@ -5,6 +5,7 @@ use std::ffi::OsString;
 
 use clap::{Arg, ArgAction, ArgMatches, Command, value_parser};
 use txfamilies::dec::Label;
+use txfamilies::request::Key;
 
 use crate::output::DocumentFormat;
 
@@ -33,7 +34,7 @@ pub(crate) struct Invocation {
     pub(super) waits: bool,
     pub(crate) shows_batches: bool,
     pub(super) transfer_id: Option<Label>,
-    pub(super) idempotency_key: Option<Label>,
+    pub(super) idempotency_key: Option<Key>,
     /// Whether the ledger recognises a retry of the command.
     pub(crate) has_id: bool,
 }

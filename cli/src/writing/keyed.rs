@@ -11,7 +11,8 @@ use clap::Args;
 use dgt_client::api::{KeyStatus, PendingOrder};
 use dgt_client::{Step, StepProblem, WriteError, Written, check_idempotency_key};
 use ledger_types::PublicKey;
-use txfamilies::dec::{AccountId, Label};
+use txfamilies::dec::AccountId;
+use txfamilies::request::Key;
 
 use crate::ask::tell;
 use crate::connection::client::Connection;
@@ -27,11 +28,11 @@ pub(crate) struct IdempotencyFlag {
     /// Make the command safe to retry, from any machine: of all the signer's runs with this key, only one takes effect.
     /// Take the key from your own records, such as an order's number. It stays public for ever.
     #[arg(long, value_name = "KEY", value_parser = check_idempotency_key)]
-    idempotency_key: Option<Label>,
+    idempotency_key: Option<Key>,
 }
 
 impl IdempotencyFlag {
-    pub(crate) fn key(&self) -> Option<&Label> {
+    pub(crate) fn key(&self) -> Option<&Key> {
         self.idempotency_key.as_ref()
     }
 }
@@ -60,7 +61,7 @@ impl KeyedWrite {
 
 /// An idempotency key, and the signer to whom it belongs.
 pub(crate) struct KeyedWriter<'a> {
-    key: &'a Label,
+    key: &'a Key,
     signing: &'a Signing,
     signer: dgt_client::Signer,
     /// The key that signs. With `--as`, `signer` is its role.
@@ -70,7 +71,7 @@ pub(crate) struct KeyedWriter<'a> {
 }
 
 impl<'a> KeyedWriter<'a> {
-    pub(crate) fn new(key: &'a Label, signing: &'a Signing) -> Result<Self> {
+    pub(crate) fn new(key: &'a Key, signing: &'a Signing) -> Result<Self> {
         let wait = Duration::from_secs(signing.wait);
         let node = Connection::of(&writing_client(&signing.connection, wait)?.retrying_for(wait));
         let (signer, user) = signing.library_signer_at(&node).map_err(before_lookup)?;
@@ -221,6 +222,7 @@ impl<'a> KeyedWriter<'a> {
             }
             WriteError::Rejected { code, reason, batch: None } => Report::rejected(code)
                 .failing(anyhow!("the call would be rejected, and was not sent: {}", printable(&reason))),
+            error @ WriteError::Unsupported { .. } => anyhow!("nothing was sent: {error}"),
             other => anyhow!("{other}"),
         }
     }

@@ -6,7 +6,7 @@ use anyhow::Result;
 use dgt_client::api::{IdempotencyKey, KeyStatus};
 use ledger_types::PublicKey;
 use ledger_types::acting::role_key;
-use txfamilies::dec::Label;
+use txfamilies::request::Key;
 
 use crate::connection::client::Connection;
 use crate::parties::users;
@@ -18,7 +18,7 @@ pub(crate) struct RoleKeys(Vec<(Option<String>, KeyStatus)>);
 impl RoleKeys {
     /// `signer` is the command's signer: the user, or one of its roles. Roles are not compared with each other, because
     /// each may take its own step of a workflow under one key.
-    pub(crate) fn read(node: &Connection, user: PublicKey, signer: PublicKey, key: &Label) -> Result<Self> {
+    pub(crate) fn read(node: &Connection, user: PublicKey, signer: PublicKey, key: &Key) -> Result<Self> {
         // A node that is behind would report a used key as unused.
         let node = Connection::of(&node.client()?.fresh());
         let Some(record) = users::record(&node, &user)? else { return Ok(Self::default()) };
@@ -44,7 +44,7 @@ impl RoleKeys {
     }
 
     /// Describes the first of the other signers for which the key has this status, if that is a use or a cancellation.
-    pub(crate) fn describe(&self, key: &Label, wanted: KeyStatus) -> Option<String> {
+    pub(crate) fn describe(&self, key: &Key, wanted: KeyStatus) -> Option<String> {
         let (role, _) = self.0.iter().find(|(_, status)| *status == wanted)?;
         let verb = if wanted == KeyStatus::Cancelled { "cancelled" } else { "used" };
         Some(match role {
@@ -58,7 +58,7 @@ impl RoleKeys {
     }
 
     /// Describes the first of the other signers that has used or cancelled the key.
-    pub(crate) fn describe_use(&self, key: &Label) -> Option<String> {
+    pub(crate) fn describe_use(&self, key: &Key) -> Option<String> {
         self.describe(key, KeyStatus::Done).or_else(|| self.describe(key, KeyStatus::Cancelled))
     }
 }

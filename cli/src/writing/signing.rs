@@ -101,7 +101,9 @@ pub(crate) struct ProtocolTooOld(Error);
 pub(crate) fn require_write_protocol(node: &Connection) -> Result<()> {
     require_pin(&node.client()?)?;
     node.ask(Client::require_write_protocol).map_err(|error| match error.downcast_ref() {
-        Some(&Error::Unsupported { protocol }) => ProtocolTooOld(Error::Unsupported { protocol }).into(),
+        Some(&Error::Unsupported { protocol, needed, feature }) => {
+            ProtocolTooOld(Error::Unsupported { protocol, needed, feature }).into()
+        }
         _ => error,
     })
 }

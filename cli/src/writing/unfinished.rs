@@ -61,14 +61,15 @@ impl Kind {
     }
 
     /// Refuses a script that has given no id.
-    pub(crate) fn require_id_or_person(self, given: Option<&Label>) -> Result<()> {
+    pub(crate) fn require_id_or_person(self, given: Option<&str>) -> Result<()> {
         if given.is_none() && !has_person() { Err(self.missing_id()) } else { Ok(()) }
     }
 }
 
 /// The id of one run, and the note that keeps it.
 pub(crate) struct RunId {
-    pub(crate) id: Label,
+    /// A transfer id or an idempotency key.
+    pub(crate) id: String,
     kind: Kind,
     /// `None` if no note has this id.
     note: Option<PathBuf>,
@@ -87,7 +88,7 @@ struct Note {
 
 impl RunId {
     /// `request` names the network, the signer and all that is to be done.
-    pub(crate) fn choose(kind: Kind, request: &str, given: Option<&Label>) -> Result<Self> {
+    pub(crate) fn choose(kind: Kind, request: &str, given: Option<&str>) -> Result<Self> {
         kind.require_id_or_person(given)?;
         let path = note_path(request);
         let note = match &path {
@@ -98,6 +99,7 @@ impl RunId {
             if let Some(id) = note.id.clone()
                 && note.is_retried_by(kind, &id, given)?
             {
+                let id = id.as_str().to_owned();
                 return Ok(Self { id, kind, note: Some(note.path), is_retry: true }.announced());
             }
             // A person without an id has just confirmed that this is no retry.
@@ -112,9 +114,9 @@ impl RunId {
             }
         }
         if let Some(id) = given {
-            return Ok(Self { id: id.clone(), kind, note: None, is_retry: false });
+            return Ok(Self { id: id.to_owned(), kind, note: None, is_retry: false });
         }
-        let id: Label = format!("{MADE}{}", &dgt_client::new_nonce()?[..16]).parse()?;
+        let id = format!("{MADE}{}", &dgt_client::new_nonce()?[..16]);
         match path.and_then(|path| store(path, &id)) {
             Ok(path) => Ok(Self { id, kind, note: Some(path), is_retry: false }.announced()),
             Err(error) => Err(Report::default()
@@ -141,7 +143,9 @@ impl RunId {
             return result.with_report(self.advice());
         }
         // Another run of the same command may have replaced the note. If it stays, the next run only prompts.
-        if Note::read(path.clone()).ok().flatten().is_some_and(|note| note.id.as_ref() == Some(&self.id)) {
+        if let Ok(Some(Note { id: Some(noted), .. })) = Note::read(path.clone())
+            && noted.as_str() == self.id
+        {
             let _ = std::fs::remove_file(path);
         }
         result.with_report(Report::default().with(self.kind.field, self.id.as_str()))
@@ -179,9 +183,9 @@ impl Note {
         Ok(Some(Self { path, id: id.and_then(|id| id.parse().ok()), batches, age }))
     }
 
-    fn is_retried_by(&self, kind: Kind, id: &Label, given: Option<&Label>) -> Result<bool> {
+    fn is_retried_by(&self, kind: Kind, id: &Label, given: Option<&str>) -> Result<bool> {
         if let Some(given) = given {
-            return Ok(given == id);
+            return Ok(given == id.as_str());
         }
         let (noun, age) = (kind.noun, crate::duration::format(Duration::from_secs(self.age.as_secs())));
         choose(&format!(
@@ -227,12 +231,12 @@ fn note_path(request: &str) -> Result<PathBuf> {
 }
 
 /// The note must outlive a power cut, as the batch does.
-fn store(path: PathBuf, id: &Label) -> Result<PathBuf> {
+fn store(path: PathBuf, id: &str) -> Result<PathBuf> {
     let folder = path.parent().context("the note has no folder")?;
     let write = || {
         DirBuilder::new().recursive(true).mode(0o700).create(folder)?;
         let mut file = File::options().write(true).create(true).truncate(true).mode(0o600).open(&path)?;
-        writeln!(file, "{}", id.as_str())?;
+        writeln!(file, "{id}")?;
         file.sync_all()?;
         File::open(folder)?.sync_all()
     };

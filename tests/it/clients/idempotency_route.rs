@@ -36,6 +36,10 @@ fn a_node_reports_and_proves_the_status_of_a_key() {
     let cancelled = status("key=void");
     assert_eq!((&cancelled["status"], &cancelled["digest"]), (&json!("cancelled"), &Value::Null));
     assert_eq!(status("key=other")["status"], "unused");
+    let longest = "k".repeat(255);
+    client.commit(&fresh(&alice(), [record(&longest, Some(digests))]));
+    let found = status(&format!("key={longest}"));
+    assert_eq!((&found["status"], &found["key"]), (&json!("done"), &json!(longest)));
     assert_eq!(status(&format!("key=void&head={before}"))["status"], "unused");
 
     let proof = client.get(&format!("/state/{}?proof=true", done["address"].as_str().unwrap()));
@@ -47,7 +51,7 @@ fn a_node_reports_and_proves_the_status_of_a_key() {
     assert!(claim.contains(&format!("{signer} has used the idempotency key")), "{claim}");
 
     // A used key that was sent in Latin-1 must not be reported as unused.
-    let too_long = format!("signer={signer}&key={}", "k".repeat(65));
+    let too_long = format!("signer={signer}&key={}", "k".repeat(256));
     for (query, code) in [
         (format!("signer={signer}&key=..%2F%E4%2B1"), 167),
         (format!("signer={signer}"), 167),

@@ -201,6 +201,51 @@ fn a_key_is_described_without_control_characters() {
     assert!(described.starts_with(&format!("dgt_request: {signer} has cancelled{words}")), "{described}");
 }
 
+/// Adds 1 to the counter under this key.
+fn attempt_with_key(key: &str) -> proto::Batch {
+    let payload = Payload { key: key.parse().unwrap(), request: Some(digests("one")) };
+    fresh(&named("ann"), [payload.transaction(&public("ann")), inc("counter", 1)])
+}
+
+fn cancellation_of_length(bytes: u16) -> UnsignedTransaction {
+    let start = b"\xa2\x64Verb\x66cancel\x63Key\x79".to_vec();
+    let payload = [start, bytes.to_be_bytes().to_vec(), vec![b'c'; usize::from(bytes)]].concat();
+    raw(request::FAMILY, request::VERSION, payload)
+}
+
+#[test]
+fn a_key_has_64_bytes_under_protocol_7_and_255_under_8() {
+    let mut site = counting_site(7);
+    let [short, long, longest] = ["ä".repeat(32), "ä".repeat(32) + "k", "я".repeat(127) + "k"];
+    let too_long = "invalid payload: \"Key\": expected 1 to 64 bytes of text";
+    let attempts = || [&short, &long, &longest].map(|key| attempt_with_key(key));
+    assert_eq!(site.block(&attempts()), [OK, too_long, too_long]);
+    assert_eq!(site.send("ann", cancellation_of_length(65)), too_long);
+
+    site.ok("admin", propose(PROTOCOL, "8", ""));
+    let used = |key: &str| format!("The idempotency key \"{}\" has already been used", key.escape_default());
+    assert_eq!(site.block(&attempts()), [used(&short).as_str(), OK, OK]);
+    assert_eq!(site.block(&attempts()), [used(&short), used(&long), used(&longest)]);
+    assert_eq!(site.chain.value("counter"), Some(3));
+    site.ok("ann", cancellation_of_length(255));
+    for bytes in [0, 256] {
+        let outcome = site.send("ann", cancellation_of_length(bytes));
+        assert_eq!(outcome, "invalid payload: \"Key\": expected 1 to 255 bytes of text");
+    }
+
+    let address = request::address(&public("ann"), &longest.parse().unwrap());
+    let value = site.chain.state(&address.to_string()).unwrap();
+    assert_eq!(Record::decode(&value).unwrap().key.as_str(), longest);
+}
+
+#[test]
+fn the_rejection_of_a_key_with_many_escapes_keeps_its_code() {
+    let (mut site, key) = (counting_site(8), "\u{7f}".repeat(255));
+    let outcomes = site.block(&[attempt_with_key(&key), attempt_with_key(&key)]);
+    assert_eq!(outcomes[0], OK);
+    assert_eq!(RejectionCode::of_text(&outcomes[1]), RejectionCode::IdempotencyKeyUsed);
+}
+
 fn vectors() -> Json {
     serde_json::from_str(include_str!("../../vectors/idempotency-keys.json")).unwrap()
 }

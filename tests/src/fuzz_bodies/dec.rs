@@ -38,6 +38,8 @@ static STATE: LazyLock<MemoryContext> = LazyLock::new(|| {
 static STATE_UNDER_6: LazyLock<MemoryContext> = LazyLock::new(|| after_votes(&STATE, &["3", "4", "5", "6"]));
 pub(super) static STATE_UNDER_7: LazyLock<MemoryContext> =
     LazyLock::new(|| after_votes(&STATE_UNDER_6, &["7"]));
+pub(super) static STATE_UNDER_8: LazyLock<MemoryContext> =
+    LazyLock::new(|| after_votes(&STATE_UNDER_7, &["8"]));
 
 fn after_votes(state: &MemoryContext, protocols: &[&str]) -> MemoryContext {
     let mut state = state.clone();

@@ -78,6 +78,13 @@ impl Label {
     pub fn as_str(&self) -> &str {
         &self.0
     }
+
+    /// Labels and idempotency keys appear in rejections, which are hashed into blocks. The output therefore must not depend
+    /// on Unicode tables, which change between versions of Rust.
+    pub(crate) fn write_quoted(f: &mut fmt::Formatter<'_>, text: &str) -> fmt::Result {
+        let is_plain = text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte));
+        if is_plain { f.write_str(text) } else { write!(f, "\"{}\"", text.escape_default()) }
+    }
 }
 
 impl FromStr for Label {
@@ -89,12 +96,10 @@ impl FromStr for Label {
     }
 }
 
-/// Quotes and escapes the label unless it is a plain ASCII word. Labels appear in rejections, which are hashed into
-/// blocks. The output therefore must not depend on Unicode tables, which change between versions of Rust.
+/// Quotes and escapes the label unless it is a plain ASCII word.
 impl fmt::Display for Label {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let is_plain = self.0.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte));
-        if is_plain { f.write_str(&self.0) } else { write!(f, "\"{}\"", self.0.escape_default()) }
+        Self::write_quoted(f, &self.0)
     }
 }
 

@@ -16,6 +16,7 @@
 
 mod apply;
 mod digest;
+mod key;
 mod payload;
 mod record;
 
@@ -24,9 +25,9 @@ use ledger_types::{Address, Protocol, PublicKey, Rule};
 
 pub(crate) use self::apply::RequestFamily;
 pub use self::digest::{Digests, RequestHasher, private_digest};
+pub use self::key::{Key, KeyLengthError};
 pub use self::payload::Payload;
 pub use self::record::Record;
-use crate::dec::Label;
 
 pub const FAMILY: &str = "dgt_request";
 pub const VERSION: &str = "1.0";
@@ -36,7 +37,7 @@ pub const NAMESPACE: &str = "00d005";
 pub const SINCE: Protocol = Rule::IdempotencyKeys.since();
 
 /// Where the record of a signer's key is stored.
-pub fn address(signer: &PublicKey, key: &Label) -> Address {
+pub fn address(signer: &PublicKey, key: &Key) -> Address {
     let hash = sha256(&[format!("dgt.request.{signer}.{}", key.as_str()).as_bytes()]);
     Address::from_parts(NAMESPACE, &hash.to_string())
         .expect("invariant: a namespace and a hash fill an address")

@@ -3,13 +3,12 @@
 use std::fmt;
 use std::str::FromStr;
 
-use ledger_types::{Hash, PublicKey};
+use ledger_types::{Hash, Protocol, PublicKey};
 
-use super::{DecodeError, Digests, FAMILY, VERSION, address};
+use super::{DecodeError, Digests, FAMILY, Key, VERSION, address};
 use crate::cbor_writer::{encode, map};
 use crate::client::UnsignedTransaction;
 use crate::container::codec::TypedReader;
-use crate::dec::Label;
 
 const RECORD: &str = "record";
 const CANCEL: &str = "cancel";
@@ -18,7 +17,7 @@ pub(super) const VERBS: [&str; 2] = [RECORD, CANCEL];
 /// Uses an idempotency key for the rest of its batch, or cancels the key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Payload {
-    pub key: Label,
+    pub key: Key,
     /// `None` cancels the key.
     pub request: Option<Digests>,
 }
@@ -39,11 +38,15 @@ impl Payload {
     }
 
     pub fn decode(bytes: &[u8]) -> Result<Self, DecodeError> {
+        Self::decode_under(Protocol::NEWEST, bytes)
+    }
+
+    pub fn decode_under(protocol: Protocol, bytes: &[u8]) -> Result<Self, DecodeError> {
         let (mut verb, mut key, mut public, mut private) = (None, None, None, None);
         let read = |reader: &mut TypedReader<'_>, field: &str| {
             match field {
                 "Verb" => verb = Some(reader.text()?),
-                "Key" => key = Some(read_key(reader)?),
+                "Key" => key = Some(read_key(reader, protocol)?),
                 "Digest" => public = Some(read_hash(reader)?),
                 "Private" => private = Some(read_hash(reader)?),
                 _ => return Err("unknown key".to_owned()),
@@ -68,8 +71,8 @@ impl fmt::Display for Payload {
     }
 }
 
-pub(super) fn read_key(reader: &mut TypedReader<'_>) -> Result<Label, String> {
-    read_text(reader, "1 to 64 bytes of text")
+pub(super) fn read_key(reader: &mut TypedReader<'_>, protocol: Protocol) -> Result<Key, String> {
+    Key::parse_under(protocol, &reader.text()?).map_err(|error| error.to_string())
 }
 
 fn read_hash(reader: &mut TypedReader<'_>) -> Result<Hash, String> {

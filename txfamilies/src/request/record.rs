@@ -2,20 +2,19 @@
 
 use std::fmt;
 
-use ledger_types::{Hash, PublicKey, TransactionId};
+use ledger_types::{Hash, Protocol, PublicKey, TransactionId};
 
 use super::payload::{read_key, read_text};
-use super::{DecodeError, Digests};
+use super::{DecodeError, Digests, Key};
 use crate::cbor::Item;
 use crate::cbor_writer::{encode, map};
 use crate::container::codec::TypedReader;
-use crate::dec::Label;
 
 /// Shows that a signer has used or cancelled an idempotency key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Record {
     pub signer: PublicKey,
-    pub key: Label,
+    pub key: Key,
     /// `None` if the key was cancelled.
     pub request: Option<Digests>,
     /// The transaction that wrote the record. The request is the rest of its batch.
@@ -43,7 +42,7 @@ impl Record {
         let read = |reader: &mut TypedReader<'_>, field: &str| {
             match field {
                 "Signer" => signer = Some(read_text(reader, "a public key")?),
-                "Key" => key = Some(read_key(reader)?),
+                "Key" => key = Some(read_key(reader, Protocol::NEWEST)?),
                 "Digest" => public = Some(Hash(read_array(reader)?)),
                 "Private" => private = Some(Hash(read_array(reader)?)),
                 "Transaction" => transaction = Some(TransactionId(read_array(reader)?)),

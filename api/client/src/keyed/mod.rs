@@ -20,7 +20,7 @@ use std::time::{Duration, Instant};
 
 use dgt_api_types::{Receipt, RejectionCode, is_unambiguous_id};
 use ledger_types::TransactionId;
-use txfamilies::dec::Label;
+use txfamilies::request::Key;
 
 use self::guard::Guard;
 pub use self::json_payload::{JSON_DEPTH, JsonMembers, canonical_json};
@@ -37,9 +37,9 @@ use crate::error::Error;
 use crate::signer::Signer;
 use crate::submit::rejection_in;
 
-/// Checks the form of an idempotency key, which is that of a transfer id. The ledger compares bytes, so two keys that
-/// only look the same would take effect twice.
-pub fn check_idempotency_key(text: &str) -> Result<Label, InvalidKey> {
+/// Checks the form of an idempotency key, but not whether the network's protocol allows its length. The ledger compares
+/// bytes, so two keys that only look the same would take effect twice.
+pub fn check_idempotency_key(text: &str) -> Result<Key, InvalidKey> {
     text.parse().ok().filter(|_| is_unambiguous_id(text)).ok_or(InvalidKey)
 }
 
@@ -129,7 +129,7 @@ enum Round<E> {
 /// One call with a key. All its requests share the signer's timeout.
 struct Attempt<'a> {
     signer: &'a Signer,
-    key: Label,
+    key: Key,
     began: Instant,
 }
 
@@ -148,8 +148,10 @@ impl<'a> Attempt<'a> {
     }
 
     fn require_protocol<E>(&self) -> Result<(), WriteError<E>> {
-        self.client().require_write_protocol().map_err(|error| match error {
-            Error::Unsupported { protocol } => WriteError::Unsupported { protocol },
+        self.client().require_protocol_for_key(&self.key).map_err(|error| match error {
+            Error::Unsupported { protocol, needed, feature } => {
+                WriteError::Unsupported { protocol, needed, feature }
+            }
             other => WriteError::NotSent(other),
         })
     }

@@ -61,7 +61,7 @@ pub struct Cancellation {
 /// A text is not an idempotency key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "an idempotency key must be 1 to 64 bytes of printable text, in Unicode NFC, and without leading or trailing spaces"
+    "an idempotency key must be 1 to 255 bytes of printable text, in Unicode NFC, and without leading or trailing spaces"
 )]
 pub struct InvalidKey;
 
@@ -75,9 +75,10 @@ pub struct InvalidKey;
 pub enum WriteError<E = Infallible> {
     #[error(transparent)]
     InvalidKey(#[from] InvalidKey),
-    /// The network's protocol is older than [`WRITE_PROTOCOL`](crate::WRITE_PROTOCOL). Nothing was sent.
-    #[error("{}", upgrade_advice(*protocol))]
-    Unsupported { protocol: u64 },
+    /// Nothing was sent, because the network runs `protocol`, and the `feature` needs the protocol `needed`. All writes
+    /// need [`WRITE_PROTOCOL`](crate::WRITE_PROTOCOL).
+    #[error("{}", upgrade_advice(*protocol, *needed, feature))]
+    Unsupported { protocol: u64, needed: u64, feature: &'static str },
     /// `step` counts from 0.
     #[error("steps[{step}]: {problem}")]
     InvalidStep { step: usize, problem: StepProblem },
@@ -151,6 +152,12 @@ pub enum StepProblem {
     NeedsDefinition(String),
     #[error("there is no contract {0:?}")]
     NoContract(String),
+    /// See [`HoldName::Key`](crate::HoldName::Key).
+    #[error(
+        "the hold for the call's coins would be named like the idempotency key, but a hold's name has at most 64 \
+         bytes. Give the hold a name"
+    )]
+    KeyTooLongForHold,
     #[error("the step contains no row")]
     NoRows,
     #[error("expected one version for each of the {rows} rows, but got {versions}")]

@@ -2,8 +2,7 @@
 
 use dgt_api_types::{ErrorKind, IdempotencyKey, KeyStatus, Receipt};
 use ledger_types::{BatchId, PublicKey, TransactionId};
-use txfamilies::dec::Label;
-use txfamilies::request::{self, Digests};
+use txfamilies::request::{self, Digests, Key};
 
 use super::signed::is_callable;
 use super::{CallResult, Written};
@@ -30,7 +29,7 @@ pub(super) struct Usage {
 
 impl Record {
     /// The read is fresh, because a node that is behind would report a used key as unused.
-    pub(super) fn read(client: &Client, signer: PublicKey, key: &Label) -> Result<Self> {
+    pub(super) fn read(client: &Client, signer: PublicKey, key: &Key) -> Result<Self> {
         let request = Request::get(PATH).query("signer", signer).query("key", key.as_str());
         let found: IdempotencyKey = client.fresh().data(&request)?;
         if found.address != request::address(&signer, key) {

@@ -10,7 +10,7 @@ use txfamilies::UnsignedTransaction;
 use txfamilies::container::limits::ROWS_PER_TRANSACTION;
 use txfamilies::container::{Condition, Definition, Payload, Row, Slip, Verb, encoded_len};
 use txfamilies::dec::{self, ContractCall, Label};
-use txfamilies::request::{self, Digests, private_digest};
+use txfamilies::request::{self, Digests, Key, private_digest};
 
 use super::guard::Guard;
 use super::plan::{Operation, Plan};
@@ -46,7 +46,7 @@ impl SignedWrite {
     pub(super) fn of_plan<E>(
         client: &Client,
         signer: &Signer,
-        key: &Label,
+        key: &Key,
         plan: &Plan,
         guard: &Guard,
     ) -> Result<Self, WriteError<E>> {
@@ -69,7 +69,7 @@ impl SignedWrite {
         Ok(draft.sign(Some(Digests { public: plan.digest, private }))?)
     }
 
-    pub(super) fn cancelling(client: &Client, signer: &Signer, key: &Label) -> Result<Self> {
+    pub(super) fn cancelling(client: &Client, signer: &Signer, key: &Key) -> Result<Self> {
         Draft::new(client, signer, key, client.signing_time_ms()?).sign(None)
     }
 
@@ -104,7 +104,7 @@ pub(super) fn is_callable(family: &str) -> bool {
 struct Draft<'a> {
     client: &'a Client,
     signer: &'a Signer,
-    key: &'a Label,
+    key: &'a Key,
     now_ms: u64,
     transactions: Vec<UnsignedTransaction>,
     bodies: Vec<Bytes>,
@@ -112,7 +112,7 @@ struct Draft<'a> {
 }
 
 impl<'a> Draft<'a> {
-    fn new(client: &'a Client, signer: &'a Signer, key: &'a Label, now_ms: u64) -> Self {
+    fn new(client: &'a Client, signer: &'a Signer, key: &'a Key, now_ms: u64) -> Self {
         let (transactions, bodies, commitments) = Default::default();
         Self { client, signer, key, now_ms, transactions, bodies, commitments }
     }
@@ -212,7 +212,8 @@ impl<'a> Draft<'a> {
         let transaction = match coins {
             Some(coins) => {
                 let call = ContractCall { contract: contract.clone(), version, payload: payload.clone() };
-                self.hold(coins, &call)?;
+                let name = self.hold_name(coins, &call).map_err(|problem| problem.in_step(step))?;
+                self.hold(coins, name, &call)?;
                 self.signer.call_until(self.until_ms(), (contract, &call.version, call.payload))?
             }
             None => {
@@ -227,13 +228,16 @@ impl<'a> Draft<'a> {
         Ok(())
     }
 
+    fn hold_name(&self, coins: &Coins, call: &ContractCall) -> Result<Label, StepProblem> {
+        match &coins.name {
+            HoldName::Key => self.key.as_str().parse().map_err(|_| StepProblem::KeyTooLongForHold),
+            HoldName::Call => Ok(call.hold_name()),
+            HoldName::Other(name) => Ok(name.clone()),
+        }
+    }
+
     /// The hold has no transfer id, because the key protects it. With `now`, the call cannot follow a mere approval.
-    fn hold(&mut self, coins: &Coins, call: &ContractCall) -> Result<()> {
-        let name = match &coins.name {
-            HoldName::Key => self.key.clone(),
-            HoldName::Call => call.hold_name(),
-            HoldName::Other(name) => name.clone(),
-        };
+    fn hold(&mut self, coins: &Coins, name: Label, call: &ContractCall) -> Result<()> {
         let order = hold_for(&call.contract, coins.amount, name, self.now_ms, coins.lasts);
         let payload = dec::Payload {
             by: Some(coins.account.unwrap_or_else(|| self.signer.account())),

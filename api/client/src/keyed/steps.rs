@@ -198,7 +198,7 @@ impl Coins {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum HoldName {
     /// The write's idempotency key. This is the default, so the holds of two writes have different names. Repeat the name
-    /// in the payload, for the SDK's `dec::take`.
+    /// in the payload, for the SDK's `dec::take`. A name has at most 64 bytes, so a write with a longer key is refused.
     Key,
     /// The hash of the call, for the SDK's `dec::take_approved`.
     Call,

@@ -1,6 +1,7 @@
 //! `/dec/accounts/{account}/transfer`: what has become of a transfer id.
 
 use std::cmp::Ordering;
+use std::str::FromStr;
 use std::sync::Arc;
 use std::time::Instant;
 
@@ -42,8 +43,8 @@ pub(super) fn requested_id(call: &Call, uri: &Uri) -> Result<Label, ErrorKind> {
     requested_label(call, uri, "id").ok_or(ErrorKind::TransferIdInvalid)
 }
 
-/// The value of a query parameter that has the form of a transfer id.
-pub(crate) fn requested_label(call: &Call, uri: &Uri, parameter: &str) -> Option<Label> {
+/// The transfer id or the idempotency key in a query parameter.
+pub(crate) fn requested_label<T: FromStr>(call: &Call, uri: &Uri, parameter: &str) -> Option<T> {
     let text = call.query.get(parameter).filter(|text| !was_garbled(text, uri.query().unwrap_or_default()));
     text?.parse().ok()
 }

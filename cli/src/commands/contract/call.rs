@@ -13,7 +13,8 @@ use ledger_types::contract::{Callee, Contract};
 use ledger_types::hash::sha256;
 use ledger_types::nonce;
 use txfamilies::BatchSigner as _;
-use txfamilies::dec::{ContractCall, Label};
+use txfamilies::dec::ContractCall;
+use txfamilies::request::Key;
 
 use self::payment::{Payment, PaymentFlags};
 use super::outcome::Outcome;
@@ -73,7 +74,7 @@ impl Call {
     /// Uses the given key, or makes one for a person.
     fn run_with_any_key(&self, out: &mut dyn Write) -> Result<Report> {
         let given = self.idempotency.key();
-        CALL.require_id_or_person(given)?;
+        CALL.require_id_or_person(given.map(Key::as_str))?;
         let typed = self.payload.read()?;
         let payload = self.payload.canonical(&typed)?;
         if let Some(key) = given
@@ -81,8 +82,9 @@ impl Call {
         {
             return self.run_with_key(out, key, &payload);
         }
-        let run = RunId::choose(CALL, &self.request_text(&typed)?, given)?;
-        let result = self.run_with_key(out, &run.id, &payload);
+        let run = RunId::choose(CALL, &self.request_text(&typed)?, given.map(Key::as_str))?;
+        let key: Key = run.id.parse()?;
+        let result = self.run_with_key(out, &key, &payload);
         run.finish(result)
     }
 
@@ -127,7 +129,7 @@ impl Call {
         self.print_receipt(out, receipt).with_report(report)
     }
 
-    fn run_with_key(&self, out: &mut dyn Write, key: &Label, payload: &[u8]) -> Result<Report> {
+    fn run_with_key(&self, out: &mut dyn Write, key: &Key, payload: &[u8]) -> Result<Report> {
         let connection = &self.signing.connection;
         let keyed = KeyedWriter::new(key, &self.signing)?;
         let payment = self.payment.of_signer(connection).map_err(before_lookup)?;

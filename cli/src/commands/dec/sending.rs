@@ -7,7 +7,8 @@ use dgt_client::{Approval, Intent, Payment, PaymentError};
 use ledger_types::proto::client as proto;
 use txfamilies::BatchSigner as _;
 use txfamilies::dec::{
-    Account, BalanceChange, Command, Instruction, Payer, RecordName, Tally, Ticket, Trade, TransferStatus,
+    Account, BalanceChange, Command, Instruction, Label, Payer, RecordName, Tally, Ticket, Trade,
+    TransferStatus,
 };
 
 use super::cautions;
@@ -34,15 +35,16 @@ impl Wallet<'_> {
     }
 
     fn pay(&mut self, out: &mut dyn Write, payer: Payer, command: Instruction) -> Result<Given> {
-        PAYMENT.require_id_or_person(self.tid.as_ref())?;
+        PAYMENT.require_id_or_person(self.tid.as_ref().map(Label::as_str))?;
         // Co-signers must agree on an id. If each got its own, they would begin one payment each.
         if self.tid.is_none() && self.approvals_needed(payer)? > 1 {
             let message = "nothing was sent: co-signers are needed for this order, and they approve it by its transfer \
                            id. Choose an id with --tid";
             return Err(outcome::refusal(RefusalCode::Usage, message));
         }
-        let run = RunId::choose(PAYMENT, &self.request_text(&command)?, self.tid.as_ref())?;
-        self.tid = Some(run.id.clone());
+        let run =
+            RunId::choose(PAYMENT, &self.request_text(&command)?, self.tid.as_ref().map(Label::as_str))?;
+        self.tid = Some(run.id.parse()?);
         let mut approval = None;
         let result = self.give_with_id(out, command).map(|given| {
             approval = given.approval;

@@ -390,3 +390,34 @@ fn under_protocol_6_nothing_is_signed_until_the_vote() {
     expect(app.put("/writes?key=a", &row_and_call(1)), "200 committed");
     expect(app.put("/orders?id=a", &payment), "200 committed");
 }
+
+#[test]
+fn an_epcis_event_id_is_a_key_from_protocol_8_on_and_takes_effect_once() {
+    let hash = "df7bb3c352fef055578554f09f5e2aa41782150ced7bd0b8af24dd3ccb30ba69";
+    let event_id = format!("ni:///sha-256;{hash}?ver=CBV2.0");
+    assert_eq!(event_id.len(), 89);
+    let path = format!("/writes?key=ni%3A%2F%2F%2Fsha-256%3B{hash}%3Fver%3DCBV2.0");
+
+    let network = Testnet::create(1, 1);
+    begin_with(&network_file(network.home(0)), 7);
+    let bank = Bank::of(network).with_coin().with_prices_and_echo();
+    let gateway = bank.gateway(&format!("{WRITER} --order pay_contract"));
+    let (app, vote) = (gateway.app(), "dgt proposal create dgt.protocol=8");
+    expect(app.put("/writes?key=short", &row_and_call(1)), "200 committed");
+    let height = bank.node().head().height;
+    expect_saying(app.put(&path, &row_and_call(2)), "422 refused invalid", vote);
+    expect_saying(app.delete(&path), "422 refused invalid", vote);
+    assert_eq!(bank.node().head().height, height);
+
+    bank.user.ok(&format!("{vote} {ADMIN}"));
+    let paid = json!({"call": {"contract": "echo", "payload": {}, "pay": {"amount": "1"}}});
+    expect_saying(app.put(&path, &steps([paid])), "422 refused invalid", "Give the hold a name");
+    let first = expect(app.put(&path, &row_and_call(2)), "200 committed");
+    assert_eq!(first["key"], event_id);
+    for response in [app.put(&path, &row_and_call(2)), app.get(&path)] {
+        let repeat = expect(response, "200 already_done");
+        assert_eq!(repeat["transaction_id"], first["transaction_id"]);
+        assert_eq!(repeat["results"], first["results"]);
+    }
+    expect(app.put(&path, &row_and_call(3)), "409 refused key_used");
+}

@@ -42,7 +42,7 @@ fn an_old_protocol_allows_only_votes_withdrawals_removals_and_signed_batches() {
         client.sign_if(&alice(), &condition, set("a", 1)).unwrap_err(),
     ];
     for refusal in refusals {
-        assert!(matches!(refusal, Error::Unsupported { protocol: 5 }), "{refusal}");
+        assert!(matches!(refusal, Error::Unsupported { protocol: 5, needed: 7, .. }), "{refusal}");
         assert_says(
             &refusal.to_string(),
             "`dgt proposal create dgt.protocol=6` and then `dgt proposal create dgt.protocol=7`",

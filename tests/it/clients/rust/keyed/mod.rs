@@ -83,7 +83,7 @@ fn a_failed_write_has_no_effect_and_leaves_its_key_unused() {
         assert_writes(&shop.ann, "k", [count().into(), step], expected);
     }
     assert_writes(&shop.ann, "k", [], "refused: a write needs at least one step");
-    for key in ["", "k ", "k\u{200b}", &"k".repeat(65)] {
+    for key in ["", "k ", "k\u{200b}", &"k".repeat(256)] {
         assert_writes(&shop.ann, key, [count().into()], "refused: an idempotency key must be");
     }
     assert_eq!((shop.counted(), shop.ann.write_status("k").unwrap()), (0, KeyState::Unused));
@@ -230,6 +230,42 @@ fn protocol_6_refuses_keys_and_names_the_vote() {
     user.ok("dgt container create orders 'id LONG PRIMARY KEY, item STRING'");
     user.ok(put);
     assert!(!signer.cancel_write("k").unwrap().is_repeat);
+}
+
+#[test]
+fn protocol_7_refuses_long_keys_and_names_the_vote() {
+    let home = Home::new();
+    let admin = tests::governance::keygen(&home, "admin", "ed25519");
+    let node = governed_under("7", &home, &[&admin], "1");
+    let (user, signer) = (node.user(), Client::new(node.client().url()).unwrap().signer(&alice()).unwrap());
+    let (short, long) = ("k".repeat(64), "k".repeat(65));
+    user.ok("dgt container create orders 'id LONG PRIMARY KEY, item STRING'");
+    user.ok(&format!("dgt container put orders id=1 --idempotency-key {short}"));
+    signer.cancel_write(&short).unwrap();
+
+    let height = node.client().head().height;
+    let put = format!("dgt container put orders id=2 --idempotency-key {long}");
+    let refusals = [
+        signer.write(&long, vec![order(2, "tea").into()]).unwrap_err().to_string(),
+        signer.cancel_write(&long).unwrap_err().to_string(),
+        user.run(&put).failed(1),
+        user.run(&format!("dgt batch cancel-key {long}")).failed(1),
+    ];
+    let advice = "idempotency keys of more than 64 bytes need dgt.protocol 8, but the network runs 7. Upgrade all nodes, \
+                  then vote with `dgt proposal create dgt.protocol=8`: see";
+    for refusal in &refusals {
+        assert_says(refusal, advice);
+    }
+    assert_eq!(signer.write_status(&long).unwrap(), KeyState::Unused);
+    assert_eq!(node.client().head().height, height);
+
+    user.ok("dgt proposal create dgt.protocol=8 --key keys/admin.priv");
+    for expected in ["committed", "already_done"] {
+        let printed = user.json(&put);
+        assert_eq!([&printed["outcome"], &printed["idempotency_key"]], [expected, long.as_str()]);
+    }
+    assert_eq!(user.json(&format!("dgt batch key-status {long}"))["status"], "done");
+    assert!(!signer.cancel_write(&long).unwrap().is_repeat);
 }
 
 #[test]
