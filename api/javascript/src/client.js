@@ -82,8 +82,8 @@ export let isFresh;
 /** @type {(client: Client) => number} */
 export let nodeCount;
 /**
- * Throws `Unsupported` unless the network runs the protocol that writes need.
- * @type {(client: Client) => Promise<void>}
+ * Throws `Unsupported` unless the network runs the protocol that is needed, by default that of all writes.
+ * @type {(client: Client, requirement?: import('./protocol.js').Requirement) => Promise<void>}
  */
 export let requireProtocol;
 /**
@@ -147,7 +147,8 @@ export class Client {
     isStrict = client => client.#isStrict;
     isFresh = client => client.#isFresh;
     nodeCount = client => client.#nodes.nodes.length;
-    requireProtocol = client => client.#protocolCheck.require(client, client.#nodes.session.rollbacks);
+    requireProtocol = (client, requirement) =>
+      client.#protocolCheck.require(client, client.#nodes.session.rollbacks, requirement);
     requirePin = client => {
       const remote = client.#nodes.nodes.find(node => !node.isLoopback);
       if (!remote || client.#nodes.session.pinnedNetwork) return;

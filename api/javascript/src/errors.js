@@ -35,22 +35,27 @@ export class OtherNetwork extends BadAnswer {
   name = 'OtherNetwork';
 }
 
-/** Nothing was sent, because the network runs `protocol`, and writes need the protocol `needed`. */
+/** Nothing was sent, because the network runs `protocol`, and the write needs the protocol `needed`. */
 export class Unsupported extends DgtError {
   name = 'Unsupported';
 
   /**
    * @param {number} protocol
    * @param {number} needed
+   * @param {string} [feature]
    */
-  constructor(protocol, needed) {
+  constructor(protocol, needed, feature = 'writes') {
     const missing = Array.from({ length: needed - protocol }, (_, index) => protocol + 1 + index);
     const votes = missing.map(number => `\`dgt proposal create dgt.protocol=${number}\``).join(', then ');
-    super(
-      `nothing was sent: writes need dgt.protocol ${needed}, but the network runs ${protocol}. ` +
-        `Upgrade all nodes, then vote with ${votes}. Until then, \`withdraw\` still stops a payment. ` +
-        'Ids that paid before protocol 6 can pay again, so seal them after the vote: see docs/operate/upgrading.md',
-    );
+    let text =
+      `nothing was sent: ${feature} need dgt.protocol ${needed}, but the network runs ${protocol}. ` +
+      `Upgrade all nodes, then vote with ${votes}`;
+    if (protocol < 7) {
+      text +=
+        '. Until then, `withdraw` still stops a payment. ' +
+        'Ids that paid before protocol 6 can pay again, so seal them after the vote';
+    }
+    super(`${text}: see docs/operate/upgrading.md`);
     this.protocol = protocol;
     this.needed = needed;
   }

@@ -4,56 +4,71 @@
 // must be able to vote, to stop a payment and to lock a user out.
 
 import { shortHash } from './core/addresses.js';
+import { fromText } from './core/codec/bytes.js';
 import { Message } from './core/codec/protobuf.js';
 import { FRESH_UNSUPPORTED } from './endpoint.js';
 import { Unsupported, hasCode, reading } from './errors.js';
 import { concernsAll } from './shared-reads.js';
 
 /** @typedef {import('./client.js').Client} Client */
+/** @typedef {{ needed: number, feature: string }} Requirement The protocol that a feature needs. */
 
 export const VOTING_FAMILY = 'sawtooth_settings';
-const NEEDED = 7;
+const SHORT_KEY_BYTES = 64;
+/** @type {Requirement} */
+const WRITES = { needed: 7, feature: 'writes' };
+/** @type {Requirement} */
+const LONG_KEYS = { needed: 8, feature: `idempotency keys of more than ${SHORT_KEY_BYTES} bytes` };
+
+/** @type {(idempotencyKey: string) => Requirement} */
+export const requirementOfKey = idempotencyKey =>
+  fromText(idempotencyKey).length > SHORT_KEY_BYTES ? LONG_KEYS : WRITES;
 
 /** A client and its views share it. Only a success is remembered, and concurrent calls share the read. */
 export class ProtocolCheck {
-  /** @type {Promise<void> | undefined} */
-  #check;
+  /** @type {Map<Requirement, Promise<void>>} */
+  #checks = new Map();
   #rollbacks = 0;
 
   /**
-   * Throws `Unsupported` below protocol 7.
+   * Throws `Unsupported` below the protocol that is needed.
    * @param {Client} client
    * @param {number} rollbacks how many the client has noticed; each may have undone the vote
+   * @param {Requirement} [requirement]
    * @returns {Promise<void>}
    */
-  require(client, rollbacks) {
+  require(client, rollbacks, requirement = WRITES) {
     if (rollbacks !== this.#rollbacks) {
       this.#rollbacks = rollbacks;
-      this.#check = undefined;
+      this.#checks.clear();
     }
-    const isJoining = this.#check !== undefined;
-    this.#check ??= checkProtocol(client).catch(error => {
-      this.#check = undefined;
+    const joined = this.#checks.get(requirement);
+    if (joined) {
+      return joined.catch(error => {
+        if (!concernsAll(error)) return checkProtocol(client, requirement);
+        throw error;
+      });
+    }
+    const check = checkProtocol(client, requirement).catch(error => {
+      this.#checks.delete(requirement);
       throw error;
     });
-    return this.#check.catch(error => {
-      if (isJoining && !concernsAll(error)) return checkProtocol(client);
-      throw error;
-    });
+    this.#checks.set(requirement, check);
+    return check;
   }
 }
 
-/** @type {(client: Client) => Promise<void>} */
-async function checkProtocol(client) {
+/** @type {(client: Client, requirement: Requirement) => Promise<void>} */
+async function checkProtocol(client, { needed, feature }) {
   let protocol = await readProtocol(client);
-  if (protocol >= NEEDED) return;
+  if (protocol >= needed) return;
   // A node that is behind the vote would refuse the retry of a write that is done.
   try {
     protocol = await readProtocol(client.fresh());
   } catch (error) {
     if (!hasCode(error, FRESH_UNSUPPORTED)) throw error;
   }
-  if (protocol < NEEDED) throw new Unsupported(protocol, NEEDED);
+  if (protocol < needed) throw new Unsupported(protocol, needed, feature);
 }
 
 /** @type {(client: Client) => Promise<number>} */

@@ -250,7 +250,7 @@ def test_errors_survive_pickling(client, key, name):
         assert (type(copy), str(copy), copy.record) == (type(error), str(error), record)
 
 
-@pytest.mark.parametrize("text", ["", "x" * 65, " x", "a\u0308", "x\n", 17])
+@pytest.mark.parametrize("text", ["", "x" * 256, " x", "a\u0308", "x\n", 17])
 def test_a_bad_key_is_refused_without_a_request(closed_url, key, text):
     with pytest.raises(ValueError, match="an idempotency key must be"):
         dgt.Client(closed_url).call(key, "notes", "1.0", b"", idempotency_key=text)

@@ -91,10 +91,37 @@ def test_no_write_is_sent_until_the_members_have_voted(
         set_intkey(client, key, "a")
 
 
+def test_a_key_of_more_than_64_bytes_needs_protocol_8(node: Node, proxy: Any, tmp_path: Path, key: dgt.Key) -> None:
+    with network_on(7, node, tmp_path) as (url, admin):
+        proxy.target = url.removeprefix("http://")
+        client, short, long = dgt.Client(proxy.url), "ä" * 32, "ä" * 32 + "k"
+        table = dgt.Container(client, "events", key)
+        table.create([dgt.Column("id", "LONG")], ["id"])
+        assert not table.put([{"id": 1}], idempotency_key=short).is_repeat
+
+        proxy.requests.clear()
+        writes: list[Callable[[], object]] = [
+            lambda: table.put([{"id": 2}], idempotency_key=long),
+            lambda: dgt.cancel_write(client, key, long),
+        ]
+        for write in writes:
+            refusal = raised(dgt.Unsupported, write)
+            assert (refusal.protocol, refusal.needed) == (7, 8)
+            assert "keys of more than 64 bytes need dgt.protocol 8" in str(refusal)
+            assert "vote with `dgt proposal create dgt.protocol=8`: see" in str(refusal)
+        assert {request.command for request in proxy.requests} == {"GET"}
+
+        proposal = _single(1, "dgt.protocol") + _single(2, "8") + _single(3, "nonce")
+        client.call(admin, "sawtooth_settings", "1.0", b"\x08\x01" + _single(2, proposal))
+        for text in (long, "k" * 255):
+            assert [table.put([{"id": 2}], idempotency_key=text).is_repeat for _ in range(2)] == [False, True]
+            assert dgt.write_status(client, key, text).status == "done"
+
+
 def test_a_user_is_removed_under_protocol_5(node: Node, tmp_path: Path, key: dgt.Key) -> None:
     with network_on(5, node, tmp_path) as (url, admin):
         unchecked = dgt.Client(url)
-        unchecked._session.is_writable = True
+        unchecked._session.known_protocol = 7
         dgt.enrol(unchecked, admin, dgt.enrolment_request(unchecked, key, admin.public, "ann"))
         change = dgt.remove_user(dgt.Client(url), admin, key.public)
         assert (change.user.removed, change.is_repeat) == (True, False)
@@ -106,7 +133,7 @@ def test_a_withdrawal_does_not_read_the_protocol(node: Node, proxy: Any, key: dg
     assert not any(map(is_check, proxy.requests))
 
 
-@pytest.mark.parametrize(("reported", "reads"), [(6, 2), (8, 1)])
+@pytest.mark.parametrize(("reported", "reads"), [(6, 2), (9, 1)])
 def test_a_node_behind_the_vote_and_a_newer_protocol_pass(
     proxy: Any, key: dgt.Key, name: str, reported: int, reads: int
 ) -> None:

@@ -10,7 +10,7 @@ import { checkedLabel } from '../wallet/accounts.js';
 const NAMESPACE = '00d005';
 
 /** @type {(text: string) => string} */
-export const checkedIdempotencyKey = text => checkedLabel(text, 'an idempotency key');
+export const checkedIdempotencyKey = text => checkedLabel(text, 'an idempotency key', 255);
 
 /** @type {(signer: string, idempotencyKey: string) => string} */
 export const recordAddress = (signer, idempotencyKey) =>

@@ -25,6 +25,7 @@ import {
 } from '../errors.js';
 import { checkSigner } from '../forms.js';
 import { seenAs } from '../members.js';
+import { requirementOfKey } from '../protocol.js';
 import { privateDigest } from './digest.js';
 import { matchPrivateRows } from './private-rows.js';
 import { checkedIdempotencyKey, recordAddress, writeStatus } from './status.js';
@@ -104,7 +105,7 @@ export class KeyedWrite {
   /** A failed read says nothing about an earlier attempt. */
   async #checkNetwork() {
     try {
-      await requireProtocol(this.#client);
+      await requireProtocol(this.#client, requirementOfKey(this.#key));
       // The record of another network must not decide the outcome.
       await signingNetwork(this.#client);
     } catch (error) {

@@ -28,16 +28,16 @@ export function checkedTransferId(text) {
   if (text == null) {
     throw new TypeError('the transfer id is missing; take one from your own records, such as an invoice number');
   }
-  return checkedLabel(text, 'a transfer id');
+  return checkedLabel(text, 'a transfer id', 64);
 }
 
 /**
  * A transfer id or an idempotency key.
- * @type {(text: string, noun: string) => string}
+ * @type {(text: string, noun: string, mostBytes: number) => string}
  */
-export function checkedLabel(text, noun) {
+export function checkedLabel(text, noun, mostBytes) {
   const { length } = fromText(checked(text, TEXT));
-  if (length < 1 || length > 64) throw new RangeError(`${noun} must have 1 to 64 bytes`);
+  if (length < 1 || length > mostBytes) throw new RangeError(`${noun} must have 1 to ${mostBytes} bytes`);
   // Two ids that look the same would pay twice.
   if (text !== text.trim().normalize('NFC') || /(?! )[\p{C}\p{Z}]/u.test(text)) {
     throw new RangeError(`${noun} must be printable, in Unicode NFC, and without leading or trailing spaces`);

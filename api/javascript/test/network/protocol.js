@@ -46,6 +46,29 @@ export async function noWriteIsSentUnderAnOlderProtocol({ nodes, bank, later, re
   equal(hasPosts(requests), false);
 }
 
+export async function aKeyOfMoreThan64BytesNeedsProtocol8({ nodes }) {
+  const [short, long] = ['ä'.repeat(32), `${'ä'.repeat(32)}k`];
+  const { client, requests } = reporting(nodes[0], 7);
+  const old = await newPayer(client);
+  equal((await old.token.call(old.transfer(1n), { idempotencyKey: short })).isRepeat, false);
+  const before = requests.length;
+  for (const write of [
+    () => old.token.call(old.transfer(1n), { idempotencyKey: long }),
+    () => dgt.cancelWrite(client, old.key, long),
+  ]) {
+    await fails(write, /^Unsupported: .*more than 64 bytes need dgt\.protocol 8, .* dgt\.protocol=8`: see/);
+  }
+  equal(hasPosts(requests.slice(before)), false);
+
+  const { token, transfer } = await newPayer(new dgt.Client(nodes));
+  const command = transfer(1n);
+  for (const idempotencyKey of [long, 'k'.repeat(255)]) {
+    equal((await token.call(command, { idempotencyKey })).isRepeat, false);
+    equal((await token.call(command, { idempotencyKey })).isRepeat, true);
+  }
+  await fails(() => token.call(command, { idempotencyKey: 'k'.repeat(256) }), /must have 1 to 255 bytes/);
+}
+
 export async function theExemptionsDoNotReadTheProtocol({ nodes, bank, later }) {
   const [{ client, requests }, unwatched, admin] = [reporting(nodes, 5), new dgt.Client(nodes), await load(later)];
   const { token, transfer } = await newPayer(unwatched);
@@ -66,7 +89,7 @@ export async function theExemptionsDoNotReadTheProtocol({ nodes, bank, later }) 
 export async function aNodeBehindTheVoteAndANewerProtocolPass({ nodes }) {
   for (const [protocol, reads] of [
     [6, 2],
-    [8, 1],
+    [9, 1],
   ]) {
     const { client, requests } = reporting(nodes[0], protocol, { isBehind: true });
     const { token, transfer } = await newPayer(client);

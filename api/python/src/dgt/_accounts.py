@@ -32,13 +32,13 @@ def checked_account(text: str) -> str:
 
 
 def checked_transfer_id(text: str) -> str:
-    return checked_label(text, "a transfer id")
+    return checked_label(text, "a transfer id", 64)
 
 
-def checked_label(text: str, noun: str) -> str:
+def checked_label(text: str, noun: str, most_bytes: int) -> str:
     """A transfer id or an idempotency key."""
-    if not isinstance(text, str) or not 1 <= len(text.encode()) <= 64:
-        raise ValueError(f"{noun} must be text of 1 to 64 bytes")
+    if not isinstance(text, str) or not 1 <= len(text.encode()) <= most_bytes:
+        raise ValueError(f"{noun} must be text of 1 to {most_bytes} bytes")
     # Two ids that look the same would pay twice.
     if text != text.strip() or not text.isprintable() or not unicodedata.is_normalized("NFC", text):
         raise ValueError(f"{noun} must be printable, in Unicode NFC, and without leading or trailing spaces: {text!a}")

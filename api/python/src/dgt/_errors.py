@@ -59,20 +59,25 @@ class NodeError(Error):
 
 
 class Unsupported(Error):
-    """Nothing was sent, because the network runs `protocol`, and writes need the protocol `needed`."""
+    """Nothing was sent, because the network runs `protocol`, and the write needs the protocol `needed`."""
 
-    def __init__(self, protocol: int, needed: int) -> None:
-        super().__init__(protocol, needed)
-        self.protocol, self.needed = protocol, needed
+    def __init__(self, protocol: int, needed: int, feature: str = "writes") -> None:
+        super().__init__(protocol, needed, feature)
+        self.protocol, self.needed, self._feature = protocol, needed, feature
 
     def __str__(self) -> str:
         missing = range(self.protocol + 1, self.needed + 1)
         votes = ", then ".join(f"`dgt proposal create dgt.protocol={number}`" for number in missing)
-        return (
-            f"nothing was sent: writes need dgt.protocol {self.needed}, but the network runs {self.protocol}. "
-            f"Upgrade all nodes, then vote with {votes}. Until then, `withdraw` still stops a payment. "
-            "Ids that paid before protocol 6 can pay again, so seal them after the vote: see docs/operate/upgrading.md"
+        text = (
+            f"nothing was sent: {self._feature} need dgt.protocol {self.needed}, but the network runs {self.protocol}. "
+            f"Upgrade all nodes, then vote with {votes}"
         )
+        if self.protocol < 7:
+            text += (
+                ". Until then, `withdraw` still stops a payment. "
+                "Ids that paid before protocol 6 can pay again, so seal them after the vote"
+            )
+        return f"{text}: see docs/operate/upgrading.md"
 
 
 class Rejected(Error):

@@ -32,7 +32,7 @@ from ._holders import NOT_HOLDER
 from ._keys import Key, checked_key
 from ._members import seen_as
 from ._private_rows import PrivateRows
-from ._protocol import require_protocol
+from ._protocol import require_protocol_for_key
 from ._receipts import Receipt, receipt_of
 from ._transactions import Batch, Transaction
 from ._values import milliseconds_of, time_of
@@ -134,7 +134,7 @@ class KeyedWrite:
         """A failed read says nothing about an earlier attempt."""
         try:
             self._client._signing_network()
-            require_protocol(self._client)
+            require_protocol_for_key(self._client, self._idempotency_key)
         except Unsupported:
             raise
         except Error as error:

@@ -15,30 +15,39 @@ if TYPE_CHECKING:
     from ._client import Client
 
 VOTING_FAMILY = "sawtooth_settings"
-_NEEDED = 7
+_WRITES_SINCE = 7
+_LONG_KEYS_SINCE = 8
+_SHORT_KEY_BYTES = 64
 _ADDRESS = "000000" + "".join(hashlib.sha256(part).hexdigest()[:16] for part in (b"dgt", b"protocol", b"", b""))
 
 
-def require_protocol(client: "Client") -> None:
-    """Raises `Unsupported` below protocol 7. Only a success is remembered, and threads share the read."""
+def require_protocol(client: "Client", needed: int = _WRITES_SINCE, feature: str = "writes") -> None:
+    """Raises `Unsupported` below that protocol. Only a success is remembered, and threads share the read."""
     session = client._session
 
     def check() -> None:
         # Another thread may have just finished.
-        if session.is_writable:
+        if session.known_protocol >= needed:
             return
-        protocol = _confirmed_protocol(client)
-        if protocol < _NEEDED:
-            raise Unsupported(protocol, _NEEDED)
-        session.is_writable = True
+        protocol = _confirmed_protocol(client, needed)
+        if protocol < needed:
+            raise Unsupported(protocol, needed, feature)
+        session.known_protocol = protocol
 
-    if not session.is_writable:
-        client._protocol_checks.read(_ADDRESS, check, may_join_late=True)
+    if session.known_protocol < needed:
+        client._protocol_checks.read(feature, check, may_join_late=True)
 
 
-def _confirmed_protocol(client: "Client") -> int:
+def require_protocol_for_key(client: "Client", idempotency_key: str) -> None:
+    if len(idempotency_key.encode()) <= _SHORT_KEY_BYTES:
+        require_protocol(client)
+    else:
+        require_protocol(client, _LONG_KEYS_SINCE, f"idempotency keys of more than {_SHORT_KEY_BYTES} bytes")
+
+
+def _confirmed_protocol(client: "Client", needed: int) -> int:
     protocol = read_protocol(client)
-    if protocol >= _NEEDED:
+    if protocol >= needed:
         return protocol
     # A node that is behind the vote would refuse the retry of a write that is done.
     try:

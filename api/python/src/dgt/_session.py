@@ -39,8 +39,8 @@ class Session:
         self.accepts_stale = False
         # The one for which the client signs: the first that it saw, unless a rollback has changed that one's id.
         self.own_network = pinned_network
-        # Whether the network is known to run protocol 7 or later.
-        self.is_writable = False
+        # The network is known to run this protocol or a later one.
+        self.known_protocol = 0
         self.position: str | None = None
         # The height and the id of the newest batch that was seen committed, in case a proxy drops the positions.
         self.newest = (0, "")
@@ -87,6 +87,6 @@ class Session:
             if code == UNDONE or self._foreign == self.nodes:
                 self.position, self.newest, self._foreign = None, (0, ""), set()
                 # The rollback may have undone the vote for the protocol.
-                self.is_writable = False
+                self.known_protocol = 0
         if code not in (UNDONE, FOREIGN):
             self.see(position)

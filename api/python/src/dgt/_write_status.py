@@ -64,7 +64,7 @@ def _read_status(client: "Client", signer: str, idempotency_key: str) -> WriteSt
 
 
 def checked_idempotency_key(text: str) -> str:
-    return checked_label(text, "an idempotency key")
+    return checked_label(text, "an idempotency key", 255)
 
 
 def record_address(signer: str, idempotency_key: str) -> str:
