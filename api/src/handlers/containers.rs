@@ -1,6 +1,7 @@
 //! `/containers`: definitions, rows, and proofs of rows.
 
 pub(crate) mod changes;
+pub(crate) mod column_type;
 pub(crate) mod history;
 pub(super) mod limit;
 mod object;
@@ -16,7 +17,9 @@ use std::time::{Duration, Instant};
 use axum::extract::State;
 use axum::response::Response;
 use dgt_api_types::{Base64, Row, RowProof, RowStatus};
-use txfamilies::container::{BodyStatus, Definition, RowClaim, Value, parse_key_value, row_claim};
+use txfamilies::container::{
+    BodyStatus, Definition, RowClaim, Value, parse_lower_bound, parse_upper_bound, row_claim,
+};
 
 use crate::handlers::proofs::{final_block, proven_value};
 use crate::http::call::Call;
@@ -117,8 +120,9 @@ fn read_rows(shared: &ApiContext, call: &Call, reading: &Reading) -> ApiResult<P
         }
         None => {
             let schema = &definition.schema;
-            let parse = |text| parse_key_value(&schema.columns()[schema.key()[0]], text);
-            let (from, to) = (from.map(parse).transpose()?, to.map(parse).transpose()?);
+            let first_of_key = &schema.columns()[schema.key()[0]];
+            let from = from.map(|text| parse_lower_bound(first_of_key, text)).transpose()?;
+            let to = to.map(|text| parse_upper_bound(first_of_key, text)).transpose()?;
             let order = &shared.key_order;
             RowRange { state, order, definition, access, block_time_ms, from, to, reverse }.page(&request)?
         }

@@ -39,6 +39,7 @@ pub(super) fn all() -> Map<String, Value> {
         ("Bodies", of!(Data<Vec<Option<Base64>>>)),
         ("CertificateAnswer", of!(Answer<Certificate>)),
         ("CoinAnswer", of!(Pinned<Coin>)),
+        ("ColumnTypeAnswer", of!(Answer<String>)),
         ("ContainerAnswer", of!(Pinned<Container>)),
         ("ContainerList", of!(List<Container>)),
         ("Families", of!(Answer<Vec<Family>>)),

@@ -220,6 +220,7 @@ fn example(node: &Node, batch: &Batch, path: &str) -> String {
     };
     let query = match path {
         "/batch_statuses" | "/find" | "/outcomes" | "/receipts" => "?id={id}",
+        "/column_type" => "?sql_type=TEXT",
         "/containers/{name}/history" | "/containers/{name}/rows" => "?key=1",
         "/dec/accounts/{account}/run" | "/dec/accounts/{account}/transfer" => "?id=rent",
         "/events/json" => "?select=*&from=0",

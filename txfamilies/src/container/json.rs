@@ -6,7 +6,8 @@ use serde_json::Value as Json;
 
 use super::identifier::Identifier;
 use super::schema::{Column, TableSchema};
-use super::value::{Row, Value};
+use super::value::{ColumnType, Row, Value, quoted};
+use super::written_time::{TimeError, WrittenTime};
 
 /// Why a container or a row cannot be looked up.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -53,8 +54,36 @@ pub(super) fn parse_key(schema: &TableSchema, text: &str) -> Result<Row, LookupE
 }
 
 /// Parses the value of a key column.
-pub fn parse_key_value(column: &Column, text: &str) -> Result<Value, LookupError> {
+fn parse_key_value(column: &Column, text: &str) -> Result<Value, LookupError> {
+    if column.kind == ColumnType::Timestamp {
+        return time(column, text)?.stored(true).map_err(|error| invalid_time(column, text, error));
+    }
     column.kind.parse(text).map_err(|reason| LookupError::InvalidKey(format!("{}: {reason}", column.name)))
+}
+
+/// The least value of a key column that is not below `text`. Unlike a key, a bound may be finer than a millisecond.
+pub fn parse_lower_bound(column: &Column, text: &str) -> Result<Value, LookupError> {
+    if column.kind != ColumnType::Timestamp {
+        return parse_key_value(column, text);
+    }
+    let bound = time(column, text)?;
+    Ok(Value::Integer(bound.ms + i64::from(bound.is_finer)))
+}
+
+/// The greatest value of a key column that is not above `text`.
+pub fn parse_upper_bound(column: &Column, text: &str) -> Result<Value, LookupError> {
+    if column.kind != ColumnType::Timestamp {
+        return parse_key_value(column, text);
+    }
+    Ok(Value::Integer(time(column, text)?.ms))
+}
+
+fn time(column: &Column, text: &str) -> Result<WrittenTime, LookupError> {
+    text.parse().map_err(|error| invalid_time(column, text, error))
+}
+
+fn invalid_time(column: &Column, text: &str, error: TimeError) -> LookupError {
+    LookupError::InvalidKey(format!("{}: {} {error}", column.name, quoted(text)))
 }
 
 fn texts_in_array(text: &str) -> Option<Vec<String>> {

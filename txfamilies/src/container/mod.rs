@@ -29,8 +29,10 @@ mod slips;
 mod steps;
 mod stored;
 pub mod timestamp;
+mod type_names;
 mod value;
 mod words;
+mod written_time;
 
 pub use address::{
     NAMESPACE, RowSuffix, definition_address, is_definition_address, namespace, next_definition_address,
@@ -49,7 +51,7 @@ pub use decimal::DecimalType;
 pub use declaration::{Declaration, Opener, TableChange};
 pub use definition::{Definition, Groups, TableOptions, Writers};
 pub use identifier::Identifier;
-pub use json::{LookupError, parse_key_value, row_to_json};
+pub use json::{LookupError, parse_lower_bound, parse_upper_bound, row_to_json};
 #[doc(hidden)]
 pub use open_table::{KnownTables, OpenTable};
 pub use payload::{Alteration, FAMILY, Payload, VERSION, Verb};
@@ -57,5 +59,8 @@ pub use private::{BodyStatus, COMMITMENT, Privacy, STATUS_COLUMN, commitment};
 pub use schema::{Column, RowError, TableSchema};
 pub use slips::Slip;
 pub use stored::{DefinitionSlot, StoredRow, encoded_len};
+#[doc(hidden)]
+pub use type_names::{parse_sql_type, sql_type};
 pub use value::{ColumnType, Row, Value};
 pub(crate) use words::describe_state;
+pub use written_time::{TimeError, WrittenTime};

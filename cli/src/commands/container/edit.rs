@@ -14,6 +14,7 @@ use ledger_types::Hash;
 use txfamilies::container::limits::BODY_BYTES;
 use txfamilies::container::{
     Column, ColumnType, Condition, Definition, Groups, Identifier, Row, Slip, TableSchema, Value, Verb,
+    WrittenTime,
 };
 use txfamilies::dec::Label;
 
@@ -206,7 +207,7 @@ impl PutRow {
                     Value::Integer(now_ms.cast_signed())
                 }
                 Column { kind: ColumnType::Blob, .. } if text.starts_with('@') => read_blob(&text[1..])?,
-                column => value(column, text)?,
+                column => value(column, schema.key().contains(&at), text)?,
             };
             let has_lost_zero = matches!(text.as_bytes(), [b'0', b'0'..=b'9', ..])
                 && text.bytes().all(|byte| byte.is_ascii_digit())
@@ -422,14 +423,17 @@ pub(super) fn key(schema: &TableSchema, texts: &[String]) -> Result<Row> {
     );
     let parse = |(column, text): (&Column, &String)| {
         ensure!(column.kind == ColumnType::String || !names_column(text), "{text:?}: {VALUE_ONLY}");
-        value(column, text)
+        value(column, true, text)
     };
     schema.key_columns().zip(texts).map(parse).collect()
 }
 
-fn value(column: &Column, text: &str) -> Result<Value> {
+fn value(column: &Column, is_key: bool, text: &str) -> Result<Value> {
+    if column.kind == ColumnType::Timestamp {
+        let stored = text.parse::<WrittenTime>().and_then(|time| time.stored(is_key));
+        return stored.map_err(|error| anyhow!("{}: {text:?} {error}", column.name));
+    }
     let advice = match column.kind {
-        ColumnType::Timestamp => "; write it as in 2024-12-31T14:05:00Z",
         ColumnType::Blob => "; write it in hex, or as @FILE",
         ColumnType::Bool | ColumnType::String => "",
         _ if text.contains([',', ' ', '\'']) => {

@@ -1,5 +1,6 @@
 //! The types and names of columns.
 
+use serde_json::json;
 use tests::node::Home;
 use tests::user::assert_says;
 
@@ -7,7 +8,7 @@ use crate::applications::containers::common::with_container;
 
 #[test]
 fn common_type_names_and_keywords_make_columns() {
-    let (user, _node) = with_container("'from INT, order BIGINT, PRIMARY KEY (from, order DESC)'");
+    let (user, node) = with_container("'from INT, order BIGINT, PRIMARY KEY (from, order DESC)'");
     let columns = [
         ("smallint", "SHORT"),
         ("TEXT", "STRING"),
@@ -36,8 +37,31 @@ fn common_type_names_and_keywords_make_columns() {
     for (at, (_, kind)) in (0..).zip(columns) {
         assert_says(&shown, &format!("column  c{at} {kind}\n"));
     }
+    for (name, kind) in columns {
+        let name = name.trim_end_matches(" NULL").replace(' ', "%20");
+        assert_eq!(node.client().get(&format!("/column_type?sql_type={name}"))["data"], kind, "{name}");
+    }
+    let refusal = node.client().try_get("/column_type?sql_type=MONEY").unwrap();
+    assert_says(&refusal.text, "such as DECIMAL(18,2)");
     assert_says(&shown, "from INTEGER NOT NULL\ncolumn  order LONG NOT NULL\n");
     assert_says(&shown, "default LONG\nkey     from, order\n");
+}
+
+#[test]
+fn a_time_is_truncated_to_milliseconds_except_in_a_key() {
+    let (user, node) = with_container("'ts TIMESTAMP PRIMARY KEY, seen TIMESTAMP'");
+    let (exact, earlier, later) =
+        ("2027-01-05T12:00:00.123Z", "2027-01-05T12:00:00.122999Z", "2027-01-05T12:00:00.123999Z");
+    user.ok(&format!("dgt container put t ts={exact} seen={later}"));
+    for command in [format!("put t ts={later}"), format!("delete t {later}")] {
+        user.refused(&format!("dgt container {command}"), "is finer than a millisecond");
+    }
+    let rows = |query: String| node.client().try_get(&format!("/containers/t/rows?{query}")).unwrap();
+    assert_says(&rows(format!("key={later}")).text, "is finer than a millisecond");
+    assert_eq!(rows(format!("from={earlier}&to={later}")).json()["data"][0]["values"], json!([exact, exact]));
+    for query in [format!("from={later}"), format!("to={earlier}"), format!("from={later}&to={later}")] {
+        assert_eq!(rows(query).json()["data"], json!([]));
+    }
 }
 
 #[test]

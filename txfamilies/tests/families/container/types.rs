@@ -3,7 +3,7 @@
 use data_encoding::HEXLOWER;
 use proptest::prelude::*;
 use serde_json::json;
-use txfamilies::container::{ColumnType, StoredRow, Value, timestamp};
+use txfamilies::container::{ColumnType, StoredRow, TimeError, Value, WrittenTime, timestamp};
 
 use super::tables::Tables;
 
@@ -139,6 +139,24 @@ fn times_are_read_in_the_forms_of_iso_8601() {
     }
     for text in ["", "2024-1-1", "2024-13-01", "0000-12-31", "0001-01-01T00:00+01", "9999-12-31T23:59-01"] {
         assert_eq!(timestamp::parse(text), None, "{text}");
+    }
+}
+
+#[test]
+fn a_written_time_is_truncated_towards_the_past() {
+    for (text, ms, is_finer, lacks_offset) in [
+        ("1970-01-01", 0, false, false),
+        ("1970-01-01 00:00:01.5", 1_500, false, true),
+        ("1970-01-01T00:00:00.012000000Z", 12, false, false),
+        ("1970-01-01T01:00:00,012999999+01:00", 12, true, false),
+        ("1970-01-01T01:00+01:00[Europe/Berlin]", 0, false, false),
+        ("1969-12-31T23:59:59.9999Z[Etc/GMT-0]", -1, true, false),
+        ("9999-12-31T23:59:59.9999999Z", *timestamp::RANGE.end(), true, false),
+    ] {
+        assert_eq!(text.parse(), Ok(WrittenTime { ms, is_finer, lacks_offset }), "{text}");
+    }
+    for rest in ["[UTC]", "T00:00[Etc/GMT-1]", "T00:00Z[UTC", "T00:00.5Z", "T00:00:00.Z", "T00:00:00.1234x"] {
+        assert_eq!(format!("1970-01-01{rest}").parse::<WrittenTime>(), Err(TimeError::Invalid), "{rest}");
     }
 }
 
