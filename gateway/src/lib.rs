@@ -18,6 +18,7 @@
 //! - **I5** A gateway signs no order while it holds two of the account's owners, unless its operator allows that.
 #![forbid(unsafe_code)]
 
+mod body;
 mod caller;
 mod capacity;
 mod directory;

@@ -13,6 +13,7 @@ use dgt_client::proof::{Anchor, ProofError};
 use serde_json::{Value, json};
 
 use super::shared::{BodyRead, Shared, check_parameters};
+use crate::body::text_of;
 use crate::caller::Caller;
 use crate::capacity::Lane;
 use crate::directory::ListedCaller;
@@ -59,8 +60,9 @@ fn checked(
     mut anchor: Anchor,
     body: &[u8],
 ) -> Result<anyhow::Result<Value>, GatewayError> {
+    let text = text_of(body).map_err(|error| GatewayError::Invalid(error.to_string()))?;
     let _reservation = caller.values.for_json(body)?;
-    let document: Value = serde_json::from_slice(body)
+    let document: Value = serde_json::from_str(text)
         .map_err(|error| GatewayError::Invalid(format!("the body is not JSON: {error}")))?;
     if !document["data"].is_object() {
         return Err(GatewayError::Invalid(

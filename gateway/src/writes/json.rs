@@ -1,17 +1,21 @@
 //! Reads JSON so that nothing is lost or guessed (I3). Numbers stay text until their type is known, and a name must not
 //! occur twice in an object.
 
+mod number;
+
 use std::fmt;
 use std::marker::PhantomData;
 
 pub(super) use dgt_client::JsonMembers as Members;
 use dgt_client::{JSON_DEPTH as DEPTH, canonical_json};
 use serde::de::value::MapAccessDeserializer;
-use serde::de::{DeserializeOwned, MapAccess, Visitor};
+use serde::de::{DeserializeOwned, Error as _, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 use serde_json::value::RawValue;
 
+pub(super) use self::number::{NumberError, PlainNumber};
 use super::problem::Problem;
+use crate::body::text_of;
 use crate::values::{Reservation, ValueQuota, outside_strings};
 
 /// Parses a request's body. The reservation must be kept for as long as the result.
@@ -19,12 +23,13 @@ pub(super) fn parse_body<'a, T: DeserializeOwned>(
     body: &[u8],
     quota: &'a ValueQuota,
 ) -> Result<(T, Reservation<'a>), Problem> {
+    let text = text_of(body).map_err(|error| Problem::Malformed(error.to_string()))?;
     if is_too_deep(body) {
         return Err(Problem::Malformed(format!("the body is nested more than {DEPTH} levels deep")));
     }
     let reservation = quota.for_json(body)?;
     let invalid = |cause: String| Problem::Malformed(format!("invalid body: {cause}"));
-    let mut reader = serde_json::Deserializer::from_slice(body);
+    let mut reader = serde_json::Deserializer::from_str(text);
     let Object(parsed) = serde_path_to_error::deserialize(&mut reader).map_err(|error| {
         let cause = describe(error.inner());
         invalid(if error.path().iter().next().is_some() {
@@ -98,4 +103,24 @@ pub(super) fn object<'de, D: Deserializer<'de>, T: Deserialize<'de>>(
 /// Reads a field that is a list of [`Object`]s.
 pub(super) fn objects<'de, D: Deserializer<'de>, T: Deserialize<'de>>(field: D) -> Result<Vec<T>, D::Error> {
     Ok(Vec::<Object<T>>::deserialize(field)?.into_iter().map(|object| object.0).collect())
+}
+
+/// Reads a field whose type takes a number as text, such as an amount. It may be any number, or the text of one.
+pub(super) fn decimal<'de, D: Deserializer<'de>, T: DeserializeOwned>(field: D) -> Result<T, D::Error> {
+    let plain = plain_number(field)?.map(|number| number.to_string());
+    T::deserialize(serde_json::Value::from(plain)).map_err(D::Error::custom)
+}
+
+/// Reads a field whose type takes a whole number that is not negative. It may also be written as `3600.0` or `"36e2"`.
+pub(super) fn whole<'de, D: Deserializer<'de>, T: DeserializeOwned>(field: D) -> Result<T, D::Error> {
+    let plain = plain_number(field)?.map(|number| number.to_string().parse::<u64>()).transpose();
+    let plain = plain.map_err(|_| D::Error::custom("expected a whole number from 0 to 2^64 - 1"))?;
+    T::deserialize(serde_json::Value::from(plain)).map_err(D::Error::custom)
+}
+
+/// `None` for null.
+fn plain_number<'de, D: Deserializer<'de>>(field: D) -> Result<Option<PlainNumber>, D::Error> {
+    let Some(raw) = Option::<Box<RawValue>>::deserialize(field)? else { return Ok(None) };
+    let text: String = serde_json::from_str(raw.get()).unwrap_or_else(|_| raw.get().to_owned());
+    text.parse().map(Some).map_err(|error: NumberError| D::Error::custom(format_args!("the value {error}")))
 }

@@ -1,9 +1,11 @@
-//! Turns JSON objects into the rows and keys of one container. A value must fit its column exactly, so a number never
+//! Turns JSON objects into the rows and keys of one container. A number must fit its column exactly, so it never
 //! passes through a float on its way to an integer or a decimal.
+
+mod cells;
 
 use std::collections::BTreeMap;
 
-use txfamilies::container::{COMMITMENT, Column, ColumnType, Definition, Row, Slip, Value};
+use txfamilies::container::{COMMITMENT, Column, Definition, Row, Slip, Value};
 
 use super::json::Members;
 use super::problem::Problem;
@@ -26,6 +28,8 @@ pub(super) struct RowReader<'a> {
     columns: Vec<Column>,
     /// By name in lower case.
     positions: BTreeMap<String, usize>,
+    /// The positions of the key's columns.
+    key: Vec<usize>,
     /// The columns from this position on are private.
     first_private: usize,
 }
@@ -42,9 +46,11 @@ impl<'a> RowReader<'a> {
     }
 
     fn new(definition: &'a Definition, columns: Vec<Column>, private: usize) -> Self {
-        let positions =
+        let positions: BTreeMap<String, usize> =
             columns.iter().enumerate().map(|(at, column)| (column.name.to_lowercase(), at)).collect();
-        Self { definition, first_private: columns.len().saturating_sub(private), columns, positions }
+        let key =
+            definition.schema.key_columns().map(|column| positions[&column.name.to_lowercase()]).collect();
+        Self { definition, first_private: columns.len().saturating_sub(private), columns, positions, key }
     }
 
     /// How many values this many objects become, however few columns they name. The definition counts as some more.
@@ -104,31 +110,12 @@ impl<'a> RowReader<'a> {
                 )));
             };
             let Column { name, kind, .. } = &self.columns[at];
-            let value = typed(*kind, json.get()).map_err(|reason| {
-                // The reason quotes the value.
-                let reason = reason.filter(|_| at < self.first_private);
-                let reason = reason.unwrap_or_else(|| format!("expected a value of the type {kind}"));
-                Problem::Misfit(format!("{place}, {name}: {reason}"))
-            })?;
+            let value = cells::typed(*kind, self.key.contains(&at), json.get())
+                .map_err(|error| Problem::Misfit(format!("{place}, {name}: the value {error}")))?;
             if values[at].replace(value).is_some() {
                 return Err(Problem::Misfit(format!("{place} names the column {name} twice")));
             }
         }
         Ok(values)
     }
-}
-
-/// The error is the column type's own reason, or `None` if the value is of the wrong kind of JSON.
-fn typed(kind: ColumnType, json: &str) -> Result<Value, Option<String>> {
-    let is_number = json.starts_with(|first: char| first == '-' || first.is_ascii_digit());
-    let value = match kind {
-        _ if json == "null" => Ok(Value::Null),
-        ColumnType::Bool => Ok(Value::Bool(json.parse().map_err(|_| None)?)),
-        _ if json.starts_with('"') => kind.parse(&serde_json::from_str::<String>(json).map_err(|_| None)?),
-        ColumnType::String | ColumnType::Blob => return Err(None),
-        ColumnType::Timestamp => kind.accept(Value::Integer(json.parse().map_err(|_| None)?)),
-        _ if is_number => kind.parse(json),
-        _ => return Err(None),
-    };
-    value.map_err(Some)
 }

@@ -1,5 +1,7 @@
 //! `/writes`: rows, calls, rights and private columns.
 
+mod values;
+
 use serde_json::{Value, json};
 use tests::memory;
 use tests::wait::PATIENCE;
@@ -20,13 +22,13 @@ fn rows_of_every_type_are_exact_and_can_be_put_back_as_they_were_read() {
     let app = gateway.app();
     let written = r#"{"steps": [{"put": {"container": "KINDS", "rows": [
         {"id": 9007199254740993, "FLAG": true, "small": "-7", "amount": 1234567890123456.7, "ratio": 0.1,
-         "wide": 1e-300, "note": "ä\n", "at": 1000, "data": "00ff"},
+         "wide": 1e-300, "note": "ä\n", "at": 1799150400000, "data": "00ff"},
         {"id": "1", "note": null}]}}]}"#;
     expect(app.send("PUT", "/writes?key=a", written), "200 committed");
 
     let items = bank.rows("kinds");
     let expected = json!({"id": "9007199254740993", "flag": true, "small": -7, "amount": "1234567890123456.70",
-        "ratio": 0.1, "wide": 1e-300, "note": "ä\n", "at": "1970-01-01T00:00:01.000Z", "data": "00ff"});
+        "ratio": 0.1, "wide": 1e-300, "note": "ä\n", "at": "2027-01-05T12:00:00.000Z", "data": "00ff"});
     assert_eq!(items[1]["row"], expected);
     let as_read = json!({"put": {"container": "kinds", "rows": [items[1]["row"], items[0]["row"]]}});
     expect(app.put("/writes?key=a", &steps([as_read])), "200 already_done");
@@ -41,14 +43,14 @@ fn rows_of_every_type_are_exact_and_can_be_put_back_as_they_were_read() {
     for (row, words) in [
         (r#"{"id": 2, "colour": "red"}"#, r#"has no column "colour""#),
         (r#"{"id": 2, "ID": 3}"#, "twice"),
-        (r#"{"id": 2.0}"#, "is not a LONG"),
-        (r#"{"id": 9223372036854775808}"#, "is not a LONG"),
-        (r#"{"id": 2, "small": 128}"#, "is not a BYTE"),
+        (r#"{"id": 2.5}"#, "has a fraction"),
+        (r#"{"id": 9223372036854775808}"#, "range of the type LONG"),
+        (r#"{"id": 2, "small": 128}"#, "range of the type BYTE"),
         (r#"{"id": 2, "amount": 0.125}"#, "too many decimals"),
         (r#"{"id": 2, "wide": 9007199254740993}"#, "would lose digits"),
         (r#"{"id": 2, "note": 7}"#, "type STRING"),
         (r#"{"id": 2, "flag": "true"}"#, "type BOOL"),
-        (r#"{"id": 2, "at": 1.5}"#, "type TIMESTAMP"),
+        (r#"{"id": 2, "at": true}"#, "type TIMESTAMP"),
         (r#"{"id": [2]}"#, "type LONG"),
         (r#"{"note": "no key"}"#, "NULL is not allowed"),
     ] {
