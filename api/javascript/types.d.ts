@@ -246,16 +246,20 @@ export interface Column {
   /** Its values are not on the ledger, but only on the nodes of the container's holders. */
   private?: boolean;
 }
+export interface NewColumn extends Omit<Column, 'type'> {
+  /** Also any other type that `dgt container create` takes, such as JSON or VARCHAR(40). */
+  type: ColumnType | (string & {});
+}
 export interface NewContainer {
-  columns: Column[];
+  columns: NewColumn[];
   /** The names of the key's columns. */
   key: string[];
-  /** Public keys, `*`, or groups: `member:KEY` and `member:KEY:ROLE`. */
+  /** Public keys, `*`, `contract:NAME`, or the groups `member:MEMBER` and `member:MEMBER:ROLE`, by name or id. */
   writers?: string[];
   insertOnly?: boolean;
   /** The age at which rows expire. */
   keepMs?: number;
-  /** The public keys of the members whose nodes get the private values, besides the owner's. */
+  /** The names or ids of the members whose nodes get the private values, besides the owner's. */
   holders?: string[];
 }
 /** What `Container.alter` is to change. Columns are renamed first, so the other fields have the new names. */
@@ -263,7 +267,7 @@ export interface ContainerChanges {
   /** From old names to new ones. */
   rename?: Record<string, string>;
   /** They are NULL in existing rows. */
-  add?: Column[];
+  add?: NewColumn[];
   index?: string[];
   dropIndex?: string[];
   /** The age at which rows expire. Null keeps them for ever. */

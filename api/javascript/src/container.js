@@ -4,6 +4,7 @@ import { checkChanges, outstanding } from './alterations.js';
 import { definitionOf, integerOf, timeOf } from './answers.js';
 import { signBatch, signTransaction } from './batch.js';
 import { confirmCopies, getShared, requirePin, requireProtocol, signingNetwork, signingTime } from './client.js';
+import { withLedgerTypes } from './column-types.js';
 import { containerAddress } from './core/addresses.js';
 import { concat, fromHex, toHex } from './core/codec/bytes.js';
 import { decodeCbor } from './core/codec/cbor.js';
@@ -13,6 +14,7 @@ import { Pruned, Rejected, againIfRejected, reading } from './errors.js';
 import { checkNoOptions, checkSigner, checked, checkedInteger, checkedOptions } from './forms.js';
 import { requestDigest, rowOperation } from './keyed/digest.js';
 import { KeyedWrite } from './keyed/write.js';
+import { holderKey, writerText } from './members.js';
 import { checkOmissions } from './omissions.js';
 import { COMMITMENT, STATUS, privateQuery } from './private.js';
 import { ROWS_IN_BATCH, VERSION, convertKey, encodeRows, partsOf } from './rows.js';
@@ -77,8 +79,10 @@ export class Container {
   async create(container, surplus) {
     checkNoOptions(surplus);
     checkedOptions(container, 'columns', 'key', 'writers', 'insertOnly', 'keepMs', 'holders');
-    const { columns, key, writers = [], insertOnly = false, keepMs, holders } = container;
-    for (const column of columns) checkedOptions(column, 'name', 'type', 'notNull', 'indexed', 'private');
+    const { key, insertOnly = false, keepMs } = container;
+    for (const column of container.columns) checkedOptions(column, 'name', 'type', 'notNull', 'indexed', 'private');
+    const columns = await withLedgerTypes(this.#client, container.columns);
+    const [writers, holders] = [await this.#writers(container.writers), await this.#holders(container.holders)];
     const described = (/** @type {boolean} */ isPrivate) =>
       columns.filter(it => !!it.private === isPrivate).map(it => [it.name, it.type, !!it.notNull, !!it.indexed]);
     const fields = {
@@ -87,10 +91,20 @@ export class Container {
       InsertOnly: insertOnly,
       Writers: writers,
       Keep: keepMs === undefined ? undefined : checkedInteger(keepMs),
-      Holders: holders?.length ? holders : undefined,
+      Holders: holders.length ? holders : undefined,
       Private: described(true).length ? described(true) : undefined,
     };
     await this.#submit('create', [fields]);
+  }
+
+  /** @param {string[]} [writers] */
+  #writers(writers = []) {
+    return Promise.all(writers.map(writer => writerText(this.#client, writer)));
+  }
+
+  /** @param {string[]} [members] */
+  #holders(members = []) {
+    return Promise.all(members.map(member => holderKey(this.#client, member)));
   }
 
   /**
@@ -104,10 +118,18 @@ export class Container {
     checkNoOptions(surplus);
     checkChanges(changes);
     await requireProtocol(this.#client);
+    const resolved = {
+      ...changes,
+      add: await withLedgerTypes(this.#client, changes.add ?? []),
+      writers: await this.#writers(changes.writers),
+      dropWriters: await this.#writers(changes.dropWriters),
+      holders: await this.#holders(changes.holders),
+      dropHolders: await this.#holders(changes.dropHolders),
+    };
     return againIfRejected(async () => {
       const definition = await this.#current(true);
       const { stored, digest } = await this.#stored(definition);
-      const fields = outstanding(changes, stored);
+      const fields = outstanding(resolved, stored);
       if (!Object.keys(fields).length) return false;
       // Its lists would undo a change that came in between.
       await this.#submit('alter', [{ Of: definition.id, Was: digest, ...fields }]);

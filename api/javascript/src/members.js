@@ -5,7 +5,7 @@ import { isStrict, signingNetwork } from './client.js';
 import { shortHash } from './core/addresses.js';
 import { fromText } from './core/codec/bytes.js';
 import { NodeError, reading } from './errors.js';
-import { PUBLIC_KEY, checkSigner, checked, isActor } from './forms.js';
+import { PUBLIC_KEY, TEXT, checkSigner, checked, isActor } from './forms.js';
 import { decodeJson } from './json.js';
 import { signatureOf } from './signatures.js';
 import { accountOf } from './wallet/accounts.js';
@@ -101,6 +101,24 @@ export async function memberId(client, member) {
   const [id] = named.find(([, it]) => it.name === member) ?? [];
   if (id) return id;
   throw new RangeError(`expected a member's id, or one of the names [${named.map(([, it]) => it.name).join(', ')}]`);
+}
+
+/**
+ * A member as a container lists it. A key stays as it is, so that whatever is listed can be removed.
+ * @type {(client: Client, member: string) => Promise<string>}
+ */
+export const holderKey = async (client, member) => (PUBLIC_KEY[0].test(member) ? member : memberId(client, member));
+
+/**
+ * A writer as a container lists it, with keys in place of the names in member:NAME[:ROLE] and contract:NAME.
+ * @type {(client: Client, writer: string) => Promise<string>}
+ */
+export async function writerText(client, writer) {
+  const [kind, name, ...role] = checked(writer, TEXT).split(':');
+  if (kind === 'member' && name && name !== '*') return [kind, await holderKey(client, name), ...role].join(':');
+  if (kind !== 'contract' || !name || role.length) return writer;
+  const { data } = await client.get('/signer', { contract: name });
+  return reading(() => checked(data.signer, PUBLIC_KEY));
 }
 
 /** @type {(client: Client, publicKey: string) => Promise<string | undefined>} */

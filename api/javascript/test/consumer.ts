@@ -76,8 +76,8 @@ await new Wallet(client, key).pay({ to: '', amount: '12.5', transferId: 'a' }, {
 await new Wallet(client, key).approveRun('a');
 // @ts-expect-error A list that got lost must not approve whatever is pending.
 await new Wallet(client, key).approveRun('a', undefined);
-// @ts-expect-error There is no such type.
-await new Container(client, 'prices', key).create({ columns: [{ name: 'a', type: 'TEXT' }], key: ['a'] });
+// @ts-expect-error A column needs a type.
+await new Container(client, 'prices', key).create({ columns: [{ name: 'a' }], key: ['a'] });
 // @ts-expect-error A payload is bytes.
 await signTransaction(key, { family: 'xo', version: '1.0', payload: 'text', inputs: [], outputs: [] });
 // @ts-expect-error A token belongs to one node.

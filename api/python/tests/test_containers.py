@@ -1,3 +1,4 @@
+import time
 from datetime import date, datetime, timedelta, timezone
 from decimal import Decimal
 from zoneinfo import ZoneInfo
@@ -53,9 +54,7 @@ def test_values_are_never_rounded_or_guessed(table):
         ("Byte_", 128, ValueError, "8 bits"),
         ("Long_", True, TypeError, "not bool"),
         ("String_", 7, TypeError, "not int"),
-        ("Timestamp_", datetime.fromisoformat("2024-01-01"), ValueError, "no time zone"),
         ("Timestamp_", datetime(2024, 3, 31, 2, 30, tzinfo=BERLIN), ValueError, "does not exist"),
-        ("Timestamp_", datetime(2024, 1, 1, 0, 0, 0, 1, UTC), ValueError, "finer than a millisecond"),
         ("missing", 1, ValueError, "no column 'missing'"),
         ("id", 0, ValueError, "same key"),
     ]:
@@ -80,6 +79,50 @@ def test_keys_of_several_columns_and_time_zones(client, key, name):
     assert (table.get(late, meter), table.get(late, meter, head=head)["meter"]) == (None, meter)
     with pytest.raises(ValueError, match="ts, meter"):
         table.get(late)
+
+
+@pytest.fixture
+def in_berlin():
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv("TZ", "Europe/Berlin")
+        time.tzset()
+        yield
+    time.tzset()
+
+
+@pytest.mark.usefixtures("in_berlin")
+def test_a_time_without_a_zone_is_local(table):
+    before = datetime.now(UTC).replace(microsecond=0)
+    table.put([{"id": 1, "Timestamp_": datetime.now()}])  # noqa: DTZ005
+    assert before <= table.get(1)["Timestamp_"] <= datetime.now(UTC)
+    twice = datetime.fromisoformat("2024-10-27T02:30")
+    table.put({"id": fold, "Timestamp_": twice.replace(fold=fold)} for fold in (0, 1))
+    assert [row["Timestamp_"].hour for row in table.rows()] == [0, 1]
+    with pytest.raises(ValueError, match="does not exist in the local time zone"):
+        table.put([{"id": 1, "Timestamp_": datetime.fromisoformat("2024-03-31T02:30")}])
+
+
+def test_a_time_is_truncated_except_in_a_key(client, key, name):
+    table = dgt.Container(client, name, key)
+    table.create([dgt.Column("ts", "TIMESTAMP"), dgt.Column("seen", "TIMESTAMP")], ["ts"])
+    earlier, exact, later = (datetime(1969, 1, 5, 12, 0, 0, micro, UTC) for micro in (122_999, 123_000, 123_999))
+    assert not table.put([{"ts": exact, "seen": later}], idempotency_key="a").is_repeat
+    assert table.put([{"ts": exact, "seen": exact}], idempotency_key="a").is_repeat
+    assert list(table.rows(earlier, later)) == [{"ts": exact, "seen": exact}]
+    assert list(table.rows(first=later)) == list(table.rows(last=earlier)) == []
+    for use_as_key in (lambda: table.put([{"ts": later}]), lambda: table.delete([later]), lambda: table.get(later)):
+        with pytest.raises(ValueError, match=r"column ts .* finer than a millisecond"):
+            use_as_key()
+
+
+def test_types_have_the_names_that_the_command_takes(client, key, name):
+    table = dgt.Container(client, name, key)
+    table.create([dgt.Column("id", "bigint"), dgt.Column("doc", "JSON"), dgt.Column("n", "NUMERIC(12, 2)")], ["id"])
+    added = [dgt.Column("code", "character varying(40)")]
+    assert [table.alter(add=added), table.alter(add=added)] == [True, False]
+    assert [column.type for column in table.definition().columns] == ["LONG", "STRING", "DECIMAL(12,2)", "STRING"]
+    with pytest.raises(dgt.NodeError, match=r"such as DECIMAL\(18,2\)"):
+        table.alter(add=[dgt.Column("price", "MONEY")])
 
 
 def test_keys_of_text(client, key, name):

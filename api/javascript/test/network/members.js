@@ -1,5 +1,5 @@
 import * as dgt from 'dgt-client';
-import { all, equal, fails, newName, repeats, watched } from './support.js';
+import { all, equal, fails, newContainer, newName, repeats, watched } from './support.js';
 
 const load = ({ secret, publicKey }) => dgt.Key.fromHex(secret, publicKey);
 
@@ -30,6 +30,18 @@ export async function aRolePaysWritesAndCalls({ nodes, member, bank, officer }) 
   await fails(dgt.signTransaction(treasurer, { ...token.callOf({}), inputs: [], outputs: [] }), /TypeError.*network/);
   await fails(dgt.actAs(client, key, 'Alpha', 'treasurer'), /RangeError.*\[alpha\]/);
   await fails(dgt.roleKey(client, 'alpha', 'Treasurer'), /TypeError: expected a role/);
+}
+
+export async function writersAndHoldersAreGivenByName({ nodes, member }) {
+  const client = new dgt.Client(nodes);
+  const options = { writers: ['member:alpha:treasurer'], holders: ['alpha'] };
+  const table = await newContainer(client, { id: 'LONG', price: 'LONG PRIVATE' }, ['id'], options);
+  const { writers, holders } = await table.definition();
+  equal([writers, holders.includes(member)], [[`member:${member}:treasurer`], true]);
+  equal(await table.alter(options), false);
+  await table.alter({ writers: ['contract:token'], dropWriters: options.writers });
+  equal((await table.definition()).writers, [(await client.get('/signer', { contract: 'token' })).data.signer]);
+  await fails(table.alter({ writers: ['member:alhpa'] }), /RangeError.*\[alpha\]/);
 }
 
 export async function aContractIsPaidOnceAndOnlyWithItsCall({ nodes, bank }) {

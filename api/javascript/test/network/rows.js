@@ -37,6 +37,15 @@ export async function allTypesComeBackUnchanged({ nodes }) {
   await fails(table.put([{ id: 3 }, { ID: 3n }]), /same key/);
 }
 
+export async function typesHaveTheNamesThatTheCommandTakes({ nodes }) {
+  const table = await newContainer(new Client(nodes), { id: 'bigint', doc: 'JSON', n: 'NUMERIC(12,2)' }, ['id']);
+  const add = [{ name: 'code', type: 'character varying(40)' }];
+  equal([await table.alter({ add }), await table.alter({ add })], [true, false]);
+  const types = (await table.definition()).columns.map(column => column.type);
+  equal(types, ['LONG', 'STRING', 'DECIMAL(12,2)', 'STRING']);
+  await fails(table.alter({ add: [{ name: 'price', type: 'MONEY' }] }), /such as DECIMAL\(18,2\)/);
+}
+
 export async function aRowHasAHistory({ nodes }) {
   const table = await newContainer(new Client(nodes), { id: 'STRING', day: 'TIMESTAMP', n: 'LONG' }, ['id', 'day']);
   const [id, day] = ['a b+c&"', new Date(0)];

@@ -19,6 +19,7 @@ import cbor2
 
 from ._alterations import Changes, ListChange, StoredColumn
 from ._client import Client
+from ._column_types import ledger_types
 from ._copies import CopyCheck
 from ._errors import (
     PrunedWarning,
@@ -32,6 +33,7 @@ from ._errors import (
 )
 from ._keyed_writes import KeyedWrite, Request, Written
 from ._keys import Key, checked_key
+from ._members import holder_key, writer_text
 from ._past import Moment, moments
 from ._private_rows import SALT_BYTES, PrivateRows, SealedRow, commitment_of, read_bodies
 from ._protocol import require_protocol
@@ -39,7 +41,7 @@ from ._request_digest import request_digest, row_operation
 from ._slips import slip_in
 from ._stored_rows import RowKey, stored_rows
 from ._transactions import PUBLIC_KEY, Batch, Draft, Transaction, checked, listed
-from ._values import Value, from_cell, time_of, to_cell
+from ._values import Value, from_cell, lower_bound, time_of, to_cell, truncated
 
 _NAME = ("[A-Za-z][A-Za-z0-9_.-]{0,62}", "a name: a letter, and up to 62 characters from A-Z a-z 0-9 _ . -")
 _VERSION = "_version"
@@ -58,6 +60,7 @@ _PRIVATE_VALID_MS = 1_800_000
 class Column:
     """`type` is BOOL, BYTE, SHORT, INTEGER, LONG, FLOAT, DOUBLE, DECIMAL(p,s), STRING, BLOB or TIMESTAMP.
 
+    A new column may have any type that `dgt container create` takes, such as JSON or VARCHAR(40).
     The values of a `private` column are not on the ledger, but only on the nodes of the container's holders.
     """
 
@@ -198,28 +201,39 @@ class Container:
     ) -> None:
         """Creates the container, owned by the key. Rows expire at the age `keep`.
 
-        `writers` are public keys, "*", or groups: "member:KEY" is that admin key and its users, and "member:KEY:ROLE"
-        its users with that role. In a group, KEY is a public key and not a name, or * for any member.
+        `writers` are public keys, "*", "contract:NAME", or groups: "member:MEMBER" is that member's admin key and its
+        users, and "member:MEMBER:ROLE" its users with that role. MEMBER is a name, an id, or * for any member.
 
-        `holders` are the public keys of the members whose nodes get the private values, besides the owner's.
+        `holders` are the names or ids of the members whose nodes get the private values, besides the owner's.
         """
         public: list[object] = []
         private: list[object] = []
-        for column in columns:
+        for column in self._with_ledger_types(columns):
             (private if column.private else public).append([column.name, column.type, column.not_null, column.indexed])
         fields: dict[str, object] = {
             "Columns": public,
             "Key": listed(primary_key),
             "InsertOnly": insert_only,
-            "Writers": listed(writers),
+            "Writers": self._writers(writers),
         }
         if keep is not None:
             fields["Keep"] = keep // timedelta(milliseconds=1)
-        if members := listed(holders):
+        if members := self._holders(holders):
             fields["Holders"] = members
         if private:
             fields["Private"] = private
         self._submit("create", [fields])
+
+    def _with_ledger_types(self, columns: Iterable[Column]) -> list[Column]:
+        given = list(columns)
+        types = ledger_types(self._client, (column.type for column in given))
+        return [dataclasses.replace(column, type=types[column.type]) for column in given]
+
+    def _writers(self, writers: Iterable[str]) -> list[str]:
+        return [writer_text(self._client, writer) for writer in listed(writers)]
+
+    def _holders(self, members: Iterable[str]) -> list[str]:
+        return [holder_key(self._client, member) for member in listed(members)]
 
     def alter(
         self,
@@ -242,15 +256,15 @@ class Container:
         other arguments then use. `writers` and `holders` are added, and are as for `create`. `erase` is needed if a
         holder is lost or private values expire sooner, since nodes then erase them for good.
         """
-        added = list(add)
+        added = self._with_ledger_types(add)
         if any(column.private for column in added):
             raise ValueError("private columns cannot be added later; create another container")
         changes = Changes(
             rename=dict(rename or {}),
             add=[StoredColumn(it.name, it.type, it.not_null, it.indexed) for it in added],
             index=ListChange(*(frozenset(map(str.lower, listed(it))) for it in (index, drop_index))),
-            writers=ListChange(frozenset(listed(writers)), frozenset(listed(drop_writers))),
-            holders=ListChange(frozenset(listed(holders)), frozenset(listed(drop_holders))),
+            writers=ListChange(frozenset(self._writers(writers)), frozenset(self._writers(drop_writers))),
+            holders=ListChange(frozenset(self._holders(holders)), frozenset(self._holders(drop_holders))),
             keep_ms=None if keep is None else math.inf if keep == "forever" else keep // timedelta(milliseconds=1),
             owner=None if owner is None else checked(owner, PUBLIC_KEY),
             erase=erase,
@@ -397,6 +411,7 @@ class Container:
         conditional: list[int] = []
         private = definition.private_columns
         columns = [it for it in definition.columns + private if not (private and it == _COMMITMENT)]
+        in_key = {column: column in definition.primary_key for column in columns}
         rows_prefix = self._rows_prefix(definition) if private else b""
         cells, sealed, first_with_key = [], [], dict[tuple[object, ...], int]()
         # The ledger changes no row of an insert-only container.
@@ -423,7 +438,10 @@ class Container:
             if version is not None and if_absent:
                 raise ValueError(f"rows[{index}] has a `_version`, so it cannot be required to be absent")
             left_out = [column for column in kept if column.name.lower() not in values]
-            encoded = {it: _cell(it, values.pop(it.name.lower(), None), f"rows[{index}]: ") for it in columns}
+            encoded = {
+                column: _cell(column, values.pop(column.name.lower(), None), f"rows[{index}]: ", is_key=is_key)
+                for column, is_key in in_key.items()
+            }
             if values:
                 raise ValueError(f"rows[{index}]: {self.name} has no column {next(iter(values))!r}")
             key = tuple(encoded[column] for column in definition.primary_key)
@@ -562,7 +580,8 @@ class Container:
         definition = self._current(versions is not None)
         cells = []
         for key in keys:
-            cells.append([_cell(*pair) for pair in _paired(definition, key if isinstance(key, tuple) else (key,))])
+            pairs = _paired(definition, key if isinstance(key, tuple) else (key,))
+            cells.append([_cell(column, value, is_key=True) for column, value in pairs])
         if versions is not None and len(versions) != len(cells):
             raise ValueError("`if_versions` must have one version for each key")
         expected = [list(pair) for pair in zip(cells, versions or (), strict=False)]
@@ -604,7 +623,11 @@ class Container:
         `allow_newer` lets a list that outlives its block's state go on at a newer one, with a `NoSnapshotWarning`.
         """
         definition = self.definition(head=head)
-        bounds = {"from": first, "to": last}
+        # Unlike a key, a bound may be finer than a millisecond.
+        bounds = {
+            "from": lower_bound(first) if isinstance(first, datetime) else first,
+            "to": truncated(last) if isinstance(last, datetime) else last,
+        }
         query = {name: _text(definition.primary_key[0], bound) for name, bound in bounds.items() if bound is not None}
         query |= {"limit": "1000"} | ({"reverse": ""} if reverse else {})
         complete = complete or self._client._is_strict
@@ -845,13 +868,13 @@ def _paired(definition: Definition, key: Sequence[Value]) -> Iterable[tuple[Colu
     return zip(definition.primary_key, key, strict=True)
 
 
-def _cell(column: Column, value: Value, place: str = "") -> Any:
+def _cell(column: Column, value: Value, place: str = "", *, is_key: bool) -> Any:
     try:
-        return to_cell(column.type, value)
+        return to_cell(column.type, value, is_key=is_key)
     except (TypeError, ValueError) as error:
         raise type(error)(f"{place}column {column.name} ({column.type}): {error}") from None
 
 
 def _text(column: Column, value: Value) -> str:
-    cell = _cell(column, value)
+    cell = _cell(column, value, is_key=True)
     return time_of(cell).isoformat(timespec="milliseconds") if column.type == "TIMESTAMP" else str(cell)

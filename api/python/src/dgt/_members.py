@@ -101,6 +101,24 @@ def member_id(client: Client, member: str) -> str:
     return names[member]
 
 
+def holder_key(client: Client, member: str) -> str:
+    """A member as a container lists it. A key stays as it is, so that whatever is listed can be removed."""
+    return member if re.fullmatch(PUBLIC_KEY[0], member) else member_id(client, member)
+
+
+def writer_text(client: Client, writer: str) -> str:
+    """A writer as a container lists it, with keys in place of the names in member:NAME[:ROLE] and contract:NAME."""
+    match writer.split(":"):
+        case ["member", member, *role] if member != "*":
+            return ":".join(["member", holder_key(client, member), *role])
+        case ["contract", name]:
+            answer = client.get("/signer", {"contract": name})
+            with reading_answer():
+                return checked(answer["data"]["signer"], PUBLIC_KEY)
+        case _:
+            return writer
+
+
 def _read_id(client: Client, public_key: str) -> str | None:
     try:
         name = client.names([public_key]).get(public_key)

@@ -19,7 +19,7 @@ from ._keys import Key, checked_key
 from ._members import LABEL, ROLE, USERS, id_of, member_id, user_address
 from ._protocol import require_protocol
 from ._transactions import ID, PUBLIC_KEY, Batch, Transaction, checked, listed
-from ._values import time_of, to_cell
+from ._values import time_of, to_cell, truncated
 
 # Otherwise a member with millions of users could hold up another's enrolment.
 _SEARCHED_USERS = 100_000
@@ -92,7 +92,7 @@ def enrol(
 
     def decide(member: str, old: User | None) -> User:
         now = time_of(client.now_ms())
-        end = now + expires if isinstance(expires, timedelta) else expires
+        end = None if expires is None else truncated(now + expires if isinstance(expires, timedelta) else expires)
         if old and old.member == member and not old.removed:
             is_kept = end is None or (isinstance(expires, timedelta) and old.expires is not None)
             same = replace(old, label=label or old.label, roles=given or old.roles)

@@ -1,4 +1,4 @@
-"""Converts between Python's values and those of columns, amounts and SQL. Nothing is rounded or guessed."""
+"""Converts between Python's values and those of columns, amounts and SQL. No number is rounded or guessed."""
 
 import math
 import re
@@ -60,15 +60,25 @@ def _utc(value: object) -> datetime:
         if not isinstance(value, date):
             raise TypeError(f"expected a datetime or a date, not {type(value).__name__}")
         return datetime(value.year, value.month, value.day, tzinfo=timezone.utc)
-    if value.utcoffset() is None:
-        raise ValueError(f"{value} has no time zone; set tzinfo")
     try:
+        # Without a time zone, it is this machine's local time, which is what `datetime.now()` returns.
         instant = value.astimezone(timezone.utc)
     except OverflowError:
         raise ValueError(f"{value} is outside the years 1 to 9999 in UTC") from None
     if instant.astimezone(value.tzinfo).replace(tzinfo=None) != value.replace(tzinfo=None):
-        raise ValueError(f"{value.replace(tzinfo=None)} does not exist in {value.tzinfo}")
+        raise ValueError(f"{value.replace(tzinfo=None)} does not exist in {value.tzinfo or 'the local time zone'}")
     return instant
+
+
+def truncated(time: object) -> datetime:
+    """The instant in UTC and in whole milliseconds, as the ledger keeps it."""
+    return time_of(milliseconds_of(_utc(time)))
+
+
+def lower_bound(time: object) -> datetime:
+    """The first whole millisecond that is not before the instant."""
+    instant = truncated(time)
+    return instant if instant == _utc(time) else instant + timedelta(milliseconds=1)
 
 
 def _integer(value: object, bits: int) -> int:
@@ -103,8 +113,8 @@ def _single(value: float) -> float:
     return single
 
 
-def to_cell(kind: str, value: Value) -> object:
-    """The value as a payload has it in a column of type `kind`."""
+def to_cell(kind: str, value: Value, *, is_key: bool = False) -> object:
+    """The value as a payload has it in a column of type `kind`. A time is truncated, except in a key."""
     if value is None:
         return None
     if kind in _INTEGER_BITS:
@@ -117,8 +127,11 @@ def to_cell(kind: str, value: Value) -> object:
         return decimal_text(value)
     if kind == "TIMESTAMP":
         milliseconds, rest = divmod(_utc(value) - _EPOCH, timedelta(milliseconds=1))
-        if rest:
-            raise ValueError(f"{value!s} is finer than a millisecond; round its microsecond to a multiple of 1000")
+        if rest and is_key:
+            raise ValueError(
+                f"{value!s} is finer than a millisecond, and a key is never truncated, because two keys could become "
+                "one; use time.replace(microsecond=time.microsecond // 1000 * 1000)"
+            )
         return milliseconds
     if kind not in _PLAIN_TYPES:
         raise ValueError(f"this version of dgt-client does not know the type {kind}")
