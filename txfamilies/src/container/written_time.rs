@@ -1,5 +1,5 @@
-//! Times as clients write them. A clock is finer than the milliseconds that a TIMESTAMP keeps, so its time is truncated,
-//! except in a key. No result of a block depends on this module.
+//! Times as clients write them. A clock is finer than the milliseconds that a TIMESTAMP keeps, so its time is
+//! truncated, except in a key. No result of a block depends on this module.
 
 use std::fmt;
 use std::str::FromStr;

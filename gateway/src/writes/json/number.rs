@@ -1,5 +1,5 @@
-//! Numbers as encoders write them. `1.25E7`, `1.25e+07` and `12500000.0` all become `12500000`, without passing through a
-//! float, so a retry has the same content in any of these forms.
+//! Numbers as encoders write them. `1.25E7`, `1.25e+07` and `12500000.0` all become `12500000`, without passing through
+//! a float, so a retry has the same content in any of these forms.
 
 use std::fmt;
 use std::str::FromStr;

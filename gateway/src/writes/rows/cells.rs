@@ -1,5 +1,5 @@
-//! Turns the JSON of one cell into a value of its column's type. It takes what standard encoders write, and refuses what
-//! has two readings.
+//! Turns the JSON of one cell into a value of its column's type. It takes what standard encoders write, and refuses
+//! what has two readings.
 
 use dgt_client::api::Base64;
 use serde::Deserialize;
@@ -141,8 +141,8 @@ fn since_1970(json: &str) -> Result<WrittenTime, CellError> {
     Ok(WrittenTime { ms, is_finer, lacks_offset: false })
 }
 
-/// Hex in lower case is what a node returns, so a row can be put back as it was read. Other base64 is refused, so that no
-/// caller comes to rely on it.
+/// Hex in lower case is what a node returns, so a row can be put back as it was read. Other base64 is refused, so that
+/// no caller comes to rely on it.
 fn hex(text: &str) -> Result<Value, CellError> {
     let bytes = ColumnType::Blob.parse(text).map_err(|_| CellError::NotHex)?;
     if text.bytes().any(|byte| byte.is_ascii_uppercase()) {
