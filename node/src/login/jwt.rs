@@ -3,7 +3,7 @@
 //! A token names its algorithm and key, but only a key of the provider can verify it, with an algorithm that the key
 //! allows. Headers that bring or locate a key have no effect.
 //!
-//! The node verifies three algorithms and a few claims, and signs nothing, so it uses no library for this.
+//! The node verifies a signature and a few claims, and signs nothing, so it uses no library for this.
 //! `jsonwebtoken` would need our own verifiers over `ring` anyway, or a second library of cryptography. It also
 //! installs them for the whole process, which a program that embeds the node may need for itself. In return, each
 //! further algorithm is our own work.
@@ -55,7 +55,8 @@ impl<'a> Jwt<'a> {
         let header = &self.header;
         require(header["crit"].is_null(), "has critical extensions", header, "crit")?;
         let algorithm = header["alg"].as_str().and_then(Algorithm::named);
-        algorithm.ok_or_else(|| refused_for("must use PS256, RS256 or ES256", header, "alg"))
+        algorithm
+            .ok_or_else(|| refused_for(&format!("must use one of {}", Algorithm::names()), header, "alg"))
     }
 
     pub(super) fn check_kind(&self) -> Result<(), LoginError> {

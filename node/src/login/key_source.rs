@@ -136,8 +136,8 @@ impl KeySource {
         let count = self.load()?.len();
         ensure!(
             count > 0,
-            "the provider's key set has no usable key. dgt needs a key for ES256, or a key for RS256 \
-             or PS256 with at least 2,048 bits"
+            "the provider's key set has no usable key. dgt needs a signing key on the curve P-256, P-384 \
+             or Ed25519, or an RSA key with at least 2,048 bits"
         );
         Ok(count)
     }

@@ -1,5 +1,6 @@
 //! JWTs of an identity provider. OpenSSL makes its keys and signatures.
 
+mod algorithms;
 mod issuers;
 
 use std::ffi::OsString;
@@ -98,16 +99,28 @@ impl TestKey {
         let signed = unsigned(&header, claims);
         let input = self.file.with_extension("input");
         std::fs::write(&input, &signed).unwrap();
-        let is_pss = header["alg"] == "PS256";
-        let padding = if is_pss { " -sigopt rsa_padding_mode:pss -sigopt rsa_pss_saltlen:32" } else { "" };
-        let mut signature = openssl(&format!("dgst -sha256{padding} -sign"), &self.file, &[&input]);
-        if self.jwk["kty"] == "EC" {
-            // From DER to two numbers of 32 bytes.
-            let (r, rest) = signature[4..].split_at(signature[3].into());
-            let fixed = |number: &[u8]| [&[0; 32], number].concat()[number.len()..].to_vec();
-            signature = [fixed(r), fixed(&rest[2..])].concat();
-        }
+        let signature = self.signature(header["alg"].as_str().unwrap(), &input);
         format!("{signed}.{}", BASE64.encode(&signature))
+    }
+
+    /// The key decides the kind of signature, and `algorithm` its hash and padding.
+    fn signature(&self, algorithm: &str, input: &PathBuf) -> Vec<u8> {
+        if self.jwk["kty"] == "OKP" {
+            return openssl("pkeyutl -sign -rawin -in", input, &[&PathBuf::from("-inkey"), &self.file]);
+        }
+        let bits = if algorithm.starts_with("Ed") { "256" } else { &algorithm[2..] };
+        let is_pss = algorithm.starts_with("PS") && self.jwk["kty"] == "RSA";
+        let padding =
+            if is_pss { " -sigopt rsa_padding_mode:pss -sigopt rsa_pss_saltlen:digest" } else { "" };
+        let signature = openssl(&format!("dgst -sha{bits}{padding} -sign"), &self.file, &[input]);
+        if self.jwk["kty"] == "RSA" {
+            return signature;
+        }
+        // From DER to two numbers of the curve's size.
+        let length = if self.jwk["crv"] == "P-384" { 48 } else { 32 };
+        let (r, rest) = signature[4..].split_at(signature[3].into());
+        let fixed = |number: &[u8]| [vec![0; length], number.to_vec()].concat()[number.len()..].to_vec();
+        [fixed(r), fixed(&rest[2..])].concat()
     }
 }
 
@@ -162,13 +175,13 @@ fn only_current_tokens_of_the_provider_for_this_audience_are_accepted() {
     refuses(&stranger.sign(&none), "names no key");
     refuses(&stranger.sign_with(&json!({"kid": "p256", "jwk": stranger.jwk}), &none), "invalid signature");
     refuses(&p256.sign_with(&json!({"alg": "RS256"}), &none), "names no key");
-    refuses(&format!("{}.", unsigned(&json!({"alg": "none"}), &none)), "RS256 or ES256");
+    refuses(&format!("{}.", unsigned(&json!({"alg": "none"}), &none)), "must use one of RS256");
     refuses(&format!("{}.", unsigned(&json!({"alg": "ES256"}), &none)), "invalid signature");
     let (signed, input) =
         (unsigned(&json!({"alg": "HS256", "kid": "secret"}), &none), node.site.home.scratch("hs"));
     std::fs::write(&input, &signed).unwrap();
     let mac = openssl("dgst -sha256 -binary -hmac test-secret", &input, &[]);
-    refuses(&format!("{signed}.{}", BASE64.encode(&mac)), "RS256 or ES256");
+    refuses(&format!("{signed}.{}", BASE64.encode(&mac)), "must use one of RS256");
     for garbage in ["a", "..", "a.b.c.d", &format!("{}..", BASE64.encode(&[b'['; 5000]))] {
         refuses(garbage, "malformed");
     }
