@@ -13,7 +13,7 @@ use crate::http::link::BaseUrl;
 use crate::http::query::Query;
 use crate::http::tls::OverTls;
 pub use crate::http::tls::is_confidential;
-pub use crate::login::TokenLogin;
+pub use crate::login::{Revocation, TokenLogin};
 pub use crate::metrics::{ConnectionMetrics, RequestMetrics, TlsMetrics};
 use crate::route_table;
 pub use crate::route_table::audit_category;

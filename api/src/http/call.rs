@@ -8,12 +8,17 @@ use axum::extract::FromRequestParts;
 use axum::http::header::{HeaderValue, IF_NONE_MATCH};
 use axum::http::request::Parts;
 
+use super::closing::Closing;
 use super::error::ApiResult;
 use super::link::BaseUrl;
 use super::places::Occupant;
 use super::query::{Query, parse_id};
 use super::tls::OverTls;
 use crate::grants::ReadScope;
+
+/// A layer adds this to a request whose long poll it may have to end early.
+#[derive(Clone, Debug)]
+pub(crate) struct Hurry(pub(crate) Closing);
 
 /// A request without its body.
 #[derive(Clone, Debug)]
@@ -23,6 +28,7 @@ pub(crate) struct Call {
     /// `If-None-Match`: the ETags of the responses that the client has cached.
     known: Option<HeaderValue>,
     occupant: Option<Arc<Occupant>>,
+    hurry: Option<Hurry>,
     pub(crate) query: Query,
     pub(crate) scope: ReadScope,
 }
@@ -34,6 +40,7 @@ impl Call {
             base_url: BaseUrl::of(&parts.headers, parts.extensions.get::<OverTls>().is_some()),
             known: parts.headers.get(IF_NONE_MATCH).cloned(),
             occupant: parts.extensions.get().cloned(),
+            hurry: parts.extensions.get().cloned(),
             query: Query::of(&parts.uri),
             scope: parts.extensions.get().cloned().unwrap_or(ReadScope::PUBLIC),
         }
@@ -64,8 +71,16 @@ impl Call {
         known.is_some_and(|known| known.split(',').any(|known| known.trim() == tag))
     }
 
-    /// Waits until a long poll must answer with what it has, because the port needs its place.
+    /// Waits until a long poll must answer with what it has, because the port needs its place or its token has ended.
     pub(crate) async fn hurried(&self) {
+        let Some(Hurry(mut hurry)) = self.hurry.clone() else { return self.crowded_out().await };
+        tokio::select! {
+            () = hurry.begun() => {}
+            () = self.crowded_out() => {}
+        }
+    }
+
+    async fn crowded_out(&self) {
         match &self.occupant {
             Some(occupant) => occupant.hurried().await,
             None => std::future::pending().await,

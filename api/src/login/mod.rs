@@ -5,11 +5,12 @@
 //!
 //! The layer asks the node whose a token is, and trusts the answer for a second. While a request lasts, a task asks
 //! again every second, and cuts the socket when the answer changes. So no handler has to know about tokens, not even a
-//! stream's.
+//! stream's. Just before the cut, a long poll is told to respond with what it has.
 
 mod sessions;
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use axum::body::HttpBody as _;
 use axum::extract::{Request, State};
@@ -20,10 +21,14 @@ use axum::response::{IntoResponse as _, Response};
 use data_encoding::BASE64;
 use ledger_types::Hash;
 use ledger_types::hash::sha256;
+use tokio::sync::watch;
+use tokio::time::sleep;
 
 use crate::grants::{Claimed, ClientRole, KnownClient, Rights, Scope};
 use crate::http::audit::AuditNote;
+use crate::http::call::Hurry;
 use crate::http::claimant::Claimant;
+use crate::http::closing::Closing;
 use crate::http::error::{ApiError, ApiResult, ErrorKind};
 use crate::http::limits::Cors;
 use crate::http::socket::RequestCounter;
@@ -37,6 +42,8 @@ use sessions::Sessions;
 const CHALLENGE: &str = r#"Basic realm="dgt", charset="UTF-8""#;
 /// The size limit of the header. Identity providers list a person's groups in a JWT.
 const HEADER_BYTES: usize = 16 * 1024;
+/// How long a request may take to respond once its token is revoked.
+const RESPOND_WITHIN: Duration = Duration::from_millis(500);
 const UNLIMITED_PRIVATE: &str = ". A limited right only reads rows, proofs and SQL; writing or administering private \
                                  values needs the right without a limit";
 
@@ -90,7 +97,11 @@ impl Login {
         }
         request.extensions_mut().insert(scope);
         if let Some(connection) = request.extensions().get::<RequestCounter>() {
-            connection.cut_when(Arc::clone(&self.sessions).until_revoked(token, needed, granted));
+            // A 401 would make a client give up although it can renew its JWT, or take an admitted batch for refused.
+            let (hurry, hurried) = Closing::new();
+            let revoked = Arc::clone(&self.sessions).until_revoked(token, needed, granted);
+            cut_after_notice(connection, revoked, move |_cause| _ = hurry.send_replace(true));
+            request.extensions_mut().insert(Hurry(hurried));
         }
         Ok(request)
     }
@@ -116,11 +127,44 @@ impl TokenLogin {
         let granted =
             client.scope(needed).ok_or_else(|| LoginError::Refused(missing_right(&client, needed)))?;
         let hash = sha256(&[token.as_bytes()]);
+        let (revoke, revocation) = watch::channel(None);
         if let Some(connection) = request.extensions().get::<RequestCounter>() {
-            connection.cut_when(Arc::clone(&self.0).until_revoked(token, needed, granted));
+            let revoked = Arc::clone(&self.0).until_revoked(token, needed, granted);
+            cut_after_notice(connection, revoked, move |cause| _ = revoke.send_replace(Some(cause)));
         }
+        request.extensions_mut().insert(Revocation(revocation));
         Ok(hash)
     }
+}
+
+/// [`TokenLogin`] adds this to a request, so that a handler can respond before its connection is cut.
+#[derive(Clone)]
+pub struct Revocation(watch::Receiver<Option<LoginError>>);
+
+impl Revocation {
+    /// Waits until the request's token is revoked.
+    pub async fn cause(mut self) -> LoginError {
+        // An error means that no revocation will come any more.
+        let _ = self.0.changed().await;
+        let cause = self.0.borrow().clone();
+        match cause {
+            Some(cause) => cause,
+            None => std::future::pending().await,
+        }
+    }
+}
+
+/// Once the token is `revoked`, tells the request's handler, and cuts the connection unless the request ends at once.
+fn cut_after_notice(
+    connection: &RequestCounter,
+    revoked: impl Future<Output = LoginError> + Send + 'static,
+    notify: impl FnOnce(LoginError) + Send + 'static,
+) {
+    connection.cut_when(async move {
+        let cause = revoked.await;
+        notify(cause);
+        sleep(RESPOND_WITHIN).await;
+    });
 }
 
 /// Explains why none of the client's grants includes these rights.

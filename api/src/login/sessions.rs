@@ -1,6 +1,7 @@
 //! Remembers valid tokens for a moment, and checks them again while their requests last.
 //!
-//! A token that is removed or expires therefore works for at most [`TRUSTED`] + [`RECHECK`] + [`PATIENCE`].
+//! A token that is removed or expires therefore works for at most [`TRUSTED`] + [`RECHECK`] + [`PATIENCE`]. A request
+//! that is running then has another half second to end.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -62,13 +63,21 @@ impl Sessions {
         }
     }
 
-    /// Ends when the token is not known to have the rights in all of `granted` any more.
-    pub(super) async fn until_revoked(self: Arc<Self>, token: String, rights: Rights, granted: ReadScope) {
+    /// Ends when the token is not known to have the rights in all of `granted` any more, and returns why.
+    pub(super) async fn until_revoked(
+        self: Arc<Self>,
+        token: String,
+        rights: Rights,
+        granted: ReadScope,
+    ) -> LoginError {
         loop {
             sleep(RECHECK).await;
-            let scope = self.check(&token).await.ok().and_then(|client| client.scope(rights));
-            if !scope.is_some_and(|scope| scope.includes(&granted)) {
-                return;
+            let client = match self.check(&token).await {
+                Ok(client) => client,
+                Err(error) => return error,
+            };
+            if !client.scope(rights).is_some_and(|scope| scope.includes(&granted)) {
+                return LoginError::Refused("the token has lost a right while the request waited".to_owned());
             }
         }
     }

@@ -6,7 +6,7 @@
 use std::io::{self, Read};
 use std::sync::Arc;
 
-use api::gateway::{RelayedRoute, forwarded_header, query_parameters};
+use api::gateway::{RelayedRoute, Revocation, forwarded_header, query_parameters};
 use api::service::Closing;
 use axum::Extension;
 use axum::body::Body;
@@ -34,9 +34,10 @@ const PART_BYTES: usize = 64 * 1024;
 
 pub(super) fn route(route: &RelayedRoute) -> MethodRouter<Arc<Shared>> {
     let relayed = Arc::new(route.clone());
-    let handler = move |State(shared), Extension(listed), Extension(closing), request| {
-        relay(shared, listed, closing, Arc::clone(&relayed), request)
-    };
+    let handler =
+        move |State(shared), Extension(listed), Extension(closing), Extension(revocation), request| {
+            relay(shared, listed, closing, revocation, Arc::clone(&relayed), request)
+        };
     if route.method == Method::GET { get(handler) } else { post(handler) }
 }
 
@@ -44,6 +45,7 @@ async fn relay(
     shared: Arc<Shared>,
     listed: Arc<ListedCaller>,
     mut closing: Closing,
+    revocation: Revocation,
     route: Arc<RelayedRoute>,
     request: Request,
 ) -> Result<Response, GatewayError> {
@@ -71,6 +73,7 @@ async fn relay(
     let (head, rest) = tokio::select! {
         response = response => response.map_err(|_panic| GatewayError::Internal)?,
         () = closing.begun(), if waits => return Err(GatewayError::NotReady("it is stopping")),
+        cause = revocation.cause() => return Err(cause.into()),
     };
     let Some(parts) = rest else { return Ok(BodyRead::mark(head)) };
     let parts = stream::unfold((parts, abandon), async |(mut parts, abandon)| {

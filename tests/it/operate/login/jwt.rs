@@ -224,6 +224,24 @@ fn roles_come_from_the_named_claim_and_a_stream_ends_with_its_token_or_key() {
 
 #[test]
 #[ignore = "needs openssl"]
+fn a_long_poll_gets_its_response_when_its_jwt_expires() {
+    let home = Home::new();
+    let key = TestKey::p256(&home, "p256");
+    let node = with_keys(home, &[&key.jwk], &[]);
+    let expiry = now() + 3;
+    let token = key.sign(&json!({"exp": expiry}));
+    let poll = "GET /events/json?select=dec/balance&wait=60";
+    let response = node.send(poll, &token);
+    assert!((expiry..expiry + LIMIT.as_secs()).contains(&now()), "{response:?}");
+    assert_eq!((response.status, &response.json()["data"]), (200, &json!([])));
+    assert!(response.json()["position"].is_string());
+    let next = node.send(poll, &token);
+    assert_eq!(next.status, 401);
+    assert_says(&next.text, "has expired");
+}
+
+#[test]
+#[ignore = "needs openssl"]
 fn a_provider_may_be_down_at_the_start_and_unknown_keys_cause_no_flood() {
     let home = Home::new();
     let (key, stranger) = (TestKey::p256(&home, "p256"), TestKey::p256(&home, "stranger"));

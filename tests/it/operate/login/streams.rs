@@ -17,6 +17,13 @@ pub(super) fn open(node: &Closed, path: &str, token: &str) -> TcpStream {
     stream
 }
 
+/// Reads a response up to its status code.
+fn status_line(stream: &mut TcpStream) -> String {
+    let mut line = [0; 12];
+    stream.read_exact(&mut line).unwrap();
+    String::from_utf8_lossy(&line).into_owned()
+}
+
 fn connect(node: &Closed) -> TcpStream {
     let stream = TcpStream::connect(node.url.strip_prefix("http://").unwrap()).unwrap();
     stream.set_read_timeout(Some(3 * LIMIT)).unwrap();
@@ -39,21 +46,20 @@ fn the_streams_of_a_removed_client_end_and_those_of_others_go_on() {
     let mut waiting = open(&node, "/runs/2?wait=60", &removed);
     let mut streams = ["/events", "/live"].map(|path| open(&node, path, &removed));
     for stream in &mut streams {
-        let mut status = [0; 12];
-        stream.read_exact(&mut status).unwrap();
-        assert_eq!(&status, b"HTTP/1.1 200");
+        assert_eq!(status_line(stream), "HTTP/1.1 200");
     }
     let (mut socket, mut other) = (subscribe(&node, &removed), subscribe(&node, &kept));
 
     node.site.home.on_folder("client remove removed").ok();
     let since = Instant::now();
     assert!(socket.read().is_err());
-    for stream in streams.iter_mut().chain([&mut waiting]) {
+    for stream in &mut streams {
         stream.read_to_end(&mut Vec::new()).unwrap();
     }
+    assert_eq!(status_line(&mut waiting), "HTTP/1.1 204");
     assert!(since.elapsed() < LIMIT, "{:?}", since.elapsed());
     assert_eq!(node.send("GET /status", &removed).status, 401);
-    node.site.audited(&serde_json::json!({"path": "/runs/2", "status": null, "client": "removed"}));
+    node.site.audited(&serde_json::json!({"path": "/runs/2", "status": 204, "client": "removed"}));
 
     let client = dgt_client::Client::builder(&node.url).token(&kept).build().unwrap();
     client.commit(&batch("a"), 6 * LIMIT).unwrap();
