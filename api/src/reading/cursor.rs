@@ -22,6 +22,7 @@ use tokio::time::Instant;
 
 use super::committed::{ensure_block_kept, header_at};
 use super::deltas::BlockDelta;
+use super::event_types::check_selected_type;
 use super::selection::Selection;
 use super::shapes;
 use super::shared::{ApiContext, PreparedMessage};
@@ -182,6 +183,11 @@ pub(crate) fn selection_of(select: Vec<EventSelector>) -> ApiResult<Selection> {
     let invalid = |reason: &str| ApiError::with_reason(ErrorKind::SubscriptionInvalid, reason);
     if select.is_empty() {
         return Err(invalid("'select' names no event type"));
+    }
+    for EventSelector { event_type, .. } in &select {
+        if let Err(cause) = check_selected_type(event_type) {
+            return Err(invalid(&format!("no event can match `{event_type:.100}`: {cause}")));
+        }
     }
     Ok(Selection::compile(select).map_err(|reason| invalid(&reason))?.with_wildcards())
 }

@@ -8,6 +8,7 @@ pub(crate) mod container_sizes;
 pub(crate) mod cursor;
 pub(crate) mod deltas;
 pub(crate) mod epochs;
+mod event_types;
 pub(crate) mod finality;
 pub(crate) mod heights;
 pub(crate) mod item_scan;

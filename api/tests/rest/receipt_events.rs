@@ -199,3 +199,34 @@ async fn both_web_sockets_carry_the_same_blocks() {
         assert!(socket.hear().await["error"].as_str().unwrap().contains("unknown field `positon`"));
     }
 }
+
+#[tokio::test]
+async fn only_a_selector_that_can_never_match_is_refused() {
+    let node = Node::start().await;
+    for (select, words) in [
+        ("dec/balanc", "the types that begin with dec/ are dec/approval, dec/balance,"),
+        ("dec/balance,dec/offers*", "no event can match `dec/offers*`"),
+        ("dec/", "dec/balance"),
+        ("settings/updated", "settings/update"),
+        ("contract/token", "contract/NAME/KIND"),
+        ("contract/*/paid", "only a final *"),
+        ("contract//paid", "contract/NAME/KIND"),
+        ("sawtooth/block-commit", "component port"),
+    ] {
+        for route in ["/events", "/events/json"] {
+            // The status comes first, because the body of an accepted stream does not end.
+            let target = format!("{route}?select={select}");
+            assert_eq!(Stream::open(node.address, &target, "").await.0.status, 400, "{target}");
+            let refusal = node.get(&target).await;
+            assert!(refusal.error().1 == 148 && refusal.body.contains(words), "{target}: {refusal:?}");
+        }
+    }
+    let mut socket = Subscriber::connect_to(node.address, "/subscriptions").await;
+    let request = json!({"action": "subscribe_events", "select": [{"event_type": "dec/balanc"}]});
+    socket.say(&request.to_string()).await;
+    assert_eq!(socket.hear().await["code"], 148);
+
+    let built_in = "*,de*,dec/*,dec/bal*,dec/balance*,dec/balance,dgt/call,topology/relaunched";
+    let future = "contract/*,contract/la*,contract/later/*,contract/later/a/b,external/made,decade/ended";
+    assert_eq!(node.get(&format!("/events/json?select={built_in},{future}")).await.status, 200);
+}
