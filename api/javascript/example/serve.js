@@ -15,7 +15,11 @@ function fail(reason) {
   process.exit(1);
 }
 
-const TYPES = { html: 'text/html; charset=utf-8', css: 'text/css', js: 'text/javascript' };
+const TYPES = {
+  html: 'text/html; charset=utf-8',
+  css: 'text/css; charset=utf-8',
+  js: 'text/javascript; charset=utf-8',
+};
 /** A name has no dot but that of its type, so no path leaves these folders. */
 const FILE = /^\/(dgt-client\/)?((?:[\w-]+\/)*[\w-]+\.(html|css|js))$/;
 const [OWN, CLIENT] = [import.meta.url, import.meta.resolve('dgt-client')];

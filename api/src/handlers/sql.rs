@@ -40,7 +40,7 @@ pub(crate) async fn select(State(shared): State<Arc<ApiContext>>, request: Reque
     let accept = parts.headers.get(ACCEPT).and_then(|accept| accept.to_str().ok()).unwrap_or_default();
     let (format, media) = match accept.to_ascii_lowercase().starts_with("text/csv") {
         true => (SqlFormat::Csv, "text/csv; charset=utf-8"),
-        false => (SqlFormat::Json, "application/json"),
+        false => (SqlFormat::Json, "application/json; charset=utf-8"),
     };
     let claimant = Claimant::of(&parts.extensions);
     let answer = match source

@@ -21,6 +21,8 @@ use super::call::Call;
 use super::json;
 use super::link::FORWARDED;
 
+/// The format is always UTF-8, but general HTTP libraries read text without a charset as Latin-1.
+pub(super) const EVENT_STREAM: &str = "text/event-stream; charset=utf-8";
 /// What a stream of events begins with, because some proxies hold the headers back until the body begins. Parsers skip
 /// an empty line. It must not be a comment: clients with several URLs take that for an idle node and move on to the next,
 /// so they would never get an event.
@@ -46,7 +48,7 @@ pub(crate) fn events(
     ping_every: Duration,
 ) -> Response {
     let headers = [
-        ("content-type", "text/event-stream"),
+        ("content-type", EVENT_STREAM),
         // Without this header, nginx holds events back until its buffer is full.
         ("x-accel-buffering", "no"),
     ];

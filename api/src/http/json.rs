@@ -19,7 +19,16 @@ pub fn response(status: StatusCode, value: &impl Serialize) -> Response {
 
 /// Serializes `value` as a single line of JSON, for a stream.
 pub(crate) fn to_line(value: &impl Serialize) -> String {
-    serde_json::to_string(value).expect("invariant: response types have string keys and always serialize")
+    let mut line = Vec::new();
+    write_line(&mut line, value);
+    String::from_utf8(line).expect("invariant: JSON is UTF-8")
+}
+
+/// Appends what [`to_line`] returns. The writer must not fail.
+pub(crate) fn write_line(writer: &mut impl io::Write, value: &impl Serialize) {
+    value
+        .serialize(&mut Serializer::with_formatter(writer, SingleLine))
+        .expect("invariant: response types have string keys and always serialize");
 }
 
 /// The length of [`to_line`], without its memory.
@@ -36,7 +45,7 @@ pub(crate) fn line_bytes(value: &impl Serialize) -> usize {
         }
     }
     let mut counter = Counter(0);
-    serde_json::to_writer(&mut counter, value).expect("invariant: as for `to_line`");
+    write_line(&mut counter, value);
     counter.0
 }
 
@@ -45,6 +54,27 @@ fn to_text(value: &impl Serialize) -> serde_json::Result<Vec<u8>> {
     let mut text = Vec::with_capacity(1024);
     value.serialize(&mut Serializer::with_formatter(&mut text, AsciiPretty(PrettyFormatter::new())))?;
     Ok(text)
+}
+
+/// Compact JSON that no reader of lines splits.
+struct SingleLine;
+
+impl Formatter for SingleLine {
+    fn write_string_fragment<W: ?Sized + io::Write>(&mut self, writer: &mut W, text: &str) -> io::Result<()> {
+        if text.is_ascii() {
+            return writer.write_all(text.as_bytes());
+        }
+        let mut written = 0;
+        for (at, character) in text.char_indices() {
+            // Python's `splitlines` and Java's `Scanner` end a line at these. JSON itself escapes all other line breaks.
+            if matches!(character, '\u{85}' | '\u{2028}' | '\u{2029}') {
+                writer.write_all(&text.as_bytes()[written..at])?;
+                write!(writer, "\\u{:04x}", u32::from(character))?;
+                written = at + character.len_utf8();
+            }
+        }
+        writer.write_all(&text.as_bytes()[written..])
+    }
 }
 
 /// Indents with two spaces, and writes every character above `~` as `\uXXXX`.

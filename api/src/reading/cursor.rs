@@ -28,7 +28,7 @@ use super::shapes;
 use super::shared::{ApiContext, PreparedMessage};
 use crate::http::claimant::Claimant;
 use crate::http::error::{ApiError, ApiResult, ErrorKind};
-use crate::http::json::line_bytes;
+use crate::http::json::{line_bytes, write_line};
 use crate::http::turns::Turn;
 
 /// While a subscriber catches up, it is told of a block without selected events only this often.
@@ -159,7 +159,7 @@ impl Framing {
         };
         let mut text = before.into_bytes();
         text.reserve_exact(bytes + after.len());
-        serde_json::to_writer(&mut text, block).expect("invariant: its length was counted this way");
+        write_line(&mut text, block);
         text.extend_from_slice(after.as_bytes());
         String::from_utf8(text).expect("invariant: JSON is UTF-8")
     }

@@ -27,7 +27,7 @@ async fn every_block_gives_a_commit_event_and_a_delta_event() {
     let path = format!("/events?address={},ff", &address(1)[..8]);
     let (answer, mut stream) = Stream::open(node.address, &path, "").await;
     assert_eq!(answer.status, 200);
-    assert!(answer.head.contains("content-type: text/event-stream\r\n"), "{}", answer.head);
+    assert!(answer.head.contains("content-type: text/event-stream; charset=utf-8\r\n"), "{}", answer.head);
     assert!(answer.head.contains("cache-control: no-store\r\n"), "{}", answer.head);
     let (commit, changes, id) = block(&stream.next().await.unwrap());
     assert_eq!(

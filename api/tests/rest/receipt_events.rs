@@ -230,3 +230,25 @@ async fn only_a_selector_that_can_never_match_is_refused() {
     let future = "contract/*,contract/la*,contract/later/*,contract/later/a/b,external/made,decade/ended";
     assert_eq!(node.get(&format!("/events/json?select={built_in},{future}")).await.status, 200);
 }
+
+#[tokio::test]
+async fn a_stream_names_its_charset_and_no_reader_of_lines_splits_a_value() {
+    // Where Python's `splitlines` ends a line.
+    let breaks = "\n\r\u{b}\u{c}\u{1c}\u{1d}\u{1e}\u{85}\u{2028}\u{2029}";
+    let value = format!("Müller{breaks}Åsa");
+    let node = Node::start().await;
+    emit(&node, &[&value]).await;
+    for (route, list) in [("/events", "events"), ("/events/json", "data")] {
+        let target = format!("{route}?select=put/set&from=0");
+        let (answer, mut stream) = Stream::open(node.address, &target, "accept: text/event-stream\r\n").await;
+        assert!(answer.head.contains("content-type: text/event-stream; charset=utf-8\r\n"), "{answer:?}");
+        let mut message = String::new();
+        while !message.contains("put/set") {
+            message = stream.next().await.unwrap();
+        }
+        let mut lines = message.split(|character: char| breaks.contains(character));
+        let data = lines.find_map(|line| line.strip_prefix("data: ")).unwrap();
+        let data: Value = serde_json::from_str(data).unwrap();
+        assert_eq!(data[list][0]["attributes"][0]["value"], value);
+    }
+}
