@@ -28,6 +28,7 @@ use tokio::time::timeout;
 
 use super::caching;
 use super::closing::Closing;
+use super::event_source::keep_reconnecting;
 use super::guarded::GuardedBody;
 use super::limits::ApiLimits;
 use super::places::{Place, Places, PortMetrics};
@@ -55,7 +56,7 @@ pub async fn serve(
     let (close, closing) = Closing::new();
     let router = router.layer(Extension(closing.clone()));
     let router = if tls.is_some() { router.layer(Extension(OverTls)) } else { router };
-    let router = router.layer(from_fn(caching::label));
+    let router = router.layer(from_fn(keep_reconnecting)).layer(from_fn(caching::label));
     let start = |stream, client, place: Place| {
         let turns = RequestCounter::new(Arc::clone(place.occupant()));
         let socket = ClientSocket::new(stream, turns.clone(), limits, closing.clone(), place);

@@ -9,6 +9,7 @@ pub(crate) mod connection;
 pub(crate) mod cors;
 pub(crate) mod envelope;
 pub(crate) mod error;
+mod event_source;
 pub(crate) mod full_log;
 pub(crate) mod guarded;
 pub(crate) mod hosts;

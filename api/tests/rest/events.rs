@@ -156,3 +156,28 @@ async fn streams_end_when_the_node_stops() {
     let served = tokio::time::timeout(Duration::from_secs(4), node.served.take().unwrap());
     served.await.expect("the server should stop before the grace period ends").unwrap().unwrap();
 }
+
+#[tokio::test]
+async fn an_event_source_gets_a_temporary_refusal_as_a_stream_that_ends() {
+    const ACCEPT: &str = "accept: text/event-stream\r\n";
+    let node = Node::with_limits(ApiLimits { streams: 1, ..ApiLimits::default() }).await;
+    let (_, _only) = Stream::open(node.address, "/events", "").await;
+    let event_source = format!("{ACCEPT}cache-control: no-cache\r\n");
+    let browser = format!("{event_source}accept-encoding: gzip\r\n");
+    for path in ["/events", "/events/json?select=*", "/live"] {
+        let answer = crate::client::send(node.address, "GET", path, &browser, b"").await;
+        assert_eq!(answer.status, 200, "{answer:?}");
+        assert!(answer.head.contains("content-type: text/event-stream; charset=utf-8"), "{answer:?}");
+        assert!(answer.body.lines().all(|line| line.starts_with(':')), "{answer:?}");
+        assert!(answer.body.contains("\"code\": 109"), "{answer:?}");
+    }
+    let gateway = format!("{event_source}dgt-network: {}\r\n", "09".repeat(32));
+    for (path, headers, expected) in [
+        ("/events", ACCEPT, (503, 109)),
+        ("/events", gateway.as_str(), (503, 109)),
+        ("/events?address=a", event_source.as_str(), (400, 62)),
+    ] {
+        let answer = crate::client::send(node.address, "GET", path, headers, b"").await;
+        assert_eq!(answer.error(), expected, "{headers}");
+    }
+}
