@@ -3,8 +3,11 @@
 //! Only listed headers cross the gateway, so the caller's token never reaches a node (I2). A large response and a stream
 //! move in parts, at the pace at which the caller reads.
 
+mod resumption;
+
 use std::io::{self, Read};
 use std::sync::Arc;
+use std::time::Instant;
 
 use api::gateway::{RelayedRoute, Revocation, forwarded_header, query_parameters};
 use api::service::Closing;
@@ -16,16 +19,18 @@ use axum::http::{HeaderMap, HeaderValue, Method};
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::{MethodRouter, get, post};
 use bytes::Bytes;
-use dgt_client::{Client, Relayed, Stopper};
+use dgt_client::{Relayed, Stopper};
 use futures_util::{StreamExt as _, stream};
 use tokio::sync::{mpsc, oneshot};
 
+use self::resumption::{ResumingStream, Upstream};
 use super::shared::{BodyRead, Shared, check_parameters};
 use crate::capacity::{Lane, Slot};
 use crate::directory::ListedCaller;
 use crate::error::{GatewayError, read_failure};
 
-const REQUEST_HEADERS: [&str; 3] = ["accept", "content-type", "last-event-id"];
+const REQUEST_HEADERS: [&str; 2] = ["accept", "content-type"];
+const LAST_EVENT_ID: &str = "last-event-id";
 /// A node that is behind would report a paid invoice or a used key as unused, so these are fresh by default.
 const STATUS_ROUTES: [&str; 3] =
     ["/dec/accounts/{account}/transfer", "/dec/accounts/{account}/run", "/idempotency_key"];
@@ -51,8 +56,7 @@ async fn relay(
 ) -> Result<Response, GatewayError> {
     // A node of 0.6.0 ignores a misspelt parameter, and so does any node on Sawtooth's routes.
     check_parameters(&request, &route.parameters)?;
-    let accepts_stream = |accept: &HeaderValue| accept.to_str().is_ok_and(|text| text.contains(EVENT_STREAM));
-    let is_stream = route.is_stream || request.headers().get_all(ACCEPT).iter().any(accepts_stream);
+    let is_stream = route.is_stream || request.headers().get_all(ACCEPT).iter().any(names_event_stream);
     let waits = is_stream || query_parameters(&request).iter().any(|(name, _)| name == "wait");
     let mut upstream = upstream_request(&request)?;
     let chooses_block =
@@ -63,13 +67,18 @@ async fn relay(
     if is_stream {
         upstream = upstream.timeout(None);
     }
+    let last_event_id =
+        request.headers().get(LAST_EVENT_ID).map(|id| id.to_str().unwrap_or_default().to_owned());
     let (slot, body) = shared.admit(if waits { Lane::Waits } else { Lane::Reads }, &listed, request).await?;
     let (respond, response) = oneshot::channel();
     let abandon = StopOnDrop(Stopper::default());
-    let stopper = abandon.0.clone();
-    tokio::task::spawn_blocking(move || {
-        fetch(&listed.caller.client, &upstream.body(body), &stopper, slot, respond);
-    });
+    let upstream = Upstream {
+        client: listed.caller.client.clone(),
+        request: upstream.body(body),
+        last_event_id,
+        stopper: abandon.0.clone(),
+    };
+    tokio::task::spawn_blocking(move || fetch(upstream, slot, respond));
     let (head, rest) = tokio::select! {
         response = response => response.map_err(|_panic| GatewayError::Internal)?,
         () = closing.begun(), if waits => return Err(GatewayError::NotReady("it is stopping")),
@@ -80,9 +89,17 @@ async fn relay(
         Some((parts.recv().await?, (parts, abandon)))
     });
     // A stream would never end by itself. Any other body has the time that all requests get to finish.
-    let is_endless = head.headers().get(CONTENT_TYPE).is_some_and(accepts_stream);
+    let is_endless = is_event_stream(head.headers());
     let end = async move { if is_endless { closing.begun().await } else { std::future::pending().await } };
     Ok(BodyRead::mark(head.map(|_| Body::from_stream(parts.take_until(end)))))
+}
+
+fn names_event_stream(media_types: &HeaderValue) -> bool {
+    media_types.to_str().is_ok_and(|text| text.contains(EVENT_STREAM))
+}
+
+fn is_event_stream(response_headers: &HeaderMap) -> bool {
+    response_headers.get(CONTENT_TYPE).is_some_and(names_event_stream)
 }
 
 fn upstream_request(request: &Request) -> Result<dgt_client::Request, GatewayError> {
@@ -113,14 +130,9 @@ fn upstream_request(request: &Request) -> Result<dgt_client::Request, GatewayErr
 type Begun = (Response, Option<mpsc::Receiver<io::Result<Bytes>>>);
 
 /// Runs on a blocking thread until the body has been passed on, or nobody wants it any more.
-fn fetch(
-    client: &Client,
-    request: &dgt_client::Request,
-    stopper: &Stopper,
-    slot: Slot,
-    respond: oneshot::Sender<Begun>,
-) {
-    let complete = match client.relay(request, stopper) {
+fn fetch(upstream: Upstream, slot: Slot, respond: oneshot::Sender<Begun>) {
+    let began = Instant::now();
+    let complete = match upstream.open() {
         Err(error) => read_failure(error),
         Ok(Relayed { status, headers, mut body }) => {
             let head = (status, passed_headers(&headers)).into_response();
@@ -129,6 +141,9 @@ fn fetch(
             if length.is_none_or(|length| length > PART_BYTES) {
                 let (parts, receiver) = mpsc::channel(1);
                 let _ = respond.send((head, Some(receiver)));
+                if is_event_stream(&headers) {
+                    return ResumingStream::new(upstream, parts, began).run(body);
+                }
                 return pass_on(&mut body, &parts);
             }
             let mut bytes = Vec::new();
