@@ -28,6 +28,7 @@ mod legacy;
 mod names;
 mod outcome;
 mod payload;
+mod placeholder;
 mod records;
 mod references;
 mod rejection;
@@ -60,6 +61,8 @@ pub use names::{AccountId, Label, TokenId};
 pub use payload::Payload;
 #[doc(hidden)]
 pub use payload::ignored::ignored_fields;
+#[doc(hidden)]
+pub use placeholder::is_placeholder_id;
 pub use records::{
     Account, Alias, Coin, CoinVotes, DecRecord, Hold, Holding, Owners, PayoutApprovals, RecordKind,
     SpendLimits, Target, Token, TokenItem,

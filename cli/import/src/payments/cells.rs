@@ -1,6 +1,6 @@
 //! Reads the payee, the amount and the transfer id of one payment from their cells.
 
-use txfamilies::dec::{Decimal, Violation};
+use txfamilies::dec::{Decimal, Violation, is_placeholder_id};
 use unicode_normalization::UnicodeNormalization as _;
 
 use super::{AmbiguousAmount, PaymentOptions};
@@ -12,12 +12,6 @@ use crate::time::looks_like_time;
 
 /// As English and German spreadsheets abbreviate them.
 const MONTHS: &str = "jan feb mar mär mrz apr may mai jun jul aug sep oct okt nov dec dez";
-
-/// What spreadsheets, databases and programs write in place of a value that they could not find or compute.
-const PLACEHOLDERS: &str =
-    "#na #n/a #nv n/a n.a. k.a. null (null) <null> \\n none nil nan nat <na> undefined tbd";
-/// What formulas and programs insert into a longer id, as in `2027-01/None`. Case matters, so that names still pass.
-const INSERTED_PLACEHOLDERS: &str = "#N/A #NV None NULL null NaN nan NaT <NA> undefined [object";
 
 /// The longest payee or id that is kept. It has room for the path of a `.pub` file.
 const CELL_BYTES: usize = 1_024;
@@ -82,7 +76,7 @@ pub(super) fn transfer_id(
         Some(format!("is a number, so the spreadsheet may have dropped zeros; {fix}"))
     } else if is_date(text) {
         Some(format!("looks like a date that a spreadsheet has made of an id; {fix}"))
-    } else if is_placeholder(text) {
+    } else if is_placeholder_id(text) || !text.contains(char::is_alphanumeric) {
         Some("stands for a missing value; enter the payment's own id".to_owned())
     } else if text.starts_with('\'') || text.starts_with("=\"") {
         Some("begins with a spreadsheet's mark for text; remove the mark".to_owned())
@@ -96,21 +90,6 @@ pub(super) fn transfer_id(
         // Some systems save `ä` as two characters. Wallets accept only the composed form.
         _ => Ok(text.nfc().collect()),
     }
-}
-
-fn is_placeholder(text: &str) -> bool {
-    // Spreadsheets' errors have these forms in every language: `#REF!`, `#NAME?` and `Err:502`.
-    let is_error = (text.starts_with('#') && text.ends_with(['!', '?'])) || text.starts_with("Err:");
-    let is_inserted = |word: &str| {
-        text.match_indices(word).any(|(at, _)| {
-            !text[..at].ends_with(char::is_alphanumeric)
-                && !text[at + word.len()..].starts_with(char::is_alphanumeric)
-        })
-    };
-    is_error
-        || !text.contains(char::is_alphanumeric)
-        || PLACEHOLDERS.split(' ').any(|placeholder| placeholder == text.to_lowercase())
-        || INSERTED_PLACEHOLDERS.split(' ').any(is_inserted)
 }
 
 /// Also recognizes `02. Jan` and `Jan-27`, which spreadsheets make of `2-1` and `1-27`.
