@@ -188,6 +188,18 @@ impl Slot {
         self.run_with(|_slot| work()).await
     }
 
+    /// Like [`Self::run`], for work after which the request needs its slot again.
+    pub(crate) async fn run_and_keep<T: Send + 'static>(
+        self,
+        work: impl FnOnce() -> T + Send + 'static,
+    ) -> Result<(Self, T), GatewayError> {
+        let running = tokio::task::spawn_blocking(move || {
+            let result = work();
+            (self, result)
+        });
+        running.await.map_err(|_panic| GatewayError::Internal)
+    }
+
     /// Like [`Self::run`], for work that [moves to another lane](Capacity::try_move).
     pub(crate) async fn run_with<T: Send + 'static>(
         self,

@@ -5,8 +5,10 @@ mod me;
 mod openapi;
 mod probes;
 mod relay;
+mod request_id;
 mod shared;
 mod verify;
+mod write_head;
 mod writing;
 
 use std::sync::Arc;
@@ -27,7 +29,7 @@ use axum::routing::{get, post};
 
 pub use self::shared::ProofChecker;
 pub(crate) use self::shared::Shared;
-use self::writing::Resource;
+use self::write_head::Resource;
 use crate::error::GatewayError;
 
 pub(crate) fn router(shared: Arc<Shared>, audit: Arc<dyn AuditSink>) -> Router {

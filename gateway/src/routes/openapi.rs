@@ -10,7 +10,8 @@ use axum::response::Response;
 use serde_json::{Map, Value, json};
 
 use super::me::Identity;
-use super::writing::{REASON, Resource};
+use super::request_id::ID_HEADER;
+use super::write_head::{REASON, Resource};
 use crate::error::GatewayError;
 use crate::writes::{OrderRequest, Outcome, WriteRequest};
 
@@ -114,10 +115,11 @@ fn own(id: &str, summary: &str, schema: &str, errors: impl IntoIterator<Item = G
 }
 
 fn writing(resource: Resource) -> Value {
-    let (noun, name, summaries) = match resource {
+    let (noun, name, most_bytes, summaries) = match resource {
         Resource::Writes => (
             "Write",
             "An idempotency key",
+            255,
             [
                 "Put rows, delete rows and call contracts, atomically and at most once",
                 "Get what became of an idempotency key",
@@ -127,6 +129,7 @@ fn writing(resource: Resource) -> Value {
         Resource::Orders => (
             "Order",
             "A transfer id of the token's account",
+            64,
             [
                 "Enter or approve an order, which executes at most once",
                 "Get what became of an order",
@@ -134,19 +137,35 @@ fn writing(resource: Resource) -> Value {
             ],
         ),
     };
-    let parameter = |name: &str, is_required: bool, description: &str| {
+    let parameter = |name: &str, place: &str, description: &str| {
         let schema = json!({"type": "string", "minLength": 1});
-        json!({"name": name, "in": "query", "required": is_required, "description": description, "schema": schema})
+        json!({"name": name, "in": place, "required": false, "description": description, "schema": schema})
     };
+    let field = resource.id_field();
     let mut path = json!({});
     for (method, summary) in ["put", "get", "delete"].into_iter().zip(summaries) {
-        let description =
-            format!("{name}: 1 to 64 bytes of printable text, with a space as %20. It is public.");
-        let mut parameters = vec![parameter(resource.parameter(), true, &description)];
+        // A generated client would send `null` for an optional body, so that of DELETE is described only in words.
+        let places = match method {
+            "put" => format!("the body's field `{field}`, or else in the query or the header"),
+            "delete" => format!("the query, the header, or a JSON body with the field `{field}`"),
+            _ => "the query or the header".to_owned(),
+        };
+        let description = format!(
+            "{name} is required, in {places}. It is 1 to {most_bytes} bytes of printable text. Two different ones are \
+             refused."
+        );
+        let mut parameters = vec![
+            parameter(field, "query", &format!("{name}. It is public.")),
+            parameter(
+                ID_HEADER,
+                "header",
+                &format!("{name}, if it is printable ASCII. It may be in quotes."),
+            ),
+        ];
         let mut statuses = OUTCOME_STATUSES.to_vec();
         if resource == Resource::Orders {
             statuses.push(("202", "`awaiting_approval`: the order needs more approvals."));
-            parameters.extend((method == "delete").then(|| parameter(REASON, false, "A public reason.")));
+            parameters.extend((method == "delete").then(|| parameter(REASON, "query", "A public reason.")));
         }
         if method == "get" {
             statuses
@@ -158,6 +177,7 @@ fn writing(resource: Resource) -> Value {
         path[method] = json!({
             "operationId": format!("{method}{noun}"),
             "summary": summary,
+            "description": description,
             "tags": [WRITES],
             "parameters": parameters,
             "responses": Map::from_iter(statuses.into_iter().map(response)),

@@ -1,58 +1,26 @@
-//! The HTTP side of `/writes` and `/orders`: their query parameters, their threads, and their records in the audit log
-//! and the metrics.
+//! The HTTP side of `/writes` and `/orders`: their threads, and their records in the audit log and the metrics.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use api::gateway::{AuditNote, LOG_IS_FULL, check_write};
 use axum::Extension;
 use axum::extract::{Request, State};
-use axum::http::Method;
+use axum::http::{Method, StatusCode};
 use axum::response::Response;
 use axum::routing::{MethodRouter, get};
 use bytes::Bytes;
-use percent_encoding::percent_decode_str;
 
+use super::request_id::{ID_HEADER, IdError, RequestId};
 use super::shared::{BodyRead, Shared};
+use super::write_head::{REASON, Resource, WriteHead};
 use crate::caller::Caller;
 use crate::capacity::{Lane, Quota, Slot};
 use crate::directory::ListedCaller;
 use crate::error::{GatewayError, outcome_response};
-use crate::writes::{self, Reply};
+use crate::writes::{self, BodyParameters, Problem, Reply};
 
-/// The parameter with the public reason for which an order is rejected.
-pub(super) const REASON: &str = "reason";
 /// The size of an audit line without its key or id, rounded up.
 const AUDIT_LINE_BYTES: usize = 350;
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Resource {
-    Writes,
-    Orders,
-}
-
-impl Resource {
-    pub(super) const ALL: [Self; 2] = [Self::Writes, Self::Orders];
-
-    pub(super) fn at(path: &str) -> Option<Self> {
-        Self::ALL.into_iter().find(|resource| resource.path() == path)
-    }
-
-    pub(super) fn path(self) -> &'static str {
-        match self {
-            Self::Writes => "/writes",
-            Self::Orders => "/orders",
-        }
-    }
-
-    /// The query parameter that names one. It is not in the path, where proxies rewrite `/` and `..`.
-    pub(super) fn parameter(self) -> &'static str {
-        match self {
-            Self::Writes => "key",
-            Self::Orders => "id",
-        }
-    }
-}
 
 pub(super) fn route(resource: Resource) -> MethodRouter<Arc<Shared>> {
     let handler = move |State(shared), Extension(listed), request| async move {
@@ -67,28 +35,39 @@ async fn serve(
     resource: Resource,
     request: Request,
 ) -> Result<Response, GatewayError> {
-    let operation = Operation::of(resource, &request)?;
-    // Keys and ids are public. The line names this one even if the caller disconnects.
-    let (note, subject) =
-        (AuditNote::of(request.extensions()), format!("{} {:?}", resource.parameter(), operation.name));
-    note.detail(&subject);
-    if matches!(operation.method, Method::PUT | Method::DELETE) {
-        reserve_audit_line(&note, &listed.quota, &subject)?;
-    }
+    let head = WriteHead::of(resource, &request)?;
+    let (note, is_change) = (AuditNote::of(request.extensions()), head.is_change());
+    let id_in_head = head.id.as_ref().map(|id| id.text.clone());
+    note.detail(&audit_subject(resource, id_in_head.as_deref()));
     let (slot, body) = shared.admit(Lane::Writes, &listed, request).await?;
-    if operation.method != Method::PUT && !body.is_empty() {
-        return Err(GatewayError::Invalid(format!("{} takes no body", operation.method)));
+    let read_operation = {
+        let (listed, body) = (Arc::clone(&listed), body.clone());
+        move || Operation::of(head, &listed.caller, &body)
+    };
+    let (slot, operation) = slot.run_and_keep(read_operation).await?;
+    let id = match &operation {
+        Ok(operation) => Some(operation.id.text.clone()),
+        Err(_) => id_in_head,
+    };
+    // Keys and ids are public. The work begins only now, so the line names this one even if the caller disconnects.
+    let subject = audit_subject(resource, id.as_deref());
+    note.detail(&subject);
+    if is_change {
+        reserve_audit_line(&note, &listed.quota, &subject)?;
     }
     let work = move |slot: &mut Slot| {
         // Payments and stops need the lane of writes, so a stopped holder must not fill it.
         let may_wait = || shared.capacity.try_move(slot, Lane::Copies, (&listed.caller.name, &listed.quota));
-        let mut reply = operation.carry_out(&listed.caller, body, may_wait);
-        // It shows the caller if its HTTP client has dropped a part, such as everything after `#`.
+        let mut reply = match operation {
+            Ok(operation) => operation.carry_out(&listed.caller, body, may_wait),
+            Err(problem) => Reply::from(problem),
+        };
+        // It shows the caller if its HTTP client has dropped a part of the URL, such as everything after `#`.
         match resource {
-            Resource::Writes => reply.body.key = Some(operation.name),
-            Resource::Orders => reply.body.id = Some(operation.name),
+            Resource::Writes => reply.body.key = id,
+            Resource::Orders => reply.body.id = id,
         }
-        if matches!(operation.method, Method::PUT | Method::DELETE) {
+        if is_change {
             shared.metrics.count_outcome(listed.caller.name.as_str(), resource.path(), reply.body.name());
         }
         reply
@@ -98,6 +77,13 @@ async fn serve(
     let code = reply.body.code.as_ref().map(|code| format!(" ({code})")).unwrap_or_default();
     note.detail(&format!("{subject}: {}{code}", reply.body.name()));
     Ok(BodyRead::mark(outcome_response(&reply)))
+}
+
+fn audit_subject(resource: Resource, id: Option<&str>) -> String {
+    match id {
+        Some(id) => format!("{} {id:?}", resource.id_field()),
+        None => format!("no {}", resource.id_field()),
+    }
 }
 
 /// Nothing is signed without room for its line. Only stops get here while the log is full. They are rationed by caller,
@@ -114,65 +100,72 @@ fn reserve_audit_line(note: &AuditNote, quota: &Quota, subject: &str) -> Result<
     Ok(())
 }
 
-/// A request without its body.
+/// What a request asks for, apart from its steps or its order.
 struct Operation {
     resource: Resource,
     method: Method,
-    /// The idempotency key or the transfer id.
-    name: String,
+    id: RequestId,
     reason: Option<String>,
 }
 
 impl Operation {
-    fn of(resource: Resource, request: &Request) -> Result<Self, GatewayError> {
-        let method = request.method().clone();
-        let (path, wanted) = (resource.path(), resource.parameter());
-        let mut parameters = strict_parameters(request.uri().query().unwrap_or_default(), wanted)?;
-        let name = parameters.remove(wanted);
-        let name = name
-            .ok_or_else(|| GatewayError::Invalid(format!("{path} needs the query parameter `{wanted}`")))?;
-        let takes_reason = resource == Resource::Orders && method == Method::DELETE;
-        let reason = if takes_reason { parameters.remove(REASON) } else { None };
-        match parameters.keys().next() {
-            Some(other) => {
-                Err(GatewayError::Invalid(format!("{method} {path} has no query parameter `{other:.64}`")))
-            }
-            None => Ok(Self { resource, method, name, reason }),
+    fn of(head: WriteHead, caller: &Caller, body: &[u8]) -> Result<Self, Problem> {
+        let is_change = head.is_change();
+        let WriteHead { resource, method, id, reason } = head;
+        let in_body = match (resource, &method) {
+            _ if body.is_empty() => BodyParameters::default(),
+            (Resource::Writes, &Method::PUT) => BodyParameters::of_put_write(caller, body)?,
+            (Resource::Writes, &Method::DELETE) => BodyParameters::of_delete_write(caller, body)?,
+            (Resource::Orders, &Method::PUT) => BodyParameters::of_put_order(caller, body)?,
+            (Resource::Orders, &Method::DELETE) => BodyParameters::of_delete_order(caller, body)?,
+            _ => return Err(Problem::Malformed(format!("{method} takes no body"))),
+        };
+        let ids = [in_body.id.map(RequestId::in_body), id].into_iter().flatten();
+        let agreed = RequestId::agreed(ids).map_err(|error| Problem::Malformed(error.to_string()))?;
+        let Some(id) = agreed else {
+            let (path, field) = (resource.path(), resource.id_field());
+            let place = if is_change { "the body's field" } else { "the query parameter" };
+            return Err(Problem::Malformed(format!(
+                "{method} {path} needs {place} `{field}`, or the header {ID_HEADER}"
+            )));
+        };
+        if reason.is_some() && in_body.reason.is_some() && reason != in_body.reason {
+            return Err(Problem::Malformed(format!("`{REASON}` differs between the body and the query")));
         }
+        Ok(Self { resource, method, id, reason: in_body.reason.or(reason) })
     }
 
     fn carry_out(&self, caller: &Caller, body: Bytes, may_wait: impl FnOnce() -> bool) -> Reply {
-        let name = self.name.as_str();
+        if let Some(refusal) = self.refusal_of_plus_signs(caller) {
+            return refusal;
+        }
+        let id = self.id.text.as_str();
         match (self.resource, &self.method) {
-            (Resource::Writes, &Method::PUT) => writes::put_write(caller, name, body, may_wait),
-            (Resource::Writes, &Method::DELETE) => writes::delete_write(caller, name),
-            (Resource::Writes, _) => writes::get_write(caller, name),
-            (Resource::Orders, &Method::PUT) => writes::put_order(caller, name, &body),
-            (Resource::Orders, &Method::DELETE) => writes::delete_order(caller, name, self.reason.as_deref()),
-            (Resource::Orders, _) => writes::get_order(caller, name),
+            (Resource::Writes, &Method::PUT) => writes::put_write(caller, id, body, may_wait),
+            (Resource::Writes, &Method::DELETE) => writes::delete_write(caller, id),
+            (Resource::Orders, &Method::PUT) => writes::put_order(caller, id, &body),
+            (Resource::Orders, &Method::DELETE) => writes::delete_order(caller, id, self.reason.as_deref()),
+            _ => self.look_up(caller, id),
         }
     }
-}
 
-/// The usual parsers replace invalid UTF-8 and drop repeated parameters, so two different keys could become one (I3).
-/// `exact` is the parameter with the key. A `+` in it may mean a space or itself, and a wrong guess would pay twice.
-fn strict_parameters(query: &str, exact: &str) -> Result<BTreeMap<String, String>, GatewayError> {
-    let decode = |text: &str| {
-        let spaced = text.replace('+', " ");
-        let decoded = percent_decode_str(&spaced).decode_utf8().map(String::from);
-        decoded.map_err(|_| GatewayError::Invalid("the query must be percent-encoded UTF-8".to_owned()))
-    };
-    let mut parameters = BTreeMap::new();
-    for pair in query.split('&').filter(|pair| !pair.is_empty()) {
-        let (name, value) = pair.split_once('=').unwrap_or((pair, ""));
-        if value.contains('+') && decode(name)? == exact {
-            return Err(GatewayError::Invalid(format!(
-                "`{exact}` contains `+`, which is ambiguous in a URL. Write a plus sign as %2B, and a space as %20"
-            )));
-        }
-        if parameters.insert(decode(name)?, decode(value)?).is_some() {
-            return Err(GatewayError::Invalid(format!("the query parameter `{name:.64}` is given twice")));
+    /// If `A+B` is on the ledger, a URL with `A+B` may mean that id. As `A B`, it would pay again or cancel nothing.
+    fn refusal_of_plus_signs(&self, caller: &Caller) -> Option<Reply> {
+        let other = self.id.with_plus_signs.as_ref()?;
+        let found = self.look_up(caller, other);
+        match found.status {
+            StatusCode::NOT_FOUND | StatusCode::BAD_REQUEST => None,
+            StatusCode::OK | StatusCode::ACCEPTED | StatusCode::CONFLICT => {
+                Some(Problem::Malformed(IdError::UsedWithPlus(other.clone()).to_string()).into())
+            }
+            _ => Some(found),
         }
     }
-    Ok(parameters)
+
+    fn look_up(&self, caller: &Caller, id: &str) -> Reply {
+        match self.resource {
+            Resource::Writes => writes::get_write(caller, id),
+            Resource::Orders => writes::get_order(caller, id),
+        }
+    }
 }

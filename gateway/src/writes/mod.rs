@@ -9,6 +9,7 @@
 //!
 //! A 4xx status means that this attempt certainly had no effect. Any doubt is a 5xx status with the outcome `unknown`.
 
+mod ids;
 mod json;
 mod order_request;
 mod orders;
@@ -20,9 +21,11 @@ mod rows;
 mod step_request;
 mod steps;
 
+pub(crate) use ids::BodyParameters;
 pub(crate) use order_request::OrderRequest;
 pub(crate) use orders::{delete_order, get_order, put_order};
 pub(crate) use outcome::{Outcome, Reply};
+pub(crate) use problem::Problem;
 pub(crate) use rights::order_rights;
 pub(crate) use step_request::WriteRequest;
 pub(crate) use steps::{delete_write, get_write, put_write};

@@ -41,6 +41,10 @@ pub(super) const ORDER_VERBS: &[&str] = &[
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct OrderRequest {
+    /// The transfer id, from your own records. It is public. It is required unless the query or a header has it.
+    // `BodyParameters` has read it.
+    #[serde(rename = "id")]
+    _id: Option<String>,
     #[serde(default, deserialize_with = "object")]
     order: Option<OrderFields>,
     #[serde(default, deserialize_with = "object")]

@@ -5,6 +5,7 @@ use dgt_client::{Approval, ListedOrder, Payment, PaymentError, StatusCode, Walle
 use ledger_types::TransactionId;
 use txfamilies::dec::{Label, Tally, Transfer, TransferStatus};
 
+use super::ids::refuse_placeholder;
 use super::json::parse_body;
 use super::order_request::OrderRequest;
 use super::outcome::{CallResult, Reply};
@@ -19,7 +20,11 @@ use crate::caller::Caller;
 pub(crate) fn put_order(caller: &Caller, id: &str, body: &[u8]) -> Reply {
     let parse = |id: Label| -> Result<(bool, ListedOrder), Problem> {
         let request = parse_body::<OrderRequest>(body, &caller.values)?.0;
-        Ok((request.without_call, request.into_order(&id)?))
+        let (without_call, order) = (request.without_call, request.into_order(&id)?);
+        if order.approves.is_none() {
+            refuse_placeholder(id.as_str())?;
+        }
+        Ok((without_call, order))
     };
     let (without_call, order) = match checked_id(id).and_then(parse) {
         Ok(parsed) => parsed,

@@ -7,7 +7,7 @@ use crate::values::NoRoom;
 
 /// No text quotes a private value.
 #[derive(Debug, thiserror::Error)]
-pub(super) enum Problem {
+pub(crate) enum Problem {
     /// The request is wrong, whatever the ledger contains.
     #[error("{0}")]
     Malformed(String),

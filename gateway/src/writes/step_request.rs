@@ -27,6 +27,10 @@ const ROWS: usize = STATE_CHANGES - 1;
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct WriteRequest {
+    /// The idempotency key, from your own records. It is public. It is required unless the query or a header has it.
+    // `BodyParameters` has read it.
+    #[serde(rename = "key")]
+    _key: Option<String>,
     #[serde(deserialize_with = "objects")]
     #[schemars(length(min = 1, max = 100))]
     steps: Vec<WriteStep>,

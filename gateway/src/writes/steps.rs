@@ -11,6 +11,7 @@ use dgt_client::{
     Client, Delete, KeyState, Put, StatusCode, Step, StepProblem, WriteError, Written, check_idempotency_key,
 };
 
+use super::ids::refuse_placeholder;
 use super::json::parse_body;
 use super::outcome::{CallResult, Reply};
 use super::problem::Problem;
@@ -25,6 +26,9 @@ use crate::values::{NoRoom, Reservation};
 pub(crate) fn put_write(caller: &Caller, key: &str, body: Bytes, may_wait: impl FnOnce() -> bool) -> Reply {
     if let Err(problem) = check_idempotency_key(key) {
         return Problem::Malformed(problem.to_string()).into();
+    }
+    if let Err(problem) = refuse_placeholder(key) {
+        return problem.into();
     }
     let parsed = parse_body::<WriteRequest>(&body, &caller.values)
         .and_then(|(request, reservation)| Ok((request.into_steps(caller.wallet.account())?, reservation)));

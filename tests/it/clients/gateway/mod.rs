@@ -1,6 +1,7 @@
 //! `dgt gateway`, as its operator and its callers see it.
 mod attempts;
 mod bank;
+mod ids;
 mod orders;
 mod pages;
 mod payees;

@@ -148,7 +148,7 @@ fn i3_no_field_of_an_order_is_ignored_and_i4_a_payee_is_an_account() {
     }
     let twice = format!(r#"{{"order": {{"verb": "send", "to": "{carol}", "amount": "1", "amount": "90"}}}}"#);
     expect_saying(app.send("PUT", "/orders?id=small", &twice), "400 refused invalid", "duplicate field");
-    expect_saying(app.put("/orders?id=P+1", &send(&carol, "1")), "400 refused invalid", "%2B");
+    expect_saying(app.put("/orders?id=P+%201", &send(&carol, "1")), "400 refused invalid", "%2B");
     assert_eq!(expect(app.get("/orders?id=P%2B%201"), "404 unused")["id"], "P+ 1");
     let mut with_call = paid_call("shop", "buy", in_a_day());
     with_call["order"]["to"] = carol.as_str().into();

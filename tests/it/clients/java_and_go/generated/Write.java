@@ -3,6 +3,7 @@
 import dgt.ApiClient;
 import dgt.ApiException;
 import dgt.api.WritesApi;
+import dgt.api.WritesApi.*;
 import dgt.model.*;
 import java.math.BigDecimal;
 import java.util.List;
@@ -20,19 +21,21 @@ final class Write {
                 Map.of("id", 2, "cents", (1L << 53) + 1, "price", new BigDecimal("12345678901234.5678")),
                 Map.of("id", 3, "cents", Long.MAX_VALUE, "price", "-9.5"));
         var transfer = Map.of("transfer", Map.of("to", "11".repeat(32), "amount", 25));
-        var write = new WriteRequest().steps(List.of(
+        var write = new WriteRequest().key("invoices 1/2&3").steps(List.of(
                 new WriteStep().put(new PutStep().container("invoices").rows(rows)),
                 new WriteStep().call(new CallStep().contract("token").payload(transfer)),
                 new WriteStep().call(new CallStep().contract("token").payload(Map.of("balance", Map.of())))));
         for (int attempt = 0; attempt < 2; attempt++) {
-            WriteOutcome written = api.putWrite("invoices 1/2&3", write);
+            WriteOutcome written = api.putWrite(APIPutWriteRequest.newBuilder().writeRequest(write).build());
             System.out.println(written.getOutcome() + " " + written.getResults().get(1).getOutput());
         }
 
         var order = new OrderFields().verb("send").to(System.getenv("PAYEE")).amount("1234567890.25");
-        System.out.println(api.putOrder("pay-1", new OrderRequest().order(order)).getOutcome());
+        var payment = APIPutOrderRequest.newBuilder().orderRequest(new OrderRequest().id("pay 1").order(order)).build();
+        System.out.println(api.putOrder(payment).getOutcome());
         try {
-            api.putOrder("pay-1", new OrderRequest().order(order.amount("1")));
+            var other = new OrderRequest().order(order.amount("1"));
+            api.putOrder(APIPutOrderRequest.newBuilder().id("pay 1").orderRequest(other).build());
         } catch (ApiException error) {
             System.out.println(client.getObjectMapper().readValue(error.getResponseBody(), WriteOutcome.class).getCode());
         }

@@ -24,23 +24,20 @@ func main() {
 		{"id": 3, "cents": math.MaxInt64, "price": -9.5},
 	}
 	transfer := object{"transfer": object{"to": strings.Repeat("11", 32), "amount": 25}}
-	write := dgt.WriteRequest{Steps: []dgt.WriteStep{
+	write := dgt.WriteRequest{Key: dgt.PtrString("invoices+1/2&3"), Steps: []dgt.WriteStep{
 		{Put: &dgt.PutStep{Container: "invoices", Rows: rows}},
 		{Call: &dgt.CallStep{Contract: "token", Payload: transfer}},
 		{Call: &dgt.CallStep{Contract: "token", Payload: object{"balance": object{}}}},
 	}}
-	// The client encodes a space as +, which the gateway refuses as ambiguous.
-	if _, _, err := api.PutWrite(login).Key("invoices 1").WriteRequest(write).Execute(); code(err) != "invalid" {
-		panic(err)
-	}
 	for range 2 {
-		written := must(api.PutWrite(login).Key("invoices+1/2&3").WriteRequest(write).Execute())
+		written := must(api.PutWrite(login).WriteRequest(write).Execute())
 		fmt.Printf("%s %.0f\n", written.Outcome, written.Results[1].Output)
 	}
 
 	pay := func(amount string) dgt.ApiPutOrderRequest {
 		order := dgt.OrderFields{Verb: "send", To: dgt.PtrString(os.Getenv("PAYEE")), Amount: &amount}
-		return api.PutOrder(login).Id("pay-1").OrderRequest(dgt.OrderRequest{Order: &order})
+		// The client encodes this space as +.
+		return api.PutOrder(login).Id("pay 1").OrderRequest(dgt.OrderRequest{Order: &order})
 	}
 	fmt.Println(must(pay("1234567890.25").Execute()).Outcome)
 	_, _, err := pay("1").Execute()
