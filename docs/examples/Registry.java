@@ -29,8 +29,8 @@ public final class Registry {
         approve(seller, "mint-" + serial, Map.of("verb", "token_mint", "token", "CERT", "name", serial, "to", seller));
         approve(seller, "sell-" + serial, Map.of("verb", "offer", "token", "CERT", "name", serial, "price", price,
                 "to", text(buyer, "account"), "until_ms", until));
-        BUYER.put("/orders?id=buy-" + serial, Map.of("order", Map.of("verb", "accept", "token", "CERT", "name", serial,
-                "price", price, "to", seller, "offer", "sell-" + serial)));
+        BUYER.put("/orders", Map.of("id", "buy-" + serial, "order", Map.of("verb", "accept", "token", "CERT",
+                "name", serial, "price", price, "to", seller, "offer", "sell-" + serial)));
         var bonus = Map.of("transfer", Map.of("to", text(buyer, "signer"), "amount", 25));
         write("bonus-" + serial, Map.of("call", Map.of("contract", "token", "payload", bonus)));
 
@@ -40,16 +40,16 @@ public final class Registry {
     }
 
     static void write(String key, Object step) throws Exception {
-        MAKER.put("/writes?key=" + key, Map.of("steps", List.of(step)));
+        MAKER.put("/writes", Map.of("key", key, "steps", List.of(step)));
     }
 
     /** The maker enters an order, and the checker approves what the ledger lists. A real checker reviews it first. */
     static void approve(String account, String id, Object order) throws Exception {
-        while (MAKER.put("/orders?id=" + id, Map.of("order", order)).equals("awaiting_approval")) {
+        while (MAKER.put("/orders", Map.of("id", id, "order", order)).equals("awaiting_approval")) {
             var pending = CHECKER.get("/dec/pending?fresh=true&account=" + account + "&id=" + id);
             for (JsonElement item : pending.getAsJsonArray("data")) {
                 var listed = item.getAsJsonObject().get("order");
-                CHECKER.put("/orders?id=" + id, Map.of("order", listed, "approves", text(item, "transaction_id")));
+                CHECKER.put("/orders", Map.of("id", id, "order", listed, "approves", text(item, "transaction_id")));
             }
         }
     }
@@ -80,9 +80,9 @@ public final class Registry {
             return send("GET", path, null);
         }
 
-        String put(String path, Object body) throws Exception {
+        String put(String path, Map<String, Object> body) throws Exception {
             String outcome = text(send("PUT", path, body), "outcome");
-            System.out.println(name + " " + path + ": " + outcome);
+            System.out.println(name + " " + path + " " + body.getOrDefault("key", body.get("id")) + ": " + outcome);
             return outcome;
         }
 

@@ -11,9 +11,7 @@ import (
 	"io"
 	"log"
 	"net/http"
-	"net/url"
 	"os"
-	"strings"
 	"time"
 )
 
@@ -34,9 +32,7 @@ func main() {
 		Outcome string
 		Results []struct{ Output json.Number }
 	}
-	// The gateway refuses + for a space, because it could also mean a plus sign.
-	path := "/writes?key=" + strings.ReplaceAll(url.QueryEscape(key), "+", "%20")
-	if err := put(path, object{"steps": steps}, &written); err != nil {
+	if err := put("/writes", object{"key": key, "steps": steps}, &written); err != nil {
 		log.Fatal("error: ", err)
 	}
 	fmt.Println(written.Outcome)

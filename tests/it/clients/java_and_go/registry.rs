@@ -133,7 +133,7 @@ impl Registry {
 
     /// Passes a request on, and at the same time the delayed one, if this is its retry.
     fn deliver(&mut self, request: &Request, gateway: &str) -> Vec<u8> {
-        let delayed = self.delayed.take_if(|delayed| delayed.head == request.head);
+        let delayed = self.delayed.take_if(|delayed| identity(delayed) == identity(request));
         std::thread::scope(|scope| {
             if let Some(delayed) = delayed {
                 scope.spawn(move || assert_succeeded(&delayed.pass_to(gateway)));
@@ -184,6 +184,12 @@ fn transactions(node: &Client) -> BTreeMap<String, usize> {
         *counts.entry(transaction["header"]["family_name"].as_str().unwrap().to_owned()).or_default() += 1;
     }
     counts
+}
+
+/// What a retry has in common with its request. Java orders the fields of a body differently in each run.
+fn identity(request: &Request) -> String {
+    let body: Value = serde_json::from_slice(&request.body).unwrap_or_default();
+    format!("{}{} {}", request.head, body["key"], body["id"])
 }
 
 fn assert_succeeded(response: &[u8]) {
@@ -237,7 +243,7 @@ mod long {
         let mut interrupted = BTreeSet::new();
         let output = loop {
             let is_new_write = |request: &Request| {
-                (request.head.starts_with("PUT") && interrupted.insert(request.head.clone()))
+                (request.head.starts_with("PUT") && interrupted.insert(identity(request)))
                     .then_some(Fate::Unanswered)
             };
             if let Some(output) = registry.run("C-1", is_new_write) {
