@@ -2,10 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use std::time::Duration;
 
 use api::SafeName;
 use dgt_client::{Client, Signer, Wallet};
 use ledger_types::PublicKey;
+use tokio::sync::Semaphore;
 use txfamilies::container::Identifier;
 use txfamilies::dec::AccountId;
 
@@ -29,6 +31,10 @@ pub(crate) struct Caller {
     pub(crate) allows_several_owners: bool,
     pub(crate) held_keys: Arc<HeldKeys>,
     pub(crate) values: ValueQuota,
+    /// How long a write may take. The signer and the wallet have the same.
+    pub(crate) timeout: Duration,
+    /// The places for writes that wait for their member's budget.
+    pub(crate) budget_waits: Semaphore,
 }
 
 impl Caller {

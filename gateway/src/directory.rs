@@ -18,13 +18,16 @@ use dgt_client::{Credentials, Wallet};
 use ledger_types::signature::Curve;
 use ledger_types::{Hash, NetworkId};
 use parking_lot::{Mutex, RwLock};
+use tokio::sync::Semaphore;
 
 use crate::caller::Caller;
 use crate::capacity::Quota;
 use crate::held_keys::{HeldKey, HeldKeys};
 use crate::settings::{CallerSettings, Settings, SettingsFile, pinned_client};
 use crate::values::ValuePool;
+use crate::writes::BUDGET_WAITS;
 
+const DEFAULT_TIMEOUT_SECONDS: u64 = 60;
 const WATCH_INTERVAL: Duration = Duration::from_secs(1);
 /// How long a write waits for the caller's concurrent ones, to share a block with them. They return over HTTP, and so
 /// more slowly than the threads for which the client's default is made.
@@ -45,7 +48,7 @@ pub(crate) struct Directory {
     nodes: Vec<String>,
     network: NetworkId,
     allows_several_owners: bool,
-    timeout: Option<Duration>,
+    timeout: Duration,
     held_keys: Arc<HeldKeys>,
     values: ValuePool,
     /// `None` while the file is unreadable or invalid. Nobody holds this lock while reading a file.
@@ -68,7 +71,7 @@ impl Directory {
             nodes: settings.nodes.clone(),
             network: settings.network_id.0,
             allows_several_owners: settings.allow_several_owners,
-            timeout: settings.timeout_seconds.map(Duration::from_secs),
+            timeout: Duration::from_secs(settings.timeout_seconds.unwrap_or(DEFAULT_TIMEOUT_SECONDS)),
             held_keys: Arc::default(),
             values: ValuePool::default(),
             callers: RwLock::default(),
@@ -168,14 +171,12 @@ impl Directory {
             .credentials(credentials.unwrap_or_default())
             .gathering_for(LINGER)
             .on_retry(move |error| tracing::debug!(caller = %name, %error, "retrying a request to a node"))
-            .build()?;
+            .build()?
+            .without_budget_waits();
         let public = key.public_key();
-        let signer = client.signer_seen_as(key, entry.signer(public), entry.actor());
-        let wallet = Wallet::new(signer.clone()).once();
-        let (signer, wallet) = match self.timeout {
-            Some(timeout) => (signer.waiting_for(timeout), wallet.waiting_for(timeout)),
-            None => (signer, wallet),
-        };
+        let signer =
+            client.signer_seen_as(key, entry.signer(public), entry.actor()).waiting_for(self.timeout);
+        let wallet = Wallet::new(signer.clone()).once().waiting_for(self.timeout);
         let caller = Caller {
             name: entry.name.clone(),
             wallet: entry.account.map_or(wallet.clone(), |account| wallet.of_account(account.0)),
@@ -188,6 +189,8 @@ impl Directory {
             allows_several_owners: self.allows_several_owners,
             held_keys: Arc::clone(&self.held_keys),
             values: self.values.quota(),
+            timeout: self.timeout,
+            budget_waits: Semaphore::new(BUDGET_WAITS),
         };
         tracing::info!(caller = %caller.name, signer = %caller.signer.id(), "loaded a caller");
         Ok(Arc::new(ListedCaller { caller, quota: Quota::default(), settings: entry.clone() }))

@@ -149,7 +149,11 @@ pub(crate) fn read_failure(error: dgt_client::Error) -> Response {
 }
 
 pub(crate) fn outcome_response(reply: &Reply) -> Response {
-    json_with_headers(reply.status, &reply.body)
+    let mut response = json_with_headers(reply.status, &reply.body);
+    if let Some(seconds) = reply.retry_after {
+        response.headers_mut().insert(RETRY_AFTER, HeaderValue::from(seconds));
+    }
+    response
 }
 
 fn error_response(status: StatusCode, error: ErrorDetail) -> Response {

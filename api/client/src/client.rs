@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
-use dgt_api_types::ErrorKind;
+use dgt_api_types::{ErrorCause, ErrorKind};
 use ledger_types::{BatchId, BlockId, NetworkId};
 use serde::de::DeserializeOwned;
 use ureq::http::StatusCode;
@@ -56,6 +56,7 @@ pub struct Client {
     pub(crate) has_write_protocol: Arc<AtomicBool>,
     pub(crate) batch_log: Option<BatchLog>,
     pub(crate) awaits_verdicts: bool,
+    pub(crate) waits_for_budgets: bool,
 }
 
 /// The options of a [`Client`].
@@ -119,6 +120,14 @@ impl Client {
     #[must_use]
     pub fn without_verdicts(&self) -> Self {
         Self { awaits_verdicts: false, ..self.clone() }
+    }
+
+    /// For the gateway, which decides itself which writes may wait. A refusal for a budget, or for a share of the disks,
+    /// ends a post at once, and does not delay the requests of other threads.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn without_budget_waits(&self) -> Self {
+        Self { waits_for_budgets: false, ..self.clone() }
     }
 
     /// A client that reads lists and state as of this block, instead of the newest one. What a node has only for the
@@ -257,12 +266,15 @@ impl Client {
     fn is_unsuitable(&self, error: &Error) -> bool {
         matches!(error, Error::OtherNetwork { .. } | Error::NoVerdict { .. })
             || self.seeks_holder && error.is(ErrorKind::NotHolder)
+            || !self.waits_for_budgets && error.refusal_cause() == Some(ErrorCause::DiskReserve)
     }
 
     fn moves_on(&self, error: &Error) -> bool {
-        // Only a vote ends a suspension, and all nodes know of it.
-        let is_suspended = error.over_budget().is_some_and(|refusal| refusal.wait_ms.is_none());
-        error.is_temporary() && !is_suspended
+        if let Some(refusal) = error.over_budget() {
+            // Only a vote ends a suspension, and all nodes know of it.
+            return self.waits_for_budgets && refusal.wait_ms.is_some();
+        }
+        error.is_temporary()
             || error.status() == Some(StatusCode::INTERNAL_SERVER_ERROR)
             || error.is(ErrorKind::PositionForeign) && self.position().is_some()
             || self.is_unsuitable(error)
@@ -540,6 +552,7 @@ impl Builder {
             session: self.session,
             batch_log: self.batch_log,
             awaits_verdicts: true,
+            waits_for_budgets: true,
         })
     }
 }

@@ -173,6 +173,11 @@ impl Node {
         resting.map_or(Duration::ZERO, |(since, pause)| pause.saturating_sub(since.elapsed()))
     }
 
+    /// Disregards the node's last `Retry-After`, which all threads would otherwise obey.
+    pub(crate) fn end_rest(&self) {
+        *self.resting.lock().unwrap_or_else(PoisonError::into_inner) = None;
+    }
+
     /// Makes a request, and once more if its answer stalls and the rules ask for that.
     pub(crate) fn unless_stalled<T>(&self, request: &Request, exchange: impl Fn() -> Result<T>) -> Result<T> {
         let first = exchange();

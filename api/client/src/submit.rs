@@ -283,6 +283,9 @@ impl Client {
         if opened.response.status() != StatusCode::ACCEPTED {
             let error = opened.refuse("202 Accepted");
             self.learn(position, Some(&error));
+            if !self.waits_for_budgets && error.over_budget().is_some() {
+                self.node().end_rest();
+            }
             return Err(error);
         }
         self.learn(position, None);

@@ -40,7 +40,7 @@ pub struct Settings {
     pub plain_http: bool,
     #[serde(default)]
     pub allow_several_owners: bool,
-    /// How long a write waits for its outcome. The default is the client's.
+    /// How long a write waits for its outcome.
     pub timeout_seconds: Option<u64>,
     #[serde(default)]
     pub log: Logging,

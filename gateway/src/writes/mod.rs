@@ -9,6 +9,7 @@
 //!
 //! A 4xx status means that this attempt certainly had no effect. Any doubt is a 5xx status with the outcome `unknown`.
 
+mod budget;
 mod ids;
 mod json;
 mod order_request;
@@ -21,6 +22,7 @@ mod rows;
 mod step_request;
 mod steps;
 
+pub(crate) use budget::BUDGET_WAITS;
 pub(crate) use ids::BodyParameters;
 pub(crate) use order_request::OrderRequest;
 pub(crate) use orders::{delete_order, get_order, put_order};

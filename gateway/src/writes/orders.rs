@@ -1,10 +1,13 @@
 //! `/orders`: hands an order to the caller's wallet, and turns the wallet's result into a status.
 
+use std::time::Instant;
+
 use dgt_client::api::{self, PartState, RejectionCode, U64};
 use dgt_client::{Approval, ListedOrder, Payment, PaymentError, StatusCode, Wallet, check_transfer_id};
 use ledger_types::TransactionId;
 use txfamilies::dec::{Label, Tally, Transfer, TransferStatus};
 
+use super::budget::wait_for_budget;
 use super::ids::refuse_placeholder;
 use super::json::parse_body;
 use super::order_request::OrderRequest;
@@ -30,9 +33,9 @@ pub(crate) fn put_order(caller: &Caller, id: &str, body: &[u8]) -> Reply {
         Ok(parsed) => parsed,
         Err(problem) => return problem.into(),
     };
-    let wallet = caller.wallet.with_deadline();
+    let (wallet, deadline) = (caller.wallet.with_deadline(), Instant::now() + caller.timeout);
     let result = match check_rights(caller, &order, without_call) {
-        Ok(()) => wallet.approve_listed(&order, id),
+        Ok(()) => within_budget(caller, deadline, || wallet.approve_listed(&order, id)),
         Err(Problem::Client(error)) => return Reply::undecided(error),
         // An earlier attempt may have been allowed. Its retry must not look like a payment that has failed.
         Err(problem) => match wallet.recall_listed(&order, id).transpose() {
@@ -112,11 +115,11 @@ fn status_of_split_run(wallet: &Wallet, first: &Transfer) -> Result<Option<Reply
 }
 
 pub(crate) fn delete_order(caller: &Caller, id: &str, reason: Option<&str>) -> Reply {
-    let wallet = caller.wallet.with_deadline();
+    let (wallet, deadline) = (caller.wallet.with_deadline(), Instant::now() + caller.timeout);
     if let Err(problem) = checked_id(id).and_then(|_| check_right_to_reject(caller, &wallet, id)) {
         return problem.into();
     }
-    match wallet.reject(id, reason) {
+    match within_budget(caller, deadline, || wallet.reject(id, reason)) {
         Ok(transfer) => Reply::new(StatusCode::OK, "cancelled").about(&transfer),
         // The rejection may count, so this is no refusal.
         Err(ref error @ PaymentError::StillPending { ref transfer, .. }) => {
@@ -124,6 +127,20 @@ pub(crate) fn delete_order(caller: &Caller, id: &str, reason: Option<&str>) -> R
         }
         Err(PaymentError::Rejected { code, reason, .. }) => Reply::rejected(code, &reason),
         Err(error) => reply_to_failure(error),
+    }
+}
+
+/// Repeats an attempt that a budget refuses, as long as [waiting](wait_for_budget) helps.
+fn within_budget<T>(
+    caller: &Caller,
+    deadline: Instant,
+    attempt: impl Fn() -> Result<T, PaymentError>,
+) -> Result<T, PaymentError> {
+    loop {
+        match attempt() {
+            Err(PaymentError::NotSent(error)) if wait_for_budget(caller, &error, deadline) => {}
+            result => return result,
+        }
     }
 }
 

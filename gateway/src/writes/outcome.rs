@@ -19,6 +19,8 @@ pub(crate) struct Reply {
     pub(crate) status: StatusCode,
     /// Serialize it directly. A `serde_json::Value` in between would round the numbers of its outputs.
     pub(crate) body: Outcome,
+    /// The seconds for the header `Retry-After`, if a node has named them.
+    pub(crate) retry_after: Option<u64>,
 }
 
 /// What became of a request.
@@ -84,7 +86,7 @@ impl Outcome {
 
 impl Reply {
     pub(super) fn new(status: StatusCode, outcome: &'static str) -> Self {
-        Self { status, body: Outcome { outcome, ..Outcome::default() } }
+        Self { status, body: Outcome { outcome, ..Outcome::default() }, retry_after: None }
     }
 
     pub(super) fn done(is_repeat: bool) -> Self {

@@ -1,5 +1,6 @@
 //! Why the gateway itself has sent nothing, and the status for that and for the failures of a node.
 
+use dgt_client::api::OverBudget;
 use dgt_client::{Error, StatusCode};
 
 use super::outcome::Reply;
@@ -55,7 +56,10 @@ fn not_sent(error: &Error) -> Reply {
         }
         Error::Unsupported { .. } => Reply::refused(StatusCode::UNPROCESSABLE_ENTITY, "invalid", error),
         Error::Refused(refusal) => match refusal.status {
-            StatusCode::TOO_MANY_REQUESTS => Reply::refused(refusal.status, "node_busy", error),
+            StatusCode::TOO_MANY_REQUESTS => Reply {
+                retry_after: error.over_budget().map(OverBudget::retry_after),
+                ..Reply::refused(refusal.status, "node_busy", error)
+            },
             StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN => Reply::refused(
                 StatusCode::FORBIDDEN,
                 "node",

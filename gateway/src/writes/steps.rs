@@ -5,12 +5,14 @@
 //! is gone.
 
 use std::fmt::Display;
+use std::time::Instant;
 
 use bytes::Bytes;
 use dgt_client::{
     Client, Delete, KeyState, Put, StatusCode, Step, StepProblem, WriteError, Written, check_idempotency_key,
 };
 
+use super::budget::wait_for_budget;
 use super::ids::refuse_placeholder;
 use super::json::parse_body;
 use super::outcome::{CallResult, Reply};
@@ -37,7 +39,7 @@ pub(crate) fn put_write(caller: &Caller, key: &str, body: Bytes, may_wait: impl 
         Err(problem) => return problem.into(),
     };
     let mut for_rows = caller.values.begin();
-    let build = |client: &Client| {
+    let mut build = |client: &Client| {
         let mut typed_at = |client: &Client| {
             for_rows = caller.values.begin();
             typed_steps(caller, client, &steps, &mut for_rows)
@@ -54,7 +56,14 @@ pub(crate) fn put_write(caller: &Caller, key: &str, body: Bytes, may_wait: impl 
             own => WriteError::Caller(own),
         })
     };
-    let unchecked = caller.signer.write_unchecked(key, build);
+    let deadline = Instant::now() + caller.timeout;
+    let unchecked = loop {
+        let signer = caller.signer.waiting_for(deadline.saturating_duration_since(Instant::now()));
+        match signer.write_unchecked(key, &mut build) {
+            Err(WriteError::NotSent(error)) if wait_for_budget(caller, &error, deadline) => {}
+            result => break result,
+        }
+    };
     // The wait for copies has no reservation of memory.
     drop((body, steps, for_json, for_rows));
     let checked = match unchecked {
