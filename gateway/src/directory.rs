@@ -23,6 +23,7 @@ use tokio::sync::Semaphore;
 use crate::caller::Caller;
 use crate::capacity::Quota;
 use crate::held_keys::{HeldKey, HeldKeys};
+use crate::readiness::NodeStates;
 use crate::settings::{CallerSettings, Settings, SettingsFile, pinned_client};
 use crate::values::ValuePool;
 use crate::writes::BUDGET_WAITS;
@@ -46,6 +47,7 @@ type Callers = HashMap<Hash, Option<Arc<ListedCaller>>>;
 pub(crate) struct Directory {
     file: SettingsFile,
     nodes: Vec<String>,
+    node_states: Arc<NodeStates>,
     network: NetworkId,
     allows_several_owners: bool,
     timeout: Duration,
@@ -65,10 +67,15 @@ struct Reading {
 
 impl Directory {
     /// Fails unless every caller can be served. Of `settings`, it keeps what only a restart changes.
-    pub(crate) fn open(file: SettingsFile, settings: &Settings) -> Result<Self> {
+    pub(crate) fn open(
+        file: SettingsFile,
+        settings: &Settings,
+        node_states: Arc<NodeStates>,
+    ) -> Result<Self> {
         let directory = Self {
             file,
             nodes: settings.nodes.clone(),
+            node_states,
             network: settings.network_id.0,
             allows_several_owners: settings.allow_several_owners,
             timeout: Duration::from_secs(settings.timeout_seconds.unwrap_or(DEFAULT_TIMEOUT_SECONDS)),
@@ -166,10 +173,11 @@ impl Directory {
         let credentials =
             entry.credentials.as_ref().map(|file| Credentials::file(self.file.folder().join(file)));
         let (first, others) = self.nodes.split_first().context("no node is listed")?;
-        let name = entry.name.clone();
+        let (name, node_states) = (entry.name.clone(), Arc::clone(&self.node_states));
         let client = pinned_client(first, others, self.network)
             .credentials(credentials.unwrap_or_default())
             .gathering_for(LINGER)
+            .skipping_nodes(move |url| node_states.should_skip(url))
             .on_retry(move |error| tracing::debug!(caller = %name, %error, "retrying a request to a node"))
             .build()?
             .without_budget_waits();

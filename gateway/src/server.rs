@@ -16,7 +16,7 @@ use tokio::sync::mpsc;
 use crate::capacity::{Capacity, Lane};
 use crate::directory::Directory;
 use crate::metrics::Metrics;
-use crate::readiness::Readiness;
+use crate::readiness::{NodeStates, Readiness};
 use crate::routes::{ProofChecker, Shared, router};
 use crate::settings::{NETWORK_FILE, Settings, SettingsFile, check_nodes};
 
@@ -57,7 +57,8 @@ impl Gateway {
             |folder| AuditFiles::open(&file.folder().join(folder), settings.log.audit_files, log.clone());
         let audit_files = settings.log.audit.as_ref().map(open_audit).transpose()?;
         let lines = audit_files.as_ref().map(AuditFiles::lines).or(log);
-        let directory = Arc::new(Directory::open(file, settings)?);
+        let node_states = Arc::new(NodeStates::default());
+        let directory = Arc::new(Directory::open(file, settings, Arc::clone(&node_states))?);
         let listener = dgt::listen("listen", settings.address())?;
 
         let ((stopper, stops), fault) = (Stopper::new(), Arc::new(OnceLock::new()));
@@ -75,7 +76,7 @@ impl Gateway {
             directory,
             accepts_plain_http: settings.plain_http,
             capacity: Capacity::default(),
-            readiness: Readiness::watch(settings, &metrics, &on_panic)?,
+            readiness: Readiness::watch(settings, &node_states, &metrics, &on_panic)?,
             metrics,
             anchor,
             accept_unvoted: settings.accept_unvoted.as_ref().map(|id| id.0),

@@ -99,6 +99,7 @@ impl Client {
             repeats_stalled_reads: false,
             on_retry: None,
             network_id: None,
+            is_down: None,
         };
         Builder {
             urls: vec![url.to_owned()],
@@ -466,6 +467,14 @@ impl Builder {
     pub fn gathering_for(mut self, linger: Duration) -> Self {
         self.rules.linger = linger;
         self.gathering()
+    }
+
+    /// For the gateway, which probes its nodes. While `is_down` holds for a node's URL, requests to that node fail
+    /// without being sent, and so move on to the next one. This is a circuit breaker.
+    #[doc(hidden)]
+    pub fn skipping_nodes(mut self, is_down: impl Fn(&str) -> bool + Send + Sync + 'static) -> Self {
+        self.rules.is_down = Some(Arc::new(is_down));
+        self
     }
 
     /// Keeps reads from following redirects. Other requests never do.

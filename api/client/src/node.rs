@@ -36,6 +36,9 @@ const REDIRECTS: u32 = 10;
 /// A shorter token is no secret, and may be a part of any word.
 const SECRET_BYTES: usize = 16;
 
+/// Takes a node's URL, and returns whether that node is known to be down.
+pub(crate) type IsDown = Arc<dyn Fn(&str) -> bool + Send + Sync>;
+
 /// How a client treats each of its nodes. [`Builder`](crate::Builder) describes the fields.
 #[derive(Clone)]
 pub(crate) struct Rules {
@@ -58,6 +61,7 @@ pub(crate) struct Rules {
     pub(crate) repeats_stalled_reads: bool,
     pub(crate) on_retry: Option<Hook>,
     pub(crate) network_id: Option<NetworkId>,
+    pub(crate) is_down: Option<IsDown>,
 }
 
 impl Rules {
@@ -222,6 +226,15 @@ impl Node {
         added: &[(&str, &str)],
         silence: Option<Duration>,
     ) -> Result<Opened> {
+        if let Some(is_down) = &self.rules.is_down
+            && is_down(&self.url)
+        {
+            let cause = io::Error::new(io::ErrorKind::TimedOut, "the node has not answered its health check");
+            return Err(Error::NoAnswer {
+                url: format!("{}{}", self.url, request.path),
+                cause: TransportError::unsent(cause),
+            });
+        }
         if self.network_pin.as_ref().is_some_and(|pin| pin.needs_probe_before(request)) {
             self.probe_network().map_err(Error::before_sending)?;
         }

@@ -10,3 +10,4 @@ mod server_routes;
 mod server_setup;
 mod steps;
 mod tap;
+mod waiting;
