@@ -1,7 +1,9 @@
-//! Programs in Java and Go: the manual's examples on the gateway, generated clients, and signers of their own.
+//! Programs in Java and Go: the manual's examples on the gateway, generated clients, and signers of their own. Python
+//! joins them where only standard libraries are used.
 
 mod generated;
 mod registry;
+mod standard_libraries;
 mod token_client;
 mod vectors;
 
