@@ -9,5 +9,6 @@ mod server_login;
 mod server_routes;
 mod server_setup;
 mod steps;
+mod streams;
 mod tap;
 mod waiting;
