@@ -16,7 +16,7 @@ use txfamilies::dec::{
     Trade, TradeTerms, is_hold_name,
 };
 
-use super::json::object;
+use super::json::{decimal, object, whole};
 use super::problem::Problem;
 
 /// The verbs that the gateway signs.
@@ -69,15 +69,18 @@ struct OrderFields {
     /// The account that gets something. In a trade, it is the other party.
     to: Option<String>,
     /// Of `token`, or else of coins, as decimal text such as `1.5`.
+    #[serde(default, deserialize_with = "decimal")]
     amount: Option<String>,
     token: Option<String>,
     /// The name of a hold, or of a token's item.
     name: Option<String>,
     /// The coins for the tokens of a trade.
+    #[serde(default, deserialize_with = "decimal")]
     price: Option<String>,
     /// The seller's transfer id of the offer that is accepted.
     offer: Option<String>,
     /// The end of a new hold, or of an offer.
+    #[serde(default, deserialize_with = "decimal")]
     until_ms: Option<U64>,
     /// The arbiter of a new hold.
     arbiter: Option<String>,
@@ -91,13 +94,17 @@ struct OrderFields {
     /// Of a new token: `fungible` or `unique`.
     kind: Option<String>,
     /// Of a new token.
+    #[serde(default, deserialize_with = "whole")]
     decimals: Option<u8>,
     /// Of a new token.
+    #[serde(default, deserialize_with = "decimal")]
     cap: Option<String>,
     /// The account that `govern` changes.
     account: Option<String>,
     frozen: Option<bool>,
+    #[serde(default, deserialize_with = "decimal")]
     limit: Option<String>,
+    #[serde(default, deserialize_with = "whole")]
     spend_period: Option<u64>,
     on: Option<bool>,
     /// If present, it must be the order's own text.
@@ -119,7 +126,9 @@ struct OrderCall {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct OrderRun {
+    #[serde(deserialize_with = "whole")]
     count: usize,
+    #[serde(deserialize_with = "decimal")]
     total: String,
     /// The SHA-256 of the part's lines.
     #[schemars(with = "String", pattern(r"^[0-9a-f]{64}$"))]
@@ -127,7 +136,9 @@ struct OrderRun {
     encoded: Base64,
     /// The id of the whole run.
     id: Option<String>,
+    #[serde(default, deserialize_with = "whole")]
     part: Option<u8>,
+    #[serde(default, deserialize_with = "whole")]
     parts: Option<u8>,
     text: Option<String>,
     /// Null, as in the list.

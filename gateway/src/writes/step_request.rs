@@ -15,7 +15,7 @@ use serde_json::{Map, Value};
 use txfamilies::container::Identifier;
 use txfamilies::dec::AccountId;
 
-use super::json::{Members, object, objects};
+use super::json::{Members, decimal, object, objects, whole};
 use super::problem::Problem;
 
 /// Each step may cost a read of a definition.
@@ -69,6 +69,7 @@ struct PutStep {
     publish: Option<bool>,
     /// How many holders must confirm that they store the private values. The default is two holders, or two nodes of the
     /// only holder. If the holders have only one node, that is enough.
+    #[serde(default, deserialize_with = "whole")]
     copies: Option<NonZeroU8>,
 }
 
@@ -107,12 +108,14 @@ struct CallStep {
 #[serde(deny_unknown_fields)]
 struct CallPayment {
     /// Decimal text, such as `1.5`.
+    #[serde(deserialize_with = "decimal")]
     amount: String,
     /// The name of the hold. The default is the idempotency key.
     hold: Option<String>,
     /// Names the hold after the call instead, for a contract that uses `dec::take_approved`.
     for_call: Option<bool>,
     /// The time after which the account can refund coins that the contract has left in the hold. The default is 3600.
+    #[serde(default, deserialize_with = "whole")]
     hold_seconds: Option<u32>,
 }
 

@@ -128,7 +128,7 @@ fn i3_no_field_of_an_order_is_ignored_and_i4_a_payee_is_an_account() {
         (json!({"text": large["order"]["text"]}), "order.text does not fit"),
         (json!({"encoded": large["order"]["encoded"]}), "order.encoded does not fit"),
         (json!({"amount": "90", "text": null}), "order.encoded does not fit"),
-        (json!({"amount": 1}), "order.amount: expected a string"),
+        (json!({"amount": true}), "order.amount: the value is not a number"),
         (json!({"amount": null}), "needs the field amount"),
         (json!({"to": "member:alpha"}), "order.to"),
         (json!({"to": bank.user.read("carol.pub").trim()}), "order.to"),
