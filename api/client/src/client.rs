@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
 use dgt_api_types::{ErrorCause, ErrorKind};
@@ -52,8 +52,8 @@ pub struct Client {
     pub(crate) session: Option<Session>,
     /// The number of nodes that the client was built with.
     pub(crate) all_nodes: usize,
-    /// Whether a node has shown a protocol that is new enough for writes, since the last rollback.
-    pub(crate) has_write_protocol: Arc<AtomicBool>,
+    /// The network is known to run this protocol or a later one. It is 0 at first, and after a rollback.
+    pub(crate) known_protocol: Arc<AtomicU64>,
     pub(crate) batch_log: Option<BatchLog>,
     pub(crate) awaits_verdicts: bool,
     pub(crate) waits_for_budgets: bool,
@@ -290,7 +290,7 @@ impl Client {
             patience: Duration::ZERO,
             on_retry: None,
             session: self.session.clone(),
-            has_write_protocol: self.has_write_protocol.clone(),
+            known_protocol: self.known_protocol.clone(),
             batch_log: self.batch_log.clone(),
             ..*self
         }
@@ -544,7 +544,7 @@ impl Builder {
         };
         let nodes: Arc<[Node]> = self.urls.iter().map(node).collect::<Result<_>>()?;
         Ok(Client {
-            has_write_protocol: Arc::default(),
+            known_protocol: Arc::default(),
             all_nodes: BTreeSet::from_iter(nodes.iter().map(|node| &node.url)).len(),
             nodes,
             current: Arc::default(),

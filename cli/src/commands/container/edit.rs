@@ -16,7 +16,7 @@ use txfamilies::container::{
     Column, ColumnType, Condition, Definition, Groups, Identifier, Row, Slip, TableSchema, Value, Verb,
     WrittenTime,
 };
-use txfamilies::dec::Label;
+use txfamilies::request::Key;
 
 use super::copies::CopiesFlag;
 use super::erasure::Erasure;
@@ -88,7 +88,7 @@ impl PutRow {
         self.retrying(|is_first_try| self.write(out, &writer, is_first_try))
     }
 
-    fn run_with_key(&self, out: &mut dyn Write, key: &Label) -> Result<Report> {
+    fn run_with_key(&self, out: &mut dyn Write, key: &Key) -> Result<Report> {
         let keyed = KeyedWriter::new(key, &self.signing)?;
         let mut target = None;
         let mut steps = |purpose, is_first_try| {
@@ -393,7 +393,7 @@ impl DeleteRow {
 }
 
 /// An idempotency key is as public as a row's key, so `--idempotency-key D-1,price=9` would publish the price.
-fn check_key_for_slip(definition: &Definition, key: &Label) -> Result<()> {
+fn check_key_for_slip(definition: &Definition, key: &Key) -> Result<()> {
     let slip = definition.slip_in(&[Value::Text(key.as_str().to_owned())], false);
     ensure!(
         !matches!(slip, Some(Slip::Certain(_))),
