@@ -17,6 +17,7 @@ import {
 } from './forms.js';
 import { holds } from './holds.js';
 import { idOf, seenAs } from './members.js';
+import { refusePlaceholderId } from './placeholder-ids.js';
 import { listed, offers, pendingOrders, readItems, token as readToken } from './tokens.js';
 import { decimalOf, within } from './values.js';
 import { ACCOUNT_NOT_FOUND, accountOf, checkedAccount, checkedToken, checkedTransferId } from './wallet/accounts.js';
@@ -394,7 +395,7 @@ export class Wallet {
     const { once = false } = checkedOptions(options, 'once');
     // Without it, the approval would enter the order anew after its withdrawal.
     const approves = within('pending.transactionId', () => checked(pending.transactionId, ID));
-    return (await this.#begin(pending.id)).approvePending(pending, once, approves);
+    return (await this.#beginWithAnyId(pending.id)).approvePending(pending, once, approves);
   }
 
   /**
@@ -528,7 +529,7 @@ export class Wallet {
    */
   async reject(transferId, reason) {
     const terms = { reason: checkedReason(reason), isSeal: false };
-    return reject(this.#client, (await this.#begin(transferId)).signing, terms);
+    return reject(this.#client, (await this.#beginWithAnyId(transferId)).signing, terms);
   }
 
   /**
@@ -538,7 +539,7 @@ export class Wallet {
    * @returns {Promise<Dgt.TransferState>}
    */
   async seal(transferId) {
-    return reject(this.#client, (await this.#begin(transferId)).signing, { reason: null, isSeal: true });
+    return reject(this.#client, (await this.#beginWithAnyId(transferId)).signing, { reason: null, isSeal: true });
   }
 
   /**
@@ -590,7 +591,8 @@ export class Wallet {
    */
   async #giveRun(runId, lines, options) {
     requirePin(this.#client);
-    const request = { id: checkedTransferId(runId), lines: checkedLines(lines), signer: await this.#owner() };
+    refusePlaceholderId(checkedTransferId(runId));
+    const request = { id: runId, lines: checkedLines(lines), signer: await this.#owner() };
     await this.#identify();
     await requireProtocol(this.#client);
     // The plan of another network must not pass for a paid run.
@@ -656,6 +658,12 @@ export class Wallet {
 
   /** @param {string} transferId */
   async #begin(transferId) {
+    refusePlaceholderId(checkedTransferId(transferId));
+    return this.#beginWithAnyId(transferId);
+  }
+
+  /** @param {string} transferId */
+  async #beginWithAnyId(transferId) {
     const signing = await this.#signing(transferId);
     await requireProtocol(this.#client);
     return new Giving(this.#client, signing, this.#companions);

@@ -9,7 +9,7 @@ use std::time::Duration;
 use anyhow::{Error, Result, anyhow};
 use clap::Args;
 use dgt_client::api::{KeyStatus, PendingOrder};
-use dgt_client::{Step, StepProblem, WriteError, Written, check_idempotency_key};
+use dgt_client::{Step, StepProblem, WriteError, Written};
 use ledger_types::PublicKey;
 use txfamilies::dec::AccountId;
 use txfamilies::request::Key;
@@ -19,6 +19,7 @@ use crate::connection::client::Connection;
 use crate::outcome::{self, Outcome, RefusalCode, Report};
 use crate::output::printable;
 use crate::writing::commit::{BatchRejected, explain_expiry, print_if_pending, writing_client};
+use crate::writing::new_ids::new_idempotency_key;
 use crate::writing::role_keys::RoleKeys;
 use crate::writing::signing::Signing;
 use dgt::clock::utc;
@@ -27,7 +28,7 @@ use dgt::clock::utc;
 pub(crate) struct IdempotencyFlag {
     /// Make the command safe to retry, from any machine: of all the signer's runs with this key, only one takes effect.
     /// Take the key from your own records, such as an order's number. It stays public for ever.
-    #[arg(long, value_name = "KEY", value_parser = check_idempotency_key)]
+    #[arg(long, value_name = "KEY", value_parser = new_idempotency_key)]
     idempotency_key: Option<Key>,
 }
 

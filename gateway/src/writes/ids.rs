@@ -1,9 +1,8 @@
-//! Reads the key or id in a request's body, and refuses those that stand for a missing value.
+//! Reads the key or id in a request's body.
 //!
 //! The id is a field of the body itself. Rows are nested in steps, so a column may have the same name.
 
 use serde::Deserialize;
-use txfamilies::dec::is_placeholder_id;
 
 use super::json::parse_body;
 use super::problem::Problem;
@@ -61,15 +60,4 @@ impl BodyParameters {
         let DeleteOrder { id, reason } = parse_body(body, &caller.values)?.0;
         Ok(Self { id, reason })
     }
-}
-
-/// Only for requests that use an id. One that is already on the ledger can still be read, approved and cancelled.
-pub(super) fn refuse_placeholder(id: &str) -> Result<(), Problem> {
-    if !is_placeholder_id(id) {
-        return Ok(());
-    }
-    Err(Problem::Malformed(format!(
-        "{id:?} looks like a missing value or an unfilled template, which different requests would share. Take the key \
-         or id from your own records. For a retry, first check with GET whether this one is in use"
-    )))
 }

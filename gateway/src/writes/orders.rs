@@ -5,10 +5,9 @@ use std::time::Instant;
 use dgt_client::api::{self, PartState, RejectionCode, U64};
 use dgt_client::{Approval, ListedOrder, Payment, PaymentError, StatusCode, Wallet, check_transfer_id};
 use ledger_types::TransactionId;
-use txfamilies::dec::{Label, Tally, Transfer, TransferStatus};
+use txfamilies::dec::{Label, Tally, Transfer, TransferStatus, refuse_placeholder_id};
 
 use super::budget::wait_for_budget;
-use super::ids::refuse_placeholder;
 use super::json::parse_body;
 use super::order_request::OrderRequest;
 use super::outcome::{CallResult, Reply};
@@ -25,7 +24,7 @@ pub(crate) fn put_order(caller: &Caller, id: &str, body: &[u8]) -> Reply {
         let request = parse_body::<OrderRequest>(body, &caller.values)?.0;
         let (without_call, order) = (request.without_call, request.into_order(&id)?);
         if order.approves.is_none() {
-            refuse_placeholder(id.as_str())?;
+            refuse_placeholder_id(id.as_str()).map_err(|error| Problem::Malformed(error.to_string()))?;
         }
         Ok((without_call, order))
     };

@@ -13,7 +13,6 @@ use dgt_client::{
 };
 
 use super::budget::wait_for_budget;
-use super::ids::refuse_placeholder;
 use super::json::parse_body;
 use super::outcome::{CallResult, Reply};
 use super::problem::Problem;
@@ -28,9 +27,6 @@ use crate::values::{NoRoom, Reservation};
 pub(crate) fn put_write(caller: &Caller, key: &str, body: Bytes, may_wait: impl FnOnce() -> bool) -> Reply {
     if let Err(problem) = check_idempotency_key(key) {
         return Problem::Malformed(problem.to_string()).into();
-    }
-    if let Err(problem) = refuse_placeholder(key) {
-        return problem.into();
     }
     let parsed = parse_body::<WriteRequest>(&body, &caller.values)
         .and_then(|(request, reservation)| Ok((request.into_steps(caller.wallet.account())?, reservation)));
@@ -188,7 +184,9 @@ fn reply_to_failure<E: Display>(error: WriteError<E>) -> Reply {
     let message = error.to_string();
     let conflict = Reply::conflict(error.key_code().unwrap_or_default(), &message);
     match error {
-        WriteError::InvalidKey(_) | WriteError::NoSteps => Problem::Malformed(message).into(),
+        WriteError::InvalidKey(_) | WriteError::PlaceholderKey(_) | WriteError::NoSteps => {
+            Problem::Malformed(message).into()
+        }
         WriteError::Unsupported { .. } => Problem::Misfit(message).into(),
         WriteError::InvalidStep { step, problem: StepProblem::Erases { row, column } } => {
             let message = format!(

@@ -61,8 +61,7 @@ pub use names::{AccountId, Label, TokenId};
 pub use payload::Payload;
 #[doc(hidden)]
 pub use payload::ignored::ignored_fields;
-#[doc(hidden)]
-pub use placeholder::is_placeholder_id;
+pub use placeholder::{PlaceholderId, is_placeholder_id, refuse_placeholder_id};
 pub use records::{
     Account, Alias, Coin, CoinVotes, DecRecord, Hold, Holding, Owners, PayoutApprovals, RecordKind,
     SpendLimits, Target, Token, TokenItem,

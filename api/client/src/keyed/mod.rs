@@ -20,6 +20,7 @@ use std::time::{Duration, Instant};
 
 use dgt_api_types::{Receipt, RejectionCode, is_unambiguous_id};
 use ledger_types::TransactionId;
+use txfamilies::dec::refuse_placeholder_id;
 use txfamilies::request::Key;
 
 use self::guard::Guard;
@@ -72,7 +73,9 @@ impl Signer {
         key: &str,
         steps: impl FnMut(&Client) -> Result<Vec<Step>, WriteError<E>>,
     ) -> Result<UncheckedWrite, WriteError<E>> {
-        Attempt::begin(self, key)?.write(steps)
+        let attempt = Attempt::begin(self, key)?;
+        refuse_placeholder_id(key)?;
+        attempt.write(steps)
     }
 
     /// Reads whether a key is used or cancelled. The read is [fresh](Client::fresh).

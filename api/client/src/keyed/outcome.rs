@@ -5,6 +5,7 @@ use std::convert::Infallible;
 use dgt_api_types::{Receipt, RejectionCode};
 use ledger_types::{BatchId, TransactionId};
 use txfamilies::container::{Identifier, RowError};
+use txfamilies::dec::PlaceholderId;
 
 use crate::error::{Error, escaped};
 use crate::write_protocol::upgrade_advice;
@@ -75,6 +76,9 @@ pub struct InvalidKey;
 pub enum WriteError<E = Infallible> {
     #[error(transparent)]
     InvalidKey(#[from] InvalidKey),
+    /// Nothing was sent, because the key is a text such as `undefined`. It can still be looked up and cancelled.
+    #[error(transparent)]
+    PlaceholderKey(#[from] PlaceholderId),
     /// Nothing was sent, because the network runs `protocol`, and the `feature` needs the protocol `needed`. All writes
     /// need [`WRITE_PROTOCOL`](crate::WRITE_PROTOCOL).
     #[error("{}", upgrade_advice(*protocol, *needed, feature))]

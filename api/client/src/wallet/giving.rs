@@ -6,7 +6,9 @@ use dgt_api_types::{BatchStatus, RejectionCode};
 use ledger_types::TransactionId;
 use ledger_types::proto::client::Batch;
 use txfamilies::UnsignedTransaction;
-use txfamilies::dec::{Execution, Label, Order, Payer, Tally, Ticket, Transfer, Violation};
+use txfamilies::dec::{
+    Execution, Label, Order, Payer, Tally, Ticket, Transfer, Violation, refuse_placeholder_id,
+};
 
 use super::attempts::{Attempt, OpenAttempt, QualifiedId};
 use super::{Approval, Intent, Payment, PaymentError, Standing, Wallet};
@@ -44,6 +46,7 @@ impl Wallet {
             return Err(self.signer.client.unsigned(&"the payee is the payer").into());
         }
         let tid = ticket.tid.as_ref().ok_or_else(|| self.signer.client.unsigned(&Violation::NoTid))?;
+        self.check_new_id(tid.as_str(), intent.approves)?;
         self.require_protocol()?;
         let id = QualifiedId { network: ticket.network, payer: self.payer_of(ticket), tid: tid.clone() };
         let attempt = Attempt::begin(id, ticket.expires_ms(), ticket.timestamp_ms);
@@ -61,6 +64,14 @@ impl Wallet {
             }
             None => self.after_commit(ticket, &batch, status),
         }
+    }
+
+    /// An order that is already pending under a placeholder can still be approved.
+    pub(super) fn check_new_id(&self, transfer_id: &str, approves: Option<TransactionId>) -> Result<()> {
+        if approves.is_some() {
+            return Ok(());
+        }
+        refuse_placeholder_id(transfer_id).map_err(|error| self.signer.client.unsigned(&error))
     }
 
     fn sign_order(&self, intent: &Intent, calls: Vec<(&Signer, UnsignedTransaction)>) -> Result<Batch> {

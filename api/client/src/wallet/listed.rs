@@ -64,6 +64,8 @@ impl Wallet {
     /// After any error but [`PaymentError::Unknown`], this call has had no effect.
     pub fn approve_listed(&self, order: &ListedOrder, transfer_id: &str) -> Result<Approval, PaymentError> {
         self.checked(transfer_id)?;
+        // Another payment may have used a placeholder, and this one must not pass for its repeat.
+        self.check_new_id(transfer_id, order.approves)?;
         match self.give_listed(order, transfer_id) {
             Err(PaymentError::NotSent(error @ Error::NoAnswer { .. })) => Err(unknown(error)),
             Err(PaymentError::NotSent(error)) => {

@@ -25,6 +25,7 @@ import {
 } from '../errors.js';
 import { checkSigner } from '../forms.js';
 import { seenAs } from '../members.js';
+import { refusePlaceholderId } from '../placeholder-ids.js';
 import { requirementOfKey } from '../protocol.js';
 import { privateDigest } from './digest.js';
 import { matchPrivateRows } from './private-rows.js';
@@ -74,6 +75,7 @@ export class KeyedWrite {
    * @returns {Promise<Dgt.Written>}
    */
   async run(describe) {
+    refusePlaceholderId(this.#key);
     await this.#checkNetwork();
     /** @type {Request | undefined} */
     let request;

@@ -31,6 +31,7 @@ from ._errors import (
 from ._holders import NOT_HOLDER
 from ._keys import Key, checked_key
 from ._members import seen_as
+from ._placeholder_ids import refuse_placeholder_id
 from ._private_rows import PrivateRows
 from ._protocol import require_protocol_for_key
 from ._receipts import Receipt, receipt_of
@@ -93,6 +94,7 @@ class KeyedWrite:
         self._batch: Batch | None = None
 
     def run(self, describe: Callable[[], Request]) -> Written:
+        refuse_placeholder_id(self._idempotency_key)
         # If it fails, it gets a second chance after the fresh read: the node may have been behind.
         describe = functools.cache(describe)
         written = self._execute(describe)

@@ -31,6 +31,7 @@ from ._members import id_of, seen_as
 from ._orders import Order, account_of_contract, hold_for_call
 from ._outcomes import Done, Outcome, Payment, PendingApproval
 from ._past import Moment, Statement, is_just_before_midnight, moments, statement_of
+from ._placeholder_ids import refuse_placeholder_id
 from ._protocol import require_protocol
 from ._run_lines import RunLine, checked_lines
 from ._run_payment import RunGiving, RunOutcome
@@ -309,7 +310,8 @@ class Wallet:
 
         The approval has `once` if the pending order has. `once=True` adds it to an order that was given without.
         """
-        return self._begin(pending.id).approve_pending(pending, once=once, approves=pending.transaction_id)
+        giving = self._begin_with_any_id(pending.id)
+        return giving.approve_pending(pending, once=once, approves=pending.transaction_id)
 
     def hold_for(
         self,
@@ -454,14 +456,14 @@ class Wallet:
         known under the id. The name of an open hold raises `WouldBeRejected`; use `refund`.
         """
         reason = _rejections.checked_reason(reason)
-        return _rejections.reject(self._client, self._begin(transfer_id).signing, reason, is_seal=False)
+        return _rejections.reject(self._client, self._begin_with_any_id(transfer_id).signing, reason, is_seal=False)
 
     def seal(self, transfer_id: str) -> Transfer:
         """Closes an id that paid before the ledger remembered ids. It never pays again, and is never called unpaid.
 
         Unlike `reject`, it also returns if the ledger knows the payment.
         """
-        return _rejections.reject(self._client, self._begin(transfer_id).signing, None, is_seal=True)
+        return _rejections.reject(self._client, self._begin_with_any_id(transfer_id).signing, None, is_seal=True)
 
     def cancel(self, transfer_id: str, reason: str | None = None) -> Transfer:
         """The same as `reject`: it returns only if the id is void for ever. Before protocol 7, use `withdraw`."""
@@ -495,6 +497,7 @@ class Wallet:
 
     def _give_run(self, run_id: str, lines: Iterable[RunLine], *, now: bool) -> RunOutcome:
         run_id, checked, owner = checked_transfer_id(run_id), checked_lines(lines), self._owner()
+        refuse_placeholder_id(run_id)
         # A plan whose parts are all paid needs no signature, but must come from the right network as well.
         self._client._signing_network()
         self._identify()
@@ -554,6 +557,10 @@ class Wallet:
         return self._key
 
     def _begin(self, transfer_id: str) -> Giving:
+        refuse_placeholder_id(checked_transfer_id(transfer_id))
+        return self._begin_with_any_id(transfer_id)
+
+    def _begin_with_any_id(self, transfer_id: str) -> Giving:
         signing = self._signing(transfer_id)
         require_protocol(self._client)
         return Giving(self._client, signing, self._companions)

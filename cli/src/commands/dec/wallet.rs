@@ -23,6 +23,7 @@ use crate::outcome::{RefusalCode, Report, refusal};
 use crate::parties::acting::Signer;
 use crate::parties::departed::Departed;
 use crate::writing::commit::writing_client;
+use crate::writing::new_ids::new_transfer_id;
 use crate::writing::signing::Signing;
 
 /// The options for commands in which the signer acts on its own behalf.
@@ -102,7 +103,8 @@ impl AsKey {
 impl AsSigner {
     pub(super) fn wallet(&self) -> Result<Wallet<'_>> {
         if let Some(tid) = &self.tid {
-            check_new_id(tid)?;
+            new_transfer_id(tid.as_str())
+                .map_err(|problem| refusal(RefusalCode::Usage, problem.to_string()))?;
         }
         let reuse = if self.once { Reuse::Never } else { Reuse::AfterAWeek };
         Ok(Wallet { tid: self.tid.clone(), reuse, now: self.now, ..self.key.wallet()? })
@@ -289,12 +291,6 @@ impl<'a> Wallet<'a> {
     pub(super) fn send(&mut self, out: &mut dyn Write, command: impl Into<Instruction>) -> Result<Report> {
         self.give(out, command.into()).map(|given| given.report)
     }
-}
-
-/// The ledger compares bytes, so two ids that look the same would pay twice.
-fn check_new_id(tid: &Label) -> Result<()> {
-    let checked = dgt_client::check_transfer_id(tid.as_str());
-    checked.map(drop).map_err(|problem| refusal(RefusalCode::Usage, problem))
 }
 
 /// A pasted space would make a repeat a new payment.

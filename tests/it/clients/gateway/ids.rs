@@ -1,10 +1,13 @@
 //! Where a request may state its key or id, and which ids and headers are refused.
 
+use dgt_client::{Client, ListedOrder, Signer, Wallet, WriteError, read_key};
 use serde_json::{Value, json};
 use tests::client::Answer;
 use tests::front;
 use tests::gateway::Caller;
-use tests::user::assert_says_all;
+use tests::user::{assert_says, assert_says_all};
+use tests::wait::{PATIENCE, now_ms};
+use txfamilies::dec::{Order, Ticket};
 
 use super::bank::{Bank, approval_of, expect, expect_saying, put, send, steps};
 use super::tap::{Fate, Tap};
@@ -23,6 +26,12 @@ fn bank() -> Bank {
 fn requests(bank: &Bank) -> [(&'static str, &'static str, Value); 2] {
     let row = json!({"id": "of the row", "key": "also of the row"});
     [("/writes", "key", steps([put("notes", &row)])), ("/orders", "id", send(&bank.account("carol"), "1"))]
+}
+
+fn client_and_alice(bank: &Bank) -> (Client, Signer) {
+    let client = Client::new(bank.url()).unwrap();
+    let alice = client.signer(&read_key(bank.user.file("alice.priv")).unwrap()).unwrap();
+    (client, alice)
 }
 
 fn with(body: &Value, field: &str, id: &str) -> Value {
@@ -144,9 +153,44 @@ fn doubtful_ids_and_conditional_headers_are_refused_and_nothing_is_signed() {
     let joint = bank.open_joint("joint", 2, "alice.pub bob.pub");
     expect(app.get("/orders?id=undefined"), "404 unused");
     let approvals = bank.gateway(&format!("--key bob.priv --account {joint} --order send"));
-    bank.user
-        .ok(&format!("dgt dec send carol.pub 1 --tid None --for-approval --by {joint} --key alice.priv"));
+    let payment = Order::Pay { to: bank.account("carol").parse().unwrap(), amount: 1.into(), purchase: None };
+    let ticket =
+        Ticket { by: joint.parse().ok(), tid: "None".parse().ok(), ..Ticket::new(payment, now_ms()) };
+    let (client, alice) = client_and_alice(&bank);
+    client.commit(&alice.sign([ticket.transaction(alice.account())]).unwrap(), PATIENCE).unwrap();
     let approval = with(&approval_of(&bank.pending(&joint)[0]), "id", "None");
     expect(approvals.app().put("/orders", &approval), "200 committed");
     expect(approvals.app().delete("/orders?id=undefined"), "200 cancelled");
+}
+
+#[test]
+fn the_commands_and_the_rust_client_refuse_a_placeholder_even_if_it_has_paid() {
+    let bank = bank();
+    let (client, alice) = client_and_alice(&bank);
+    let (wallet, carol) = (Wallet::new(alice.clone()), bank.account("carol").parse().unwrap());
+    let payment = Order::Pay { to: carol, amount: 1.into(), purchase: None };
+    client
+        .commit(&alice.sign_order(payment.clone(), "undefined".parse().unwrap()).unwrap(), PATIENCE)
+        .unwrap();
+
+    for error in [
+        wallet.pay(carol, 1.into(), "undefined").unwrap_err(),
+        wallet.approve_listed(&ListedOrder::new(payment), "undefined").unwrap_err(),
+    ] {
+        assert_says(&error.to_string(), "missing value");
+    }
+    assert!(matches!(alice.write("undefined", Vec::new()), Err(WriteError::PlaceholderKey(_))));
+    for command in [
+        "dec send carol.pub 1 --tid undefined",
+        "contract call shop x --pay 1 --by alice.pub --tid undefined",
+        "container put notes id=a --idempotency-key undefined",
+    ] {
+        let refusal = bank.user.ok(&format!("dgt {command} --key alice.priv 2>&1 || [ $? = 2 ]"));
+        assert_says(&refusal, "missing value");
+    }
+
+    assert!(wallet.transfer("undefined").unwrap().execution.is_some());
+    assert!(!alice.cancel_write("undefined").unwrap().is_repeat);
+    wallet.pay(carol, 1.into(), "xK3-nan-Qp9ZaB7cLm2Rw").unwrap();
+    assert_eq!(bank.balance(&bank.account("carol")), "2");
 }

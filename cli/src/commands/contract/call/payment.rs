@@ -15,6 +15,7 @@ use crate::outcome::Report;
 use crate::parties::acting::Signer;
 use crate::writing::call_approval::CallApproval;
 use crate::writing::governance::LIFETIME_MS;
+use crate::writing::new_ids::new_transfer_id;
 use dgt::clock::utc;
 
 #[derive(Debug, Args)]
@@ -33,7 +34,7 @@ pub(super) struct PaymentFlags {
     by: Option<String>,
     /// The transfer id with which the other owners approve the payment. An id pays only once, so the command is
     /// safe to retry.
-    #[arg(long, requires = "by", conflicts_with = "hold", value_parser = dgt_client::check_transfer_id)]
+    #[arg(long, requires = "by", conflicts_with = "hold", value_parser = new_transfer_id)]
     tid: Option<Label>,
     /// With false, the transfer id is free again after 7 days, and a later retry pays a second time [default: true].
     #[arg(

@@ -20,7 +20,7 @@ use std::path::PathBuf;
 
 use anyhow::Result;
 use clap::Args;
-use dgt_client::{RunPurpose, check_transfer_id};
+use dgt_client::RunPurpose;
 use txfamilies::dec::Label;
 
 pub(super) use self::checking::{Checking, payer_of_run};
@@ -29,6 +29,7 @@ use self::review::Review;
 use super::guards::check_payer;
 use super::wallet::{AsKey, Wallet};
 use crate::outcome::Report;
+use crate::writing::new_ids::new_transfer_id;
 
 #[derive(Debug, Args)]
 pub(crate) struct PayRun {
@@ -36,7 +37,7 @@ pub(crate) struct PayRun {
     /// input.
     file: PathBuf,
     /// The run's own transfer id, such as payroll-2027-01. It pays only once, so the command is safe to retry.
-    #[arg(long, value_parser = check_transfer_id)]
+    #[arg(long, value_parser = new_transfer_id)]
     tid: Label,
     /// The account to pay from [default: the signing key's account].
     #[arg(long, visible_alias = "from", value_name = "ACCOUNT")]
