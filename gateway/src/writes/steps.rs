@@ -9,7 +9,8 @@ use std::time::Instant;
 
 use bytes::Bytes;
 use dgt_client::{
-    Client, Delete, KeyState, Put, StatusCode, Step, StepProblem, WriteError, Written, check_idempotency_key,
+    Client, Delete, KeyState, Put, Signer, StatusCode, Step, StepProblem, WriteError, Written,
+    check_idempotency_key,
 };
 
 use super::budget::wait_for_budget;
@@ -52,14 +53,7 @@ pub(crate) fn put_write(caller: &Caller, key: &str, body: Bytes, may_wait: impl 
             own => WriteError::Caller(own),
         })
     };
-    let deadline = Instant::now() + caller.timeout;
-    let unchecked = loop {
-        let signer = caller.signer.waiting_for(deadline.saturating_duration_since(Instant::now()));
-        match signer.write_unchecked(key, &mut build) {
-            Err(WriteError::NotSent(error)) if wait_for_budget(caller, &error, deadline) => {}
-            result => break result,
-        }
-    };
+    let unchecked = within_budget(caller, |signer| signer.write_unchecked(key, &mut build));
     // The wait for copies has no reservation of memory.
     drop((body, steps, for_json, for_rows));
     let checked = match unchecked {
@@ -93,12 +87,27 @@ pub(crate) fn delete_write(caller: &Caller, key: &str) -> Reply {
     if caller.rights.contracts.is_empty() && caller.rights.containers.is_empty() {
         return Problem::NotAllowed("cancel writes".to_owned()).into();
     }
-    match caller.signer.cancel_write(key) {
+    match within_budget(caller, |signer| signer.cancel_write(key)) {
         Ok(_) => Reply::new(StatusCode::OK, "cancelled"),
         Err(doubt @ WriteError::Unknown { .. }) if caller.role.is_some() => Reply::undecided(format_args!(
             "{doubt}. If this user was removed, cancel the key as another user of the same role"
         )),
         Err(error) => reply_to_failure(error),
+    }
+}
+
+/// Repeats an attempt that a budget refuses, as long as [waiting](wait_for_budget) helps.
+fn within_budget<T, E>(
+    caller: &Caller,
+    mut attempt: impl FnMut(&Signer) -> Result<T, WriteError<E>>,
+) -> Result<T, WriteError<E>> {
+    let deadline = Instant::now() + caller.timeout;
+    loop {
+        let signer = caller.signer.waiting_for(deadline.saturating_duration_since(Instant::now()));
+        match attempt(&signer) {
+            Err(WriteError::NotSent(error)) if wait_for_budget(caller, &error, deadline) => {}
+            result => return result,
+        }
     }
 }
 

@@ -22,6 +22,7 @@ use dgt_api_types::{Receipt, RejectionCode, is_unambiguous_id};
 use ledger_types::TransactionId;
 use txfamilies::dec::refuse_placeholder_id;
 use txfamilies::request::Key;
+use ureq::http::StatusCode;
 
 use self::guard::Guard;
 pub use self::json_payload::{JSON_DEPTH, JsonMembers, canonical_json};
@@ -251,6 +252,13 @@ impl<'a> Attempt<'a> {
                 | WriteError::NotSent(Error::Unpinned { .. })
                 | WriteError::Unknown { .. }),
             ) => Err(failure),
+            // The caller of such a client decides itself whether to wait and try again.
+            Err(WriteError::NotSent(error))
+                if !self.signer.client.waits_for_budgets
+                    && error.status() == Some(StatusCode::TOO_MANY_REQUESTS) =>
+            {
+                Err(WriteError::NotSent(error))
+            }
             Err(failure) => Err(WriteError::Unknown {
                 reason: format!("the key is not cancelled, so a write may still use it: {failure}"),
                 batch: failure.batch(),

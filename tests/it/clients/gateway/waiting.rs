@@ -57,6 +57,10 @@ fn far_over_budget_a_new_write_is_refused_and_a_done_one_confirmed_at_once() {
     }
     let refused = app.open("PUT", "/writes?key=new", &[], &row(1).to_string()).unwrap();
     assert_eq!(refused.headers()["retry-after"], "10");
+
+    expect_saying(app.delete("/writes?key=new"), "429 refused node_busy", "over its budget");
+    expect(app.get("/writes?key=new"), "404 unused");
+    expect(app.delete("/writes?key=done"), "409 refused too_late");
 }
 
 #[test]
