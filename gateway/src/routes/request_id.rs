@@ -4,6 +4,7 @@
 
 use axum::http::HeaderValue;
 use percent_encoding::percent_decode_str;
+use txfamilies::request::Key;
 
 /// The header of the IETF's draft `draft-ietf-httpapi-idempotency-key-header`.
 pub(super) const ID_HEADER: &str = "Idempotency-Key";
@@ -12,6 +13,8 @@ const PLUS_ADVICE: &str = "Send it in the body, or write a plus sign as %2B and 
 
 #[derive(Debug, thiserror::Error)]
 pub(super) enum IdError {
+    #[error("the body's key or id has {0} bytes, but a key may have {most} and an id 64", most = Key::MAX_BYTES)]
+    TooLong(usize),
     #[error("the query must be percent-encoded UTF-8")]
     NotUtf8,
     #[error("the `+` in the query's key or id may be a space or a plus sign. {PLUS_ADVICE}")]
@@ -40,8 +43,12 @@ pub(super) struct RequestId {
 }
 
 impl RequestId {
-    pub(super) fn in_body(text: String) -> Self {
-        Self { text, with_plus_signs: None, place: "the body" }
+    /// A body may be large, and an id is quoted in the audit log and in the response.
+    pub(super) fn in_body(text: String) -> Result<Self, IdError> {
+        if text.len() > Key::MAX_BYTES {
+            return Err(IdError::TooLong(text.len()));
+        }
+        Ok(Self { text, with_plus_signs: None, place: "the body" })
     }
 
     /// Most standard encoders write a space as `+`. They never write `%20`, and always write a plus sign as `%2B`.

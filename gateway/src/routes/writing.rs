@@ -120,8 +120,9 @@ impl Operation {
             (Resource::Orders, &Method::DELETE) => BodyParameters::of_delete_order(caller, body)?,
             _ => return Err(Problem::Malformed(format!("{method} takes no body"))),
         };
-        let ids = [in_body.id.map(RequestId::in_body), id].into_iter().flatten();
-        let agreed = RequestId::agreed(ids).map_err(|error| Problem::Malformed(error.to_string()))?;
+        let malformed = |error: IdError| Problem::Malformed(error.to_string());
+        let id_in_body = in_body.id.map(RequestId::in_body).transpose().map_err(malformed)?;
+        let agreed = RequestId::agreed([id_in_body, id].into_iter().flatten()).map_err(malformed)?;
         let Some(id) = agreed else {
             let (path, field) = (resource.path(), resource.id_field());
             let place = if is_change { "the body's field" } else { "the query parameter" };

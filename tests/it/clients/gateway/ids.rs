@@ -130,6 +130,9 @@ fn doubtful_ids_and_conditional_headers_are_refused_and_nothing_is_signed() {
             expect_saying(app.put(&format!("{path}?{field}={encoded}"), &body), INVALID, "%2B");
         }
         expect_saying(app.put(path, &body), INVALID, &format!("needs the body's field `{field}`"));
+        let oversized = app.put(path, &with(&body, field, &"\u{7f}".repeat(100_000)));
+        assert!(oversized.text.len() < 1_000, "{}", oversized.text.len());
+        expect_saying(oversized, INVALID, "has 100000 bytes");
         let twice = text.replacen('{', &format!(r#"{{"{field}": "a", "{field}": "b", "#), 1);
         expect_saying(app.send("PUT", path, &twice), INVALID, "duplicate field");
         expect_saying(app.send("DELETE", path, &named.to_string()), INVALID, "unknown field");
