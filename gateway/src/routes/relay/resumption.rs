@@ -12,9 +12,9 @@ use tokio::sync::mpsc;
 
 use super::{LAST_EVENT_ID, PART_BYTES, is_event_stream};
 
-/// How long after its beginning a stream is still resumed. A node ends a stream after the same time by default. A stream
-/// keeps the caller's `credentials` with which it began, so it must not last for ever.
-const RESUME_FOR: Duration = Duration::from_secs(300);
+/// How long a caller's stream lasts, however often it is resumed. A node ends a stream after the same time by default. A
+/// stream keeps the caller's `credentials` with which it began, so it must not last for ever.
+const LIFETIME: Duration = Duration::from_secs(300);
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
 /// A page of changes has about half as much. A larger message moves in parts, and cannot be resumed in its middle.
 const HELD_BYTES: usize = 2 << 20;
@@ -53,7 +53,7 @@ pub(super) struct ResumingStream {
 impl ResumingStream {
     /// `began` is when the request was first sent.
     pub(super) fn new(upstream: Upstream, parts: mpsc::Sender<io::Result<Bytes>>, began: Instant) -> Self {
-        Self { upstream, parts, deadline: began + RESUME_FOR, has_position: false }
+        Self { upstream, parts, deadline: began + LIFETIME, has_position: false }
     }
 
     /// Passes on `body` and the streams that continue it. Blocks until the caller's stream ends.
@@ -78,6 +78,10 @@ impl ResumingStream {
         loop {
             if let Err(interruption) = self.pass_message(&mut reader) {
                 return interruption;
+            }
+            // An idle node sends comments, so this is reached soon.
+            if Instant::now() >= self.deadline {
+                return Interruption::BetweenMessages;
             }
         }
     }
@@ -131,6 +135,8 @@ impl ResumingStream {
 
     /// Returns `None` if the caller's stream must end. If a node has refused, the caller's next request gets that error.
     fn reopen(&self) -> Option<Box<dyn Read + Send>> {
+        // Without an id, the next stream might begin at a later block, and the caller would never notice the gap.
+        self.upstream.last_event_id.as_ref()?;
         while !self.parts.is_closed() && Instant::now() < self.deadline {
             std::thread::sleep(RETRY_PAUSE);
             match self.upstream.open() {
@@ -153,5 +159,29 @@ impl ResumingStream {
             self.parts.blocking_send(Ok(part)).map_err(|_closed| Interruption::CallerGone)?;
         }
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::net::TcpListener;
+
+    use super::*;
+
+    #[test]
+    fn a_stream_ends_with_its_lifetime_although_its_node_goes_on() {
+        let node = TcpListener::bind("127.0.0.1:0").unwrap();
+        let upstream = Upstream {
+            client: Client::new(&format!("http://{}", node.local_addr().unwrap())).unwrap(),
+            request: Request::get("/events"),
+            last_event_id: None,
+            stopper: Stopper::default(),
+        };
+        let (parts, mut received) = mpsc::channel(2);
+        let began = Instant::now().checked_sub(LIFETIME).unwrap();
+        let body: &[u8] = b"id: 1\ndata: first\n\nid: 2\ndata: second\n\n";
+        ResumingStream::new(upstream, parts, began).run(Box::new(body));
+        assert_eq!(received.blocking_recv().unwrap().unwrap(), "id: 1\ndata: first\n\n");
+        assert!(received.blocking_recv().is_none());
     }
 }

@@ -121,6 +121,30 @@ fn a_stream_that_breaks_inside_a_message_loses_and_repeats_nothing() {
 }
 
 #[test]
+fn a_stream_that_breaks_before_its_first_position_ends_instead_of_skipping_blocks() {
+    let node = Home::new().start();
+    create_notes(&node);
+    let streams = Arc::new(AtomicUsize::new(0));
+    let (counter, node_url) = (Arc::clone(&streams), node.client().url().to_owned());
+    let breaking = front::serve_at("127.0.0.1:0", move |request, mut client| {
+        if !request.target().starts_with(CHANGES) || counter.fetch_add(1, Ordering::SeqCst) > 0 {
+            return request.pipe(&node_url, client);
+        }
+        let (mut response, mut head) = (request.send_to(&node_url)?, Vec::<u8>::new());
+        while !head.ends_with(b"\r\n\r\n") {
+            let mut byte = [0];
+            response.read_exact(&mut byte)?;
+            head.extend(byte);
+        }
+        client.write_all(&head)
+    });
+    let gateway = start_gateway(&node, &breaking);
+    let first_line = follow(&gateway.app(), CHANGES).next();
+    assert!(first_line.is_none(), "{first_line:?}");
+    assert_eq!(streams.load(Ordering::SeqCst), 1);
+}
+
+#[test]
 fn a_long_poll_is_refused_with_the_cause_when_its_caller_is_removed() {
     let node = Home::new().start();
     create_notes(&node);
