@@ -5,7 +5,7 @@
 //!
 //! The layer asks the node whose a token is, and trusts the answer for a second. While a request lasts, a task asks
 //! again every second, and cuts the socket when the answer changes. So no handler has to know about tokens, not even a
-//! stream's. Just before the cut, a long poll is told to respond with what it has.
+//! stream's. Just before the cut, a long poll is told to respond with what it has, and any other read gets an error.
 
 mod sessions;
 
@@ -194,13 +194,38 @@ pub(crate) async fn require(State(login): State<Arc<Login>>, request: Request, n
     // A connection with an unread body may be closed. Unless the client is told, it would send its next request there.
     let closes = (!request.body().is_end_stream()).then_some([(CONNECTION, "close")]);
     match login.admit(request, private).await {
-        Ok(request) => next.run(request).await,
+        Ok(request) => match respond_before_cut(request, next).await {
+            Ok(response) => response,
+            Err(error) => (closes, error).into_response(),
+        },
         Err(error) => match error.into_response() {
             refusal if refusal.status() == StatusCode::UNAUTHORIZED => {
                 ([(WWW_AUTHENTICATE, CHALLENGE)], closes, refusal).into_response()
             }
             refusal => (closes, refusal).into_response(),
         },
+    }
+}
+
+/// Gives up a read that still runs when its token has ended. The status makes a client repeat it, with a renewed token.
+///
+/// A write may take effect anyway, so it gets no error.
+async fn respond_before_cut(request: Request, next: Next) -> ApiResult<Response> {
+    let is_read = terms_of(&request).role == Some(ClientRole::Read);
+    let hurry = if is_read { request.extensions().get::<Hurry>().cloned() } else { None };
+    let Some(Hurry(mut hurry)) = hurry else { return Ok(next.run(request).await) };
+    let is_overdue = async {
+        let has_ended = hurry.is_requested().await;
+        sleep(RESPOND_WITHIN / 2).await;
+        has_ended
+    };
+    tokio::select! {
+        biased;
+        response = next.run(request) => Ok(response),
+        true = is_overdue => Err(ApiError::with_reason(
+            ErrorKind::LoginUnavailable,
+            "it stopped being valid while the request was running. Repeat the request with a current token",
+        )),
     }
 }
 

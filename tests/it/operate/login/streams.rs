@@ -44,6 +44,7 @@ fn the_streams_of_a_removed_client_end_and_those_of_others_go_on() {
     let node = Closed::start(&["log.level=info,audit=debug"]);
     let (removed, kept) = (node.add("removed", "read"), node.add("kept", "write"));
     let mut waiting = open(&node, "/runs/2?wait=60", &removed);
+    let mut delayed = open(&node, &format!("/containers?after={}", "a".repeat(128)), &removed);
     let mut streams = ["/events", "/live"].map(|path| open(&node, path, &removed));
     for stream in &mut streams {
         assert_eq!(status_line(stream), "HTTP/1.1 200");
@@ -57,6 +58,7 @@ fn the_streams_of_a_removed_client_end_and_those_of_others_go_on() {
         stream.read_to_end(&mut Vec::new()).unwrap();
     }
     assert_eq!(status_line(&mut waiting), "HTTP/1.1 204");
+    assert_eq!(status_line(&mut delayed), "HTTP/1.1 503");
     assert!(since.elapsed() < LIMIT, "{:?}", since.elapsed());
     assert_eq!(node.send("GET /status", &removed).status, 401);
     node.site.audited(&serde_json::json!({"path": "/runs/2", "status": 204, "client": "removed"}));
