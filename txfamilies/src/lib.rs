@@ -31,6 +31,8 @@ pub use client::{BatchSigner, UnsignedTransaction, batch_of, sign_batch};
 #[doc(hidden)]
 pub mod code;
 #[doc(hidden)]
+pub mod event_types;
+#[doc(hidden)]
 pub mod member;
 #[doc(hidden)]
 pub mod memory;

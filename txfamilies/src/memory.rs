@@ -12,6 +12,8 @@ use ledger_types::receipt::Event;
 use ledger_types::user::{Members, User};
 use ledger_types::{Address, NetworkId, Protocol, PublicKey, Transaction, UnknownProtocol, limits, setting};
 
+use crate::event_types::has_unlisted_key;
+
 /// The state, plus the declared addresses, events and receipt data of the latest transaction.
 #[derive(Clone, Debug, Default)]
 pub struct MemoryContext {
@@ -77,6 +79,7 @@ impl MemoryContext {
             ..self.clone()
         };
         family.apply(transaction, &mut attempt)?;
+        debug_assert!(!attempt.events.iter().any(has_unlisted_key), "{:?}", attempt.events);
         *self = attempt;
         Ok(())
     }

@@ -22,7 +22,7 @@ use tokio::time::Instant;
 
 use super::committed::{ensure_block_kept, header_at};
 use super::deltas::BlockDelta;
-use super::event_types::check_selected_type;
+use super::event_types::check_selector;
 use super::selection::Selection;
 use super::shapes;
 use super::shared::{ApiContext, PreparedMessage};
@@ -184,9 +184,9 @@ pub(crate) fn selection_of(select: Vec<EventSelector>) -> ApiResult<Selection> {
     if select.is_empty() {
         return Err(invalid("'select' names no event type"));
     }
-    for EventSelector { event_type, .. } in &select {
-        if let Err(cause) = check_selected_type(event_type) {
-            return Err(invalid(&format!("no event can match `{event_type:.100}`: {cause}")));
+    for selector in &select {
+        if let Err(cause) = check_selector(selector) {
+            return Err(invalid(&format!("no event can match `{:.100}`: {cause}", selector.event_type)));
         }
     }
     Ok(Selection::compile(select).map_err(|reason| invalid(&reason))?.with_wildcards())

@@ -1,31 +1,21 @@
 //! Recognizes the selectors that no event can ever match, so that a typo is an error and not an empty subscription.
 //!
-//! An external family cannot emit under a [reserved prefix](reserved_event), so the node knows all types there, and the
-//! form of a contract's. Any other type may belong to a family or a contract that the members have yet to add.
+//! An external family cannot emit under a [reserved prefix](reserved_event), so the node knows the built-in types with
+//! their keys, and the form of a contract's. Any other type may belong to a family or a contract that the members have
+//! yet to add.
 
+use std::collections::BTreeSet;
+
+use dgt_api_types::{EventFilter, EventSelector};
 use ledger_types::external::reserved_event;
-
-/// What the built-in families put into receipts.
-const BUILT_IN: [&str; 13] = [
-    "dec/approval",
-    "dec/balance",
-    "dec/claim",
-    "dec/holding",
-    "dec/offer",
-    "dec/rejection",
-    "dgt/call",
-    "identity/update",
-    "settings/closed",
-    "settings/update",
-    "topology/agreed",
-    "topology/dropped",
-    "topology/relaunched",
-];
+use txfamilies::event_types::{BUILT_IN_EVENTS, EventType};
 
 #[derive(Debug, thiserror::Error)]
 pub(super) enum NeverMatches {
     #[error("the types that begin with {prefix} are {types}")]
     BuiltIn { prefix: &'static str, types: String },
+    #[error("such events have no attribute `{key:.100}`. Their keys are {keys}")]
+    Key { key: String, keys: String },
     #[error("a contract's types are contract/NAME/KIND, and only a final * stands for any text")]
     Contract,
     #[error(
@@ -34,8 +24,8 @@ pub(super) enum NeverMatches {
     Sawtooth,
 }
 
-/// `selected` is a type, or the beginning of types and a `*`.
-pub(super) fn check_selected_type(selected: &str) -> Result<(), NeverMatches> {
+pub(super) fn check_selector(selector: &EventSelector) -> Result<(), NeverMatches> {
+    let selected = selector.event_type.as_str();
     let has_wildcard = selected.ends_with('*');
     let text = selected.strip_suffix('*').unwrap_or(selected);
     match reserved_event(text) {
@@ -49,15 +39,28 @@ pub(super) fn check_selected_type(selected: &str) -> Result<(), NeverMatches> {
             if is_possible { Ok(()) } else { Err(NeverMatches::Contract) }
         }
         Some(prefix) => {
-            let is_selected =
-                |known: &&str| if has_wildcard { known.starts_with(text) } else { *known == text };
-            if BUILT_IN.iter().any(is_selected) {
-                return Ok(());
+            let is_selected = |known: &&EventType| {
+                if has_wildcard { known.name.starts_with(text) } else { known.name == text }
+            };
+            let types: Vec<&EventType> = BUILT_IN_EVENTS.iter().filter(is_selected).collect();
+            if types.is_empty() {
+                let names = BUILT_IN_EVENTS.iter().map(|known| known.name);
+                let names: Vec<&str> = names.filter(|name| name.starts_with(prefix)).collect();
+                return Err(NeverMatches::BuiltIn { prefix, types: names.join(", ") });
             }
-            let types: Vec<&str> = BUILT_IN.into_iter().filter(|known| known.starts_with(prefix)).collect();
-            Err(NeverMatches::BuiltIn { prefix, types: types.join(", ") })
+            check_keys(&types, &selector.filters)
         }
     }
+}
+
+/// With an unknown key, a filter would pass no event, or every event if it needs all attributes to match.
+fn check_keys(types: &[&EventType], filters: &[EventFilter]) -> Result<(), NeverMatches> {
+    let keys: BTreeSet<&str> = types.iter().flat_map(|known| known.keys).copied().collect();
+    let Some(filter) = filters.iter().find(|filter| !keys.contains(filter.key.as_str())) else {
+        return Ok(());
+    };
+    let keys: Vec<&str> = keys.into_iter().collect();
+    Err(NeverMatches::Key { key: filter.key.clone(), keys: keys.join(", ") })
 }
 
 #[cfg(test)]
@@ -65,7 +68,7 @@ mod tests {
     use std::collections::BTreeSet;
     use std::path::Path;
 
-    use super::{BUILT_IN, reserved_event};
+    use super::{BUILT_IN_EVENTS, reserved_event};
 
     /// Collects the string literals that are a reserved prefix and one word.
     fn collect_types(path: &Path, found: &mut BTreeSet<String>) {
@@ -73,6 +76,10 @@ mod tests {
             for entry in std::fs::read_dir(path).unwrap() {
                 collect_types(&entry.unwrap().path(), found);
             }
+            return;
+        }
+        // That is the list itself.
+        if path.ends_with("event_types.rs") {
             return;
         }
         let source = String::from_utf8_lossy(&std::fs::read(path).unwrap()).into_owned();
@@ -93,6 +100,7 @@ mod tests {
         for folder in ["txfamilies/src", "txfamilies/contracts/src", "ledger/src", "ledger/types/src"] {
             collect_types(&Path::new(env!("CARGO_MANIFEST_DIR")).join("..").join(folder), &mut found);
         }
-        assert_eq!(found, BTreeSet::from(BUILT_IN.map(str::to_owned)));
+        let listed: BTreeSet<String> = BUILT_IN_EVENTS.iter().map(|known| known.name.to_owned()).collect();
+        assert_eq!(found, listed);
     }
 }

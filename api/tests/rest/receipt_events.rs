@@ -226,6 +226,22 @@ async fn only_a_selector_that_can_never_match_is_refused() {
     socket.say(&request.to_string()).await;
     assert_eq!(socket.hear().await["code"], 148);
 
+    for (event_type, key, status) in [
+        ("dec/balance", "acount", 400),
+        ("dec/balance", "token", 400),
+        ("dec/*", "acount", 400),
+        ("dec/balance", "account", 200),
+        ("dec/*", "token", 200),
+        ("contract/later/paid", "acount", 200),
+        ("*", "acount", 200),
+    ] {
+        let select = json!([{"event_type": event_type, "filters": [{"key": key, "match_string": "a"}]}]);
+        let encoded = select.to_string().replace('"', "%22");
+        let answer = node.get(&format!("/events/json?select={encoded}")).await;
+        assert_eq!(answer.status, status, "{select}: {answer:?}");
+        assert_eq!(answer.body.contains("Their keys are account,"), status == 400, "{answer:?}");
+    }
+
     let built_in = "*,de*,dec/*,dec/bal*,dec/balance*,dec/balance,dgt/call,topology/relaunched";
     let future = "contract/*,contract/la*,contract/later/*,contract/later/a/b,external/made,decade/ended";
     assert_eq!(node.get(&format!("/events/json?select={built_in},{future}")).await.status, 200);
