@@ -1,10 +1,10 @@
 //! Parses column lists in `CREATE TABLE` syntax. A name is known by its position, so any word can be one.
 
-use rusqlite::Connection;
 use txfamilies::container::limits::COLUMNS;
 use txfamilies::container::{Column, ColumnType, Identifier, TableSchema};
 
 use crate::lexer::{Lexeme, split};
+use crate::select::is_reserved;
 use crate::type_names::{column_type, written};
 
 /// The words that begin a constraint, and thus end a type.
@@ -62,9 +62,7 @@ impl ColumnList {
         }
         let all = [&list.columns[..], &list.private].concat();
         match all.len() {
-            1..=COLUMNS => {
-                list.notes.extend(keyword_notes(&all).map_err(|error| error.to_string())?);
-            }
+            1..=COLUMNS => list.notes.extend(keyword_notes(&all)),
             _ => return Err(format!("expected 1 to {COLUMNS} columns, each with a name and a type")),
         }
         Ok(list)
@@ -190,14 +188,7 @@ fn unsupported(words: &[Lexeme<'_>]) -> String {
 }
 
 /// A note for each name that a query would not take for the column unless it is quoted.
-fn keyword_notes(columns: &[Column]) -> rusqlite::Result<Vec<String>> {
-    let sqlite = Connection::open_in_memory()?;
-    let needs_quotes = |name: &&Identifier| {
-        let query = format!("SELECT {name} FROM (SELECT 'itself' AS \"{name}\")");
-        !sqlite.query_row(&query, [], |row| row.get::<_, String>(0)).is_ok_and(|found| found == "itself")
-    };
-    let names = columns.iter().map(|column| &column.name).filter(needs_quotes);
-    Ok(names
-        .map(|name| format!("in a query, write the column {name} in double quotes: \"{name}\""))
-        .collect())
+fn keyword_notes(columns: &[Column]) -> impl Iterator<Item = String> {
+    let names = columns.iter().map(|column| column.name.as_str()).filter(|name| is_reserved(name));
+    names.map(|name| format!("in a query, write the column {name} in double quotes: \"{name}\""))
 }

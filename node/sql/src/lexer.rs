@@ -1,4 +1,4 @@
-//! Splits SQL into words, quoted text and symbols. Quoted text and comments are delimited exactly as in SQLite.
+//! Splits SQL into words, quoted text and symbols. Comments can be nested, as in PostgreSQL.
 
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Lexeme<'a> {
@@ -36,7 +36,7 @@ pub(crate) fn split(mut rest: &str) -> Result<Vec<Lexeme<'_>>, String> {
     let mut lexemes = Vec::new();
     let mut depth = 0usize;
     loop {
-        let (gap, start) = rest.split_at(rest.len() - skip_gap(rest).len());
+        let (gap, start) = rest.split_at(rest.len() - skip_gap(rest)?.len());
         let Some(first) = start.chars().next() else { break };
         let text;
         (text, rest) = start.split_at(length(start, first)?);
@@ -51,16 +51,27 @@ pub(crate) fn split(mut rest: &str) -> Result<Vec<Lexeme<'_>>, String> {
     if depth > 0 { Err("an opening `(` is not closed".to_owned()) } else { Ok(lexemes) }
 }
 
-fn skip_gap(mut text: &str) -> &str {
+fn skip_gap(mut text: &str) -> Result<&str, &'static str> {
     loop {
         text = text.trim_start_matches(|next: char| next.is_ascii_whitespace() || next == '\u{feff}');
-        let end = match text.get(..2) {
-            Some("--") => "\n",
-            Some("/*") => "*/",
-            _ => return text,
+        text = match text.get(..2) {
+            Some("--") => text.trim_start_matches(|next| next != '\n' && next != '\r'),
+            Some("/*") => after_comment(text).ok_or("an opening /* is not closed")?,
+            _ => return Ok(text),
         };
-        text = text[2..].split_once(end).map_or("", |(_, rest)| rest);
     }
+}
+
+fn after_comment(text: &str) -> Option<&str> {
+    let (mut depth, mut end) = (1, 2);
+    while depth > 0 {
+        match text.as_bytes().get(end..end + 2)? {
+            b"/*" => (depth, end) = (depth + 1, end + 2),
+            b"*/" => (depth, end) = (depth - 1, end + 2),
+            _ => end += 1,
+        }
+    }
+    Some(&text[end..])
 }
 
 fn length(text: &str, first: char) -> Result<usize, String> {
@@ -74,9 +85,6 @@ fn length(text: &str, first: char) -> Result<usize, String> {
                 end += text[end + 1..].find(first).ok_or_else(unclosed)? + 2;
             }
             Ok(end)
-        }
-        '$' | '@' | ':' | '#' => {
-            Err(format!("unexpected {first}: write parameters as ? or ?1, and casts as CAST(x AS type)"))
         }
         _ if is_in_word(first) => Ok(text.find(|next| !is_in_word(next)).unwrap_or(text.len())),
         _ => Ok(1),

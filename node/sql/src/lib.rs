@@ -14,6 +14,7 @@ mod catalog;
 mod columns;
 mod decimal;
 mod file;
+mod interval;
 mod lexer;
 mod quotient;
 mod select;
@@ -25,7 +26,7 @@ mod type_names;
 pub use columns::{ColumnList, parse_columns};
 pub use file::{FILE_NAME, FileError, QueryFile, TableLimits};
 pub use select::{
-    AnswerLimits, BodyPage, BodyRequest, BodySource, ContainerLimit, ResultSet, SelectError, limit_memory,
-    rewrite, select, select_with, translate,
+    AnswerLimits, BodyPage, BodyRequest, BodySource, ContainerLimit, ResultSet, SelectError, Signature,
+    SignatureKind, SqlType, Statement, limit_memory, select, select_with, signatures, translate,
 };
 pub use shortage::UsedShare;

@@ -3,22 +3,23 @@
 use std::cmp::Ordering;
 use std::path::Path;
 
-use rusqlite::types::Value as Stored;
 use rusqlite::{Connection, ErrorCode, OpenFlags, Result, Statement};
 use txfamilies::container::{Column, ColumnType, Value, timestamp};
 
-use crate::{decimal, quotient, time};
-
-/// The SQL type with which boolean columns are declared. It lets a query result distinguish booleans from integers.
-pub(crate) const BOOL: &str = "BOOL INTEGER";
+use crate::{decimal, interval, quotient, time};
 
 pub(crate) const INSTANT: &str = "instant";
 pub(crate) const DECIMAL: &str = "decimal";
 pub(crate) const QUOTIENT: &str = "quotient";
+pub(crate) const INTERVAL: &str = "interval";
 
 type TextOrder = fn(&str, &str) -> Ordering;
-pub(crate) const COLLATIONS: [(&str, TextOrder); 3] =
-    [(INSTANT, time::compare), (DECIMAL, decimal::compare), (QUOTIENT, quotient::compare)];
+pub(crate) const COLLATIONS: [(&str, TextOrder); 4] = [
+    (INSTANT, time::compare),
+    (DECIMAL, decimal::compare),
+    (QUOTIENT, quotient::compare),
+    (INTERVAL, interval::compare),
+];
 
 pub(crate) fn connect(path: &Path, flags: OpenFlags) -> Result<Connection> {
     let connection = Connection::open_with_flags(path, flags | OpenFlags::SQLITE_OPEN_NO_MUTEX)?;
@@ -28,7 +29,7 @@ pub(crate) fn connect(path: &Path, flags: OpenFlags) -> Result<Connection> {
 
 pub(crate) fn declared_type(kind: ColumnType) -> &'static str {
     match kind {
-        ColumnType::Bool => BOOL,
+        ColumnType::Bool => "BOOL INTEGER",
         ColumnType::Byte | ColumnType::Short | ColumnType::Integer | ColumnType::Long => "INTEGER",
         ColumnType::Float | ColumnType::Double => "REAL",
         ColumnType::String => "TEXT",
@@ -59,21 +60,6 @@ pub(crate) fn bind_row<'a>(
         Value::Text(text) => statement.raw_bind_parameter(index, text),
         Value::Blob(bytes) => statement.raw_bind_parameter(index, bytes),
     })
-}
-
-/// Parses an integer or a finite floating-point number. Unlike SQLite, it does not ignore what follows.
-pub(crate) fn parse_number(text: &str) -> Option<Stored> {
-    let text = text.trim();
-    let real = || text.parse().ok().filter(|number: &f64| number.is_finite()).map(Stored::Real);
-    text.parse().ok().map(Stored::Integer).or_else(real)
-}
-
-pub(crate) fn parse_bool(text: &str) -> Option<bool> {
-    match text.trim().to_ascii_lowercase().as_str() {
-        "true" | "t" | "yes" | "y" | "on" | "1" => Some(true),
-        "false" | "f" | "no" | "n" | "off" | "0" => Some(false),
-        _ => None,
-    }
 }
 
 pub(crate) fn literal(text: &str) -> String {

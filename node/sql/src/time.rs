@@ -1,117 +1,118 @@
-//! Times as queries write them. In SQLite they are text, with the collation [`compare`].
+//! Times, as microseconds since 1970, and their zones. SQLite holds a time as text such as `2024-12-31T14:05:00.000Z`,
+//! with six decimals if three are not enough, and with the collation [`compare`].
 
 use std::cmp::Ordering;
-use std::fmt;
+use std::ops::RangeInclusive;
 
 use jiff::civil::{DateTime, datetime};
 use jiff::fmt::temporal::DateTimeParser;
 use jiff::tz::{AmbiguousOffset, Offset, TimeZone};
-use jiff::{SignedDuration, Timestamp};
-use txfamilies::container::timestamp;
+use jiff::{SignedDuration, Span, Timestamp};
 
-pub(crate) const EPOCH: DateTime = datetime(1970, 1, 1, 0, 0, 0, 0);
-const INVALID: &str = "is not a time such as '2024-12-31 14:05'";
-const MONTHS: &str = "JANUARY FEBRUARY MARCH APRIL MAY JUNE JULY AUGUST SEPTEMBER OCTOBER NOVEMBER DECEMBER";
+pub(crate) const MILLISECOND: i64 = 1000;
+pub(crate) const SECOND: i64 = 1000 * MILLISECOND;
+pub(crate) const MINUTE: i64 = 60 * SECOND;
+pub(crate) const HOUR: i64 = 60 * MINUTE;
+pub(crate) const DAY: i64 = 24 * HOUR;
 
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct PreciseTime {
-    /// Milliseconds since 1970.
-    pub(crate) ms: i64,
-    /// The digits after the milliseconds, without trailing zeros. No column has any, but rounding them away would
-    /// change the outcome of comparisons.
-    pub(crate) finer: String,
+/// The years 1 to 9999.
+pub(crate) const RANGE: RangeInclusive<i64> = -62_135_596_800 * SECOND..=253_402_300_800 * SECOND - 1;
+
+const EPOCH: DateTime = datetime(1970, 1, 1, 0, 0, 0, 0);
+
+pub(crate) fn civil(time: i64) -> DateTime {
+    EPOCH.saturating_add(SignedDuration::from_micros(time))
 }
 
-impl PreciseTime {
-    /// Parses the spellings that have only one meaning. A time that names no zone is in `zone`, or else in UTC. An error
-    /// is a phrase to be printed after the text.
-    pub(crate) fn parse(text: &str, zone: Option<&SqlZone>) -> Result<Self, &'static str> {
-        if let (None, Some(ms)) = (zone, timestamp::parse(text)) {
-            return Ok(ms.into());
-        }
-        let text = text.trim().to_ascii_uppercase();
-        // The time of day begins with the digits before the first colon.
-        let (date, time) = match text.split_once(':') {
-            Some((before, _)) => text.split_at(before.trim_end_matches(|it: char| it.is_ascii_digit()).len()),
-            None => (text.as_str(), "0:00"),
-        };
-        let (clock, suffix) = split_while(time, |it| it.is_ascii_digit() || it == ':');
-        let (fraction, suffix) = match suffix.strip_prefix(['.', ',']) {
-            Some(rest) if clock.matches(':').count() == 2 => split_while(rest, |it| it.is_ascii_digit()),
-            _ => ("", suffix),
-        };
-        let (hour, rest) = clock.split_once(':').ok_or(INVALID)?;
-        let (half, after_half) = split_while(suffix.trim(), |it| it.is_ascii_alphabetic());
-        let (hour, suffix) = match (hour.parse::<u8>().map_err(|_| INVALID)?, half) {
-            (hour @ 1..=12, "AM") => (hour % 12, after_half),
-            (hour @ 1..=12, "PM") => (hour % 12 + 12, after_half),
-            (hour, _) => (hour, suffix),
-        };
-        let date = iso_date(date.strip_suffix('T').unwrap_or(date))?;
-        let (millis, finer) = fraction.split_at(fraction.len().min(3));
-        let local = timestamp::parse(&format!("{date}T{hour:02}:{rest}")).ok_or(INVALID)?
-            + format!("{millis:0<3}").parse::<i64>().map_err(|_| INVALID)?;
-        let ms = match (suffix.trim(), zone) {
-            ("", None) | ("Z", _) => local,
-            ("", Some(zone)) => zone.only_instant(local)?,
-            (name, _) => SqlZone::named(name).ok_or(INVALID)?.only_instant(local)?,
-        };
-        let finer = finer.trim_end_matches('0').to_owned();
-        timestamp::RANGE.contains(&ms).then_some(Self { ms, finer }).ok_or(INVALID)
+fn from_civil(civil: DateTime) -> Option<i64> {
+    civil.duration_since(EPOCH).as_micros().try_into().ok()
+}
+
+/// The start of a day, if the years 1 to 9999 have it.
+pub(crate) fn midnight(year: i64, month: i64, day: i64) -> Option<i64> {
+    if year < 1 {
+        return None;
     }
+    let (year, month, day) = (year.try_into().ok()?, month.try_into().ok()?, day.try_into().ok()?);
+    from_civil(DateTime::new(year, month, day, 0, 0, 0, 0).ok()?)
+}
 
-    /// Whether the text is a time with its own offset or zone.
-    pub(crate) fn names_zone(text: &str) -> bool {
-        let elsewhere = SqlZone(TimeZone::fixed(Offset::constant(1)));
-        Self::parse(text, None).is_ok_and(|time| Self::parse(text, Some(&elsewhere)) == Ok(time))
+pub(crate) fn start_of_day(time: i64) -> i64 {
+    time - time.rem_euclid(DAY)
+}
+
+/// A day that the new month lacks becomes that month's last day.
+pub(crate) fn add_months(time: i64, months: i64) -> Option<i64> {
+    if months == 0 {
+        return Some(time);
     }
+    from_civil(civil(time).checked_add(Span::new().try_months(months).ok()?).ok()?)
 }
 
-fn split_while(text: &str, belongs: impl Fn(char) -> bool) -> (&str, &str) {
-    text.split_at(text.find(|it| !belongs(it)).unwrap_or(text.len()))
+/// The value of one or more digits, without a sign.
+pub(crate) fn digits(text: &str) -> Option<i64> {
+    if text.starts_with(['+', '-']) { None } else { text.parse().ok() }
 }
 
-fn iso_date(date: &str) -> Result<String, &'static str> {
-    let parts: Vec<&str> = date.split(['-', '/', '.', ',', ' ']).filter(|part| !part.is_empty()).collect();
-    let [first, second, third] = parts[..] else { return Err(INVALID) };
-    let (year, month, day) = match (first.parse::<u16>(), second.parse::<u16>()) {
-        (Ok(_), _) if first.len() == 4 => (first, second, third),
-        (Err(_), _) | (_, Ok(13..)) => (third, first, second),
-        (Ok(one @ 1..=12), Ok(other @ 1..)) if one != other => {
-            return Err("can be read in two ways; write the year first, as in '2024-12-31'");
-        }
-        _ => (third, second, first),
+/// Reads a time or a date in the form in which SQLite holds it.
+pub(crate) fn parse_stored(text: &str) -> Option<i64> {
+    let number = |start: usize, end: usize| digits(text.get(start..end)?);
+    let [_, _, _, _, b'-', _, _, b'-', _, _, clock @ ..] = text.as_bytes() else { return None };
+    let day = midnight(number(0, 4)?, number(5, 7)?, number(8, 10)?)?;
+    let fraction = match clock {
+        [] => return Some(day),
+        [b'T', _, _, b':', _, _, b':', _, _, b'.', _, _, _, b'Z'] => number(20, 23)? * MILLISECOND,
+        [b'T', _, _, b':', _, _, b':', _, _, b'.', _, _, _, _, _, _, b'Z'] => number(20, 26)?,
+        _ => return None,
     };
-    let by_name = || MONTHS.split(' ').position(|name| month.len() >= 3 && name.starts_with(month));
-    let month = month.parse().ok().or_else(|| Some(by_name()? + 1)).ok_or(INVALID)?;
-    Ok(format!("{year}-{month:02}-{day:0>2}"))
-}
-
-impl From<i64> for PreciseTime {
-    fn from(ms: i64) -> Self {
-        Self { ms, finer: String::new() }
+    match (number(11, 13)?, number(14, 16)?, number(17, 19)?) {
+        (hour @ ..24, minute @ ..60, second @ ..60) => {
+            Some(day + hour * HOUR + minute * MINUTE + second * SECOND + fraction)
+        }
+        _ => None,
     }
 }
 
-impl fmt::Display for PreciseTime {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}{}Z", timestamp::format(self.ms).trim_end_matches('Z'), self.finer)
+/// The form in which SQLite holds a time, if that is within [`RANGE`].
+pub(crate) fn stored_text(time: i64) -> Option<String> {
+    if !RANGE.contains(&time) {
+        return None;
+    }
+    let civil = civil(time);
+    let (year, month, day) = (civil.year(), civil.month(), civil.day());
+    let (hour, minute, second) = (civil.hour(), civil.minute(), civil.second());
+    let micros = time.rem_euclid(SECOND);
+    let (fraction, width) = if micros % MILLISECOND == 0 { (micros / MILLISECOND, 3) } else { (micros, 6) };
+    Some(format!("{year:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}.{fraction:0width$}Z"))
+}
+
+/// PostgreSQL's text of a `timestamp`, such as `2024-12-31 14:05:00.25`, from the form in which SQLite holds it.
+pub(crate) fn plain_text(time: &str) -> String {
+    match time.strip_suffix('Z') {
+        Some(time) => time.trim_end_matches('0').trim_end_matches('.').replacen('T', " ", 1),
+        None => time.to_owned(),
     }
 }
 
-/// Orders times chronologically, whatever their notation. Text that is not a time sorts last.
+/// Orders times chronologically. The indexes of existing SQL files depend on it.
 pub(crate) fn compare(left: &str, right: &str) -> Ordering {
-    let is_stored_form =
-        |text: &str| matches!(text.as_bytes().get(10..), Some([b'T', .., b'.', _, _, _, b'Z']));
-    if left.len() == 24 && right.len() == 24 && is_stored_form(left) && is_stored_form(right) {
-        return left.cmp(right);
-    }
-    let key = |text| PreciseTime::parse(text, None).map_err(|_| text);
-    key(left).cmp(&key(right))
+    // The letter would sort after a fourth decimal.
+    left.strip_suffix('Z').unwrap_or(left).cmp(right.strip_suffix('Z').unwrap_or(right))
 }
 
-/// A time zone. A *local* time is what its clocks show, in milliseconds since they showed 1970.
+/// A time zone of the built-in database. A *local* time is what its clocks show, counted from when they showed 1970.
 pub(crate) struct SqlZone(TimeZone);
+
+/// The offsets with which a zone's clocks show a local time.
+pub(crate) enum LocalOffsets {
+    One(i64),
+    /// The clocks skip the time. This is their offset until then.
+    Skipped(i64),
+    Repeated {
+        first: i64,
+        second: i64,
+    },
+}
 
 impl SqlZone {
     pub(crate) const UTC: Self = Self(TimeZone::UTC);
@@ -125,44 +126,43 @@ impl SqlZone {
         }
     }
 
-    /// By how many milliseconds the clocks are ahead of UTC at the instant `ms`.
-    pub(crate) fn offset(&self, ms: i64) -> i64 {
-        millis(self.0.to_offset(Timestamp::from_millisecond(ms).unwrap_or(Timestamp::MAX)))
+    /// How far the clocks are ahead of UTC at an instant.
+    pub(crate) fn offset(&self, time: i64) -> i64 {
+        let instant = Timestamp::from_second(time.div_euclid(SECOND)).unwrap_or(Timestamp::MAX);
+        offset_micros(self.0.to_offset(instant))
     }
 
-    pub(crate) fn local(&self, ms: i64) -> i64 {
-        ms + self.offset(ms)
+    pub(crate) fn local(&self, time: i64) -> i64 {
+        time + self.offset(time)
     }
 
-    /// When the clocks first show `local`. If they skip it, the result is later by what they skip.
-    pub(crate) fn first_instant(&self, local: i64) -> i64 {
-        let (AmbiguousOffset::Unambiguous { offset }
-        | AmbiguousOffset::Gap { before: offset, .. }
-        | AmbiguousOffset::Fold { before: offset, .. }) = self.offsets(local);
-        local.saturating_sub(millis(offset))
-    }
-
-    fn only_instant(&self, local: i64) -> Result<i64, &'static str> {
-        match self.offsets(local) {
-            AmbiguousOffset::Unambiguous { offset } => Ok(local - millis(offset)),
-            AmbiguousOffset::Gap { .. } => {
-                Err("does not exist in this time zone, because the clocks went forward")
-            }
-            AmbiguousOffset::Fold { .. } => {
-                Err("occurs twice in this time zone; give its offset, such as +01:00")
+    pub(crate) fn offsets(&self, local: i64) -> LocalOffsets {
+        match self.0.to_ambiguous_timestamp(civil(local)).offset() {
+            AmbiguousOffset::Unambiguous { offset } => LocalOffsets::One(offset_micros(offset)),
+            AmbiguousOffset::Gap { before, .. } => LocalOffsets::Skipped(offset_micros(before)),
+            AmbiguousOffset::Fold { before, after } => {
+                LocalOffsets::Repeated { first: offset_micros(before), second: offset_micros(after) }
             }
         }
     }
 
-    fn offsets(&self, local: i64) -> AmbiguousOffset {
-        self.0.to_ambiguous_timestamp(civil(local)).offset()
+    /// When the clocks first show `local`. If they skip it, the result is later by what they skip.
+    pub(crate) fn first_instant(&self, local: i64) -> i64 {
+        let (LocalOffsets::One(offset)
+        | LocalOffsets::Skipped(offset)
+        | LocalOffsets::Repeated { first: offset, .. }) = self.offsets(local);
+        local.saturating_sub(offset)
+    }
+
+    /// Like [`Self::first_instant`], but takes the second of two instants, as PostgreSQL does.
+    pub(crate) fn last_instant(&self, local: i64) -> i64 {
+        let (LocalOffsets::One(offset)
+        | LocalOffsets::Skipped(offset)
+        | LocalOffsets::Repeated { second: offset, .. }) = self.offsets(local);
+        local.saturating_sub(offset)
     }
 }
 
-fn millis(offset: Offset) -> i64 {
-    i64::from(offset.seconds()) * 1000
-}
-
-pub(crate) fn civil(ms: i64) -> DateTime {
-    EPOCH.saturating_add(SignedDuration::from_millis(ms))
+fn offset_micros(offset: Offset) -> i64 {
+    i64::from(offset.seconds()) * SECOND
 }

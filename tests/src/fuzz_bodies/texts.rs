@@ -9,14 +9,14 @@ use ledger_types::{
     Address, AddressPrefix, BatchId, BlockId, Hash, NetworkId, PublicKey, Signature, TransactionId, VoteKey,
 };
 
-/// Parses the input as a query for the SQL rewriter and as a list of columns. Also quotes the input as a string
-/// literal, which the rewriter must leave unchanged.
+/// Parses the input as a query for the SQL translator and as a list of columns. Also quotes the input as a string
+/// literal, which the translator must leave unchanged.
 pub fn sql_text(input: &[u8]) -> bool {
     let Ok(text) = std::str::from_utf8(input) else { return false };
     let literal = format!("SELECT '{}'", text.replace('\'', "''").replace('\0', ""));
-    assert_eq!(query::rewrite(&literal).as_ref(), Ok(&literal));
-    // A cast makes the translator parse the text as a time, and as a number.
-    for kind in ["TIMESTAMP", "DECIMAL(38,2)"] {
+    assert!(query::translate(&literal).is_ok_and(|translated| translated.contains(&literal)));
+    // A cast makes the translator parse the text as a time, an interval, a number and JSON.
+    for kind in ["TIMESTAMPTZ", "INTERVAL", "DECIMAL(38,2)", "JSONB"] {
         let _ = query::translate(&format!("SELECT CAST({} AS {kind})", &literal["SELECT ".len()..]));
     }
     [query::translate(text).is_ok(), query::parse_columns(text).is_ok()].contains(&true)

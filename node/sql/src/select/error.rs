@@ -26,6 +26,14 @@ pub enum SelectError {
     Damaged,
 }
 
+/// The result of reading or translating a statement.
+pub(super) type Checked<T> = Result<T, SelectError>;
+
+/// The reason may quote any part of the statement, so it is cut off.
+pub(super) fn invalid(reason: impl AsRef<str>) -> SelectError {
+    SelectError::Invalid(reason.as_ref().chars().take(1000).collect())
+}
+
 impl SelectError {
     /// Classifies an error caused by the user's statement.
     pub(super) fn of_statement(error: rusqlite::Error) -> Self {
@@ -37,7 +45,7 @@ impl SelectError {
             }
             Some(TooBig) => Self::Aborted("a value is larger than query.answer_mib allows".to_owned()),
             code if code == Some(SystemIoFailure) || is_damage(&error) => error.into(),
-            _ => Self::Invalid(message(error).chars().take(1000).collect()),
+            _ => invalid(message(error)),
         }
     }
 }

@@ -1,7 +1,6 @@
 //! `SHOW TABLES` and `DESCRIBE name`.
 
 use rusqlite::Connection;
-use txfamilies::container::Identifier;
 
 use super::error::SelectError;
 use super::limit::ContainerLimit;
@@ -17,10 +16,7 @@ pub(super) fn query(
 ) -> Result<Option<String>, SelectError> {
     let name: String = match statement {
         [show, tables] if show.is("SHOW") && tables.is_any(&["TABLES", "CONTAINERS"]) => {
-            return Ok(Some(match &visible.public {
-                None => "SELECT name FROM _containers ORDER BY name".to_owned(),
-                Some(names) => existing(db, names)?,
-            }));
+            return names(db, visible).map(Some);
         }
         [describe, name @ ..] if describe.is_any(&["DESCRIBE", "DESC"]) && !name.is_empty() => {
             name.iter().map(|part| part.name().unwrap_or(part.text)).collect()
@@ -39,20 +35,23 @@ pub(super) fn query(
         format!("({name}, {kind}, {}, {})", definition.schema.key().contains(&position), column.not_null)
     });
     Ok(Some(format!(
-        "SELECT column1 AS name, column2 AS type, CAST(column3 AS BOOL) AS key, CAST(column4 AS BOOL) AS not_null \
-         FROM (VALUES {})",
+        "SELECT * FROM (VALUES {}) AS columns(name, type, key, not_null)",
         rows.collect::<Vec<_>>().join(", ")
     )))
 }
 
-/// A query for those of the names that exist. A limited query cannot read the catalog itself.
-fn existing(db: &Connection, names: &[(String, u64)]) -> Result<String, SelectError> {
-    let mut found = Vec::new();
-    for (name, drops) in names {
-        let entry = CatalogEntry::named(db, name)?.filter(|entry| entry.definition.drops == *drops);
-        found.extend(entry.map(|entry| entry.definition.name));
+/// A query for the names of the visible containers.
+fn names(db: &Connection, visible: &ContainerLimit) -> Result<String, SelectError> {
+    let mut found: Vec<String> = Vec::new();
+    if let Some(names) = &visible.public {
+        for (name, drops) in names {
+            let entry = CatalogEntry::named(db, name)?.filter(|entry| entry.definition.drops == *drops);
+            found.extend(entry.map(|entry| entry.definition.name.to_string()));
+        }
+    } else {
+        let mut all = db.prepare("SELECT name FROM _containers")?;
+        found = all.query_map([], |row| row.get(0))?.collect::<Result<_, _>>()?;
     }
-    found.sort();
-    let list = serde_json::Value::from_iter(found.iter().map(Identifier::as_str));
-    Ok(format!("SELECT value AS name FROM json_each({})", literal(&list.to_string())))
+    let list = literal(&serde_json::Value::from(found).to_string());
+    Ok(format!("SELECT value AS name FROM json_array_elements_text({list}) ORDER BY value COLLATE NOCASE"))
 }

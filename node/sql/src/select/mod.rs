@@ -7,38 +7,45 @@ mod limit;
 mod listings;
 mod private;
 mod result;
-mod rewrite;
+mod syntax;
 #[cfg(test)]
 mod tests;
+mod types;
 mod typing;
 mod views;
 mod yielding;
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
 use rusqlite::config::DbConfig;
 use rusqlite::hooks::{AuthAction, AuthContext, Authorization};
 use rusqlite::limits::Limit;
-use rusqlite::{Connection, OpenFlags, Statement};
+use rusqlite::{Connection, OpenFlags};
 use serde_json::Value as Json;
-use txfamilies::container::{ColumnType, Identifier, STATUS_COLUMN};
 
 use crate::catalog::FilePosition;
 use crate::lexer::split;
-use crate::sqlite::{connect, identifier};
+use crate::sqlite::connect;
 pub use bodies::{BodyPage, BodyRequest, BodySource};
 pub use error::SelectError;
+use error::invalid;
+pub use functions::{Signature, SignatureKind, signatures};
 pub use limit::ContainerLimit;
-use limit::ReadableTables;
 use private::{Copies, PrivateValues, Then};
 pub use result::{AnswerLimits, ResultSet};
-pub use rewrite::rewrite;
-use typing::SqlType;
+pub(crate) use syntax::is_reserved;
+pub use types::SqlType;
 use views::NamedContainers;
 
-/// Name prefixes of the SQL functions that queries may not call. These functions load code, expose pointers or write to
-/// SQLite's log.
-const DENIED_FUNCTIONS: [&str; 4] = ["load_extension", "fts", "rtree", "sqlite_log"];
+/// A query as a client sends it.
+#[derive(Clone, Copy, Debug)]
+pub struct Statement<'a> {
+    pub sql: &'a str,
+    pub parameters: &'a [Json],
+    /// The names of the parameters' types, where the client gives them. The list can be empty.
+    pub types: &'a [Option<String>],
+}
 
 /// Limits the combined heap usage of all SQLite connections in this process.
 pub fn limit_memory(bytes: u64) -> Result<(), SelectError> {
@@ -53,32 +60,29 @@ pub fn select(
     parameters: &[Json],
     limits: AnswerLimits,
 ) -> Result<ResultSet, SelectError> {
-    select_with(file, sql, parameters, limits, None, &ContainerLimit::default())
+    select_with(file, &Statement { sql, parameters, types: &[] }, limits, None, &ContainerLimit::default())
 }
 
 /// Like [`select`]. With a source of bodies, the containers have their private columns, too. Containers
 /// that are not `visible` appear not to exist.
 pub fn select_with(
     file: &Path,
-    sql: &str,
-    parameters: &[Json],
+    statement: &Statement<'_>,
     limits: AnswerLimits,
     bodies: Option<BodySource>,
     visible: &ContainerLimit,
 ) -> Result<ResultSet, SelectError> {
-    run_query(file, sql, parameters, limits, bodies, visible).map_err(|error| visible.explain(error))
+    run_query(file, statement, limits, bodies, visible).map_err(|error| visible.explain(error))
 }
 
 fn run_query(
     file: &Path,
-    sql: &str,
-    parameters: &[Json],
+    statement: &Statement<'_>,
     limits: AnswerLimits,
     bodies: Option<BodySource>,
     visible: &ContainerLimit,
 ) -> Result<ResultSet, SelectError> {
-    let sql = rewrite(sql).map_err(SelectError::Invalid)?;
-    let lexemes = split(&sql).map_err(SelectError::Invalid)?;
+    let lexemes = split(statement.sql).map_err(invalid)?;
     let mut db = connect(file, OpenFlags::SQLITE_OPEN_READ_ONLY)?;
     yielding::register(&mut db)?;
     // Sorting in memory keeps queries from filling the disk.
@@ -92,32 +96,21 @@ fn run_query(
         return Err(SelectError::Unavailable("the SQL file is being built: 0 % done".to_owned()));
     }
     let listing = listings::query(&db, &lexemes, visible)?;
-    let containers = views::create(&db, &lexemes, position.time_ms, bodies.is_some(), visible)?;
+    let statement = Statement { sql: listing.as_deref().unwrap_or(statement.sql), ..*statement };
+    functions::register(&db, position.time_ms, limits.bytes)?;
+    restrict(&db, limits)?;
+    let mut containers = NamedContainers::new(&db, position.time_ms, bodies.is_some(), visible);
+    let typed = typing::translate(&db, &statement, &mut |name| containers.view(name))?;
     let register = |bodies| PrivateValues::register(&db, &containers.private, bodies, position.height);
     let private = bodies.map(register).transpose()?;
-    functions::register(&db, position.time_ms)?;
-    restrict(&db, limits)?;
-    let readable = visible.public.is_some().then(|| ReadableTables(containers.tables.clone()));
-    db.authorizer(Some(authorizer(readable.clone())))?;
-    let tables = |name: &str| columns(&db, &containers, name);
-    let typed = typing::translate(listing.as_ref().unwrap_or(&sql), parameters, &tables)
-        .map_err(|reason| SelectError::Invalid(reason.chars().take(1000).collect()))?;
-    if readable.is_some() {
-        limit::check_names(&db, &typed.sql)?;
-    }
+    let tables = containers.tables();
     let run = |db: &mut Connection, copies: &Copies| {
         db.authorizer(None::<fn(AuthContext<'_>) -> Authorization>)?;
         let copy = |(table, columns): &(_, _)| views::copy_private(db, table, columns, position.time_ms);
         copies.iter().try_for_each(copy).map_err(SelectError::of_statement)?;
-        db.authorizer(Some(authorizer(readable.clone())))?;
-        let mut statement = db.prepare(&typed.sql).map_err(SelectError::of_statement).map_err(|error| {
-            let missing =
-                error.to_string().strip_prefix("no such table: ").and_then(|name| name.parse().ok());
-            let reason = missing.and_then(|name: Identifier| containers.unavailable.get(&name));
-            reason.cloned().map_or(error, SelectError::Unavailable)
-        })?;
-        bind(&mut statement, parameters)?;
-        ResultSet::read(&mut statement, &typed.kinds, &position, limits)
+        db.authorizer(Some(authorizer(tables.clone())))?;
+        let mut statement = db.prepare(&typed.sql).map_err(SelectError::of_statement)?;
+        ResultSet::read(&mut statement, &typed.columns, &position, limits)
     };
     let mut copies = Copies::new();
     loop {
@@ -139,70 +132,33 @@ fn run_query(
 }
 
 /// The statement that SQLite would get for a query if there were no containers.
-pub fn translate(sql: &str) -> Result<String, String> {
-    Ok(typing::translate(&rewrite(sql)?, &[], &|_| Vec::new())?.sql)
-}
-
-fn columns(db: &Connection, containers: &NamedContainers, table: &str) -> Vec<(String, SqlType)> {
-    if let Some(schema) = table.parse().ok().and_then(|name: Identifier| containers.schemas.get(&name)) {
-        let private = containers.private.iter().find(|it| it.definition.name.matches(table));
-        let private = private.and_then(|it| it.definition.options.private.as_ref());
-        let columns = schema.columns().iter().chain(private.into_iter().flat_map(|it| &it.columns));
-        let status = private.map(|_| (STATUS_COLUMN, ColumnType::String));
-        let columns = columns.map(|it| (it.name.as_str(), it.kind)).chain(status);
-        return columns.map(|(name, kind)| (name.to_owned(), SqlType::of(kind))).collect();
-    }
-    // Other tables, such as json_each, have names but no types.
-    let Ok(statement) = db.prepare(&format!("SELECT * FROM {}", identifier(table))) else {
-        return Vec::new();
-    };
-    statement.column_names().map(|name| (name.to_owned(), SqlType::Unknown)).collect()
+pub fn translate(sql: &str) -> Result<String, SelectError> {
+    let db = Connection::open_in_memory()?;
+    functions::register(&db, 0, sql.len().max(1 << 20))?;
+    let statement = Statement { sql, parameters: &[], types: &[] };
+    Ok(typing::translate(&db, &statement, &mut |_| Ok(None))?.sql)
 }
 
 fn restrict(db: &Connection, limits: AnswerLimits) -> rusqlite::Result<()> {
-    // Without this setting, SQLite would treat a misspelled column name in double quotes as a string literal.
-    db.set_db_config(DbConfig::SQLITE_DBCONFIG_DQS_DML, false)?;
     db.set_db_config(DbConfig::SQLITE_DBCONFIG_DEFENSIVE, true)?;
     db.set_limit(Limit::SQLITE_LIMIT_LENGTH, limits.bytes.try_into().unwrap_or(i32::MAX))?;
     db.set_limit(Limit::SQLITE_LIMIT_ATTACHED, 0).map(drop)
 }
 
-/// Permits only reads, and with `readable` only of those tables.
-fn authorizer(
-    readable: Option<ReadableTables>,
-) -> impl FnMut(AuthContext<'_>) -> Authorization + Send + 'static {
+/// Permits only reads, and of the file only those of `tables`. A translated statement names nothing else, so this is a
+/// second line of defence.
+fn authorizer(tables: BTreeSet<String>) -> impl FnMut(AuthContext<'_>) -> Authorization + Send + 'static {
     move |context: AuthContext<'_>| {
-        if readable.as_ref().is_none_or(|tables| tables.permits(&context)) {
-            authorize(context)
-        } else {
-            Authorization::Deny
-        }
-    }
-}
-
-fn authorize(context: AuthContext<'_>) -> Authorization {
-    let is_allowed = match context.action {
-        AuthAction::Select | AuthAction::Read { .. } | AuthAction::Recursive => true,
-        AuthAction::Function { function_name } => {
-            !DENIED_FUNCTIONS.iter().any(|denied| function_name.starts_with(denied))
-        }
-        _ => false,
-    };
-    if is_allowed { Authorization::Allow } else { Authorization::Deny }
-}
-
-fn bind(statement: &mut Statement<'_>, parameters: &[Json]) -> Result<(), SelectError> {
-    // The translation may have replaced the last parameters with their values.
-    for (number, parameter) in (1..=statement.parameter_count()).zip(parameters) {
-        let bound = match parameter {
-            Json::Null => Ok(()),
-            Json::Bool(value) => statement.raw_bind_parameter(number, value),
-            Json::Number(value) if value.is_i64() => statement.raw_bind_parameter(number, value.as_i64()),
-            Json::Number(value) => statement.raw_bind_parameter(number, value.as_f64()),
-            Json::String(text) => statement.raw_bind_parameter(number, text),
-            Json::Array(_) | Json::Object(_) => statement.raw_bind_parameter(number, parameter.to_string()),
+        let is_allowed = match context.action {
+            AuthAction::Read { table_name, .. } if context.database_name == Some("main") => {
+                table_name == "json_each" || tables.contains(table_name)
+            }
+            AuthAction::Read { .. }
+            | AuthAction::Select
+            | AuthAction::Recursive
+            | AuthAction::Function { .. } => true,
+            _ => false,
         };
-        bound.map_err(SelectError::of_statement)?;
+        if is_allowed { Authorization::Allow } else { Authorization::Deny }
     }
-    Ok(())
 }

@@ -196,7 +196,6 @@ impl Reading {
 }
 
 impl Reader {
-    /// Anybody can write a call, so nothing about the arguments is certain.
     fn value(&mut self, call: &Context<'_>) -> Option<Stored> {
         let argument = |at: usize| (at < call.len()).then(|| call.get_raw(at));
         let number = |at: usize| usize::try_from(argument(at)?.as_i64().ok()?).ok();

@@ -8,11 +8,12 @@ use serde_json::Value as Json;
 use txfamilies::container::{ColumnType, Value};
 
 use super::error::SelectError;
-use super::typing::SqlType;
+use super::types::SqlType;
+use super::typing::ResultColumn;
 use crate::catalog::FilePosition;
 use crate::decimal::RoundingMode;
 use crate::quotient::Quotient;
-use crate::sqlite::BOOL;
+use crate::time::plain_text;
 
 /// Size limits for a query result. Exceeding one is an error, because a truncated result could be mistaken for a
 /// complete one.
@@ -43,24 +44,23 @@ pub struct ResultSet {
 impl ResultSet {
     pub(super) fn read(
         statement: &mut Statement<'_>,
-        kinds: &[SqlType],
+        typed: &[ResultColumn],
         position: &FilePosition,
         limits: AnswerLimits,
     ) -> Result<Self, SelectError> {
-        let is = |index: usize, kind| kinds.get(index) == Some(&kind);
-        let (columns, are_bool): (Vec<_>, Vec<_>) = statement
-            .columns()
-            .enumerate()
-            .map(|(index, it)| {
-                (it.name().to_owned(), it.decl_type() == Some(BOOL) || is(index, SqlType::Bool))
-            })
-            .unzip();
-        let decimals = (0..columns.len())
-            .filter(|index| is(*index, SqlType::Decimal) || is(*index, SqlType::Quotient))
-            .collect();
-        let name =
-            |(index, is_bool): (usize, &bool)| if *is_bool { Some(BOOL) } else { kinds.get(index)?.name() };
-        let types = are_bool.iter().enumerate().map(name).collect();
+        let explained: Vec<ResultColumn>;
+        let typed = if typed.is_empty() {
+            let untyped =
+                |name: &str| ResultColumn { name: name.to_owned(), kind: SqlType::Null, is_reading: false };
+            explained = statement.column_names().map(untyped).collect();
+            &explained
+        } else {
+            typed
+        };
+        let columns = typed.iter().map(|column| column.name.clone()).collect();
+        let types: Vec<Option<&str>> = typed.iter().map(type_name).collect();
+        let decimals =
+            (0..types.len()).filter(|index| matches!(types[*index], Some("DECIMAL" | "QUOTIENT"))).collect();
         let too_large = |limit: String| {
             SelectError::Aborted(format!("the result has more than {limit}; add a LIMIT or a WHERE clause"))
         };
@@ -71,12 +71,9 @@ impl ResultSet {
             if rows.len() == limits.rows {
                 return Err(too_large(format!("{} rows (query.rows)", limits.rows)));
             }
-            let mut values = Vec::with_capacity(columns.len());
-            for (index, is_bool) in are_bool.iter().enumerate() {
-                let value = row.get_ref(index).map_err(SelectError::of_statement)?;
-                let quotient =
-                    value.as_str().ok().filter(|_| is(index, SqlType::Quotient)).and_then(Quotient::parse);
-                let value = quotient.map_or_else(|| to_json(value, *is_bool), |it| quotient_to_json(&it));
+            let mut values = Vec::with_capacity(typed.len());
+            for (index, column) in typed.iter().enumerate() {
+                let value = to_json(row.get_ref(index).map_err(SelectError::of_statement)?, column);
                 bytes += value.to_string().len() + 1;
                 if bytes > limits.bytes {
                     return Err(too_large(format!("{} bytes (query.answer_mib)", limits.bytes)));
@@ -124,14 +121,54 @@ fn quotient_to_json(quotient: &Quotient) -> Json {
     }
 }
 
-fn to_json(value: ValueRef<'_>, is_bool: bool) -> Json {
+/// The name of a column's type in an answer, unless its values can have several.
+fn type_name(column: &ResultColumn) -> Option<&'static str> {
+    Some(match column.kind {
+        SqlType::Null | SqlType::Extracted => return None,
+        SqlType::Bool => "BOOL",
+        SqlType::Integer | SqlType::Long | SqlType::Total => "LONG",
+        SqlType::Decimal => "DECIMAL",
+        SqlType::Rounded | SqlType::Quotient => "QUOTIENT",
+        SqlType::Double => "DOUBLE",
+        SqlType::Blob => "BLOB",
+        SqlType::Time | SqlType::PlainTime if !column.is_reading => "TIMESTAMP",
+        _ => "STRING",
+    })
+}
+
+fn to_json(value: ValueRef<'_>, column: &ResultColumn) -> Json {
     match value {
         ValueRef::Null => Json::Null,
-        ValueRef::Integer(number @ 0..=1) if is_bool => (number == 1).into(),
+        ValueRef::Integer(number) if column.kind == SqlType::Bool => (number == 1).into(),
         ValueRef::Integer(number) => ColumnType::Long.to_json(&Value::Integer(number)),
-        ValueRef::Real(number) if number.is_finite() => number.into(),
-        ValueRef::Real(infinity) => infinity.to_string().into(),
-        ValueRef::Text(text) => String::from_utf8_lossy(text).into(),
+        ValueRef::Real(number) => number.into(),
+        ValueRef::Text(text) => text_to_json(&String::from_utf8_lossy(text), column),
         ValueRef::Blob(bytes) => ColumnType::Blob.to_json(&Value::Blob(bytes.to_vec())),
+    }
+}
+
+fn text_to_json(text: &str, column: &ResultColumn) -> Json {
+    let converted = match column.kind {
+        SqlType::Rounded if let Ok(whole) = text.parse() => {
+            Some(ColumnType::Long.to_json(&Value::Integer(whole)))
+        }
+        SqlType::Rounded | SqlType::Quotient => Quotient::parse(text).as_ref().map(quotient_to_json),
+        SqlType::Extracted => extracted_to_json(text),
+        SqlType::PlainTime if column.is_reading => Some(plain_text(text).into()),
+        _ => None,
+    };
+    converted.unwrap_or_else(|| text.into())
+}
+
+/// `None` for what stays text: an object, an array, and a number that could lose digits.
+fn extracted_to_json(text: &str) -> Option<Json> {
+    if text.starts_with(['{', '[']) {
+        return None;
+    }
+    let value: Json = serde_json::from_str(text).ok()?;
+    match value.as_i64() {
+        Some(integer) => Some(ColumnType::Long.to_json(&Value::Integer(integer))),
+        None if value.is_number() && text.len() > f64::DIGITS as usize && value.to_string() != text => None,
+        None => Some(value),
     }
 }

@@ -1,13 +1,12 @@
 //! Queries on a real SQL file, which is written without a ledger.
 
 use ledger_types::{BlockId, TransactionId};
-use rusqlite::types::Value as Stored;
 use rusqlite::{Connection, OpenFlags};
-use serde_json::{Value as Json, json};
+use serde_json::Value as Json;
 use tempfile::NamedTempFile;
 use txfamilies::container::{Column, Definition, TableOptions, TableSchema};
 
-use super::{AnswerLimits, ContainerLimit, ResultSet, SelectError, select, select_with};
+use super::{AnswerLimits, ContainerLimit, ResultSet, SelectError, Statement, select, select_with};
 use crate::catalog::{FilePosition, SCHEMA};
 use crate::sqlite::{bind_row, connect, declared_type};
 
@@ -58,7 +57,8 @@ impl Sample {
     ) -> Result<ResultSet, SelectError> {
         let public = Some(containers.iter().map(|&name| (name.to_owned(), 0)).collect());
         let limits = AnswerLimits { rows: 1000, bytes: 1 << 20 };
-        select_with(self.0.path(), sql, parameters, limits, None, &ContainerLimit { public, private: None })
+        let statement = Statement { sql, parameters, types: &[] };
+        select_with(self.0.path(), &statement, limits, None, &ContainerLimit { public, private: None })
     }
 }
 
@@ -186,28 +186,50 @@ fn other_statements_work_or_name_the_next_step() {
     );
 }
 
-/// Without times and decimals, the translation must change neither values nor names.
 #[test]
-fn the_syntax_and_the_names_of_columns_are_those_of_sqlite() {
-    let sample = Sample::new();
-    let db = connect(sample.0.path(), OpenFlags::SQLITE_OPEN_READ_ONLY).unwrap();
-    let prefix = "CREATE TEMP VIEW o AS SELECT c0 id, c1 name, c2 code, c3 qty, c4 price FROM _1";
-    db.execute_batch(prefix).unwrap();
-    let to_json = |value| match value {
-        Stored::Integer(number) => json!(number),
-        Stored::Real(number) => json!(number),
-        Stored::Text(text) => json!(text),
-        Stored::Null | Stored::Blob(_) => Json::Null,
-    };
-    for sql in include_str!("cases/syntax.txt").lines() {
-        let mut statement = db.prepare(sql).expect(sql);
-        let columns: Vec<String> = statement.column_names().map(str::to_owned).collect();
-        let rows =
-            statement.query_map([], |row| (0..columns.len()).map(|at| row.get(at).map(to_json)).collect());
-        let rows: Vec<Vec<Json>> = rows.unwrap().map(Result::unwrap).collect();
-        let answer = sample.select(sql, &[]).expect(sql);
-        assert_eq!((answer.columns, answer.rows), (columns, rows), "{sql}");
-    }
+fn the_grammar_is_that_of_postgresql() {
+    check(include_str!("cases/syntax.txt"));
+}
+
+#[test]
+fn a_query_that_has_no_single_meaning_is_refused() {
+    check(include_str!("cases/guesses.txt"));
+}
+
+#[test]
+fn numbers_follow_postgresql() {
+    check(include_str!("cases/numbers_rules.txt"));
+    check(include_str!("cases/aggregates_rules.txt"));
+}
+
+#[test]
+fn texts_follow_postgresql() {
+    check(include_str!("cases/text_rules.txt"));
+}
+
+#[test]
+fn json_follows_postgresql() {
+    check(include_str!("cases/json_rules.txt"));
+}
+
+#[test]
+fn times_follow_postgresql() {
+    check(include_str!("cases/times_rules.txt"));
+}
+
+#[test]
+fn columns_are_named_as_they_are_written() {
+    let sql = "SELECT ID, o.code, (name), `qty` x, id AS \"a\"\"b\", count( * ) /* all */ , max(id) -1 FROM o GROUP BY id";
+    let columns = Sample::new().select(sql, &[]).unwrap().columns;
+    assert_eq!(columns, ["id", "code", "name", "x", "a\"b", "count( * )", "max(id) -1"]);
+}
+
+#[test]
+fn a_result_names_the_types_of_its_columns() {
+    let sql = "SELECT paid, id > 1, sum(id), avg(id), 1.5, price, ts, date(ts), NULL FROM o GROUP BY id";
+    let types = Sample::new().select(sql, &[]).unwrap().types;
+    let names: Vec<&str> = types.iter().map(|name| name.unwrap_or("null")).collect();
+    assert_eq!(names.join(" "), "BOOL BOOL LONG QUOTIENT DECIMAL DOUBLE TIMESTAMP STRING null");
 }
 
 #[test]
@@ -219,8 +241,8 @@ fn nesting_and_growth_are_bounded() {
         ("(", ")"),
         ("- ", ""),
         ("abs(", ")"),
-        ("CASE WHEN 1 THEN ", " END"),
-        ("1 IN (SELECT ", ")"),
+        ("CASE WHEN true THEN ", " END"),
+        ("(1 IN (SELECT ", "))::INTEGER"),
         ("* FROM (SELECT ", ")"),
         ("(WITH t AS (SELECT ", ") SELECT * FROM t)"),
         ("sum(1) OVER (ORDER BY (SELECT ", "))"),
@@ -230,7 +252,7 @@ fn nesting_and_growth_are_bounded() {
         assert!(error.to_string().contains("nested more than"), "{before}: {error}");
     }
     assert_eq!(sample.select(&nested("1 + ", "", 900), &[]).unwrap().rows, [[901]]);
-    let doubling = nested("nullif(", " || '', 2)", 60);
+    let doubling = nested("((", ") BETWEEN 0 AND 1.5)::INTEGER", 60);
     assert!(sample.select(&doubling, &[]).unwrap_err().to_string().contains("too complex"));
     let widening = nested("*, * FROM (SELECT ", ")", 60);
     assert!(sample.select(&widening, &[]).unwrap_err().to_string().contains("too many columns"));

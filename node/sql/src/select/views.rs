@@ -4,70 +4,60 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use rusqlite::Connection;
-use txfamilies::container::{Definition, Identifier, TableSchema, timestamp};
+use txfamilies::container::{Definition, timestamp};
 
 use super::error::SelectError;
 use super::limit::ContainerLimit;
 use super::private::PrivateTable;
+use super::typing::{ContainerView, ViewColumn};
 use crate::catalog::CatalogEntry;
-use crate::lexer::Lexeme;
 use crate::shortage::UsedShare;
 use crate::sqlite::declared_type;
 
 /// The containers that a query names.
-#[derive(Default)]
-pub(super) struct NamedContainers {
-    pub(super) schemas: BTreeMap<Identifier, TableSchema>,
-    /// The tables behind their views.
-    pub(super) tables: BTreeSet<String>,
+pub(super) struct NamedContainers<'a> {
+    db: &'a Connection,
+    block_time_ms: u64,
+    /// Whether the query sees private columns.
+    is_private: bool,
+    visible: &'a ContainerLimit,
+    /// By the numbers of their tables.
+    views: BTreeMap<i64, ContainerView>,
     /// Those whose private columns the query sees.
     pub(super) private: Vec<PrivateTable>,
-    /// Those that cannot be read yet, each with the reason. This is no error yet, because the query may be using the
-    /// name for a column.
-    pub(super) unavailable: BTreeMap<Identifier, String>,
 }
 
-/// Creates a view for each name of a visible container in the query.
-pub(super) fn create(
-    db: &Connection,
-    query: &[Lexeme<'_>],
-    block_time_ms: u64,
-    is_private: bool,
-    visible: &ContainerLimit,
-) -> Result<NamedContainers, SelectError> {
-    // Skip function calls, so that a container named json_each does not shadow that function.
-    let is_call = |index: usize| query.get(index + 1).is_some_and(|next| next.is("("));
-    let names = query.iter().enumerate().filter(|(index, _)| !is_call(*index));
-    let names: BTreeSet<Identifier> = names.filter_map(|(_, lexeme)| lexeme.name()?.parse().ok()).collect();
-    let mut containers = NamedContainers::default();
-    for name in names {
-        let entry = CatalogEntry::named(db, name.as_str())?.filter(|entry| visible.shows(&entry.definition));
-        let reason = match entry {
-            None => continue,
+impl<'a> NamedContainers<'a> {
+    pub(super) fn new(
+        db: &'a Connection,
+        block_time_ms: u64,
+        is_private: bool,
+        visible: &'a ContainerLimit,
+    ) -> Self {
+        Self { db, block_time_ms, is_private, visible, views: BTreeMap::new(), private: Vec::new() }
+    }
+
+    /// The tables behind the views.
+    pub(super) fn tables(&self) -> BTreeSet<String> {
+        self.views.keys().map(|number| format!("_{number}")).collect()
+    }
+
+    /// The view of the visible container with this name, which is created when it is first needed.
+    pub(super) fn view(&mut self, name: &str) -> Result<Option<ContainerView>, SelectError> {
+        let reason = match CatalogEntry::named(self.db, name)?
+            .filter(|entry| self.visible.shows(&entry.definition))
+        {
+            None => return Ok(None),
             Some(CatalogEntry { definition, number: Some(number), copy_from: None, .. }) => {
-                let mut more = Vec::new();
-                if is_private && definition.options.private.is_some() {
-                    let table = PrivateTable {
-                        definition: definition.clone(),
-                        number,
-                        index: containers.private.len(),
-                        is_permitted: visible.shows_private(&definition),
-                    };
-                    more.extend(
-                        table.columns().iter().map(|(name, _, value)| format!("{value} AS \"{name}\"")),
-                    );
-                    containers.private.push(table);
+                if !self.views.contains_key(&number) {
+                    self.create(&definition, number)?;
                 }
-                let table = format!("_{number}");
-                db.execute_batch(&view(&definition, &table, block_time_ms, more))?;
-                containers.tables.insert(table);
-                containers.schemas.insert(name, definition.schema);
-                continue;
+                return Ok(self.views.get(&number).cloned());
             }
             Some(CatalogEntry { number: Some(_), percent, .. }) => {
                 format!("{name} is being copied to the SQL file: {percent} % done")
             }
-            Some(_) => match UsedShare::of_container(db, name.as_str())? {
+            Some(_) => match UsedShare::of_container(self.db, name)? {
                 Some(share) => format!(
                     "{name} is waiting for a table in the SQL file: {share}. Drop containers that are no longer \
                      needed; see docs/reference/sql.md, Shares of the SQL file"
@@ -77,9 +67,42 @@ pub(super) fn create(
                 }
             },
         };
-        containers.unavailable.insert(name, reason);
+        Err(SelectError::Unavailable(reason))
     }
-    Ok(containers)
+
+    fn create(&mut self, definition: &Definition, number: i64) -> rusqlite::Result<()> {
+        let mut columns = public_columns(definition);
+        let mut more = Vec::new();
+        if self.is_private && definition.options.private.is_some() {
+            let table = PrivateTable {
+                definition: definition.clone(),
+                number,
+                index: self.private.len(),
+                is_permitted: self.visible.shows_private(definition),
+            };
+            for (name, kind, value) in table.columns() {
+                more.push(format!("{value} AS \"{name}\""));
+                let name = name.to_owned();
+                columns.push(ViewColumn { name, kind, is_key: false, is_nullable: true, is_indexed: false });
+            }
+            self.private.push(table);
+        }
+        self.db.execute_batch(&view(definition, number, &format!("_{number}"), self.block_time_ms, more))?;
+        self.views.insert(number, ContainerView { sql: format!("_view{number}"), columns });
+        Ok(())
+    }
+}
+
+fn public_columns(definition: &Definition) -> Vec<ViewColumn> {
+    let key = definition.schema.key();
+    let columns = definition.schema.columns().iter().enumerate().map(|(position, column)| ViewColumn {
+        name: column.name.to_string(),
+        kind: column.kind,
+        is_key: key.contains(&position),
+        is_nullable: !column.not_null,
+        is_indexed: column.indexed || key[0] == position,
+    });
+    columns.collect()
 }
 
 /// Copies some private columns to a table in memory, and lets the container's view read them there.
@@ -107,22 +130,27 @@ pub(super) fn copy_private(
     }
     let (declared, values, unexpired) =
         (declared.join(", "), values.join(", "), unexpired(definition, block_time_ms));
-    let view = view(definition, &format!("_{number} JOIN _copy{number} USING ({key})"), block_time_ms, shown);
+    let view = view(
+        definition,
+        *number,
+        &format!("_{number} JOIN _copy{number} USING ({key})"),
+        block_time_ms,
+        shown,
+    );
     db.execute_batch(&format!(
-        "DROP VIEW \"{}\"; DROP TABLE IF EXISTS _copy{number};
+        "DROP VIEW _view{number}; DROP TABLE IF EXISTS _copy{number};
          CREATE TEMP TABLE _copy{number} ({declared}, PRIMARY KEY ({key})) WITHOUT ROWID;
          {view};
-         INSERT INTO _copy{number} SELECT {values} FROM _{number}{unexpired}",
-        definition.name
+         INSERT INTO _copy{number} SELECT {values} FROM _{number}{unexpired}"
     ))
 }
 
-fn view(definition: &Definition, tables: &str, block_time_ms: u64, more: Vec<String>) -> String {
+fn view(definition: &Definition, number: i64, tables: &str, block_time_ms: u64, more: Vec<String>) -> String {
     let columns = definition.schema.columns().iter().enumerate();
     let columns: Vec<String> =
         columns.map(|(position, column)| format!("c{position} AS \"{}\"", column.name)).chain(more).collect();
-    let (name, unexpired) = (&definition.name, unexpired(definition, block_time_ms));
-    format!("CREATE TEMP VIEW \"{name}\" AS SELECT {} FROM {tables}{unexpired}", columns.join(", "))
+    let unexpired = unexpired(definition, block_time_ms);
+    format!("CREATE TEMP VIEW _view{number} AS SELECT {} FROM {tables}{unexpired}", columns.join(", "))
 }
 
 /// A WHERE clause, or nothing.

@@ -1,11 +1,11 @@
-//! The functions that queries have besides SQLite's. Those whose names begin with an underscore are called by the
-//! statements that [`typing`](super::typing) writes.
+//! The functions, operators and casts that a query can use. Each topic has its [signatures](signature), and implements
+//! what SQLite lacks or does differently from PostgreSQL. A query cannot name SQLite's functions, or those below.
 
 mod aggregates;
-mod calendar;
-mod conversions;
+mod json;
 mod numbers;
-mod quotients;
+mod signature;
+mod text;
 mod times;
 
 use std::ops::RangeInclusive;
@@ -14,17 +14,27 @@ use rusqlite::functions::{Context, FunctionFlags};
 use rusqlite::types::ValueRef;
 use rusqlite::{Connection, ToSql};
 
+pub use signature::{Signature, SignatureKind};
+
 type Computed<T> = Result<T, Box<dyn std::error::Error + Send + Sync>>;
 
 const FLAGS: FunctionFlags = FunctionFlags::SQLITE_UTF8.union(FunctionFlags::SQLITE_DETERMINISTIC);
 
-pub(super) fn register(db: &Connection, block_time_ms: u64) -> rusqlite::Result<()> {
+/// The table of functions, operators and casts.
+pub fn signatures() -> impl Iterator<Item = &'static Signature> {
+    let topics =
+        [numbers::SIGNATURES, aggregates::SIGNATURES, text::SIGNATURES, times::SIGNATURES, json::SIGNATURES];
+    topics.into_iter().flatten().copied().flatten()
+}
+
+/// `max_bytes` is the size of the largest value. A function checks it before it builds a larger one.
+pub(super) fn register(db: &Connection, block_time_ms: u64, max_bytes: usize) -> rusqlite::Result<()> {
     aggregates::register(db)?;
-    calendar::register(db)?;
-    conversions::register(db)?;
+    json::register(db, max_bytes)?;
     numbers::register(db)?;
-    quotients::register(db)?;
-    times::register(db, block_time_ms)
+    text::register(db, max_bytes)?;
+    times::register(db, block_time_ms, max_bytes)?;
+    define(db, "_fail", 1..=1, |call| Err::<bool, _>(string(call, 0)?.into()))
 }
 
 /// Defines a function that returns NULL if any argument is NULL.
@@ -65,9 +75,17 @@ fn shown(value: ValueRef<'_>) -> String {
 }
 
 fn integer(call: &Context<'_>, index: usize) -> Computed<i64> {
-    let value = call.get_raw(index);
-    match conversions::real(value) {
-        Ok(number) if number.fract() == 0.0 => Ok(value.as_i64().unwrap_or(number as i64)),
-        _ => Err(format!("argument {} must be an integer", index + 1).into()),
+    Ok(call.get_raw(index).as_i64()?)
+}
+
+fn string<'a>(call: &'a Context<'_>, index: usize) -> Computed<&'a str> {
+    Ok(call.get_raw(index).as_str()?)
+}
+
+/// Fails if a function's result would be larger than `max_bytes`.
+fn check_size(bytes: usize, max_bytes: usize) -> Computed<()> {
+    if bytes > max_bytes {
+        return Err("a value is larger than query.answer_mib allows".into());
     }
+    Ok(())
 }

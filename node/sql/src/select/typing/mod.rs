@@ -1,135 +1,151 @@
-//! Gives a query the types that SQLite lacks. Times and decimals are text in SQLite, and it compares any text with any
-//! number without complaint. So the statement is read once, the type of each expression is inferred, and it is written
-//! again with conversions, collations and exact arithmetic where the types call for them.
+//! Translates a query into SQLite's SQL, so that it has the result that PostgreSQL would give, or fails.
 //!
-//! Whatever is wrong apart from syntax and types is left for SQLite to report. This module plays no part in restricting
-//! what a query may do.
-//!
-//! It has its own parser, because columns are named after their text in the statement, which the syntax trees of
-//! libraries do not keep.
+//! SQLite guesses where PostgreSQL refuses, and has no times or decimals. So nothing reaches it as it was written. Each
+//! name is resolved here, each expression gets a [type](super::types), and each function, operator and cast needs a row
+//! in the [table of functions](super::functions). The statement that results names only the views of containers, the
+//! table function `json_each`, and tables and columns whose names are made here.
 
+mod aggregates;
+mod arithmetic;
+mod calls;
+mod casts;
+mod comparison;
+mod conversion;
 mod expression;
-mod functions;
+mod hints;
+mod joins;
+mod outputs;
+mod overloads;
 mod query;
-mod rules;
+mod rows;
+mod scope;
+mod select;
 mod sources;
 mod term;
-mod tokens;
+mod values;
+mod windows;
 
-use serde_json::Value as Json;
+use rusqlite::Connection;
+use txfamilies::container::ColumnType;
 
-use super::error::{ONLY_SELECT, WRITES};
-use sources::{CommonTable, NameScope};
-pub(super) use term::SqlType;
-use term::{SqlTerm, TypedColumn};
-use tokens::TokenCursor;
+use super::error::{Checked, invalid};
+use super::syntax::{DEPTH, parse, too_deep};
+use super::{SqlType, Statement};
+use query::CommonTableEntry;
+use scope::{ColumnUse, Scope};
+use term::{Clocks, Term};
 
-/// How deeply expressions and subqueries can be nested. This bounds the stack.
-const DEPTH: usize = 200;
 /// How many bytes of SQL can be written, intermediate results included. This bounds time and memory, since some
 /// translations repeat an operand.
 const WORK: usize = 128 << 20;
 
-/// The names and types of a table's columns. There are none if it does not exist.
-pub(super) type TableLookup<'a> = &'a dyn Fn(&str) -> Vec<(String, SqlType)>;
+/// A container as a query sees it.
+#[derive(Clone)]
+pub(super) struct ContainerView {
+    /// The view's name, as SQL.
+    pub(super) sql: String,
+    pub(super) columns: Vec<ViewColumn>,
+}
+
+#[derive(Clone)]
+pub(super) struct ViewColumn {
+    pub(super) name: String,
+    pub(super) kind: ColumnType,
+    pub(super) is_key: bool,
+    pub(super) is_nullable: bool,
+    /// Whether an index, or the key, begins with it.
+    pub(super) is_indexed: bool,
+}
+
+/// Finds a container by its name.
+pub(super) type ContainerLookup<'a> = &'a mut dyn FnMut(&str) -> Checked<Option<ContainerView>>;
 
 pub(super) struct TypedStatement {
     pub(super) sql: String,
-    /// The types of the result's columns. There are none for `EXPLAIN`.
-    pub(super) kinds: Vec<SqlType>,
+    /// There are none for `EXPLAIN`.
+    pub(super) columns: Vec<ResultColumn>,
 }
 
+pub(super) struct ResultColumn {
+    pub(super) name: String,
+    pub(super) kind: SqlType,
+    /// Whether it is what some clocks show, which must not be mistaken for a time in UTC.
+    pub(super) is_reading: bool,
+}
+
+/// `db` must have the functions. It converts the constants.
 pub(super) fn translate(
-    sql: &str,
-    parameters: &[Json],
-    tables: TableLookup<'_>,
-) -> Result<TypedStatement, String> {
-    let mut tokens = TokenCursor::new(sql)?;
-    let explain = tokens.eat_any(&["EXPLAIN QUERY PLAN", "EXPLAIN"]);
-    if !tokens.begins_query() {
-        return Err(match tokens.peek(0) {
-            "" => "the query is empty".to_owned(),
-            _ if tokens.is_any(&WRITES) => ONLY_SELECT.to_owned(),
-            other => format!("near \"{other}\": only SELECT, SHOW TABLES and DESCRIBE name are allowed"),
-        });
+    db: &Connection,
+    statement: &Statement<'_>,
+    containers: ContainerLookup<'_>,
+) -> Checked<TypedStatement> {
+    let parsed = parse(statement.sql)?;
+    let (expected, given) = (parsed.parameters, statement.parameters.len());
+    if expected != given {
+        return Err(invalid(format!("wrong number of parameters: expected {expected}, got {given}")));
     }
-    if tokens.parameters != parameters.len() {
-        let (expected, given) = (tokens.parameters, parameters.len());
-        return Err(format!("wrong number of parameters: expected {expected}, got {given}"));
-    }
-    let scopes = vec![NameScope::default()];
     let mut translator = Translator {
-        tokens,
-        parameters,
-        tables,
-        scopes,
+        db,
+        containers,
+        parameters: Vec::new(),
+        scopes: vec![Scope::default()],
         common_tables: Vec::new(),
+        uses: Vec::new(),
         depth: 0,
-        queries: 0,
         work: 0,
     };
-    let query = translator.query(None)?;
-    translator.tokens.expect("")?;
-    let kinds = query.columns.iter().map(|column| column.kind).filter(|_| explain.is_empty()).collect();
-    Ok(TypedStatement { sql: format!("{explain} {}", query.sql), kinds })
+    translator.parameters = translator.typed_parameters(statement)?;
+    let rows = translator.query(&parsed.query, None)?;
+    let sql = format!("{} {}", parsed.explain, rows.sql());
+    if !parsed.explain.is_empty() {
+        return Ok(TypedStatement { sql, columns: Vec::new() });
+    }
+    let columns = rows.columns.into_iter().map(|column| ResultColumn {
+        name: column.label,
+        kind: column.term.kind,
+        is_reading: column.term.kind == SqlType::PlainTime && column.term.clocks != Clocks::Unknown,
+    });
+    Ok(TypedStatement { sql, columns: columns.collect() })
 }
 
-struct Translator<'a> {
-    tokens: TokenCursor<'a>,
-    parameters: &'a [Json],
-    tables: TableLookup<'a>,
+/// `'q` is the lifetime of the syntax tree.
+struct Translator<'a, 'q> {
+    db: &'a Connection,
+    containers: ContainerLookup<'a>,
+    parameters: Vec<Term>,
     /// From the outermost to the innermost. The first is empty, and always there.
-    scopes: Vec<NameScope>,
-    common_tables: Vec<CommonTable>,
+    scopes: Vec<Scope<'q>>,
+    common_tables: Vec<CommonTableEntry>,
+    /// The columns that the unfinished queries have used so far, outside aggregates and grouped expressions.
+    uses: Vec<ColumnUse>,
     depth: usize,
-    /// How many queries enclose the next token.
-    queries: usize,
     work: usize,
 }
 
-impl Translator<'_> {
-    fn scope(&mut self) -> &mut NameScope {
-        let innermost = self.scopes.len() - 1;
-        &mut self.scopes[innermost]
-    }
-
-    fn nested<T>(&mut self, read: impl FnOnce(&mut Self) -> Result<T, String>) -> Result<T, String> {
+impl Translator<'_, '_> {
+    fn nested<T>(&mut self, translate: impl FnOnce(&mut Self) -> Checked<T>) -> Checked<T> {
         if self.depth == DEPTH {
-            return Err(format!("the query is nested more than {DEPTH} levels deep"));
+            return too_deep();
         }
         self.depth += 1;
-        let result = read(self);
+        let result = translate(self);
         self.depth -= 1;
         result
     }
 
-    /// Reads something that a parenthesis closes.
-    fn closed<T>(&mut self, read: impl FnOnce(&mut Self) -> Result<T, String>) -> Result<T, String> {
-        let inside = read(self)?;
-        self.tokens.expect(")").map(|()| inside)
+    fn spend(&mut self, bytes: usize) -> Checked<()> {
+        self.work += bytes + size_of::<Term>();
+        if self.work > WORK { Err(invalid("the query is too complex")) } else { Ok(()) }
     }
+}
 
-    /// Reads one or more items with commas between them.
-    fn separated<T>(
-        &mut self,
-        mut read: impl FnMut(&mut Self) -> Result<T, String>,
-    ) -> Result<Vec<T>, String> {
-        let mut items = vec![read(self)?];
-        while self.tokens.eat(",") {
-            items.push(read(self)?);
+fn list<T: AsRef<str>>(items: impl IntoIterator<Item = T>) -> String {
+    let mut text = String::new();
+    for item in items {
+        if !text.is_empty() {
+            text += ", ";
         }
-        Ok(items)
+        text += item.as_ref();
     }
-
-    fn spend(&mut self, bytes: usize) -> Result<(), String> {
-        self.work += bytes + size_of::<TypedColumn>();
-        if self.work > WORK { Err("the query is too complex".to_owned()) } else { Ok(()) }
-    }
-
-    /// Counts a copy of a table's columns as work.
-    fn counted(&mut self, columns: Vec<TypedColumn>) -> Result<Vec<TypedColumn>, String> {
-        let size =
-            |column: &TypedColumn| column.name.len() + column.constant.as_ref().map_or(0, SqlTerm::size);
-        columns.iter().try_for_each(|column| self.spend(size(column))).map(|()| columns)
-    }
+    text
 }

@@ -1,280 +1,262 @@
-//! Reads and translates queries: `SELECT`, `VALUES`, and compounds of them.
+//! Translates whole queries: `WITH`, `VALUES`, set operations and `LIMIT`.
 
-use super::Translator;
-use super::rules::{by_column, merge};
-use super::sources::NameScope;
-use super::term::{SqlTerm, SqlType, TermForm, TypedColumn, TypedQuery, list};
-use super::tokens::{TokenCursor, is_name, unquoted};
-use crate::select::error::{ONLY_SELECT, WRITES};
-use crate::sqlite::identifier;
+use rusqlite::types::Value;
 
+use super::comparison::{Compared, check_comparable};
+use super::outputs::{sort_term, sorted_position};
+use super::rows::{Rows, RowsBody};
+use super::scope::Column;
+use super::sources::rename;
+use super::term::Term;
+use super::{Translator, list};
+use crate::select::SqlType::{self, Long, Total};
+use crate::select::error::{Checked, invalid};
+use crate::select::syntax::tree::{CommonTable, Expression, Query, QueryBody, SortKey};
+
+/// How often a recursive query is translated at most until its types no longer change.
+const ROUNDS: usize = 4;
 /// SQLite's limit.
-const COLUMNS: usize = 2000;
+const SET_OPERATIONS: usize = 499;
 
-/// One `SELECT` or `VALUES` of a compound.
-struct QueryArm {
-    query: TypedQuery,
-    /// The tokens of the columns' expressions with their positions, by which `ORDER BY` can refer to them.
-    expressions: Vec<(String, usize)>,
+/// A table that `WITH` defines.
+pub(super) struct CommonTableEntry {
+    name: String,
+    column_names: Vec<String>,
+    /// During a recursion, they are as far as they are known.
+    columns: Option<Vec<Column>>,
+    /// Without `RECURSIVE`, its own query means another table by its name, if there is one.
+    is_hidden: bool,
+    is_used: bool,
 }
 
-impl Translator<'_> {
+impl CommonTableEntry {
+    fn set_columns(&mut self, mut columns: Vec<Column>) -> Checked<()> {
+        rename(&mut columns, &self.column_names)?;
+        self.columns = Some(columns);
+        Ok(())
+    }
+
+    fn kinds(&self) -> Vec<SqlType> {
+        self.columns.iter().flatten().map(|column| column.term.kind).collect()
+    }
+}
+
+impl<'q> Translator<'_, 'q> {
     /// `defines` is the index of the common table whose query this is.
-    pub(super) fn query(&mut self, defines: Option<usize>) -> Result<TypedQuery, String> {
+    pub(super) fn query(&mut self, query: &'q Query, defines: Option<usize>) -> Checked<Rows> {
         self.nested(|this| {
             let outer_tables = this.common_tables.len();
-            this.queries += 1;
-            let with = this.with()?;
-            let TypedQuery { sql, columns } = this.compound(defines)?;
-            let limit = this.limit()?;
-            this.queries -= 1;
+            let with = this.with(query)?;
+            let mut rows = this.body(&query.body, &query.order, defines)?;
+            let limit = this.limit(query, &mut rows)?;
+            // A query in parentheses can have these clauses, too.
+            if (!with.is_empty() && !rows.with.is_empty()) || (!limit.is_empty() && rows.has_limit) {
+                rows = rows.wrapped();
+            }
+            rows.with += &with;
+            rows.ending += &limit;
+            rows.has_limit |= !limit.is_empty();
             this.common_tables.truncate(outer_tables);
-            this.spend(with.len() + sql.len())?;
-            Ok(TypedQuery { sql: with + &sql + &limit, columns })
+            this.spend(rows.sql().len())?;
+            Ok(rows)
         })
     }
 
-    fn limit(&mut self) -> Result<String, String> {
-        let mut sql = self.clause("LIMIT")?;
-        if !sql.is_empty() {
-            sql += &(self.clause("OFFSET")? + &self.clause(",")?);
+    fn with(&mut self, query: &'q Query) -> Checked<String> {
+        let first = self.common_tables.len();
+        let entry = |table: &CommonTable| CommonTableEntry {
+            name: table.name.clone(),
+            column_names: table.columns.clone(),
+            columns: None,
+            is_hidden: !query.is_recursive,
+            is_used: false,
+        };
+        self.common_tables.extend(query.with.iter().map(entry));
+        let mut definitions = Vec::new();
+        for (index, table) in (first..).zip(&query.with) {
+            self.spend(index)?;
+            if self.common_tables[first..index]
+                .iter()
+                .any(|other| other.name.eq_ignore_ascii_case(&table.name))
+            {
+                return Err(invalid(format!("WITH defines {} twice", table.name)));
+            }
+            definitions.push(format!("_w{index} AS {} ({})", table.materialized, self.define(index, table)?));
+            self.common_tables[index].is_hidden = false;
         }
-        Ok(sql)
+        Ok(if definitions.is_empty() { String::new() } else { format!("WITH {} ", list(definitions)) })
     }
 
-    fn clause(&mut self, keyword: &str) -> Result<String, String> {
-        Ok(if self.tokens.eat(keyword) {
-            format!(" {keyword} {}", self.expression()?.sql)
-        } else {
-            String::new()
-        })
-    }
-
-    fn compound(&mut self, defines: Option<usize>) -> Result<TypedQuery, String> {
-        let (mut arms, mut operators) = (Vec::new(), vec![""]);
-        loop {
-            self.scopes.push(NameScope::default());
-            let mut arm = if self.tokens.eat("VALUES") { self.values()? } else { self.select()? };
-            let operator = self.tokens.eat_any(&["UNION ALL", "UNION", "INTERSECT", "EXCEPT"]);
-            let is_alone = operator.is_empty() && arms.is_empty();
-            if is_alone {
-                arm.query.sql += &self.order_by()?;
+    /// A recursive query is translated with the types of its first rows, and again if later rows have wider ones.
+    fn define(&mut self, index: usize, table: &'q CommonTable) -> Checked<String> {
+        for _ in 0..ROUNDS {
+            let rows = self.query(&table.query, Some(index))?;
+            let entry = &mut self.common_tables[index];
+            let assumed = entry.kinds();
+            entry.set_columns(rows.columns.clone())?;
+            if !entry.is_used || entry.kinds() == assumed {
+                return Ok(rows.sql());
             }
-            if self.scopes.pop().is_some_and(|scope| scope.has_text_key && scope.has_inherited_range) {
-                return Err("a RANGE over times or decimals needs the ORDER BY in the same window".to_owned());
-            }
-            if is_alone {
-                return Ok(arm.query);
-            }
-            if let Some(index) = defines {
-                self.common_tables[index].columns.get_or_insert_with(|| arm.query.columns.clone());
-            }
-            arms.push(arm);
-            if operator.is_empty() {
-                let mut query = combine(&arms, &operators)?;
-                query.sql += &self.compound_order(&arms)?;
-                return Ok(query);
-            }
-            operators.push(operator);
         }
+        Err(invalid(format!(
+            "the column types in {} change with each recursion step. Use CAST to give each column a fixed type",
+            table.name
+        )))
     }
 
-    /// Refers to the columns by position, since their expressions are no longer as they were written.
-    fn compound_order(&mut self, arms: &[QueryArm]) -> Result<String, String> {
-        if !self.tokens.eat("ORDER BY") {
+    /// The SQL and the columns of the common table with this name, if the name means one.
+    pub(super) fn common_table(&mut self, name: &str) -> Checked<Option<(String, Vec<Column>)>> {
+        self.spend(self.common_tables.len())?;
+        let named = |entry: &CommonTableEntry| entry.name.eq_ignore_ascii_case(name);
+        let index = match self.common_tables.iter().rposition(|entry| named(entry) && !entry.is_hidden) {
+            Some(index) => index,
+            None if (self.containers)(name)?.is_some() => return Ok(None),
+            // As in SQLite, a recursion needs no keyword.
+            None => match self.common_tables.iter().rposition(named) {
+                Some(index) => index,
+                None => return Ok(None),
+            },
+        };
+        let entry = &mut self.common_tables[index];
+        let Some(columns) = entry.columns.clone() else {
+            return Err(invalid(format!(
+                "{name} is used before WITH has defined it. Define it earlier; a recursion follows UNION"
+            )));
+        };
+        entry.is_used = true;
+        Ok(Some((format!("_w{index}"), columns)))
+    }
+
+    fn body(&mut self, body: &'q QueryBody, order: &'q [SortKey], defines: Option<usize>) -> Checked<Rows> {
+        let mut rows = match body {
+            QueryBody::Select(select) => return self.scoped(|this| this.select(select, order)),
+            QueryBody::Values(rows) => self.scoped(|this| this.values(rows))?,
+            QueryBody::Nested(query) => self.query(query, defines)?,
+            QueryBody::Compound(first, rest) => self.compound(first, rest, defines)?,
+        };
+        if order.is_empty() {
+            return Ok(rows);
+        }
+        if !rows.is_bare() {
+            rows = rows.wrapped();
+        }
+        let mut terms = Vec::new();
+        for key in order {
+            let Some(position) = sorted_position(&key.value, &rows.columns)? else {
+                return Err(invalid(
+                    "after a set operation or parentheses, ORDER BY takes only the names and positions of columns",
+                ));
+            };
+            terms.push(sort_term(&rows.columns[position].term, &(position + 1).to_string(), key)?);
+        }
+        rows.ending = format!(" ORDER BY {}", list(terms));
+        Ok(rows)
+    }
+
+    fn values(&mut self, rows: &'q [Vec<Expression>]) -> Checked<Rows> {
+        if rows.iter().any(|row| row.len() != rows[0].len()) {
+            return Err(invalid("all rows of VALUES must have the same number of columns"));
+        }
+        let mut sql = vec![Vec::new(); rows.len()];
+        let mut columns = Vec::new();
+        for index in 0..rows[0].len() {
+            let terms = rows.iter().map(|row| self.expression(&row[index])).collect::<Checked<_>>()?;
+            let (terms, kind) = self.merge(terms, "VALUES")?;
+            let name = format!("column{}", index + 1);
+            columns.push(Column::new(&name, Term::derived(name.clone(), kind, &terms)));
+            sql.iter_mut().zip(terms).for_each(|(row, term)| row.push(term.sql));
+        }
+        let rest = format!(" FROM (VALUES {})", list(sql.iter().map(|row| format!("({})", list(row)))));
+        Ok(Rows::new(RowsBody::Select { is_distinct: false, rest }, columns))
+    }
+
+    fn compound(
+        &mut self,
+        first: &'q QueryBody,
+        rest: &'q [(&str, QueryBody)],
+        defines: Option<usize>,
+    ) -> Checked<Rows> {
+        if rest.len() > SET_OPERATIONS {
+            return Err(invalid(format!(
+                "a query can have at most {SET_OPERATIONS} set operations; use VALUES"
+            )));
+        }
+        let mut rows = self.body(first, &[], None)?;
+        for (operator, body) in rest {
+            if let Some(index) = defines
+                && !self.common_tables[index].is_used
+            {
+                self.common_tables[index].set_columns(varying_columns(&rows, &rows))?;
+            }
+            let right = self.body(body, &[], None)?;
+            rows = self.set_operation(rows, operator, right)?;
+            self.spend(rows.sql().len())?;
+        }
+        Ok(rows)
+    }
+
+    fn set_operation(&self, mut left: Rows, operator: &str, mut right: Rows) -> Checked<Rows> {
+        let (width, other) = (left.columns.len(), right.columns.len());
+        if width != other {
+            return Err(invalid(format!("the two sides of {operator} have {width} and {other} columns")));
+        }
+        let kinds =
+            |rows: &Rows| -> Vec<SqlType> { rows.columns.iter().map(|column| column.term.kind).collect() };
+        // A recursive query must not become a subquery, so a side is wrapped only if it has to be.
+        let is_converted = kinds(&left) != kinds(&right);
+        if !left.is_simple() && (is_converted || !left.is_bare()) {
+            left = left.wrapped();
+        }
+        let is_select = matches!(right.body, RowsBody::Select { .. });
+        if !right.is_simple() && (is_converted || !right.is_bare() || !is_select) {
+            right = right.wrapped();
+        }
+        for (first, second) in left.columns.iter_mut().zip(&mut right.columns) {
+            let (mut terms, kind) = self.merge(vec![first.term.clone(), second.term.clone()], operator)?;
+            if operator != "UNION ALL" {
+                check_comparable(kind, Compared::ForEquality)?;
+            }
+            (second.term, first.term) = (terms.remove(1), terms.remove(0));
+        }
+        let sql = format!("{} {operator} {}", left.sql(), right.sql());
+        Ok(Rows::new(RowsBody::Compound(sql), varying_columns(&left, &right)))
+    }
+
+    fn limit(&mut self, query: &'q Query, rows: &mut Rows) -> Checked<String> {
+        if query.limit.is_none() && query.offset.is_none() {
             return Ok(String::new());
         }
-        let terms = self.separated(|this| {
-            let (start, is_position) = (this.tokens.at, this.tokens.peek(0).parse::<u64>().is_ok());
-            this.tokens.skip();
-            this.tokens.skip_until(|next| next.is_any(&[",", "COLLATE", "ASC", "DESC", "NULLS", "LIMIT"]));
-            let (term, rest) = (this.tokens.copy_since(start), this.tokens.at);
-            this.tokens.skip_until(|next| next.is_any(&[",", "LIMIT"]));
-            let name = unquoted(&term);
-            let position = arms.iter().filter(|_| !is_position || rest > start + 1).find_map(|arm| {
-                let by_name =
-                    arm.query.columns.iter().position(|column| column.name.eq_ignore_ascii_case(&name));
-                by_name.or_else(|| Some(arm.expressions.iter().find(|(tokens, _)| *tokens == term)?.1))
-            });
-            let term = position.map_or(term, |position| (position + 1).to_string());
-            Ok(format!("{term} {}", this.tokens.copy_since(rest)))
-        })?;
-        Ok(format!(" ORDER BY {}", list(terms)))
+        let limit = self.row_count(query.limit.as_ref(), "LIMIT", -1)?;
+        let offset = self.row_count(query.offset.as_ref(), "OFFSET", 0)?;
+        rows.has_at_most_one |= matches!(limit.constant_integer(), Some(0 | 1));
+        if query.offset.is_none() {
+            return Ok(format!(" LIMIT {}", limit.sql));
+        }
+        Ok(format!(" LIMIT {} OFFSET {}", limit.sql, offset.sql))
     }
 
-    fn values(&mut self) -> Result<QueryArm, String> {
-        let rows = self.separated(|this| {
-            this.tokens.expect("(")?;
-            this.closed(Self::expressions)
-        })?;
-        let (rows, kinds) = merge_rows(rows)?;
-        let rows = list(rows.iter().map(|row| format!("({})", list(row.iter().map(SqlTerm::collated)))));
-        let columns =
-            (1..).zip(kinds).map(|(number, kind)| TypedColumn::new(format!("column{number}"), kind));
-        let query = TypedQuery { sql: format!("VALUES {rows}"), columns: columns.collect() };
-        Ok(QueryArm { query, expressions: Vec::new() })
-    }
-
-    fn select(&mut self) -> Result<QueryArm, String> {
-        if self.tokens.is_any(&WRITES) {
-            return Err(ONLY_SELECT.to_owned());
+    /// NULL is like no clause, for which SQLite has the number `default`.
+    fn row_count(&mut self, count: Option<&'q Expression>, clause: &str, default: i64) -> Checked<Term> {
+        let Some(count) = count else { return Ok(Term::integer(default)) };
+        let count = self.scoped(|this| this.expression(count))?;
+        let count = self.require(count, Total, clause)?;
+        let negative = format!("{clause} must not be negative; for all rows, leave it out");
+        match count.value() {
+            Some(Value::Integer(0..)) => Ok(count),
+            Some(Value::Integer(_)) => Err(invalid(negative)),
+            _ => {
+                let sql = format!("iif({0} < 0, _fail('{negative}'), coalesce({0}, {default}))", count.sql);
+                Ok(Term::new(sql, Long))
+            }
         }
-        self.tokens.expect("SELECT")?;
-        let quantifier = self.tokens.eat_any(&["DISTINCT", "ALL"]);
-        // The result columns need the types of the tables, so FROM is read first.
-        let start = self.tokens.at;
-        self.tokens.skip_until(TokenCursor::begins_clause);
-        let (end, mut from) = (self.tokens.at, Vec::new());
-        let keyword = self.tokens.eat_any(&["FROM"]);
-        if !keyword.is_empty() {
-            self.joins(&mut from)?;
-        }
-        let resume = std::mem::replace(&mut self.tokens.at, start);
-        let query = TypedQuery { sql: String::new(), columns: Vec::new() };
-        let (mut arm, mut aliases) = (QueryArm { query, expressions: Vec::new() }, Vec::new());
-        let results = list(self.separated(|this| this.result(&mut arm, &mut aliases))?);
-        if self.tokens.at != end {
-            return Err(self.tokens.unexpected());
-        }
-        self.tokens.at = resume;
-        self.scope().aliases = aliases;
-        let from = self.write_from(from)?;
-        arm.query.sql = format!("SELECT {quantifier} {results} {keyword}{from}{}", self.clauses()?);
-        Ok(arm)
-    }
-
-    /// Reads one item after `SELECT`.
-    fn result(&mut self, arm: &mut QueryArm, aliases: &mut Vec<TypedColumn>) -> Result<String, String> {
-        let start = self.tokens.at;
-        let is_table =
-            is_name(self.tokens.peek(0)) && self.tokens.peek(1) == "." && self.tokens.peek(2) == "*";
-        if is_table || self.tokens.is("*") {
-            let table = is_table.then(|| self.tokens.name()).transpose()?;
-            self.tokens.eat_any(&["*", ". *"]);
-            let columns = self.scope().star(table.as_deref());
-            arm.query.columns.extend(self.counted(columns)?);
-            return match arm.query.columns.len() {
-                ..=COLUMNS => Ok(self.tokens.copy_since(start)),
-                _ => Err("too many columns in result set".to_owned()),
-            };
-        }
-        let term = self.expression()?;
-        arm.expressions.push((self.tokens.copy_since(start), arm.query.columns.len()));
-        let written = self.tokens.written_since(start);
-        let alias = self.alias()?;
-        aliases.extend(alias.iter().map(|alias| TypedColumn::new(alias, term.kind)));
-        // SQLite would name the column after the translated expression.
-        let (name, needs_alias) = match (alias, &term.form) {
-            (Some(alias), _) => (alias, true),
-            (None, TermForm::Column(name)) => (name.clone(), false),
-            (None, TermForm::Collated(Some(name))) if self.queries > 1 => (name.clone(), false),
-            (None, _) => (written.to_owned(), true),
-        };
-        let sql =
-            term.collated() + &if needs_alias { format!(" AS {}", identifier(&name)) } else { String::new() };
-        let kind = term.kind;
-        arm.query.columns.push(TypedColumn {
-            name,
-            kind,
-            constant: Some(term).filter(|it| it.constant().is_some()),
-        });
-        Ok(sql)
-    }
-
-    /// Reads the clauses between `FROM` and `ORDER BY`.
-    fn clauses(&mut self) -> Result<String, String> {
-        let mut sql = self.clause("WHERE")? + &self.keys("GROUP BY")? + &self.clause("HAVING")?;
-        if self.tokens.eat("WINDOW") {
-            let windows = self.separated(|this| {
-                let name = this.tokens.take();
-                this.tokens.expect("AS")?;
-                Ok(format!("{name} AS {}", this.window()?))
-            })?;
-            sql += &format!(" WINDOW {}", list(windows));
-        }
-        Ok(sql)
-    }
-
-    fn keys(&mut self, keyword: &str) -> Result<String, String> {
-        Ok(match self.tokens.eat(keyword) {
-            true => format!(" {keyword} {}", list(self.expressions()?.iter().map(SqlTerm::collated))),
-            false => String::new(),
-        })
-    }
-
-    pub(super) fn order_by(&mut self) -> Result<String, String> {
-        self.order_keys().map(|keys| write_order(&keys))
-    }
-
-    /// The keys of an `ORDER BY` clause, each with its direction.
-    fn order_keys(&mut self) -> Result<Vec<(SqlTerm, String)>, String> {
-        if !self.tokens.eat("ORDER BY") {
-            return Ok(Vec::new());
-        }
-        self.separated(|this| {
-            let key = this.expression()?;
-            let direction = this.tokens.eat_any(&["ASC", "DESC"]);
-            Ok((key, format!("{direction} {}", this.tokens.eat_any(&["NULLS FIRST", "NULLS LAST"]))))
-        })
-    }
-
-    /// Reads the definition of a window, with its parentheses.
-    pub(super) fn window(&mut self) -> Result<String, String> {
-        self.tokens.expect("(")?;
-        let has_base = !self.tokens.is_any(&["PARTITION", "ORDER", "ROWS", "RANGE", "GROUPS", ")"]);
-        let base = if has_base { self.tokens.take() } else { "" };
-        let partition = self.keys("PARTITION BY")?;
-        let mut keys = self.order_keys()?;
-        let (start, is_range) = (self.tokens.at, self.tokens.is("RANGE"));
-        let mut has_distance = false;
-        while !self.tokens.is_any(&[")", ""]) {
-            let is_unbounded = self.tokens.eat("UNBOUNDED");
-            has_distance |= is_range && !is_unbounded && self.tokens.is_any(&["PRECEDING", "FOLLOWING"]);
-            self.tokens.skip();
-        }
-        let frame = self.tokens.copy_since(start);
-        self.tokens.expect(")")?;
-        // SQLite ignores the distance if the key is text.
-        if has_distance
-            && let Some((key, _)) = keys.first_mut().filter(|(key, _)| key.kind.collation().is_some())
-        {
-            *key = key.clone().numeric()?.convert(SqlType::Real)?;
-        }
-        let scope = self.scope();
-        scope.has_text_key |= frame.is_empty() && keys.iter().any(|(key, _)| key.kind.collation().is_some());
-        scope.has_inherited_range |= has_distance && keys.is_empty();
-        Ok(format!("({base}{partition}{} {frame})", write_order(&keys)))
     }
 }
 
-fn write_order(keys: &[(SqlTerm, String)]) -> String {
-    let terms = list(keys.iter().map(|(key, direction)| format!("{} {direction}", key.collated())));
-    if keys.is_empty() { terms } else { format!(" ORDER BY {terms}") }
-}
-
-/// Converts each column of `rows` to its common type. Also returns these types.
-fn merge_rows(rows: Vec<Vec<SqlTerm>>) -> Result<(Vec<Vec<SqlTerm>>, Vec<SqlType>), String> {
-    let mut kinds = Vec::new();
-    let rows = by_column(rows, |column| {
-        let (mut terms, kind) = merge(column)?;
-        // The first row gives the column its collation.
-        if let Some(first) = terms.first_mut().filter(|first| first.kind == SqlType::Null) {
-            *first = SqlTerm::new(first.sql.clone(), kind);
-        }
-        kinds.push(kind);
-        Ok(terms)
-    })?;
-    Ok((rows, kinds))
-}
-
-fn combine(arms: &[QueryArm], operators: &[&str]) -> Result<TypedQuery, String> {
-    let (rows, kinds) = merge_rows(arms.iter().map(|arm| arm.query.terms()).collect())?;
-    let parts = arms.iter().zip(rows).zip(operators);
-    let sql =
-        parts.map(|((arm, row), operator)| format!(" {operator} {}", arm.query.projected(&row))).collect();
-    let columns = arms[0].query.columns.iter().zip(kinds);
-    Ok(TypedQuery {
-        sql,
-        columns: columns.map(|(column, kind)| TypedColumn::new(&column.name, kind)).collect(),
-    })
+/// The columns of rows that come from both sides, whose types are the same. Only the types are known of their values.
+fn varying_columns(left: &Rows, right: &Rows) -> Vec<Column> {
+    let column = |(index, (first, second)): (usize, (&Column, &Column))| {
+        let term = Term::derived(String::new(), first.term.kind, [&first.term, &second.term]);
+        Column { term: term.as_column(format!("c{index}")), ..first.clone() }
+    };
+    left.columns.iter().zip(&right.columns).enumerate().map(column).collect()
 }

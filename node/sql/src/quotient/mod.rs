@@ -4,13 +4,18 @@
 //! it first *settles* it: that drops its last digits, and with them the error of an endless fraction. So `10 / 3 * 3` is
 //! 10, and an exact half is found to be one.
 
+mod powers;
+mod sums;
+
 use std::cmp::Ordering;
-use std::fmt;
+use std::fmt::{self, Write};
 use std::sync::LazyLock;
 
 use num_bigint::{BigInt, Sign};
 
-use crate::decimal::{self, RoundingMode};
+use crate::decimal::{self, DIGITS, ExactNumber, NumberText, RoundingMode, SHORT_DIGITS};
+
+pub(crate) use sums::{ExactMoments, QuotientSum};
 
 const KEPT_DIGITS: i64 = 72;
 /// More than a decimal has. The digits between these and the kept ones take the errors of long sums and of differences.
@@ -46,6 +51,8 @@ impl Quotient {
     fn new(units: BigInt, scale: i64) -> Option<Self> {
         let digits = digits_of(&units);
         match (digits - scale, digits - KEPT_DIGITS) {
+            // The digits are too many to be counted.
+            _ if digits == POWERS_OF_TEN.len() as i64 => None,
             (magnitude, _) if digits == 0 || magnitude < -MAGNITUDE => Some(Self::default()),
             (magnitude, _) if magnitude > MAGNITUDE => None,
             (_, excess @ 1..) => Some(Self { units: units / ten_to(excess), scale: scale - excess }),
@@ -53,13 +60,22 @@ impl Quotient {
         }
     }
 
-    /// Parses text such as `-12.50`.
+    /// Parses text such as `-12.50` or `1e300`.
     pub(crate) fn parse(text: &str) -> Option<Self> {
         if text.len() > (MAGNITUDE + KEPT_DIGITS) as usize + "-0.".len() {
             return None;
         }
-        let (whole, fraction) = text.split_once('.').unwrap_or((text, ""));
-        Self::new([whole, fraction].concat().parse().ok()?, fraction.len() as i64)
+        let text = NumberText::split(text.as_bytes())?;
+        let mut units = BigInt::ZERO;
+        for (value, shift) in text.groups() {
+            units *= shift;
+            units += value;
+        }
+        Self::new(if text.is_negative { -units } else { units }, text.scale())
+    }
+
+    pub(crate) fn is_negative(&self) -> bool {
+        self.units.sign() == Sign::Minus
     }
 
     pub(crate) fn is_zero(&self) -> bool {
@@ -92,20 +108,13 @@ impl Quotient {
         Self::new((&self.units * ten_to(shift)).checked_div(&other.units)?, self.scale + shift - other.scale)
     }
 
-    pub(crate) fn power(&self, exponent: i64) -> Option<Self> {
-        let mut result = Self::from(1);
-        let mut factor = if exponent < 0 { result.divide(self)? } else { self.clone() };
-        let mut left = exponent.unsigned_abs();
-        while left > 0 {
-            if left % 2 == 1 {
-                result = result.multiply(&factor)?;
-            }
-            left /= 2;
-            if left > 0 {
-                factor = factor.multiply(&factor)?;
-            }
+    /// It has the sign of `self`.
+    pub(crate) fn remainder(&self, other: &Self) -> Option<Self> {
+        let times = self.divide(other)?.round(0, RoundingMode::TowardsZero);
+        if times.magnitude() > DIGITS.into() {
+            return None;
         }
-        Some(result)
+        self.subtract(&times.multiply(other)?)
     }
 
     /// The number without its error.
@@ -138,10 +147,40 @@ impl Quotient {
         Self { units, scale: places }
     }
 
+    /// All digits, if a decimal can hold them.
+    pub(crate) fn to_exact(&self) -> Option<ExactNumber> {
+        ExactNumber::parse(&self.to_string())
+    }
+
     /// The nearest floating-point number.
     pub(crate) fn to_f64(&self) -> f64 {
         self.settled().to_string().parse().unwrap_or(f64::NAN)
     }
+}
+
+/// The text of a quotient, by long division in 64 bits, which is several times faster than [`Quotient::divide`]. It is
+/// `None` if the numbers are too long for that, or the divisor is zero.
+pub(crate) fn short_division(dividend: ExactNumber, divisor: ExactNumber) -> Option<String> {
+    let (dividend, divisor) = dividend.aligned(divisor)?;
+    let sign = if dividend.signum() * divisor.signum() < 0 { "-" } else { "" };
+    let dividend = u64::try_from(dividend.unsigned_abs()).ok()?;
+    let divisor = u64::try_from(divisor.unsigned_abs()).ok()?;
+    let (whole, mut rest) = (dividend.checked_div(divisor)?, dividend % divisor);
+    // Zeros after the point can fill a group.
+    let groups = KEPT_DIGITS as usize / SHORT_DIGITS + usize::from(whole == 0);
+    let mut text = String::with_capacity((groups + 2) * SHORT_DIGITS);
+    write!(text, "{sign}{whole}.").ok()?;
+    for _ in 0..groups {
+        if rest == 0 {
+            break;
+        }
+        let shifted = u128::from(rest) * decimal::POWERS_OF_TEN[SHORT_DIGITS].unsigned_abs();
+        let group = (shifted / u128::from(divisor)) as u64;
+        rest = (shifted - u128::from(group) * u128::from(divisor)) as u64;
+        write!(text, "{group:0SHORT_DIGITS$}").ok()?;
+    }
+    text.truncate(text.trim_end_matches('0').trim_end_matches('.').len());
+    Some(text)
 }
 
 /// The collation of quotients, which orders them as if they were settled.
@@ -162,6 +201,12 @@ pub(crate) fn compare(left: &str, right: &str) -> Ordering {
 impl From<i64> for Quotient {
     fn from(integer: i64) -> Self {
         Self { units: integer.into(), scale: 0 }
+    }
+}
+
+impl From<ExactNumber> for Quotient {
+    fn from(number: ExactNumber) -> Self {
+        Self { units: number.units().into(), scale: number.scale().into() }
     }
 }
 

@@ -1,14 +1,16 @@
 //! A cursor over the tokens of a statement.
 
 use crate::lexer::split;
+use crate::select::error::{Checked, SelectError, invalid};
 
-/// The keywords that SQLite does not accept as names.
-const RESERVED: &str = "ADD ALL ALTER AND AS AUTOINCREMENT BETWEEN CASE CHECK COLLATE COMMIT CONSTRAINT CREATE \
-                        DEFAULT DEFERRABLE DELETE DISTINCT DROP ELSE ESCAPE EXCEPT EXISTS FOREIGN FROM GROUP \
-                        HAVING IN INDEX INSERT INTERSECT INTO IS ISNULL JOIN LIMIT NOT NOTHING NOTNULL NULL ON \
-                        OR ORDER PRIMARY REFERENCES RETURNING SELECT SET TABLE THEN TO TRANSACTION UNION UNIQUE \
-                        UPDATE USING VALUES WHEN WHERE";
-const OPERATORS: [&str; 10] = ["->>", "->", "||", "<=", ">=", "<>", "!=", "==", "<<", ">>"];
+/// The keywords that are names only in quotes.
+const RESERVED: &str = "ALL AND AS BETWEEN CASE CHECK COLLATE CONSTRAINT CREATE DEFAULT DISTINCT ELSE ESCAPE EXCEPT \
+                        EXISTS FALSE FOREIGN FROM GROUP HAVING IN INTERSECT INTO IS ISNULL JOIN LIMIT NOT NOTNULL \
+                        NULL ON OR ORDER PRIMARY REFERENCES RETURNING SELECT TABLE THEN TO TRUE UNION UNIQUE USING \
+                        VALUES WHEN WHERE";
+/// An operator comes before those with which it begins.
+const OPERATORS: [&str; 13] =
+    ["->>", "->", "#>>", "#>", "||", "<=", ">=", "<>", "!=", "==", "<<", ">>", "::"];
 
 struct SqlToken<'a> {
     text: &'a str,
@@ -30,14 +32,16 @@ pub(super) struct TokenCursor<'a> {
 
 impl<'a> TokenCursor<'a> {
     /// Joins the lexemes that make up a number, an operator, a blob or a parameter.
-    pub(super) fn new(sql: &'a str) -> Result<Self, String> {
+    pub(super) fn new(sql: &'a str) -> Checked<Self> {
         let mut tokens: Vec<SqlToken<'a>> = Vec::new();
         let (mut open, mut parameters) = (Vec::new(), 0usize);
         let (mut end, mut reach) = (0, 0);
-        for lexeme in split(sql)? {
+        for lexeme in split(sql).map_err(invalid)? {
             let offset = end + lexeme.gap.len();
             end = offset + lexeme.text.len();
-            if let Some(last) = tokens.last_mut().filter(|_| offset < reach) {
+            if offset < reach
+                && let Some(last) = tokens.last_mut()
+            {
                 last.text = &sql[last.offset..end];
                 continue;
             }
@@ -51,13 +55,18 @@ impl<'a> TokenCursor<'a> {
             tokens.push(SqlToken { text: lexeme.text, offset, after, parameter: None });
         }
         for token in &mut tokens {
-            let number = match token.text.strip_prefix('?') {
-                None => continue,
-                Some("") => Some(parameters.saturating_add(1)),
-                Some(digits) => digits.parse().ok().filter(|number| *number > 0),
+            let number = match token.text.split_at_checked(1) {
+                Some(("?", "")) => parameters.saturating_add(1),
+                Some(("?" | "$", digits)) => digits.parse().unwrap_or(0),
+                Some((":" | "@", "")) => 0,
+                _ => continue,
             };
-            parameters = parameters.max(number.ok_or("parameters are written as ? or ?1, ?2 and so on")?);
-            token.parameter = number;
+            if number == 0 {
+                let text = token.text;
+                return Err(invalid(format!("unexpected {text}: write parameters as ?, or as ?1 or $1")));
+            }
+            parameters = parameters.max(number);
+            token.parameter = Some(number);
         }
         Ok(Self { sql, tokens, at: 0, parameters })
     }
@@ -71,13 +80,25 @@ impl<'a> TokenCursor<'a> {
         self.tokens.get(self.at)?.parameter
     }
 
-    pub(super) fn is_any(&self, texts: &[&str]) -> bool {
-        is_any(self.peek(0), texts)
+    pub(super) fn is_any(&self, phrases: &[&str]) -> bool {
+        phrases.iter().any(|phrase| self.is(phrase))
     }
 
     /// Whether the next tokens are the space-separated `words`.
     pub(super) fn is(&self, words: &str) -> bool {
         words.split(' ').enumerate().all(|(ahead, word)| self.peek(ahead).eq_ignore_ascii_case(word))
+    }
+
+    pub(super) fn is_text(&self) -> bool {
+        self.peek(0).starts_with('\'')
+    }
+
+    /// Whether the next token follows the previous one without a gap.
+    pub(super) fn is_attached(&self) -> bool {
+        match (self.tokens.get(self.at.wrapping_sub(1)), self.tokens.get(self.at)) {
+            (Some(previous), Some(next)) => previous.offset + previous.text.len() == next.offset,
+            _ => false,
+        }
     }
 
     pub(super) fn take(&mut self) -> &'a str {
@@ -99,75 +120,63 @@ impl<'a> TokenCursor<'a> {
         phrases.iter().find(|phrase| self.eat(phrase)).copied().unwrap_or_default()
     }
 
-    pub(super) fn expect(&mut self, words: &str) -> Result<(), String> {
+    pub(super) fn expect(&mut self, words: &str) -> Checked<()> {
         words.split(' ').try_for_each(|word| if self.eat(word) { Ok(()) } else { Err(self.unexpected()) })
     }
 
     /// Takes a name, and returns it without quotes.
-    pub(super) fn name(&mut self) -> Result<String, String> {
+    pub(super) fn name(&mut self) -> Checked<String> {
         if is_name(self.peek(0)) { Ok(unquoted(self.take())) } else { Err(self.unexpected()) }
     }
 
-    /// Takes `(name, ...)`.
-    pub(super) fn names(&mut self) -> Result<Vec<String>, String> {
-        self.expect("(")?;
-        let mut names = vec![self.name()?];
-        while self.eat(",") {
-            names.push(self.name()?);
-        }
-        self.expect(")").map(|()| names)
+    /// Takes the name after `AS` or a dot, which can be a keyword or a quoted text, too.
+    pub(super) fn label(&mut self) -> Checked<String> {
+        if is_reserved(self.peek(0)) || self.is_text() { Ok(unquoted(self.take())) } else { self.name() }
     }
 
-    pub(super) fn unexpected(&self) -> String {
-        match self.peek(0) {
+    pub(super) fn integer(&mut self) -> Checked<i64> {
+        let sign = self.eat_any(&["-"]);
+        let number = format!("{sign}{}", self.peek(0)).parse().map_err(|_| self.unexpected())?;
+        self.take();
+        Ok(number)
+    }
+
+    pub(super) fn unexpected(&self) -> SelectError {
+        let previous = self.tokens.get(self.at.wrapping_sub(1)).map_or("", |token| token.text);
+        invalid(match self.peek(0) {
             "" => "incomplete input".to_owned(),
             word if is_reserved(word) => {
                 format!("near \"{word}\": syntax error; if this is a name, put it in double quotes")
             }
-            "," if self.at > 0 && is_reserved(self.tokens[self.at - 1].text) => {
-                let word = self.tokens[self.at - 1].text;
-                format!("near \",\": syntax error; if {word} is a name, put it in double quotes")
+            "," if is_reserved(previous) => {
+                format!("near \",\": syntax error; if {previous} is a name, put it in double quotes")
             }
             text => format!("near \"{text}\": syntax error"),
-        }
-    }
-
-    /// Skips one token, or a pair of parentheses with its contents.
-    pub(super) fn skip(&mut self) {
-        self.at = self.tokens.get(self.at).map_or(self.at, |token| token.after);
-    }
-
-    /// Skips tokens until `stops` holds, or up to the end of the enclosing parentheses.
-    pub(super) fn skip_until(&mut self, stops: impl Fn(&Self) -> bool) {
-        while !self.is_any(&["", ")"]) && !stops(self) {
-            if self.is("DISTINCT FROM") {
-                self.skip();
-            }
-            self.skip();
-        }
+        })
     }
 
     pub(super) fn begins_query(&self) -> bool {
         self.is_any(&["SELECT", "VALUES", "WITH"])
     }
 
-    pub(super) fn begins_clause(&self) -> bool {
-        self.is_any(&["FROM", "WHERE", "GROUP", "HAVING", "ORDER", "LIMIT", "UNION", "INTERSECT", "EXCEPT"])
-            || (self.is("WINDOW") && is_any(self.peek(2), &["AS"]))
+    /// Whether a query comes next, inside parentheses that may also hold something else. That query may begin with
+    /// further parentheses, as in `((SELECT 1) UNION SELECT 2)`, but so may the sum in `((SELECT 1) + 2)`.
+    pub(super) fn encloses_query(&self) -> bool {
+        const CONTINUATIONS: [&str; 8] =
+            [")", "UNION", "INTERSECT", "EXCEPT", "ORDER", "LIMIT", "OFFSET", "FETCH"];
+        let text = |index: usize| self.tokens.get(index).map_or("", |token| token.text);
+        let mut index = self.at;
+        while text(index) == "(" && is_any(text(self.tokens[index].after), &CONTINUATIONS) {
+            index += 1;
+        }
+        is_any(text(index), &["SELECT", "VALUES", "WITH"])
     }
 
-    /// The statement's text from token `start` up to the next token. SQLite names a column by this text.
+    /// The statement's text from token `start` up to the next token.
     pub(super) fn written_since(&self, start: usize) -> &'a str {
         let offset = |index: usize| self.tokens.get(index).map_or(self.sql.len(), |token| token.offset);
-        self.sql[offset(start)..offset(self.at)].trim_ascii_end()
-    }
-
-    /// The tokens since `start`, separated by spaces.
-    pub(super) fn copy_since(&self, start: usize) -> String {
-        let tokens = self.tokens.iter().take(self.at).skip(start);
-        let text =
-            |token: &SqlToken<'_>| token.parameter.map_or(token.text.to_owned(), |it| format!("?{it}"));
-        tokens.map(text).collect::<Vec<_>>().join(" ")
+        let last = &self.tokens[self.at - 1];
+        &self.sql[offset(start)..last.offset + last.text.len()]
     }
 }
 
@@ -175,10 +184,10 @@ impl<'a> TokenCursor<'a> {
 fn least_length(text: &str) -> usize {
     let bytes = text.as_bytes();
     let digits_from = |start: usize| {
-        start + bytes.iter().skip(start).take_while(|it| it.is_ascii_digit() || **it == b'_').count()
+        start + bytes.iter().skip(start).take_while(|byte| byte.is_ascii_digit() || **byte == b'_').count()
     };
     match bytes {
-        [b'x' | b'X', b'\'', ..] | [b'?', b'0'..=b'9', ..] => 2,
+        [b'x' | b'X', b'\'', ..] | [b'?' | b'$', b'0'..=b'9', ..] => 2,
         [b'0'..=b'9', ..] | [b'.', b'0'..=b'9', ..] => {
             let whole = digits_from(0);
             let end = if bytes.get(whole) == Some(&b'.') { digits_from(whole + 1) } else { whole };
@@ -199,14 +208,13 @@ pub(super) fn is_any(token: &str, texts: &[&str]) -> bool {
     texts.iter().any(|text| token.eq_ignore_ascii_case(text))
 }
 
-/// Whether the token can name a table or an alias, as a string can, too.
 pub(super) fn is_name(token: &str) -> bool {
-    token.starts_with(|first: char| {
-        first.is_ascii_alphabetic() || "_\"'`[".contains(first) || !first.is_ascii()
-    }) && !is_reserved(token)
+    let begins_name =
+        |first: char| first.is_ascii_alphabetic() || "_\"`[".contains(first) || !first.is_ascii();
+    token.starts_with(begins_name) && !token.ends_with('\'') && !is_reserved(token)
 }
 
-fn is_reserved(token: &str) -> bool {
+pub(crate) fn is_reserved(token: &str) -> bool {
     RESERVED.split(' ').any(|word| word.eq_ignore_ascii_case(token))
 }
 
