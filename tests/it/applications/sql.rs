@@ -1,6 +1,12 @@
 //! Tests SQL queries on a real node: `POST /query`, `dgt query`, the worker processes, and the examples in docs/build/sql.md.
 
 mod cpu_share;
+mod differential;
+mod engines;
+mod indexes;
+mod parameters;
+mod postgresql;
+mod times;
 
 use std::io::Write as _;
 use std::net::TcpStream;
@@ -12,6 +18,7 @@ use tests::load::signed;
 use tests::node::{Home, Node, Start};
 use tests::page::Page;
 use tests::process::{children, stat};
+use tests::random::Random;
 use tests::tables::{self, act};
 use tests::tools;
 use tests::user::assert_says;
@@ -91,7 +98,7 @@ fn casts_times_parameters_and_functions_give_the_right_answer() {
         ("SELECT CAST(? AS STRING)", "007", "007"),
         ("SELECT CAST(ts AS DATE) FROM etl_input WHERE value = ?", "10", "2024-01-01"),
         ("SELECT count(*) FROM etl_input WHERE ts >= ?", "2024-01-01T00:00:10.000001+00:00", "4"),
-        ("SELECT max(ts) > ? FROM etl_input", "2024-01-01 12:00", "0"),
+        ("SELECT max(ts) > ? FROM etl_input", "2024-01-01 12:00", "false"),
         ("SELECT count(*) FROM etl_input WHERE value * 2 < ?", "60.50", "3"),
         ("SELECT floor(sqrt(median(value) + ?)) FROM etl_input", "10", "7.0"),
         ("SELECT time(min(ts), ?) FROM etl_input", "Europe/Berlin", "01:00:00"),
@@ -162,7 +169,7 @@ fn queries_are_refused_or_aborted_at_the_limits() {
     let node = start(&home, &["query.timeout_ms=300"]);
     fails(&node, ENDLESS, "more than 300 ms");
     // This query spends minutes in a single function call, during which SQLite does not check the deadline.
-    fails(&node, "SELECT instr(hex(zeroblob(4e6)), hex(zeroblob(2e6)) || 'x')", "more than 300 ms");
+    fails(&node, "SELECT instr(repeat('0', 8000000), repeat('0', 4000000) || 'x')", "more than 300 ms");
     node.stop();
 
     let node = start(&home, &["query.memory_mib=32"]);

@@ -14,7 +14,6 @@ mod partitions;
 mod past;
 mod publications;
 mod publishing;
-mod queries;
 mod quotients;
 mod references;
 mod refusals;

@@ -91,6 +91,21 @@ fn year_in(name: &str) -> Vec<String> {
     texts.into_iter().map(|text| format!("{text}[{name}]")).chain(spellings).collect()
 }
 
+/// Whether the machine's zone files, which PostgreSQL reads, agree with the built-in database about 2026. One of the two
+/// is usually older.
+fn has_same_rules(name: &str) -> bool {
+    let [start, end] =
+        ["2026-01-01T00:00Z", "2027-01-02T00:00Z"].map(|text| text.parse::<Timestamp>().unwrap());
+    let offsets = |zone: TimeZone| {
+        let changes = zone.following(start).take_while(|change| change.timestamp() < end);
+        let changes: Vec<_> = changes.map(|change| (change.timestamp(), change.offset())).collect();
+        (zone.to_offset(start), changes)
+    };
+    let file = std::fs::read(format!("/usr/share/zoneinfo/{name}")).ok();
+    let on_machine = file.map(|bytes| TimeZone::tzif(name, &bytes).unwrap());
+    TimeZone::get(name).ok().map(offsets) == on_machine.map(offsets)
+}
+
 fn with_instant_at_node(text: &str) -> (&str, Option<i64>) {
     match text.parse() {
         Ok(Moment::Time(span)) => (text, Some(*span.end())),
@@ -113,6 +128,7 @@ fn every_zone_gives_the_same_instants_at_month_ends_and_clock_changes() {
     let known_to_postgres = "SELECT name FROM pg_timezone_names WHERE name NOT LIKE 'posix/%' UNION SELECT abbrev FROM pg_timezone_abbrevs";
     let mut names = BTreeSet::from_iter(jiff::tz::db().available().map(|name| name.to_string()));
     names.extend(postgres.psql(SUPERUSER, known_to_postgres).lines().map(str::to_owned));
+    names.retain(|name| has_same_rules(name));
     let year = Vec::from_iter(names.iter().flat_map(|name| year_in(name)));
     let year = Vec::from_iter(year.iter().map(|text| with_instant_at_node(text)));
     assert!(year.iter().filter(|(_, instant)| instant.is_some()).count() > 5_000);
