@@ -24,6 +24,7 @@ use crate::items::Items;
 use crate::request::Request;
 use crate::signing::random;
 use crate::slips::slip_in;
+use crate::sql_parameter::SqlParameter;
 
 /// How long a put of private rows stays valid. A node refuses more than an hour, and clocks differ.
 const VALID_MS: u64 = 1_800_000;
@@ -126,8 +127,16 @@ impl Client {
 
     /// Like [`Client::query`], with the private columns and `_private`.
     pub fn private_query(&self, sql: &str, parameters: &[Value]) -> Result<ResultSet> {
-        let request = Request::sql(sql, parameters).query("private", true).query("complete", false);
-        let result = self.select(request)?;
+        self.select_private(Request::sql(sql, parameters))
+    }
+
+    /// Like [`Client::typed_query`], with the private columns and `_private`.
+    pub fn private_typed_query(&self, sql: &str, parameters: &[SqlParameter]) -> Result<ResultSet> {
+        self.select_private(Request::typed_sql(sql, parameters))
+    }
+
+    fn select_private(&self, request: Request) -> Result<ResultSet> {
+        let result = self.select(request.query("private", true).query("complete", false))?;
         self.check_complete(result.unreadable_rows.unwrap_or(0)).map(|()| result)
     }
 

@@ -16,6 +16,7 @@ use crate::error::Result;
 use crate::items::Items;
 use crate::proof::{NetworkHistory, ProofError, TransactionProof, ensure};
 use crate::request::{Request, encoded};
+use crate::sql_parameter::SqlParameter;
 
 /// The node and its network.
 impl Client {
@@ -180,6 +181,11 @@ impl Client {
     /// for its [`timeout`](crate::Builder::timeout).
     pub fn query(&self, sql: &str, parameters: &[Value]) -> Result<ResultSet> {
         self.select(Request::sql(sql, parameters))
+    }
+
+    /// Like [`Client::query`], for parameters whose types JSON cannot show, such as times and bytes.
+    pub fn typed_query(&self, sql: &str, parameters: &[SqlParameter]) -> Result<ResultSet> {
+        self.select(Request::typed_sql(sql, parameters))
     }
 
     pub(crate) fn select(&self, request: Request) -> Result<ResultSet> {

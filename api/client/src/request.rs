@@ -16,6 +16,7 @@ use txfamilies::container::{Identifier, Payload, Verb};
 use ureq::http::{Method, StatusCode};
 
 use crate::error::{Error, Refusal, Result};
+use crate::sql_parameter::SqlParameter;
 use crate::stopper::Stopper;
 
 /// All but the characters that RFC 3986 calls unreserved.
@@ -147,6 +148,17 @@ impl Request {
         Self {
             time: TimeLimit::WhileAlive,
             ..Self::post("/query", &json!({"sql": sql, "parameters": parameters}))
+        }
+    }
+
+    /// Like [`Request::sql`], with types. They go into the URL, where a node that knows no types ignores them.
+    pub fn typed_sql(sql: &str, parameters: &[SqlParameter]) -> Self {
+        let (values, types): (Vec<_>, Vec<_>) = parameters.iter().map(SqlParameter::encoded).unzip();
+        let request = Self::sql(sql, &values);
+        if types.iter().all(|name| name.is_empty()) {
+            request
+        } else {
+            request.query("types", types.join(","))
         }
     }
 

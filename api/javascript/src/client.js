@@ -30,7 +30,7 @@ import { privateQuery } from './private.js';
 import { ProtocolCheck, VOTING_FAMILY } from './protocol.js';
 import { Session, checkedPosition } from './session.js';
 import { SharedReads } from './shared-reads.js';
-import { fromResult, toParameter } from './values.js';
+import { encodeParameters, fromResult } from './values.js';
 
 /** @typedef {{ inputs: string[], outputs: string[], timeMs: number }} Declared */
 /** @typedef {{ transaction: Dgt.Transaction, timeMs: number }} SignedCall */
@@ -512,11 +512,12 @@ export class Client {
    */
   async query(sql, parameters = [], options = {}) {
     checkedOptions(options, 'private', 'complete');
-    const body = { type: 'application/json', bytes: encodeJson({ sql, parameters: parameters.map(toParameter) }) };
+    const { values, types } = encodeParameters(parameters);
+    const body = { type: 'application/json', bytes: encodeJson({ sql, parameters: values }) };
     const terms = this.#terms();
     /** @type {(node: Endpoint, limit: import('./limit.js').Limit) => Promise<Dgt.QueryResult>} */
     const attempt = async (node, limit) => {
-      const answer = await node.ask(limit, '/query', { ...terms, ...privateQuery(options) }, body);
+      const answer = await node.ask(limit, '/query', { ...terms, ...privateQuery(options), types }, body);
       return reading(() => resultOf(answer));
     };
     return this.#nodes.run(attempt, { behind: [BATCH_NOT_FOUND], isSlow: true });

@@ -1,7 +1,7 @@
 // Converts between JavaScript's values and those of columns, amounts and SQL. Nothing is rounded or guessed.
 
 import { integerOf } from './answers.js';
-import { fromHex } from './core/codec/bytes.js';
+import { fromHex, toHex } from './core/codec/bytes.js';
 import { messageOf } from './errors.js';
 import { DECIMAL, TEXT, checked, checkedBytes, checkedInteger } from './forms.js';
 
@@ -103,17 +103,28 @@ export function toKeyText(column, value) {
 }
 
 /**
- * The value as JSON has it in a query.
- * @type {(value: Dgt.Value) => Cell}
+ * The value as JSON has it in a query, and its type if JSON cannot show that.
+ * @type {(value: Dgt.Value) => { value: Cell, type?: string }}
  */
-export function toParameter(value) {
-  if (value === null || typeof value === 'boolean') return value;
-  // A node would read a larger one as floating point.
-  if (typeof value === 'bigint') return checkedInteger(value);
-  if (typeof value === 'number') return doubleOf(value);
-  if (value instanceof Date) return value.toISOString();
-  if (value instanceof Uint8Array) throw new TypeError('bytes cannot be a parameter; write unhex(?) and pass hex');
-  return checked(value, TEXT);
+function toParameter(value) {
+  if (value === null || typeof value === 'boolean') return { value };
+  if (typeof value === 'bigint') {
+    return BigInt.asIntN(64, value) === value ? { value } : { value: decimalOf(value), type: 'DECIMAL' };
+  }
+  if (typeof value === 'number') return { value: doubleOf(value) };
+  if (value instanceof Date) return { value: value.toISOString(), type: 'TIMESTAMP' };
+  if (value instanceof Uint8Array) return { value: toHex(value), type: 'BLOB' };
+  return { value: checked(value, TEXT) };
+}
+
+/**
+ * A query's values for the body, and their types for the URL, where a node that knows no types ignores them.
+ * @type {(parameters: Dgt.Value[]) => { values: Cell[], types: string | undefined }}
+ */
+export function encodeParameters(parameters) {
+  const encoded = parameters.map(toParameter);
+  const types = encoded.map(({ type }) => type ?? '');
+  return { values: encoded.map(({ value }) => value), types: types.some(Boolean) ? types.join(',') : undefined };
 }
 
 /**

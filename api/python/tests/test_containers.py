@@ -167,7 +167,7 @@ def test_sql_with_parameters(client, table, name):
     assert client.query(f"SELECT id FROM {name} WHERE Decimal_ = ?", [large + Decimal("0.01")]).rows == []
     with pytest.raises(dgt.NodeError, match="nonsense"):
         client.query(f"SELECT nonsense FROM {name}")
-    for parameters in ("a", {"a": 1}, [b"a"], [2**63], [float("inf")]):
+    for parameters in ("a", {"a": 1}, [{1}], [float("inf")]):
         with pytest.raises((TypeError, ValueError)):
             client.query("SELECT ?", parameters)
 

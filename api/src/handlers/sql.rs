@@ -31,8 +31,16 @@ pub(crate) async fn select(State(shared): State<Arc<ApiContext>>, request: Reque
         asks_for_private(&call.query).then(|| PrivateAccess::of(&shared.api, &call)).transpose()?.is_some();
     let source = shared.api.sql.as_ref().ok_or(ErrorKind::SqlDisabled)?;
     let body = body::read_up_to(&shared, &parts.headers, body, shared.limits.sql_bytes).await?;
-    let request =
+    let mut request =
         parse(&body.bytes).map_err(|reason| ApiError::with_reason(ErrorKind::SqlInvalid, reason))?;
+    if let Some(types) = call.query.get("types").filter(|types| !types.is_empty()) {
+        if !request.types.is_empty() {
+            let reason = "give the parameters' types in the body or in the URL, but not in both";
+            return Err(ApiError::with_reason(ErrorKind::SqlInvalid, reason));
+        }
+        let named = |name: &str| if name.is_empty() { None } else { Some(name.to_owned()) };
+        request.types = types.split(',').map(named).collect();
+    }
     // The text of a private query may have private values.
     if !private {
         AuditNote::of(&parts.extensions).sql(&request.sql);
@@ -106,6 +114,6 @@ fn parse(body: &[u8]) -> Result<SqlRequest, String> {
     let text = str::from_utf8(body).map_err(|_| "the body is not UTF-8")?.trim_start_matches('\u{feff}');
     match text.trim_start().starts_with('{') {
         true => serde_json::from_str(text).map_err(|error| error.to_string()),
-        false => Ok(SqlRequest { sql: text.to_owned(), parameters: Vec::new() }),
+        false => Ok(SqlRequest { sql: text.to_owned(), parameters: Vec::new(), types: Vec::new() }),
     }
 }

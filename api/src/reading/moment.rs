@@ -80,13 +80,13 @@ impl FromStr for Zone {
     type Err = &'static str;
 
     fn from_str(name: &str) -> Result<Self, Self::Err> {
-        TimeZone::get(name).ok().filter(is_same_everywhere).map(Self).ok_or(UNKNOWN_ZONE)
+        TimeZone::get(name).ok().filter(is_known).map(Self).ok_or(UNKNOWN_ZONE)
     }
 }
 
-/// The database also has `localtime`, which is the machine's own zone, and `Etc/Unknown`, which would pass for UTC.
-fn is_same_everywhere(zone: &TimeZone) -> bool {
-    !zone.is_unknown() && !zone.iana_name().is_some_and(|name| name.eq_ignore_ascii_case("localtime"))
+/// The database also has `Etc/Unknown`, which would pass for UTC.
+fn is_known(zone: &TimeZone) -> bool {
+    !zone.is_unknown()
 }
 
 impl FromStr for Moment {
@@ -110,8 +110,7 @@ fn milliseconds(text: &str) -> Result<RangeInclusive<i64>, String> {
         return Err("write T between the day and the time, and in a URL %2B for +".to_owned());
     }
     let pieces = Pieces::parse(text).map_err(|_| FORMS)?;
-    let zone =
-        pieces.to_time_zone().ok().filter(|zone| zone.iter().all(is_same_everywhere)).ok_or(UNKNOWN_ZONE)?;
+    let zone = pieces.to_time_zone().ok().filter(|zone| zone.iter().all(is_known)).ok_or(UNKNOWN_ZONE)?;
     let (day, offset) = (pieces.date(), pieces.to_numeric_offset());
     let out_of_range = |_| "the time is out of range".to_owned();
     let Some(time) = pieces.time() else {

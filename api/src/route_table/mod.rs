@@ -442,13 +442,16 @@ pub(crate) fn routes() -> Vec<Route> { vec![
         json("PrivateUsage", "An entry for each member that has written private rows which this node should hold."),
         &[NotHolder, PrivateUnavailable]),
     route(ASK, Topic::Containers, "/query", sql::select, "postQuery", "Run a SQL SELECT on containers",
-        &[Private, Complete, PAST_ROWS, After],
+        &[Private, Complete, PAST_ROWS, After,
+            Text("types", "The parameters' types, in place of the body's `types`, such as `,TIMESTAMP` for the \
+                           second of two.")],
         json("ResultSet", "The result. To get CSV, send `Accept: text/csv`."),
         &[SqlInvalid, SqlAborted, SqlUnavailable, SqlDisabled, InvalidResourceId, BatchNotFound, NotHolder,
             PrivateUnavailable, ResultIncomplete])
         .body(Body { media: "application/json", schema: "Sql", description: "The query and its parameters. The body \
                                                                              may also be plain SQL." })
-        .for_limited(Narrowed("The query sees only the token's containers."), &["private", "complete", "head"]),
+        .for_limited(Narrowed("The query sees only the token's containers."),
+            &["private", "complete", "head", "types"]),
     route(PROBE, Topic::Node, "/readyz", health::ready, "getReadiness", "Check that the node is ready for writes", &[],
         json("Health", "The node is ready."), &[NodeNotReady]),
     route(READ, Topic::Transactions, "/receipts", receipts::by_query, "getReceipts",

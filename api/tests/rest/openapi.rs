@@ -167,6 +167,7 @@ async fn a_route_reads_the_parameters_that_are_described_and_no_others() {
         "/private/reports ignores copies",
         "/private/reports ignores dropped",
         "/query ignores complete",
+        "/query ignores types",
         "/state/{address}/history refuses reverse",
     ];
     assert_eq!(exceptions, expected);

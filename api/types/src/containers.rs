@@ -194,6 +194,10 @@ pub struct SqlRequest {
     pub sql: String,
     #[serde(default)]
     pub parameters: Vec<Value>,
+    /// For each parameter, null or its type: `BOOL`, `LONG`, `DOUBLE`, `DECIMAL`, `STRING`, `BLOB` (in hex), `DATE` or
+    /// `TIMESTAMP`. A string without a type takes that of the value which it meets.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub types: Vec<Option<String>>,
 }
 
 /// The result of a SELECT, and the block at which it was read.

@@ -31,9 +31,9 @@ pub(super) struct Query {
     /// A SELECT statement, or - to read it from standard input.
     #[arg(required = true)]
     sql: Option<String>,
-    /// The value for the next ? in the statement, parsed as JSON if possible and otherwise passed as text. A value
-    /// such as 007 or 10.50 is treated as a number when compared with a number, and as that exact text when compared
-    /// with a STRING.
+    /// The value for the next ? in the statement. Like a quoted literal, it takes the type of what it meets, so 007 is
+    /// a number beside a number, and that exact text beside a STRING. The value null is NULL, and a JSON string in
+    /// double quotes, such as '"null"', is its text.
     #[arg(short, long = "parameter", value_name = "VALUE", allow_hyphen_values = true)]
     parameters: Vec<String>,
     /// Include the private columns, and `_private`. The node must belong to a holder, and your token must permit
@@ -127,13 +127,11 @@ fn lacks_private_column(connection: &Connection, sql: &str, failure: &str) -> bo
         .any(|column| missing.ends_with(&format!(".{}", column.name.to_ascii_lowercase())))
 }
 
-/// Parses a parameter as JSON, falling back to text. A number stays text if parsing would change its digits, as with
-/// 1.10 or a long account number. The node converts it where the query needs a number.
+/// Digits stay text, because only the node can tell whether they are a number or a code such as a GTIN.
 fn parameter(text: String) -> Value {
     match serde_json::from_str(&text) {
-        Ok(Value::Number(number)) if number.to_string() != text => text.into(),
-        Ok(value) => value,
-        Err(_) => text.into(),
+        Ok(value @ (Value::Null | Value::String(_))) => value,
+        _ => text.into(),
     }
 }
 

@@ -93,8 +93,9 @@ fn ask_node(request: BodyRequest, next: &impl Fn() -> Option<Vec<u8>>) -> Option
 
 fn answer(file: &Path, job: &SqlJob, bodies: Option<BodySource>) -> Result<(JobOutcome, String)> {
     query::limit_memory(job.memory_bytes)?;
-    let SqlRequest { sql, parameters } = &job.request;
-    let result = match query::select_with(file, sql, parameters, job.limits, bodies, &job.visible) {
+    let SqlRequest { sql, parameters, types } = &job.request;
+    let statement = query::Statement { sql, parameters, types };
+    let result = match query::select_with(file, &statement, job.limits, bodies, &job.visible) {
         Ok(result) => result,
         Err(error) => return Ok((JobOutcome::Failed(error), String::new())),
     };

@@ -23,6 +23,7 @@ import * as lists from './lists.js';
 import * as members from './members.js';
 import * as money from './money.js';
 import * as payments from './outcomes.js';
+import * as parameters from './parameters.js';
 import * as privacy from './private.js';
 import * as protocol from './protocol.js';
 import * as rejections from './rejections.js';
@@ -40,7 +41,7 @@ export async function run(site) {
     );
   const outcomes = [];
   const wallets = [money, payments, rejections, runs, lists, signers, defaults];
-  const changes = [contracts, rows, writes, privacy, idempotency];
+  const changes = [contracts, rows, parameters, writes, privacy, idempotency];
   const modules = [encodings, ...changes, ...wallets, members, protocol, events, faults, killed];
   for (const module of modules) {
     outcomes.push(...(await Promise.all(Object.entries(module).map(outcomeOf))));

@@ -35,6 +35,7 @@ from ._http import Node, Token
 from ._keyed_writes import KeyedWrite, Request, Written
 from ._keys import Actor, Key
 from ._names import KeyName, name_of
+from ._parameters import encode_parameters
 from ._past import Moment, NamedBlock, block_of, moments
 from ._protocol import VOTING_FAMILY, require_protocol
 from ._receipts import Receipt, receipt_of
@@ -48,7 +49,7 @@ from ._submission import Submission, await_commit
 from ._subscription import EventBlock, Selector, selection_of, subscribe
 from ._transactions import ADDRESS, BUILT_IN, ID, PREFIX, PUBLIC_KEY, Batch, Transaction, checked, listed
 from ._turns import DEFAULT_CONNECTIONS
-from ._values import Value, from_result, to_parameter, to_query
+from ._values import Value, from_result, to_query
 
 T = TypeVar("T")
 C = TypeVar("C", bound="Client")
@@ -438,10 +439,11 @@ class Client:
         """
         if isinstance(parameters, str | bytes) or not isinstance(parameters, Sequence):
             raise TypeError("the parameters must be a list or a tuple")
-        body = json.dumps({"sql": sql, "parameters": [to_parameter(value) for value in parameters]}).encode()
+        values, types_query = encode_parameters(parameters)
+        body = json.dumps({"sql": sql, "parameters": values}).encode()
         # A proxy may drop the positions.
         lowest, _ = self._session.newest
-        query = self._freshness() | ({"private": "true", "complete": "false"} if private else {})
+        query = self._freshness() | types_query | ({"private": "true", "complete": "false"} if private else {})
 
         def attempt(node: Node, deadline: Limit) -> Result:
             answer = node.ask(deadline, "/query", query, ("application/json", body))

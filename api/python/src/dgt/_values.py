@@ -166,21 +166,3 @@ def from_result(kind: str | None, cell: Any) -> Value:
     if isinstance(cell, str) and kind in ("DECIMAL", "LONG", "TIMESTAMP", "BLOB"):
         return from_cell(kind, cell)
     return cast(Value, cell)
-
-
-def to_parameter(value: Value) -> object:
-    """The value as JSON has it in a query."""
-    if value is None or isinstance(value, bool | str):
-        return value
-    if isinstance(value, int):
-        # A node would read a larger one as floating point.
-        return _integer(value, 64)
-    if isinstance(value, float):
-        return _double(value)
-    if isinstance(value, Decimal):
-        return decimal_text(value)
-    if isinstance(value, date):
-        return _utc(value).isoformat()
-    if isinstance(value, bytes):
-        raise TypeError("bytes cannot be a parameter; write unhex(?) and pass value.hex()")
-    raise TypeError(f"{type(value).__name__} cannot be a parameter")

@@ -67,7 +67,7 @@ fn names_joins_windows_and_functions_work() {
         ("value - lag(value) OVER (ORDER BY ts) FROM etl_input ORDER BY ts DESC LIMIT 1", json!(20)),
         ("value FROM etl_input WHERE ts = '2024-01-01 01:00:50+01:00'", json!(70)),
         ("sum(value) FROM json_each('[1, 2]')", json!(3)),
-        ("TO_EPOCH_MS(NOW())", json!(now_ms)),
+        ("TO_EPOCH_MS(BLOCK_TIME())", json!(now_ms)),
         ("TIMESTAMP(NULL)", json!(null)),
         ("TO_TIMESTAMP_MS(-1)", json!("1969-12-31T23:59:59.999Z")),
         ("TIMESTAMP_ADD(MONTH, '2024-01-31 12:00', 1)", json!("2024-02-29T12:00:00.000Z")),
