@@ -8,7 +8,7 @@ use axum::middleware::Next;
 use axum::response::{IntoResponse as _, Response};
 
 use super::shared::Shared;
-use super::writing::Resource;
+use super::write_head::Resource;
 use crate::directory::ListedCaller;
 use crate::error::GatewayError;
 

@@ -49,7 +49,8 @@ const FREE_BYTES: u64 = 8 * RESERVE_BYTES;
 /// SQLite cannot reuse its write-ahead log while queries keep overlapping. Once the log exceeds this size, the writer
 /// waits for the running queries to end.
 const LOG_BYTES: u64 = 512 << 20;
-/// A large cache and infrequent checkpoints reduce the cost of maintaining an SQL index by a third.
+/// A large cache and infrequent checkpoints reduce the cost of maintaining an SQL index by a third. The limit also
+/// keeps SQLite from storing sample values, with which its planner would call our functions on converted arguments.
 const PRAGMAS: &str = "PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL;
                        PRAGMA cache_size = -65536; PRAGMA analysis_limit = 2000";
 const PAGES_PER_CHECKPOINT: u32 = 16_384;

@@ -166,9 +166,10 @@ fn extracted_to_json(text: &str) -> Option<Json> {
         return None;
     }
     let value: Json = serde_json::from_str(text).ok()?;
-    match value.as_i64() {
-        Some(integer) => Some(ColumnType::Long.to_json(&Value::Integer(integer))),
-        None if value.is_number() && text.len() > f64::DIGITS as usize && value.to_string() != text => None,
-        None => Some(value),
+    if let Some(integer) = value.as_i64() {
+        return Some(ColumnType::Long.to_json(&Value::Integer(integer)));
     }
+    let shown = value.to_string();
+    let loses_digits = value.is_number() && text.len() > f64::DIGITS as usize && shown != text;
+    if loses_digits { None } else { Some(value) }
 }

@@ -99,7 +99,7 @@ impl<'q> Translator<'_, 'q> {
 /// The positions of the output columns to which a key refers, by a number or by a name.
 fn output_positions<'c>(
     key: &Expression,
-    columns: impl Iterator<Item = &'c Column> + Clone,
+    columns: impl Iterator<Item = &'c Column>,
     clause: &str,
 ) -> Checked<Vec<usize>> {
     match key {

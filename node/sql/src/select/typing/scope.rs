@@ -64,18 +64,16 @@ impl Column {
 }
 
 /// The positions of the columns that have this name.
-pub(super) fn positions_named<'c>(
-    columns: impl Iterator<Item = &'c Column> + Clone,
-    name: &str,
-) -> Vec<usize> {
-    let matching = |has_name: &dyn Fn(&Column) -> bool| -> Vec<usize> {
-        columns.clone().enumerate().filter(|(_, column)| has_name(column)).map(|(index, _)| index).collect()
-    };
-    let labelled = matching(&|column| column.label.eq_ignore_ascii_case(name));
-    if !labelled.is_empty() {
-        return labelled;
+pub(super) fn positions_named<'c>(columns: impl Iterator<Item = &'c Column>, name: &str) -> Vec<usize> {
+    let (mut labelled, mut implicit) = (Vec::new(), Vec::new());
+    for (position, column) in columns.enumerate() {
+        if column.label.eq_ignore_ascii_case(name) {
+            labelled.push(position);
+        } else if column.implicit_name.as_ref().is_some_and(|own| own.eq_ignore_ascii_case(name)) {
+            implicit.push(position);
+        }
     }
-    matching(&|column| column.implicit_name.as_ref().is_some_and(|own| own.eq_ignore_ascii_case(name)))
+    if labelled.is_empty() { implicit } else { labelled }
 }
 
 impl Names {

@@ -9,7 +9,7 @@ use query::{Signature, SignatureKind};
 use super::super::tables::quoted;
 use super::pools::{SMALL_INTEGERS, argument_lists, pool};
 use super::properties::{is_jsonb, is_named, is_ordered_set, is_stable};
-use super::spelling::{ATOM, SUM, Term};
+use super::spelling::{ATOM, SUM, Term, either};
 use super::values::{COMPARABLE, Pool, up_to};
 use super::{Generator, Scope, Wanted};
 
@@ -40,6 +40,11 @@ impl Generator {
             let kind = if index == 0 && signature.result == Any { wanted.kind } else { kind };
             let argument = self.argument(signature, index, scope, Wanted { kind, is_exact, ..wanted });
             arguments.push(self.in_domain(signature, index, argument));
+        }
+        // PostgreSQL takes the decimals of these results from the argument, which can leave fewer than 15 digits.
+        if signature.result == Quotient && is_named(signature, "^ pow power stddev stddev_pop stddev_samp") {
+            let Term { sql, .. } = &mut arguments[0];
+            *sql = either(sql, &format!("(({sql}) + 0e-40)"));
         }
         arguments
     }
