@@ -1,7 +1,9 @@
 //! Generates the manual's reference of commands and routes. `DGT_BLESS=1` updates the pages.
+//! The page of SQL functions is not generated, and is only checked.
 
 mod commands;
 mod routes;
+mod sql_functions;
 
 use tests::workspace;
 

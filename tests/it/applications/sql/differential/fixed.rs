@@ -129,7 +129,7 @@ fn parse_entry(entry: &str) -> Case {
     case(sql, parameters.as_array().unwrap().clone(), if spelling.is_empty() { sql } else { spelling })
 }
 
-/// The queries that stand in quotes, each with the values of the options `-p` that follow it.
+/// The queries that stand in quotes, each with the texts of the options `-p` that follow it.
 fn queries_in(text: &str) -> Vec<Case> {
     let mut cases = Vec::new();
     for opening in ["\"SELECT ", "\"WITH ", "'SELECT "] {
@@ -138,10 +138,7 @@ fn queries_in(text: &str) -> Vec<Case> {
             let (sql, rest) = text[start + 1..].split_once(quote).unwrap();
             let sql = sql.lines().map(str::trim).collect::<Vec<_>>().join(" ");
             let options = rest.lines().next().unwrap().split(" -p ").skip(1);
-            let parameters = options.map(|option| {
-                let word = option.split(' ').next().unwrap();
-                serde_json::from_str(word).unwrap_or_else(|_| Json::from(word))
-            });
+            let parameters = options.map(|option| Json::from(option.split(' ').next().unwrap()));
             cases.push(case(&sql, parameters.collect(), &sql));
         }
     }

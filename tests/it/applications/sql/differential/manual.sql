@@ -3,6 +3,8 @@ SELECT ts, avg(value) FROM etl_input GROUP BY RANGE(ts) EVERY (20, SECOND)
   POSTGRESQL SELECT date_bin('20 s', ts, 'epoch'), avg(value) FROM etl_input GROUP BY 1 ORDER BY 1
 SELECT ts, avg(value) AS mean FROM readings GROUP BY RANGE(ts) EVERY (1, HOUR)
   POSTGRESQL SELECT date_trunc('hour', ts), avg(value) FROM readings GROUP BY 1 ORDER BY 1
+
+-- The manual's tasks, solved with the extensions.
 SELECT ts, datetime(ts, 'Asia/Tokyo') AS local, count(*) AS n
   FROM etl_input GROUP BY RANGE(ts) EVERY (1, DAY, 'Asia/Tokyo')
   POSTGRESQL SELECT start, to_char(start AT TIME ZONE 'Asia/Tokyo', 'YYYY-MM-DD HH24:MI:SS'), count(*)
