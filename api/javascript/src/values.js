@@ -136,7 +136,7 @@ export function fromResult(type, cell) {
   if (type === 'QUOTIENT' && typeof cell === 'number') {
     return cell.toLocaleString('en', { useGrouping: false, maximumSignificantDigits: 17 });
   }
-  // An integer that has overflowed is a floating-point number.
+  // At a node of 0.6.0, an integer that has overflowed is a floating-point number.
   const isLong = type === 'LONG' && (typeof cell === 'string' || Number.isSafeInteger(cell));
   return isLong || type === 'TIMESTAMP' || type === 'BLOB' ? conversionOf(type).read(cell) : cell;
 }
