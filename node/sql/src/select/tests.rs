@@ -197,6 +197,11 @@ fn a_query_that_has_no_single_meaning_is_refused() {
 }
 
 #[test]
+fn the_rewriting_of_a_query_keeps_its_meaning() {
+    check(include_str!("cases/rewrites.txt"));
+}
+
+#[test]
 fn numbers_follow_postgresql() {
     check(include_str!("cases/numbers_rules.txt"));
     check(include_str!("cases/aggregates_rules.txt"));
@@ -254,6 +259,10 @@ fn nesting_and_growth_are_bounded() {
     assert_eq!(sample.select(&nested("1 + ", "", 900), &[]).unwrap().rows, [[901]]);
     let doubling = nested("((", ") BETWEEN 0 AND 1.5)::INTEGER", 60);
     assert!(sample.select(&doubling, &[]).unwrap_err().to_string().contains("too complex"));
+    for clause in ["ORDER BY", "GROUP BY"] {
+        let keys = format!("SELECT id FROM o {clause} id{}", ", id".repeat(2000));
+        assert!(sample.select(&keys, &[]).unwrap_err().to_string().contains("at most 2000 keys"));
+    }
     let widening = nested("*, * FROM (SELECT ", ")", 60);
     assert!(sample.select(&widening, &[]).unwrap_err().to_string().contains("too many columns"));
 }

@@ -1,5 +1,7 @@
 //! Parses calls of functions, and their windows. The standard's calls with keywords become ordinary ones.
 
+use std::collections::HashSet;
+
 use super::Parser;
 use super::tokens::is_name;
 use super::tree::{Call, Expression, Frame, FrameBound, SortKey, Window};
@@ -29,6 +31,11 @@ impl Parser<'_> {
     fn after_arguments(&mut self, call: &mut Call) -> Checked<()> {
         if call.name.starts_with("percentile_") {
             self.within_group(call)?;
+        } else if self.tokens.is("WITHIN GROUP") {
+            return Err(invalid(
+                "only percentile_cont and percentile_disc take WITHIN GROUP; write string_agg(x, ',' ORDER BY x), \
+                 or for the most frequent value, GROUP BY x ORDER BY count(*) DESC LIMIT 1",
+            ));
         }
         if self.tokens.eat("FILTER ( WHERE") {
             call.filter = Some(self.closed(Self::expression)?);
@@ -110,10 +117,19 @@ impl Parser<'_> {
         Ok(())
     }
 
-    pub(super) fn named_window(&mut self) -> Checked<(String, Window)> {
-        let name = self.tokens.name()?;
-        self.tokens.expect("AS")?;
-        Ok((name, self.window()?))
+    pub(super) fn named_windows(&mut self) -> Checked<Vec<(String, Window)>> {
+        if !self.tokens.eat("WINDOW") {
+            return Ok(Vec::new());
+        }
+        let mut names = HashSet::new();
+        self.separated(|this| {
+            let name = this.tokens.name()?;
+            if !names.insert(name.to_ascii_lowercase()) {
+                return Err(invalid(format!("WINDOW defines {name} twice")));
+            }
+            this.tokens.expect("AS")?;
+            Ok((name, this.window()?))
+        })
     }
 
     fn window(&mut self) -> Checked<Window> {

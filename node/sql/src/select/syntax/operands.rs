@@ -52,6 +52,12 @@ impl Parser<'_> {
                 return Ok(None);
             }
         };
+        if matches!(type_name.name.as_str(), "B" | "E" | "N") {
+            return Err(invalid(format!(
+                "there is no {}'...'; write the text in plain quotes, and a line break as || chr(10) ||",
+                type_name.name
+            )));
+        }
         let mut text = unquoted(self.tokens.take());
         if type_name.name == "INTERVAL" && self.tokens.is_any(&INTERVAL_UNITS) {
             // PostgreSQL would cut any other interval off at the unit.
@@ -109,6 +115,12 @@ impl Parser<'_> {
         let mut sizes = Vec::new();
         if self.tokens.eat("(") {
             sizes = self.closed(|this| this.separated(|this| this.tokens.integer()))?;
+        }
+        // PostgreSQL would cut the interval off at this unit, which must not be taken for an alias.
+        if name == "INTERVAL" && self.tokens.is_any(&INTERVAL_UNITS) {
+            return Err(invalid(
+                "the type INTERVAL takes no unit; write n * INTERVAL '1 day', or use date_trunc",
+            ));
         }
         let zone = self.tokens.eat_any(&["WITH TIME ZONE", "WITHOUT TIME ZONE"]);
         if !zone.is_empty() {

@@ -8,6 +8,8 @@ use crate::select::error::{Checked, ONLY_SELECT, WRITES, invalid};
 /// These words can be names, but not an alias without `AS`.
 const NO_ALIASES: [&str; 10] =
     ["CROSS", "FETCH", "FOR", "FULL", "INNER", "LEFT", "NATURAL", "OFFSET", "RIGHT", "WINDOW"];
+/// SQLite's limit.
+const KEYS: usize = 2000;
 
 impl Parser<'_> {
     pub(super) fn query(&mut self) -> Checked<Query> {
@@ -90,8 +92,7 @@ impl Parser<'_> {
         let filter = self.clause("WHERE")?;
         let grouping = self.grouping()?;
         let having = self.clause("HAVING")?;
-        let windows =
-            if self.tokens.eat("WINDOW") { self.separated(Self::named_window)? } else { Vec::new() };
+        let windows = self.named_windows()?;
         Ok(Box::new(Select { is_distinct, items, from, filter, grouping, having, windows }))
     }
 
@@ -107,7 +108,8 @@ impl Parser<'_> {
         let start = self.tokens.at;
         let value = self.expression()?;
         let written = self.tokens.written_since(start).to_owned();
-        Ok(SelectItem::Value { value, alias: self.alias()?, written })
+        let alias = self.alias()?;
+        Ok(SelectItem::Value { value, alias, is_alias_quoted: self.tokens.follows_quoted_name(), written })
     }
 
     pub(super) fn alias(&mut self) -> Checked<Option<String>> {
@@ -139,7 +141,7 @@ impl Parser<'_> {
             }
             return Ok(range);
         }
-        let keys = self.separated(|this| {
+        let keys = self.keys("GROUP BY", |this| {
             if this.tokens.is_any(&["ROLLUP (", "CUBE (", "GROUPING SETS"]) {
                 return Err(invalid(
                     "there is no ROLLUP, CUBE or GROUPING SETS. Write one query for each level of grouping, and \
@@ -149,6 +151,14 @@ impl Parser<'_> {
             this.expression()
         })?;
         Ok(Grouping::Keys(keys))
+    }
+
+    fn keys<T>(&mut self, clause: &str, read: impl FnMut(&mut Self) -> Checked<T>) -> Checked<Vec<T>> {
+        let keys = self.separated(read)?;
+        if keys.len() > KEYS {
+            return Err(invalid(format!("{clause} can have at most {KEYS} keys")));
+        }
+        Ok(keys)
     }
 
     fn range(&mut self) -> Checked<Grouping> {
@@ -169,14 +179,15 @@ impl Parser<'_> {
         if !self.tokens.eat("ORDER BY") {
             return Ok(Vec::new());
         }
-        self.separated(|this| {
+        self.keys("ORDER BY", |this| {
             let value = this.expression()?;
+            let is_quoted = this.tokens.follows_quoted_name();
             let is_descending = this.tokens.eat_any(&["ASC", "DESC"]) == "DESC";
             let are_nulls_first = match this.tokens.eat_any(&["NULLS FIRST", "NULLS LAST"]) {
                 "" => is_descending,
                 phrase => phrase == "NULLS FIRST",
             };
-            Ok(SortKey { value, is_descending, are_nulls_first })
+            Ok(SortKey { value, is_quoted, is_descending, are_nulls_first })
         })
     }
 

@@ -1,5 +1,6 @@
 //! A cursor over the tokens of a statement.
 
+use super::DEPTH;
 use crate::lexer::split;
 use crate::select::error::{Checked, SelectError, invalid};
 
@@ -93,6 +94,10 @@ impl<'a> TokenCursor<'a> {
         self.peek(0).starts_with('\'')
     }
 
+    pub(super) fn follows_quoted_name(&self) -> bool {
+        self.tokens.get(self.at.wrapping_sub(1)).is_some_and(|token| token.text.starts_with('"'))
+    }
+
     /// Whether the next token follows the previous one without a gap.
     pub(super) fn is_attached(&self) -> bool {
         match (self.tokens.get(self.at.wrapping_sub(1)), self.tokens.get(self.at)) {
@@ -166,7 +171,11 @@ impl<'a> TokenCursor<'a> {
             [")", "UNION", "INTERSECT", "EXCEPT", "ORDER", "LIMIT", "OFFSET", "FETCH"];
         let text = |index: usize| self.tokens.get(index).map_or("", |token| token.text);
         let mut index = self.at;
-        while text(index) == "(" && is_any(text(self.tokens[index].after), &CONTINUATIONS) {
+        // More parentheses than these are too deep, whatever they hold.
+        while index < self.at + DEPTH
+            && text(index) == "("
+            && is_any(text(self.tokens[index].after), &CONTINUATIONS)
+        {
             index += 1;
         }
         is_any(text(index), &["SELECT", "VALUES", "WITH"])

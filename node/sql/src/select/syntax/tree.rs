@@ -50,6 +50,7 @@ pub(in crate::select) enum SelectItem {
     Value {
         value: Expression,
         alias: Option<String>,
+        is_alias_quoted: bool,
         written: String,
     },
 }
@@ -63,6 +64,8 @@ pub(in crate::select) enum Grouping {
 
 pub(in crate::select) struct SortKey {
     pub(in crate::select) value: Expression,
+    /// Whether it ends with a name in quotes.
+    pub(in crate::select) is_quoted: bool,
     pub(in crate::select) is_descending: bool,
     pub(in crate::select) are_nulls_first: bool,
 }

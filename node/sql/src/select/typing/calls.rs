@@ -18,6 +18,9 @@ impl<'q> Translator<'_, 'q> {
         if matches!(name, "lag" | "lead") || (!rows.is_empty() && !is_scalar) {
             return self.aggregate_call(call, &rows);
         }
+        if name == "random" {
+            self.random_calls += 1;
+        }
         let arguments = self.expressions(&call.arguments)?;
         let term = self.function(name, arguments)?;
         if call.is_distinct || !call.order.is_empty() || call.filter.is_some() || call.window.is_some() {

@@ -1,7 +1,5 @@
 //! `CAST(value AS type)`.
 
-use rusqlite::types::Value;
-
 use super::overloads::{best_row, filled, rows_named};
 use super::term::{Clocks, Term};
 use super::{Translator, hints};
@@ -71,7 +69,7 @@ impl Translator<'_, '_> {
 
     fn cast_by_name(&self, term: Term, name: &str, sizes: &[i64]) -> Checked<Term> {
         let term = match (term.kind, name) {
-            (Null, _) => Term::constant(Value::Null, Text),
+            (Null, _) => self.convert(term, Text)?,
             (Untyped, _) => Term { kind: Text, ..term },
             (Extracted, "json" | "jsonb") => Term { kind: Json, ..term },
             (Extracted, _) if name != "text" => self.cast_to(term, Text)?,

@@ -124,6 +124,10 @@ impl<'q> Translator<'_, 'q> {
 
     /// The SQL of operands that are compared column by column.
     fn compare_rows(&self, operands: &[Operand], how: Compared) -> Checked<Vec<String>> {
+        // SQLite would compare decimals and times as plain text. PostgreSQL refuses this, too.
+        if let [Operand::Subquery(..), Operand::Subquery(..), ..] = operands {
+            return Err(invalid("two subqueries with several columns cannot be compared; join them instead"));
+        }
         let width = operands[0].terms().len();
         if let Some(other) = operands.iter().find(|operand| operand.terms().len() != width) {
             let other = other.terms().len();

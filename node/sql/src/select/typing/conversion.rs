@@ -21,7 +21,9 @@ impl Translator<'_, '_> {
             (_, AnyAsJson) => self.as_json(term),
             (Untyped, Any | Text) => Ok(Term { kind: Text, ..term }),
             (_, Any) => Ok(term),
-            (Null, _) => Ok(Term::constant(Value::Null, target)),
+            (Null, _) if term.is_constant() => Ok(Term::constant(Value::Null, target)),
+            // The SQL must stay, since an aggregate or a column in it decides how the query is grouped.
+            (Null, _) => Ok(Term::new(term.sql, target)),
             (Extracted, Json) | (Text, Json) => Ok(Term { kind: Json, ..term }),
             (Untyped, _) => self.read_literal(term, target),
             (Extracted, _) | (_, Text) => self.cast_to(term, target),
@@ -121,8 +123,16 @@ impl Translator<'_, '_> {
     /// Converts alternatives to their common type.
     pub(super) fn merge(&self, terms: Vec<Term>, place: &str) -> Checked<(Vec<Term>, SqlType)> {
         let (terms, kind) = self.common_type(terms, place)?;
-        let terms = terms.into_iter().map(|term| self.convert(term, kind)).collect::<Checked<_>>()?;
-        Ok((terms, kind))
+        let converted = |term: Term| {
+            let is_literal = term.kind == Untyped;
+            match self.convert(term, kind) {
+                Err(SelectError::Invalid(reason)) if is_literal => Err(invalid(format!(
+                    "{reason}; to mix a text with values of type {kind} in {place}, use CAST(x AS STRING)"
+                ))),
+                result => result,
+            }
+        };
+        Ok((terms.into_iter().map(converted).collect::<Checked<_>>()?, kind))
     }
 
     /// Converts a term for a place that takes only one type.

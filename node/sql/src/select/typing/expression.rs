@@ -44,9 +44,10 @@ impl<'q> Translator<'_, 'q> {
             Expression::Blob(hex) => values::blob(hex),
             Expression::Parameter(number) => Ok(self.parameters[number - 1].clone()),
             Expression::Column { table, name } => self.column(table.as_deref(), name),
-            Expression::Row(_) => {
-                Err(invalid("a row such as (a, b) can only be compared; remove the parentheses"))
-            }
+            Expression::Row(_) => Err(invalid(
+                "a row such as (a, b) can only be compared with = < > or IN; remove the parentheses, or to \
+                 count pairs, write SELECT count(*) FROM (SELECT DISTINCT a, b FROM ...)",
+            )),
             Expression::Subquery(query) => self.scalar_subquery(query),
             Expression::Exists(query) => self.exists(query),
             Expression::Not(operand) => self.tested("NOT $1", operand, "NOT"),

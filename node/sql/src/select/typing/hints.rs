@@ -87,6 +87,13 @@ pub(super) fn no_row(rows: &[&'static Signature], arguments: &[Term]) -> SelectE
         "like" | "ilike" | "glob" | "substr" | "substring" | "left" if has(SqlType::is_time) => {
             "compare a time with a range, or make a text of it with to_char(time, 'YYYY-MM')".to_owned()
         }
+        "to_char" if has(SqlType::is_number) => {
+            "format a number with round(x, 2) or printf('%.2f', x)".to_owned()
+        }
+        "%" if has(|kind| kind == SqlType::Double) => {
+            "cast the DOUBLE to DECIMAL; for a random whole number below 10, write floor(random() * 10)"
+                .to_owned()
+        }
         _ if first.kind != SignatureKind::Operator => {
             format!("use CAST to give it one of these types: {}", forms.join(", "))
         }

@@ -15,9 +15,7 @@ impl<'q> Translator<'_, 'q> {
         for item in items {
             let source = self.joined_tables(item)?;
             // In SQLite, a comma binds as tightly as a join. That matters only if rows of the right side are kept.
-            let keeps_right =
-                item.joins.iter().any(|join| matches!(join.kind, JoinKind::Right | JoinKind::Full));
-            sql += &match (sql.is_empty(), keeps_right || (source.is_join && item.joins.is_empty())) {
+            sql += &match (sql.is_empty(), source.keeps_right) {
                 (true, _) => source.sql,
                 (false, true) => format!(", ({})", source.sql),
                 (false, false) => format!(", {}", source.sql),
@@ -44,6 +42,10 @@ impl<'q> Translator<'_, 'q> {
             left.sql.len() + size_of::<Column>() * (earlier.columns.len() + left.names.columns.len()),
         )?;
 
+        if matches!(join.condition, JoinCondition::Using(_) | JoinCondition::Natural) {
+            self.spend(left.names.columns.len() * right.names.columns.len())?;
+        }
+
         let (mut names, condition) = match &join.condition {
             JoinCondition::Cross => (Names::default(), None),
             JoinCondition::On(condition) => {
@@ -68,7 +70,8 @@ impl<'q> Translator<'_, 'q> {
             JoinKind::Right => "RIGHT JOIN",
             JoinKind::Full => "FULL JOIN",
         };
-        if matches!(join.kind, JoinKind::Right | JoinKind::Full) {
+        let keeps_right = matches!(join.kind, JoinKind::Right | JoinKind::Full);
+        if keeps_right {
             make_nullable(&mut left.names);
         }
         if matches!(join.kind, JoinKind::Left | JoinKind::Full) {
@@ -78,7 +81,7 @@ impl<'q> Translator<'_, 'q> {
         append(&mut names, right.names)?;
         let table = if right.is_join { format!("({})", right.sql) } else { right.sql };
         let sql = format!("{} {keyword} {table} ON {}", left.sql, condition.as_deref().unwrap_or("1"));
-        Ok(Source { sql, names, is_join: true })
+        Ok(Source { sql, names, is_join: true, keeps_right: keeps_right || left.keeps_right })
     }
 
     /// Takes the shared columns out of both sides. Returns the columns that replace them, and the condition.

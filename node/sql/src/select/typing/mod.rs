@@ -91,6 +91,7 @@ pub(super) fn translate(
         scopes: vec![Scope::default()],
         common_tables: Vec::new(),
         uses: Vec::new(),
+        random_calls: 0,
         depth: 0,
         work: 0,
     };
@@ -118,6 +119,8 @@ struct Translator<'a, 'q> {
     common_tables: Vec<CommonTableEntry>,
     /// The columns that the unfinished queries have used so far, outside aggregates and grouped expressions.
     uses: Vec<ColumnUse>,
+    /// How many calls of `random()` have been translated so far.
+    random_calls: usize,
     depth: usize,
     work: usize,
 }

@@ -27,7 +27,7 @@ impl<'q> Translator<'_, 'q> {
                     let columns = self.all_columns(table.as_deref())?;
                     outputs.extend(columns.into_iter().map(|column| OutputItem { column, expression: None }));
                 }
-                SelectItem::Value { value, alias, written } => {
+                SelectItem::Value { value, alias, written, .. } => {
                     let mut column = Column::new(written, Term::new("", SqlType::Null));
                     match (alias, value) {
                         (Some(name), _) => column.label.clone_from(name),
@@ -76,6 +76,36 @@ impl<'q> Translator<'_, 'q> {
                 Ok(self.used(self.level(), item.column.term.clone(), item.column.label.clone()))
             }
         }
+    }
+
+    /// Names ignore capitals here, but in PostgreSQL `ORDER BY price` does not mean the alias `"Price"`. So the key is
+    /// refused if it would mean a table's column there. `output` is the term that the key names.
+    pub(super) fn check_capitals(
+        &mut self,
+        key: &SortKey,
+        items: &[SelectItem],
+        output: &Term,
+    ) -> Checked<()> {
+        let Expression::Column { table: None, name } = &key.value else { return Ok(()) };
+        let columns = &self.scope().names.columns;
+        let named = positions_named(columns.iter(), name);
+        if named.iter().all(|position| columns[*position].term.sql == output.sql) {
+            return Ok(());
+        }
+        let folded =
+            |name: &str, is_quoted| if is_quoted { name.to_owned() } else { name.to_ascii_lowercase() };
+        for item in items {
+            if let SelectItem::Value { alias: Some(alias), is_alias_quoted, .. } = item
+                && alias.eq_ignore_ascii_case(name)
+                && folded(alias, *is_alias_quoted) != folded(name, key.is_quoted)
+            {
+                return Err(invalid(format!(
+                    "ORDER BY {name} is ambiguous; write the alias {alias} as in the select list, with its quotes \
+                     and capitals, or name the column's table"
+                )));
+            }
+        }
+        Ok(())
     }
 
     /// Here a name means a table's column before an item, and in `ORDER BY` it is the other way round.
@@ -145,7 +175,9 @@ pub(super) fn sort_term(term: &Term, sql: &str, key: &SortKey) -> Checked<String
     Ok(format!("{sql} {direction}{nulls}"))
 }
 
-/// The SQL of a key. SQLite would take an integer for a position.
+/// The SQL of a key. SQLite would take an integer for a position, also behind signs and parentheses.
 pub(super) fn key_sql(term: &Term) -> String {
-    if term.is_constant() { format!("coalesce({}, NULL)", term.sql) } else { term.collated() }
+    let is_integer =
+        term.sql.chars().all(|character| character.is_ascii_digit() || "()+- ".contains(character));
+    if term.is_constant() || is_integer { format!("coalesce({}, NULL)", term.sql) } else { term.collated() }
 }

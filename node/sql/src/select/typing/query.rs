@@ -7,9 +7,9 @@ use super::outputs::{sort_term, sorted_position};
 use super::rows::{Rows, RowsBody};
 use super::scope::Column;
 use super::sources::rename;
-use super::term::Term;
+use super::term::{Form, Term};
 use super::{Translator, list};
-use crate::select::SqlType::{self, Long, Total};
+use crate::select::SqlType::{self, Long};
 use crate::select::error::{Checked, invalid};
 use crate::select::syntax::tree::{CommonTable, Expression, Query, QueryBody, SortKey};
 
@@ -47,8 +47,10 @@ impl<'q> Translator<'_, 'q> {
         self.nested(|this| {
             let outer_tables = this.common_tables.len();
             let with = this.with(query)?;
+            let random_calls = this.random_calls;
             let mut rows = this.body(&query.body, &query.order, defines)?;
-            let limit = this.limit(query, &mut rows)?;
+            let is_random = this.random_calls > random_calls;
+            let limit = this.limit(query, &mut rows, is_random)?;
             // A query in parentheses can have these clauses, too.
             if (!with.is_empty() && !rows.with.is_empty()) || (!limit.is_empty() && rows.has_limit) {
                 rows = rows.wrapped();
@@ -81,7 +83,12 @@ impl<'q> Translator<'_, 'q> {
             {
                 return Err(invalid(format!("WITH defines {} twice", table.name)));
             }
-            definitions.push(format!("_w{index} AS {} ({})", table.materialized, self.define(index, table)?));
+            let random_calls = self.random_calls;
+            let sql = self.define(index, table)?;
+            // Each use must see the same random numbers. A recursion may be endless, and is computed only as needed.
+            let is_stored = self.random_calls > random_calls && !self.common_tables[index].is_used;
+            let materialized = if is_stored { "MATERIALIZED" } else { table.materialized };
+            definitions.push(format!("_w{index} AS {materialized} ({sql})"));
             self.common_tables[index].is_hidden = false;
         }
         Ok(if definitions.is_empty() { String::new() } else { format!("WITH {} ", list(definitions)) })
@@ -144,7 +151,8 @@ impl<'q> Translator<'_, 'q> {
         for key in order {
             let Some(position) = sorted_position(&key.value, &rows.columns)? else {
                 return Err(invalid(
-                    "after a set operation or parentheses, ORDER BY takes only the names and positions of columns",
+                    "after a set operation or parentheses, ORDER BY takes only the names and positions of columns; \
+                     for other keys, write SELECT * FROM (...) ORDER BY",
                 ));
             };
             terms.push(sort_term(&rows.columns[position].term, &(position + 1).to_string(), key)?);
@@ -165,6 +173,8 @@ impl<'q> Translator<'_, 'q> {
             let name = format!("column{}", index + 1);
             columns.push(Column::new(&name, Term::derived(name.clone(), kind, &terms)));
             sql.iter_mut().zip(terms).for_each(|(row, term)| row.push(term.sql));
+            // If the first value is a column of an outer query, SQLite takes over its name. A sign prevents that.
+            sql[0][index].insert(0, '+');
         }
         let rest = format!(" FROM (VALUES {})", list(sql.iter().map(|row| format!("({})", list(row)))));
         Ok(Rows::new(RowsBody::Select { is_distinct: false, rest }, columns))
@@ -189,6 +199,16 @@ impl<'q> Translator<'_, 'q> {
                 self.common_tables[index].set_columns(varying_columns(&rows, &rows))?;
             }
             let right = self.body(body, &[], None)?;
+            // SQLite takes the rows of a step one at a time, so it would not see the equal ones together.
+            if let Some(index) = defines
+                && self.common_tables[index].is_used
+                && *operator == "UNION ALL"
+                && matches!(right.body, RowsBody::Select { is_distinct: true, .. })
+            {
+                return Err(invalid(
+                    "a recursion cannot use DISTINCT after UNION ALL; use UNION, with a column that counts the steps",
+                ));
+            }
             rows = self.set_operation(rows, operator, right)?;
             self.spend(rows.sql().len())?;
         }
@@ -222,24 +242,34 @@ impl<'q> Translator<'_, 'q> {
         Ok(Rows::new(RowsBody::Compound(sql), varying_columns(&left, &right)))
     }
 
-    fn limit(&mut self, query: &'q Query, rows: &mut Rows) -> Checked<String> {
-        if query.limit.is_none() && query.offset.is_none() {
+    /// SQLite merges a subquery into the query around it, unless it has an `OFFSET`. It would then apply the outer
+    /// `ORDER BY` before the inner `LIMIT`, and call `random()` again for each use of a column.
+    fn limit(&mut self, query: &'q Query, rows: &mut Rows, is_random: bool) -> Checked<String> {
+        if query.limit.is_none() && query.offset.is_none() && !is_random {
             return Ok(String::new());
         }
         let limit = self.row_count(query.limit.as_ref(), "LIMIT", -1)?;
         let offset = self.row_count(query.offset.as_ref(), "OFFSET", 0)?;
         rows.has_at_most_one |= matches!(limit.constant_integer(), Some(0 | 1));
-        if query.offset.is_none() {
-            return Ok(format!(" LIMIT {}", limit.sql));
-        }
         Ok(format!(" LIMIT {} OFFSET {}", limit.sql, offset.sql))
     }
 
     /// NULL is like no clause, for which SQLite has the number `default`.
     fn row_count(&mut self, count: Option<&'q Expression>, clause: &str, default: i64) -> Checked<Term> {
         let Some(count) = count else { return Ok(Term::integer(default)) };
+        let first_use = self.uses.len();
         let count = self.scoped(|this| this.expression(count))?;
-        let count = self.require(count, Total, clause)?;
+        if let Some(used) = self.uses.get(first_use) {
+            return Err(invalid(format!(
+                "{clause} cannot use the column {}; compare it with row_number() instead",
+                used.name
+            )));
+        }
+        let count = if count.kind.is_number() {
+            self.cast_to(count, Long)?
+        } else {
+            self.require(count, Long, clause)?
+        };
         let negative = format!("{clause} must not be negative; for all rows, leave it out");
         match count.value() {
             Some(Value::Integer(0..)) => Ok(count),
@@ -255,7 +285,11 @@ impl<'q> Translator<'_, 'q> {
 /// The columns of rows that come from both sides, whose types are the same. Only the types are known of their values.
 fn varying_columns(left: &Rows, right: &Rows) -> Vec<Column> {
     let column = |(index, (first, second)): (usize, (&Column, &Column))| {
-        let term = Term::derived(String::new(), first.term.kind, [&first.term, &second.term]);
+        let mut term = Term::derived(String::new(), first.term.kind, [&first.term, &second.term]);
+        // The first side decides on the collation.
+        if matches!(first.term.form, Form::Caseless) {
+            term.form = Form::Caseless;
+        }
         Column { term: term.as_column(format!("c{index}")), ..first.clone() }
     };
     left.columns.iter().zip(&right.columns).enumerate().map(column).collect()

@@ -74,7 +74,7 @@ impl Rows {
         let terms = self.stand_ins();
         let columns = self.columns.into_iter().zip(terms).map(|(column, term)| match column.term.kind {
             // The literal can still take a type.
-            SqlType::Untyped => column,
+            SqlType::Untyped if column.term.is_constant() => column,
             _ => Column { term, ..column },
         });
         Self { has_at_most_one: self.has_at_most_one, ..Self::new(body, columns.collect()) }

@@ -217,6 +217,7 @@ impl<'q> Translator<'_, 'q> {
         }
         // An alias cannot use an alias.
         let aliases = std::mem::take(&mut self.scope().aliases);
+        self.spend(aliases.len())?;
         let mut found = aliases.iter().filter(|(alias, _)| alias.eq_ignore_ascii_case(name));
         let term = match (found.next(), found.next()) {
             (Some((_, value)), None) => Some(self.expression(value)?),
@@ -235,7 +236,7 @@ impl<'q> Translator<'_, 'q> {
             None => Ok(()),
             Some(ColumnUse { name, .. }) => Err(invalid(format!(
                 "the column {name} can have several values in a group; add it to GROUP BY, or use an aggregate such \
-                 as min({name})"
+                 as min({name}). For the row with the largest value, use ORDER BY with LIMIT 1, or row_number()"
             ))),
         }
     }

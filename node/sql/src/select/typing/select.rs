@@ -36,7 +36,7 @@ impl<'q> Translator<'_, 'q> {
         let selects_aggregate = self.scope().has_aggregate;
         let mut sort_terms = Vec::new();
         for key in order {
-            sort_terms.push(self.sort_key(key, &columns, select.is_distinct)?);
+            sort_terms.push(self.sort_key(key, &columns, select)?);
         }
         let is_one_group = keys.is_empty() && (self.scope().has_aggregate || select.having.is_some());
         if is_one_group || !keys.is_empty() {
@@ -93,7 +93,12 @@ impl<'q> Translator<'_, 'q> {
                 return Ok(vec![key]);
             }
         };
+        let random_calls = self.random_calls;
         let terms = keys.iter().map(|key| self.group_key(key, items)).collect::<Checked<Vec<Term>>>()?;
+        // SQLite computes a key again where it is selected.
+        if self.random_calls > random_calls {
+            return Err(invalid("GROUP BY cannot use random(); compute it in a subquery"));
+        }
         terms.iter().try_for_each(|term| check_comparable(term.kind, Compared::ForEquality))?;
         let scope = self.scope();
         scope.keys.extend(terms.iter().map(|term| term.sql.clone()));
@@ -119,12 +124,13 @@ impl<'q> Translator<'_, 'q> {
         Ok(columns)
     }
 
-    fn sort_key(&mut self, key: &'q SortKey, columns: &[Column], is_distinct: bool) -> Checked<String> {
+    fn sort_key(&mut self, key: &'q SortKey, columns: &[Column], select: &Select) -> Checked<String> {
         if let Some(position) = sorted_position(&key.value, columns)? {
+            self.check_capitals(key, &select.items, &columns[position].term)?;
             return sort_term(&columns[position].term, &(position + 1).to_string(), key);
         }
         let term = self.expression(&key.value)?;
-        if is_distinct && columns.iter().all(|column| column.term.sql != term.sql) {
+        if select.is_distinct && columns.iter().all(|column| column.term.sql != term.sql) {
             return Err(invalid(
                 "with DISTINCT, ORDER BY can use only what is selected; use GROUP BY, and order by min(...)",
             ));

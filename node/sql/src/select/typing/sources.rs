@@ -20,6 +20,8 @@ pub(super) struct Source {
     pub(super) names: Names,
     /// Whether it needs parentheses to be joined as a whole.
     pub(super) is_join: bool,
+    /// Whether its SQL has a `RIGHT` or `FULL JOIN` outside parentheses.
+    pub(super) keeps_right: bool,
 }
 
 impl<'q> Translator<'_, 'q> {
@@ -48,7 +50,8 @@ impl<'q> Translator<'_, 'q> {
             named.names.clear();
         }
         named.columns.iter().try_for_each(|column| self.spend(column.label.len() + column.term.sql.len()))?;
-        Ok(Source { sql: format!("{sql} AS {alias}"), names: renamed(named, table)?, is_join: false })
+        let names = renamed(named, table)?;
+        Ok(Source { sql: format!("{sql} AS {alias}"), names, is_join: false, keeps_right: false })
     }
 
     fn named_table(&mut self, name: &str, alias: &str) -> Checked<(String, NamedTable)> {

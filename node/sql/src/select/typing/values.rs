@@ -42,6 +42,12 @@ impl Translator<'_, '_> {
     }
 
     fn parameter(&self, value: &Json, type_name: Option<&str>) -> Checked<Term> {
+        // No stored text has one, and SQLite would take it for the end of a pattern or a text.
+        if let Json::String(text) = value
+            && text.contains('\0')
+        {
+            return Err(invalid("a text cannot contain NUL; send bytes as a BLOB, in hex"));
+        }
         let Some(type_name) = type_name else { return untyped_parameter(value) };
         let Some((_, kind)) = PARAMETER_TYPES.into_iter().find(|(name, _)| *name == type_name) else {
             let names = PARAMETER_TYPES.map(|(name, _)| name).join(", ");

@@ -22,6 +22,9 @@ impl<'q> Translator<'_, 'q> {
     /// The SQL between the parentheses of `OVER`.
     pub(super) fn window(&mut self, window: &'q Window) -> Checked<String> {
         let WindowParts { partition, order, frame } = inherited(window, self.scope().windows)?;
+        if window.base.is_some() {
+            self.spend(self.scopes[self.level()].windows.len())?;
+        }
         let mut sql = String::new();
         if !partition.is_empty() {
             let keys = self.expressions(partition)?;
@@ -111,7 +114,7 @@ fn inherited<'q>(mut window: &'q Window, mut named: &'q [(String, Window)]) -> C
         }
         parts.frame = parts.frame.or(window.frame.as_ref());
         let Some(base) = &window.base else { return Ok(parts) };
-        let Some(index) = named.iter().position(|(name, _)| name.eq_ignore_ascii_case(base)) else {
+        let Some(index) = named.iter().rposition(|(name, _)| name.eq_ignore_ascii_case(base)) else {
             return Err(invalid(format!("no such window: {base}")));
         };
         (window, named) = (&named[index].1, &named[..index]);

@@ -101,6 +101,12 @@ pub(super) fn unquoted(value: &str) -> Computed<Cow<'_, str>> {
         return Ok(Cow::Borrowed(inner));
     }
     let text: String = serde_json::from_str(value).map_err(|error| invalid(value, &error))?;
+    // SQLite would take it for the end of the text, so that a pattern matches only what comes before.
+    if text.contains('\0') {
+        return Err(
+            r"a JSON string with \u0000 cannot become a text; remove that with replace() first".into()
+        );
+    }
     Ok(Cow::Owned(text))
 }
 

@@ -81,9 +81,6 @@ impl Writer {
     }
 
     fn string(&mut self, text: &str) -> Computed<()> {
-        if text.contains('\0') {
-            return Err(r"a JSONB value cannot contain \u0000".into());
-        }
         self.text.push_str(&quoted(text)?);
         Ok(())
     }
