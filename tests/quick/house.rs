@@ -56,7 +56,7 @@ const IS_GENERATED: &str = "tests/mutants/core";
 const BELONG_TO: [(&[&str], &[&str]); 9] = [
     (&["cryptoki"], &["hsm"]),
     (&["wasmi", "wasmparser"], &["contracts"]),
-    (&["rusqlite"], &["sql", "import", "api"]),
+    (&["rusqlite"], &["sql", "import", "api", "dgt"]),
     (&["tokio-postgres"], &["mirror", "tests"]),
     (&["tokio"], &["dgt", "cli", "node", "api", "component", "gateway", "mirror", "tests", "it"]),
     (&["heed", "rs_merkle", "jmt"], &["ledger"]),

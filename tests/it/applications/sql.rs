@@ -100,7 +100,7 @@ fn casts_times_parameters_and_functions_give_the_right_answer() {
         ("SELECT count(*) FROM etl_input WHERE ts >= ?", "2024-01-01T00:00:10.000001+00:00", "4"),
         ("SELECT max(ts) > ? FROM etl_input", "2024-01-01 12:00", "false"),
         ("SELECT count(*) FROM etl_input WHERE value * 2 < ?", "60.50", "3"),
-        ("SELECT floor(sqrt(median(value) + ?)) FROM etl_input", "10", "7.0"),
+        ("SELECT floor(sqrt(median(value) + ?)) FROM etl_input", "10", "7"),
         ("SELECT time(min(ts), ?) FROM etl_input", "Europe/Berlin", "01:00:00"),
         (
             "SELECT max(ts) FROM etl_input WHERE value < ? GROUP BY RANGE(ts) EVERY (1, DAY)",
@@ -173,8 +173,7 @@ fn queries_are_refused_or_aborted_at_the_limits() {
     node.stop();
 
     let node = start(&home, &["query.memory_mib=32"]);
-    let hungry =
-        "WITH n(i, b) AS (SELECT 1, 0 UNION SELECT i + 1, zeroblob(1e6) FROM n) SELECT count(*) FROM n";
+    let hungry = "WITH n(i, b) AS (SELECT 1, '' UNION SELECT i + 1, repeat('x', 1000000) FROM n) SELECT count(*) FROM n";
     fails(&node, hungry, "query.memory_mib");
     for sql in ["DELETE FROM etl_input", "ATTACH ':memory:' AS other", "PRAGMA query_only = 0"] {
         fails(&node, sql, "only SELECT");

@@ -49,8 +49,8 @@ fn the_answer_of_a_query_names_its_types() {
     let (user, node) = with_container("'id STRING PRIMARY KEY, total DECIMAL(12,2)'");
     user.ok("dgt container put t id=R-1 total=42.50");
     let client = dgt_client::Client::builder(node.client().url()).no_proxy().build().unwrap();
-    let answer =
-        client.query("SELECT id, total, round(total * 19 / 100, 2), total / 4, count(*) FROM t", &[]);
+    let answer = client
+        .query("SELECT id, total, round(total * 19 / 100, 2), total / 4, count(*) FROM t GROUP BY id", &[]);
     let answer = serde_json::json!(answer.unwrap());
     assert_eq!(answer["rows"], serde_json::json!([["R-1", "42.50", 8.08, 10.625, 1]]));
     assert_eq!(answer["types"], serde_json::json!(["STRING", "DECIMAL", "QUOTIENT", "QUOTIENT", "LONG"]));

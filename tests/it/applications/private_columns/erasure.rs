@@ -142,7 +142,6 @@ fn a_halted_store_hides_what_it_cannot_erase_yet() {
     let mut members = Members::with_deals(1, "");
     members.put("D-1", MARKER);
     let head = members.network.client(0).head().id;
-    let commitment = members.at(0).ok("dgt query -F csv 'SELECT hex(commitment) FROM deals' | tail -1");
     members.network.stop(0);
     members.at(0).ok("dgt backup create old --home $DGT_HOME");
     members.network.start_node(0);
@@ -154,13 +153,11 @@ fn a_halted_store_hides_what_it_cannot_erase_yet() {
     members.wait_counts(0, [5, 0, 0]);
 
     let rows = format!("dgt container rows deals --private --strict=false --head {head}");
-    let sql = format!("SELECT _private_value(0, 0, x'{}', 'D-1'), count(*) FROM deals", commitment.trim());
     let shows = |script: &str| members.at(0).ok(script).contains(MARKER);
-    let query = format!("dgt query --private --strict=false \"{sql}\"");
-    assert!(shows(&rows) && shows(&query));
+    assert!(shows(&rows));
     members.at(0).ok("dgt container delete deals D-1 --key m0.priv");
     assert_eq!(members.marked_files(0), [STORE]);
-    assert!(!shows(&rows) && !shows(&query));
+    assert!(!shows(&rows));
 }
 
 #[test]

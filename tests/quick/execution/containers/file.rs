@@ -92,10 +92,10 @@ fn expired_rows_are_hidden_at_once_and_deleted_later() {
     tables.commit("t", Verb::Create(parse_columns("ts TIMESTAMP PRIMARY KEY").unwrap(), options));
     let now = tables.chain.header().time_ms.cast_signed();
     tables.commit("t", put_keys(now..now + 25));
-    let visible_and_stored = "SELECT (SELECT count(*) FROM t), (SELECT count(*) FROM _1)";
-    for (blocks, expected) in [(3, [25, 25]), (1, [24, 25]), (60, [0, 0])] {
+    for (blocks, visible, stored) in [(3, 25, 25), (1, 24, 25), (60, 0, 0)] {
         (0..blocks).for_each(|_| tables.chain.commit(&[]));
-        assert_eq!(tables.rows(visible_and_stored), json!([expected]));
+        assert_eq!(tables.rows("SELECT count(*) FROM t"), json!([[visible]]));
+        assert_eq!(tables.internal::<i64>("SELECT count(*) FROM _1"), [stored]);
     }
 }
 
@@ -128,6 +128,6 @@ fn an_older_container_that_grows_displaces_the_youngest() {
     assert_eq!(tables.rows("SELECT * FROM third"), json!([]));
     let add = query::ColumnList::parse("w LONG", str::parse).unwrap().columns;
     tables.commit("t", Verb::Alter(Alteration { add, ..Alteration::default() }));
-    assert_eq!(tables.rows("SELECT count(*), max(w) FROM t LEFT JOIN second"), json!([[100, null]]));
+    assert_eq!(tables.rows("SELECT count(*), max(w) FROM t LEFT JOIN second ON true"), json!([[100, null]]));
     assert!(matches!(tables.select("SELECT * FROM third"), Err(SelectError::Unavailable(_))));
 }

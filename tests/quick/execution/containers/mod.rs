@@ -75,6 +75,17 @@ impl SqlChain {
         query::select(&self.path(), sql, &[], ANSWER).map(|result| result.rows.into())
     }
 
+    /// The last column of a statement on the file's own tables, which no query can name.
+    fn internal<T: rusqlite::types::FromSql>(&self, sql: &str) -> Vec<T> {
+        let file =
+            rusqlite::Connection::open_with_flags(self.path(), rusqlite::OpenFlags::SQLITE_OPEN_READ_ONLY);
+        let file = file.unwrap();
+        file.create_collation("instant", str::cmp).unwrap();
+        let mut statement = file.prepare(sql).unwrap();
+        let last = statement.column_count() - 1;
+        statement.query_map([], |row| row.get(last)).unwrap().map(Result::unwrap).collect()
+    }
+
     fn rows(&mut self, sql: &str) -> Json {
         self.catch_up();
         self.select(sql).unwrap_or_else(|error| panic!("{sql}: {error}"))

@@ -35,7 +35,8 @@ impl SqlChain {
 
     fn served(&mut self) -> String {
         let sql = "SELECT group_concat(name, ' ' ORDER BY name) FROM _containers WHERE number NOT NULL";
-        self.rows(sql)[0][0].as_str().unwrap().to_owned()
+        self.catch_up();
+        self.internal(sql).remove(0)
     }
 
     fn rebuild(&mut self) {
@@ -112,14 +113,15 @@ fn blocks_and_other_members_do_not_wait_for_many_new_tables() {
     tables.step();
     assert_eq!(tables.select("SELECT count(*) FROM old"), Ok(json!([[3]])));
     assert_eq!(tables.select("SELECT count(*) FROM new"), Ok(json!([[0]])));
-    assert_eq!(tables.select("SELECT count(*) FROM _tables"), Ok(json!([[6]])));
-    assert_eq!(tables.rows("SELECT count(*) FROM _tables"), json!([[202]]));
+    assert_eq!(tables.internal::<i64>("SELECT count(*) FROM _tables"), [6]);
+    tables.catch_up();
+    assert_eq!(tables.internal::<i64>("SELECT count(*) FROM _tables"), [202]);
     assert!(tables.path().with_extension("sqlite-wal").metadata().unwrap().len() < 2 << 20);
     // What SQLite has learnt about the file with one table must not make it scan for each lookup.
-    let plan = tables.rows(
+    let plan: Vec<String> = tables.internal(
         "EXPLAIN QUERY PLAN SELECT * FROM _containers LEFT JOIN _tables USING (number) WHERE name = 'new'",
     );
-    assert!(!plan.to_string().contains("SCAN"), "{plan}");
+    assert!(plan.len() == 2 && !plan.concat().contains("SCAN"), "{plan:?}");
 }
 
 #[test]

@@ -3,7 +3,7 @@
 use super::scope::Clause;
 use super::term::{Form, Term};
 use super::{Translator, hints, list};
-use crate::select::SqlType::{self, Decimal, Double, Extracted, Json, Null, Quotient, Untyped};
+use crate::select::SqlType::{self, Decimal, Double, Extracted, Json, Long, Null, Quotient, Untyped};
 use crate::select::error::{Checked, invalid};
 use crate::select::syntax::tree::{Expression, Query};
 
@@ -154,6 +154,11 @@ impl<'q> Translator<'_, 'q> {
         if terms.iter().any(|term| matches!(term.form, Form::Caseless)) {
             let caseless = |term| Ok(Term { form: Form::Caseless, ..self.convert(term, kind)? }.collated());
             return terms.into_iter().map(caseless).collect();
+        }
+        // PostgreSQL compares the first with each of the others in the type of that pair.
+        let loses_digits = |term: &Term| (Long..Double).contains(&term.kind);
+        if kind == Double && loses_digits(&terms[0]) && terms[1..].iter().any(loses_digits) {
+            return Err(invalid("a list mixes a DOUBLE with exact numbers; cast them to one type"));
         }
         // A column stays as it is where it can, so that its index serves.
         let is_whole_column = |term: &Term| term.kind.is_whole() && term.is_column();

@@ -51,7 +51,7 @@ impl Translator<'_, '_> {
         let is_parameter = matches!(term.form, Form::Parameter(_));
         match self.cast_to(term, target) {
             Err(SelectError::Invalid(reason)) if is_parameter => {
-                Ok(Term::new(format!("_fail({})", literal(&reason.replace('\0', ""))), target))
+                Ok(Term::new(format!("_fail({})", literal(&reason)), target))
             }
             result => result,
         }

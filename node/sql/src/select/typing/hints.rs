@@ -124,6 +124,7 @@ pub(super) fn no_cast(source: SqlType, name: &str) -> SelectError {
         }
         "time" if source == SqlType::Date => "a date has no time of day",
         _ if source.is_time() => "TO_EPOCH_MS gives the milliseconds since 1970",
+        _ if source == Bool => "cast it to INTEGER first",
         _ if source == Json => "read a text from it with ->>",
         _ => "cast it to STRING first",
     };

@@ -66,7 +66,6 @@ impl Term {
             Value::Real(number) if number.fract() == 0.0 && number.abs() < 1e15 => format!("({number:.1})"),
             // SQLite does not promise to read a literal as the nearest number.
             Value::Real(number) => format!("_real('{number:e}')"),
-            Value::Text(text) if text.contains('\0') => format!("CAST({} AS TEXT)", blob(text.as_bytes())),
             Value::Text(text) => literal(text),
             Value::Blob(bytes) => blob(bytes),
         };

@@ -29,19 +29,14 @@ const REVEALING: &str = "GET /batches,GET /batches/{id},GET /blocks,GET /blocks/
                          GET /state/{address}/history,GET /transactions,GET /transactions/{id},\
                          GET /transactions/{id}/proof,POST /private/bodies,POST /query,POST /receipts";
 
-/// `deals` is in the table _1 of the SQL file, and `wages` in _2. Each query reveals a mark to other tokens.
-const QUERIES: [&str; 13] = [
+/// Each query reveals a mark to other tokens.
+const QUERIES: [&str; 8] = [
     "SELECT * FROM wages",
     "SELECT * FROM deals, \"WAGES\"",
-    "WITH deals AS (SELECT * FROM 'wages') SELECT * FROM deals",
+    "WITH deals AS (SELECT * FROM [wages]) SELECT * FROM deals",
     "SELECT (SELECT pay FROM wages) FROM deals",
-    "SELECT hex(c1) FROM [main].[_2]",
-    "SELECT c1 FROM (SELECT 1 AS c1) FULL JOIN _2 USING (c1)",
-    "SELECT c1 FROM (SELECT 'Zanzibar_Quokka_7719' AS c1) JOIN _2 USING (c1)",
-    "SELECT json_extract('{}', c1) FROM _2",
-    "SELECT definition FROM _containers",
-    "SELECT name FROM (SELECT 1 AS name) NATURAL FULL JOIN (SELECT name FROM _containers)",
-    "SELECT wages.*, sql FROM sqlite_master, wages",
+    "SELECT pay FROM (SELECT 'none' AS pay) FULL JOIN wages USING (pay)",
+    "SELECT CAST(pay AS INTEGER) FROM wages",
     "SHOW TABLES",
     "DESCRIBE wages",
 ];
@@ -338,17 +333,16 @@ fn without_a_login_a_limit_still_protects_private_values() {
         user.ok(&format!("dgt query --private -F csv 'SELECT price, {MARK} AS m FROM deals, wages'")),
         format!("price,m\nninety,{MARK}\n")
     );
-    for columns in ["pay", "*", "max(pay)", "_private", "_private_value(0, 0, commitment, id)"] {
+    for columns in ["pay", "*", "max(pay)", "_private"] {
         user.refused(
             &format!("dgt query --private 'SELECT {columns} FROM wages'"),
             "other containers than wages",
         );
     }
     user.refused("dgt private status deals", "needs the right without a limit");
-    // This function takes a row's commitment, which is public, but looks for it only in the query's private containers.
+    // The views read private values with this function, which takes a row's public commitment.
     let forged = "SELECT _private_value(0, 0, wages.commitment, wages.id) AS pay FROM wages, deals";
-    let ran = user.run(&format!("dgt query --private --strict=false '{forged}'"));
-    assert!(ran.stdout.contains("pay") && !is_marked(format!("{ran:?}").as_bytes()), "{ran:?}");
+    user.refused(&format!("dgt query --private --strict=false '{forged}'"), "no such function");
     user.refused(
         "dgt container rows wages --private",
         "right to private values is limited to the containers deals",
