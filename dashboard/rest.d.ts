@@ -27,6 +27,7 @@ declare namespace Rest {
   type Coin = { admin: string; burns_left: number; burnt: string; circulating: string; consortium: string; decimals: number; issued_ms: string; issuers: Signers; limit: string; name: string; pools: { foundation: string; minting: string; sale: string }; signers: Signers; spend_period: number; supply: string; symbol: string | null; total: string };
   type CoinAnswer = { data: Coin; head: string; link: string };
   type Column = { indexed: boolean; name: string; not_null: boolean; type: string };
+  type ColumnTypeAnswer = { data: string; link: string };
   type Committee = { clusters: Array<{ name: string; validators: Array<{ delegate: boolean; name: string; net_key: string; vote_key: string }> }>; quorum?: "nodes" };
   type Container = { address: string; columns: Array<Column>; contract?: string; id: string; insert_only: boolean; keep_ms: number | null; key: Array<string>; kind: "COLLECTION" | "TIME_SERIES"; name: string; owner: string; private?: { columns: Array<Column>; holders: Array<string> }; usage?: ContainerUsage; writers: Array<string> };
   type ContainerAnswer = { data: Container; head: string; link: string };
