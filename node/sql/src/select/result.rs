@@ -109,9 +109,12 @@ impl ResultSet {
     }
 }
 
-/// A number, unless it is an amount so large that a number would have wrong cents.
+/// A number, unless it is beyond the range of numbers, or an amount so large that a number would have wrong cents.
 fn quotient_to_json(quotient: &Quotient) -> Json {
     let number = quotient.to_f64();
+    if !number.is_normal() && !quotient.is_zero() {
+        return quotient.settled().to_string().into();
+    }
     let cents = |it: &Quotient| it.round(2, RoundingMode::HalfAwayFromZero).to_string();
     let has_right_cents =
         || Quotient::parse(&number.to_string()).is_some_and(|it| cents(&it) == cents(quotient));

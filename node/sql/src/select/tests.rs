@@ -197,6 +197,19 @@ fn a_query_that_has_no_single_meaning_is_refused() {
 }
 
 #[test]
+fn a_pasted_query_is_refused_with_advice_that_works() {
+    check(include_str!("cases/pasted.txt"));
+}
+
+#[test]
+fn a_quotient_beyond_the_range_of_a_double_keeps_its_value() {
+    let result = Sample::new().select("SELECT 1e308 * 10, -1e308 * 10, 1e-300 / 1e25", &[]).unwrap();
+    let large = format!("1{}", "0".repeat(309));
+    let expected = [large.clone(), format!("-{large}"), format!("0.{}1", "0".repeat(324))];
+    assert_eq!(result.rows, [expected.map(Json::from)]);
+}
+
+#[test]
 fn the_rewriting_of_a_query_keeps_its_meaning() {
     check(include_str!("cases/rewrites.txt"));
 }

@@ -5,6 +5,7 @@
 //! libraries do not keep.
 
 mod calls;
+mod dialects;
 mod expression;
 mod operands;
 mod query;

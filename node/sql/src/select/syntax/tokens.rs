@@ -1,6 +1,7 @@
 //! A cursor over the tokens of a statement.
 
 use super::DEPTH;
+use super::dialects::{check_typography, fix_for_syntax};
 use crate::lexer::split;
 use crate::select::error::{Checked, SelectError, invalid};
 
@@ -56,6 +57,12 @@ impl<'a> TokenCursor<'a> {
             tokens.push(SqlToken { text: lexeme.text, offset, after, parameter: None });
         }
         for token in &mut tokens {
+            check_typography(token.text)?;
+            if sql[token.offset..].starts_with("@>") || sql[token.offset..].starts_with("<@") {
+                return Err(invalid(
+                    "there is no @> or <@; compare a field, as in doc ->> 'status' = 'paid'",
+                ));
+            }
             let number = match token.text.split_at_checked(1) {
                 Some(("?", "")) => parameters.saturating_add(1),
                 Some(("?" | "$", digits)) => digits.parse().unwrap_or(0),
@@ -149,6 +156,9 @@ impl<'a> TokenCursor<'a> {
     pub(super) fn unexpected(&self) -> SelectError {
         let previous = self.tokens.get(self.at.wrapping_sub(1)).map_or("", |token| token.text);
         invalid(match self.peek(0) {
+            text if let Some(fix) = fix_for_syntax(previous, text) => {
+                format!("near \"{text}\": syntax error; {fix}")
+            }
             "" => "incomplete input".to_owned(),
             word if is_reserved(word) => {
                 format!("near \"{word}\": syntax error; if this is a name, put it in double quotes")

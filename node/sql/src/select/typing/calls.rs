@@ -18,6 +18,10 @@ impl<'q> Translator<'_, 'q> {
         if matches!(name, "lag" | "lead") || (!rows.is_empty() && !is_scalar) {
             return self.aggregate_call(call, &rows);
         }
+        // The arguments may be foreign too, like the unit in `DATEDIFF(day, a, b)`.
+        if hints::is_foreign_function(name) {
+            return Err(hints::no_function(name));
+        }
         if name == "random" {
             self.random_calls += 1;
         }

@@ -21,6 +21,14 @@ const MISSING_FUNCTIONS: &[(&[&str], &str)] = &[
     (&["isnull", "nvl"], "use coalesce"),
     (&["typeof", "pg_typeof"], "the field `types` of a JSON response has the types of the columns"),
     (&["len"], "use length"),
+    (&["average"], "use avg"),
+    (&["stdev", "std"], "use stddev or stddev_pop"),
+    (&["countif", "count_if", "sumif", "sumifs", "countifs"], "use FILTER, as in sum(x) FILTER (WHERE ...)"),
+    (&["truncate", "rounddown"], "use trunc"),
+    (&["rand"], "use random()"),
+    (&["convert"], "use CAST(x AS type)"),
+    (&["concatenate"], "use concat"),
+    (&["str_to_date"], "use to_date(text, 'DD.MM.YYYY')"),
     (&["charindex", "locate"], "use strpos"),
     (&["mid", "overlay"], "use substr"),
     (&["lcase", "ucase"], "use lower or upper"),
@@ -30,7 +38,7 @@ const MISSING_FUNCTIONS: &[(&[&str], &str)] = &[
     (&["array_agg", "array_to_string", "listagg"], "use string_agg or json_agg"),
     (&["json_array", "row_to_json"], "use json_build_array or json_build_object"),
     (&["json_insert", "json_patch", "json_remove", "json_set", "jsonb_set"], "use json_build_object"),
-    (&["json_query", "json_value", "jsonb_path_query"], "use ->>, #>> or json_extract"),
+    (&["json_query", "json_unquote", "json_value", "jsonb_path_query"], "use ->>, #>> or json_extract"),
     (&["json_object_keys", "jsonb_object_keys"], "use the column key of json_each_text"),
     (&["clock_timestamp", "curdate", "getdate", "sysdate", "today"], "use NOW() or CURRENT_DATE"),
     (
@@ -50,6 +58,10 @@ const MISSING_FUNCTIONS: &[(&[&str], &str)] = &[
     (&["convert_tz"], "use time AT TIME ZONE 'Europe/Berlin'"),
     (&["time_bucket"], "use date_bin(interval, time, origin)"),
 ];
+
+pub(super) fn is_foreign_function(name: &str) -> bool {
+    MISSING_FUNCTIONS.iter().any(|(names, _)| names.contains(&name))
+}
 
 pub(super) fn no_function(name: &str) -> SelectError {
     let hint = match MISSING_FUNCTIONS.iter().find(|(names, _)| names.contains(&name)) {
@@ -87,12 +99,27 @@ pub(super) fn no_row(rows: &[&'static Signature], arguments: &[Term]) -> SelectE
         "like" | "ilike" | "glob" | "substr" | "substring" | "left" if has(SqlType::is_time) => {
             "compare a time with a range, or make a text of it with to_char(time, 'YYYY-MM')".to_owned()
         }
-        "to_char" if has(SqlType::is_number) => {
+        "to_char" | "format" if has(SqlType::is_number) => {
             "format a number with round(x, 2) or printf('%.2f', x)".to_owned()
         }
         "%" if has(|kind| kind == SqlType::Double) => {
             "cast the DOUBLE to DECIMAL; for a random whole number below 10, write floor(random() * 10)"
                 .to_owned()
+        }
+        "date" if kinds.len() == 3 && kinds.iter().all(|kind| kind.is_number()) => {
+            "use make_date(year, month, day)".to_owned()
+        }
+        "strftime" if matches!(kinds[..], [time, ..] if time.is_time()) => {
+            "the format comes first, as in strftime('%Y-%m', ts)".to_owned()
+        }
+        "sha256" | "encode" if kinds.first() == Some(&Text) => {
+            "convert_to(x, 'UTF8') gives the bytes of a text".to_owned()
+        }
+        "+" | "&" if has(|kind| kind == Text) && !has(SqlType::is_number) && !has(SqlType::is_time) => {
+            "join texts with ||, or convert them to numbers with CAST(x AS DECIMAL)".to_owned()
+        }
+        name if !rows.iter().any(|row| row.takes(kinds.len())) => {
+            format!("{name} cannot have {} arguments; use one of {}", kinds.len(), forms.join(", "))
         }
         _ if first.kind != SignatureKind::Operator => {
             format!("use CAST to give it one of these types: {}", forms.join(", "))
@@ -138,11 +165,15 @@ pub(super) fn mismatch(place: &str, first: SqlType, second: SqlType) -> SelectEr
     let hint = if has(|kind| kind == Json) {
         "read a text from JSON with ->>, and for a list write IN (SELECT value FROM json_each(?))"
     } else if has(SqlType::is_time) && has(SqlType::is_number) {
-        "put a time in quotes, as in '2024-12-31', or convert milliseconds since 1970 with TO_TIMESTAMP_MS"
+        "put a time in quotes, as in '2024-12-31', or convert milliseconds since 1970 with TO_TIMESTAMP_MS. To \
+         subtract a parameter's days from a date, write ?::INTEGER"
+    } else if has(SqlType::is_time) && has(|kind| kind == SqlType::Interval) {
+        "beside a minus sign, a parameter or a quoted value needs its type, as in ?::TIMESTAMPTZ or ?::INTERVAL"
     } else if has_text && has(SqlType::is_time) {
         "convert the text, as in CAST(x AS TIMESTAMPTZ)"
     } else if has_text && has(SqlType::is_number) {
-        "put a constant in quotes, as in '007', send a parameter as a string, or convert the text with CAST(x AS DECIMAL)"
+        "for numbers, convert the text with CAST(x AS DECIMAL), because as a text '9' is greater than '10'. For a \
+         code, put a constant in quotes, as in '007', and send a parameter as a string"
     } else {
         "use CAST to give them the same type"
     };

@@ -86,6 +86,7 @@ pub(super) fn translate(
     }
     let mut translator = Translator {
         db,
+        query_text: statement.sql,
         containers,
         parameters: Vec::new(),
         scopes: vec![Scope::default()],
@@ -112,6 +113,8 @@ pub(super) fn translate(
 /// `'q` is the lifetime of the syntax tree.
 struct Translator<'a, 'q> {
     db: &'a Connection,
+    /// Only for the advice in errors.
+    query_text: &'q str,
     containers: ContainerLookup<'a>,
     parameters: Vec<Term>,
     /// From the outermost to the innermost. The first is empty, and always there.

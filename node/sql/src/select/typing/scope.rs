@@ -196,6 +196,11 @@ impl<'q> Translator<'_, 'q> {
         {
             return Ok(term);
         }
+        if table.is_none() && self.query_text.contains(&format!("\"{name}\"")) {
+            return Err(invalid(format!(
+                "no such column: {name}; if this is a text, put it in single quotes"
+            )));
+        }
         Err(invalid(format!("no such column: {written}")))
     }
 
