@@ -494,7 +494,7 @@ export class Client {
    * Like `query`, but the values are those of a container's rows: a bigint for an integer, a `Date`, bytes, and the text
    * of a decimal, also for a quotient.
    * @param {string} sql
-   * @param {Dgt.Value[]} [parameters]
+   * @param {(Dgt.Value | Dgt.Value[])[]} [parameters]
    * @param {Dgt.PrivateOptions} [options]
    * @returns {Promise<Omit<Dgt.QueryResult, 'rows'> & { rows: Dgt.Value[][] }>}
    */
@@ -507,7 +507,7 @@ export class Client {
   /**
    * Runs a SELECT on the containers, with a parameter for each `?`.
    * @param {string} sql
-   * @param {Dgt.Value[]} [parameters]
+   * @param {(Dgt.Value | Dgt.Value[])[]} [parameters]
    * @param {Dgt.PrivateOptions} [options]
    */
   async query(sql, parameters = [], options = {}) {

@@ -118,11 +118,24 @@ function toParameter(value) {
 }
 
 /**
+ * Like `toParameter`, but an array becomes a JSON list.
+ * @type {(parameter: Dgt.Value | Dgt.Value[]) => { value: Cell | Cell[], type?: string }}
+ */
+function toParameterOrList(parameter) {
+  if (!Array.isArray(parameter)) return toParameter(parameter);
+  const items = parameter.map(toParameter);
+  if (items.some(({ type }) => type)) {
+    throw new TypeError('an array is sent as JSON, so give its decimals, times and bytes as strings');
+  }
+  return { value: items.map(({ value }) => value) };
+}
+
+/**
  * A query's values for the body, and their types for the URL, where a node that knows no types ignores them.
- * @type {(parameters: Dgt.Value[]) => { values: Cell[], types: string | undefined }}
+ * @type {(parameters: (Dgt.Value | Dgt.Value[])[]) => { values: (Cell | Cell[])[], types: string | undefined }}
  */
 export function encodeParameters(parameters) {
-  const encoded = parameters.map(toParameter);
+  const encoded = parameters.map(toParameterOrList);
   const types = encoded.map(({ type }) => type ?? '');
   return { values: encoded.map(({ value }) => value), types: types.some(Boolean) ? types.join(',') : undefined };
 }

@@ -23,3 +23,13 @@ def test_a_time_is_never_compared_as_text(client, key, name):
     with pytest.raises(dgt.NodeError, match="TIMESTAMP"):
         client.query(f"SELECT id FROM {name} WHERE event ->> 'time' > ?", [midnight])
     assert client.query(f"SELECT id FROM {name} WHERE TIMESTAMP(event ->> 'time') > ?", [midnight]).rows == [(1,)]
+
+
+def test_a_list_is_searched_with_json_each(client):
+    sql = "SELECT n FROM generate_series(1, 5) AS n WHERE n IN (SELECT value FROM json_each(?)) ORDER BY n"
+    assert client.query(sql, [[2, 4, 9]]).rows == [(2,), (4,)]
+    assert client.query(sql, [("3",)]).rows == [(3,)]
+    with pytest.raises(dgt.NodeError, match="json_each"):
+        client.query("SELECT lower('paid') IN (?)", [["paid", "late"]])
+    with pytest.raises(TypeError, match="as str"):
+        client.query(sql, [[date(2024, 12, 31)]])

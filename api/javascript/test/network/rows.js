@@ -26,6 +26,8 @@ export async function allTypesComeBackUnchanged({ nodes }) {
   const parameters = ['LONG', 'DECIMAL(18,4)', 'TIMESTAMP'].map(it => EXTREMES[it][1]);
   const sql = `SELECT id, a_long, a_decimal FROM ${table.name} WHERE a_long = ? AND a_decimal = ? AND a_timestamp = ?`;
   equal((await client.query(sql, parameters)).rows, [[1, '9223372036854775807', parameters[1]]]);
+  const inList = 'SELECT n FROM generate_series(1, 5) AS n WHERE n IN (SELECT value FROM json_each(?)) ORDER BY n';
+  equal((await client.query(inList, [[2, 4n, '5', 9]])).rows, [[2], [4], [5]]);
   equal((await client.query(sql, parameters.with(0, parameters[0] - 1n))).rows, []);
   await fails(client.query('SELECT nothing'), /NodeError: .*nothing/);
 

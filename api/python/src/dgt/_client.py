@@ -430,7 +430,12 @@ class Client:
         return subscribe(self._nodes, query)
 
     def query(
-        self, sql: str, parameters: Sequence[Value] = (), *, private: bool = False, complete: bool = False
+        self,
+        sql: str,
+        parameters: Sequence[Value | Sequence[Value]] = (),
+        *,
+        private: bool = False,
+        complete: bool = False,
     ) -> Result:
         """Runs a SELECT on the containers, with a parameter for each `?`. `private` adds the private columns.
 
