@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use axum::extract::{Request, State};
-use axum::http::header::ACCEPT;
+use axum::http::header::{ACCEPT, CONTENT_TYPE};
 use axum::response::IntoResponse as _;
 use bytes::Bytes;
 use dgt_api_types::{SqlRequest, UNREADABLE_ROWS_HEADER, run_headers};
@@ -31,8 +31,10 @@ pub(crate) async fn select(State(shared): State<Arc<ApiContext>>, request: Reque
         asks_for_private(&call.query).then(|| PrivateAccess::of(&shared.api, &call)).transpose()?.is_some();
     let source = shared.api.sql.as_ref().ok_or(ErrorKind::SqlDisabled)?;
     let body = body::read_up_to(&shared, &parts.headers, body, shared.limits.sql_bytes).await?;
+    let content_type = parts.headers.get(CONTENT_TYPE);
+    let is_form = content_type.is_some_and(|media| media == "application/x-www-form-urlencoded");
     let mut request =
-        parse(&body.bytes).map_err(|reason| ApiError::with_reason(ErrorKind::SqlInvalid, reason))?;
+        parse(&body.bytes, is_form).map_err(|reason| ApiError::with_reason(ErrorKind::SqlInvalid, reason))?;
     if let Some(types) = call.query.get("types").filter(|types| !types.is_empty()) {
         if !request.types.is_empty() {
             let reason = "give the parameters' types in the body or in the URL, but not in both";
@@ -110,10 +112,20 @@ fn with_member_names(shared: &ApiContext, reason: String) -> ApiResult<String> {
 
 /// Parses a body that is either JSON or plain SQL. SQL never begins with a brace, so the content type is not needed,
 /// and a plain `curl -d` works for both forms.
-fn parse(body: &[u8]) -> Result<SqlRequest, String> {
+fn parse(body: &[u8], is_form: bool) -> Result<SqlRequest, String> {
     let text = str::from_utf8(body).map_err(|_| "the body is not UTF-8")?.trim_start_matches('\u{feff}');
-    match text.trim_start().starts_with('{') {
-        true => serde_json::from_str(text).map_err(|error| error.to_string()),
-        false => Ok(SqlRequest { sql: text.to_owned(), parameters: Vec::new(), types: Vec::new() }),
+    if text.trim_start().starts_with('{') {
+        return serde_json::from_str(text).map_err(|error| error.to_string());
     }
+    if is_form && is_one_line_with_comment(text) {
+        let reason = "a `--` comment hides the rest of the body, which has no line break. `curl -d @FILE` removes a \
+                      file's line breaks, so use `--data-binary @FILE`, or end the comment with a line break";
+        return Err(reason.to_owned());
+    }
+    Ok(SqlRequest { sql: text.to_owned(), parameters: Vec::new(), types: Vec::new() })
+}
+
+fn is_one_line_with_comment(sql: &str) -> bool {
+    let mut outside_quotes = sql.split('\'').step_by(2);
+    !sql.contains('\n') && outside_quotes.any(|part| part.contains("--"))
 }

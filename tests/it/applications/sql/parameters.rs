@@ -29,6 +29,14 @@ fn parameters_arrive_with_their_types() {
     let twice = client.call::<ResultSet>(&request.query("types", ",BLOB")).unwrap_err();
     assert_says(&twice.to_string(), "in the body or in the URL");
 
+    // `curl -d` joins the lines of a file, so that the comment would hide the condition.
+    let user = node.user().with("URL", node.client().url());
+    user.save("report.sql", "SELECT '--' AS n -- none\nWHERE false\n");
+    let curl = |data: &str| user.ok(&format!("curl -s -H 'Accept: text/csv' {data} $URL/query"));
+    assert_says(&curl("-d @report.sql"), "--data-binary");
+    assert_eq!(curl("--data-binary @report.sql"), "\"n\"\n");
+    assert_eq!(curl("-d \"SELECT '--' AS n\""), "\"n\"\n\"--\"\n");
+
     let sql = "SELECT lower('4012345111118') = ? AS gtin, 30 = ? AS number, ? IS NULL AS absent, ? AS word";
     let command = r#"dgt query -F csv "$SQL" -p 4012345111118 -p 30 -p null -p '"null"'"#;
     assert_eq!(
