@@ -26,7 +26,7 @@ impl Translator<'_, '_> {
         let rows = same_type_rows(&rows, &operands).unwrap_or(rows);
         let (row, operands) = self.choose(&rows, operands)?;
         let checked = applied(row, &operands);
-        let fast = match (name, &operands[..]) {
+        let special = match (name, &operands[..]) {
             ("like", [text, pattern @ ..]) => self.constant_like(text, pattern)?,
             ("+" | "-" | "*" | "/" | "%", [left, right])
                 if row.parameters.iter().all(|kind| kind.is_whole()) =>
@@ -42,9 +42,10 @@ impl Translator<'_, '_> {
                 let form = Form::Scaled(Box::new([whole.clone(), factor.clone()]));
                 Some(Term { form, ..checked.clone() })
             }
+            ("->>" | "#>>", _) => Some(Term { form: Form::JsonText, ..checked.clone() }),
             _ => None,
         };
-        Ok(fast.unwrap_or(checked))
+        Ok(special.unwrap_or(checked))
     }
 
     /// Beside text, any other value is cast to text.

@@ -1,7 +1,10 @@
 //! Comparisons of values, of rows and with subqueries.
 
+use rusqlite::types::Value;
+
 use super::scope::Clause;
 use super::term::{Form, Term};
+use super::values::spelled_number;
 use super::{Translator, hints, list};
 use crate::select::SqlType::{self, Decimal, Double, Extracted, Json, Long, Null, Quotient, Untyped};
 use crate::select::error::{Checked, invalid};
@@ -21,6 +24,23 @@ pub(super) fn check_comparable(kind: SqlType, how: Compared) -> Checked<()> {
         (Extracted, Compared::ForOrder) => Err(invalid(hints::ORDER_OF_JSON)),
         _ => Ok(()),
     }
+}
+
+/// Fails if it is open whether a value from JSON is to be compared as a number or as a text.
+fn check_order_of_json(terms: &[Term]) -> Checked<()> {
+    let has_type = |term: &Term| !matches!(term.kind, Null | Untyped | Extracted);
+    if terms.iter().any(|term| term.kind == Extracted) && !terms.iter().any(has_type) {
+        return Err(invalid(hints::ORDER_OF_JSON));
+    }
+    // A parameter has no quotes that would show that it is meant as text.
+    let may_be_number = |term: &Term| match (&term.form, term.kind) {
+        (Form::Parameter(text), Untyped) => spelled_number(text).is_some(),
+        _ => false,
+    };
+    if terms.iter().any(|term| matches!(term.form, Form::JsonText)) && terms.iter().any(may_be_number) {
+        return Err(invalid(hints::NUMBER_BESIDE_JSON_TEXT));
+    }
+    Ok(())
 }
 
 /// One side of a comparison.
@@ -145,9 +165,8 @@ impl<'q> Translator<'_, 'q> {
 
     /// The SQL with which SQLite compares the first term correctly with the others.
     pub(super) fn comparable(&self, terms: Vec<Term>, how: Compared) -> Checked<Vec<String>> {
-        let has_type = |term: &Term| !matches!(term.kind, Null | Untyped | Extracted);
-        if terms.iter().any(|term| term.kind == Extracted) && !terms.iter().any(has_type) {
-            check_comparable(Extracted, how)?;
+        if how == Compared::ForOrder {
+            check_order_of_json(&terms)?;
         }
         let (terms, kind) = self.common_type(terms, "a comparison")?;
         check_comparable(kind, Compared::ForEquality)?;
@@ -167,7 +186,15 @@ impl<'q> Translator<'_, 'q> {
             [left, right] => is_whole_column(left) || is_whole_column(right),
             _ => is_whole_column(&terms[0]),
         };
+        // Below 2^53, it makes no difference whether an integer is rounded to a double before it is compared.
+        let is_small = |term: &Term| match term.value() {
+            Some(Value::Real(number)) => number.abs() < 2f64.powi(53),
+            _ => false,
+        };
+        let has_small_doubles = terms.iter().all(|term| term.kind != Double || is_small(term));
+        let is_exact_as_double = |term: &Term| term.bits <= f64::MANTISSA_DIGITS || has_small_doubles;
         let converted = |term: Term| match term.kind {
+            _ if kind == Double && is_whole_column(&term) && is_exact_as_double(&term) => Ok(term),
             source if stays_whole && source.is_whole() => Ok(term),
             _ if stays_whole => self.apply("_beside_integers($1)", &self.convert(term, kind)?, Double),
             Quotient if kind == Quotient => self.apply("_quotient_settled($1)", &term, Decimal),

@@ -13,6 +13,8 @@ pub(super) const QUOTIENT_AS_TEXT: &str =
     "a quotient has no fixed number of decimals to show as text; round it first, as in round(x, 2)";
 pub(super) const SUBSTRING_BY_PATTERN: &str = "substring takes a text for a regular expression, and there are none; \
                                                for a position, write a number, or use substr";
+pub(super) const NUMBER_BESIDE_JSON_TEXT: &str = "->> gives text, and as text '9' is greater than '10'. To compare \
+    numbers, write CAST(doc ->> 'key' AS DECIMAL); to compare texts, write CAST(? AS STRING)";
 pub(super) const ORDER_OF_JSON: &str =
     "a value from JSON can be ordered as a number or as a text; say which, as in CAST(x AS DECIMAL)";
 

@@ -31,6 +31,8 @@ pub(super) enum Form {
     Unchecked(String),
     /// The product of a whole number and a decimal constant. A sum multiplies only once, at its end.
     Scaled(Box<[Term; 2]>),
+    /// What `->>` reads from JSON, which may have been a number there.
+    JsonText,
     /// Text with `COLLATE NOCASE`.
     Caseless,
     Other,
