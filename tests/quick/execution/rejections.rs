@@ -74,15 +74,18 @@ const NO_REJECTION: [&str; 10] = [
 ];
 
 /// Source files of the later families whose texts are only displayed, or are errors of a client or a mirror.
-const NO_RULES_2: [&str; 9] = [
+const NO_RULES_2: [&str; 12] = [
     "container/change.rs",
     "container/json.rs",
     "container/words.rs",
     "container/rounding.rs",
     "container/slips.rs",
+    "container/type_names.rs",
+    "container/written_time.rs",
     "dec/words.rs",
     "dec/outcome.rs",
     "dec/exchange.rs",
+    "dec/placeholder.rs",
     "dec/transfer.rs",
 ];
 
