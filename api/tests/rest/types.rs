@@ -111,7 +111,9 @@ async fn a_query_has_every_described_parameter() {
             "resumable",
             "role",
             "select",
+            "sql_type",
             "token",
+            "types",
             "usage",
             "verdict",
         ]
