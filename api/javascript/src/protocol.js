@@ -43,18 +43,18 @@ export class ProtocolCheck {
       this.#checks.clear();
     }
     const joined = this.#checks.get(requirement);
-    if (joined) {
-      return joined.catch(error => {
-        if (!concernsAll(error)) return checkProtocol(client, requirement);
+    const check =
+      joined ??
+      checkProtocol(client, requirement).catch(error => {
+        this.#checks.delete(requirement);
         throw error;
       });
-    }
-    const check = checkProtocol(client, requirement).catch(error => {
-      this.#checks.delete(requirement);
+    this.#checks.set(requirement, check);
+    // All calls take the same steps, so they are resumed together and share their next read.
+    return check.catch(error => {
+      if (joined && !concernsAll(error)) return checkProtocol(client, requirement);
       throw error;
     });
-    this.#checks.set(requirement, check);
-    return check;
   }
 }
 
