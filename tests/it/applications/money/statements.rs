@@ -86,7 +86,7 @@ fn o6_a_payee_s_statement_names_holds_and_invoices_and_csv_keeps_its_columns() {
 
 /// These read no state: they write, or tell of the node itself, or of something that never changes once it is committed.
 const STATELESS: &str = "/batch_statuses /batches /batches/{id} /blocks/{id} /blocks/{id}/certificate \
-    /containers/{name}/changes /events/json \
+    /column_type /containers/{name}/changes /events/json \
     /blocks/{id}/rejections /docs /events /find /healthz /ids/{height} /live /metrics /network /openapi.json /outcomes \
     /peers /private/batches /private/usage /readyz /receipts /receipts/{id}/proof /runs/{height} /snapshot \
     /snapshot/{height}/{path} /speed /status /subscriptions /transactions/{id} /transactions/{id}/proof /usage \
