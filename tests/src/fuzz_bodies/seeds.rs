@@ -420,11 +420,15 @@ pub(super) fn ids() -> Vec<Vec<u8>> {
     texts.into_iter().chain(keys).map(String::into_bytes).collect()
 }
 
+/// There are no containers, so each query defines its tables.
 pub(super) fn sql_text() -> Vec<Vec<u8>> {
     let texts = [
-        "SELECT ts, max(v) FROM a.b WHERE v > 1.5e-3 GROUP BY RANGE(b.ts) EVERY (20, SECOND, -5) LIMIT 3;",
-        "SELECT 'it''s', [a b] FROM (SELECT * FROM t GROUP BY RANGE(ts) EVERY (1,DAY)) JOIN x-y z -- end",
-        "SELECT TIMESTAMP_ADD(DAY, NOW(), 1) /* é */ FROM a.b, `c` UNION SELECT 1 IS DISTINCT FROM t.c",
+        "WITH \"a.b\"(ts, v) AS (VALUES (now(), 1)) SELECT ts, max(v) FROM a.b AS b WHERE v > 1.5e-3 \
+         GROUP BY RANGE(b.ts) EVERY (20, SECOND, -5) LIMIT 3;",
+        "WITH t(ts) AS (VALUES (now())), \"x-y\"(\"a b\") AS (VALUES (1)) SELECT 'it''s', [a b] \
+         FROM (SELECT * FROM t GROUP BY RANGE(ts) EVERY (1,DAY)) CROSS JOIN x-y z -- end",
+        "WITH \"a.b\" AS (SELECT 1), c AS (SELECT 2 AS d) SELECT TIMESTAMP_ADD(DAY, NOW(), 1) IS NULL /* é */ \
+         FROM a.b, `c` UNION SELECT 1 IS DISTINCT FROM c.d FROM c",
         "WITH r(n) AS (VALUES (1) UNION SELECT n * CAST(2 AS DECIMAL(3,1)) FROM r) \
          SELECT CASE n WHEN '1' THEN sum(n) OVER (ORDER BY n) END FROM r WHERE (n, now()) > (1, '5 Mar 2024')",
         "ts TIMESTAMP, \"a-b\" STRING NOT NULL, PRIMARY KEY (ts)",
