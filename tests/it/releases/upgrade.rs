@@ -245,7 +245,7 @@ mod long {
             let is_known = status["links"][2]["version"] == PREVIOUS.version();
             if is_known { Ok(()) } else { Err(status.to_string()) }
         });
-        assert_says(&user.fails(&vote), &format!("has {}", PREVIOUS.version()));
+        assert_says(&user.run(&vote).failed(2), &format!("has {}", PREVIOUS.version()));
         user.ok(&format!("{vote} --force"));
         network.commit(0, &batch("after the vote"));
         assert_says(&network.await_end(3).failed(1), "install a newer version");
