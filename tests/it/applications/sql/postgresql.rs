@@ -26,9 +26,8 @@ fn known_pitfalls_are_answered_or_refused_as_in_postgresql() {
     fixed::check_pitfalls(&Servers::with(&fixed::tables()));
 }
 
-/// `DGT_SQL_QUERIES` sets the number of queries, and `DGT_SEED` the seed.
-fn compare_generated_queries(default_count: usize) {
-    let mut random = Random::from_env();
+/// `DGT_SQL_QUERIES` sets the number of queries.
+fn compare_generated_queries(mut random: Random, default_count: usize) {
     let engines = WithoutWorkers(Servers::with(&generator::tables(&mut random)));
     verdict::check_generated(&engines, random, number_from_env("DGT_SQL_QUERIES", default_count));
 }
@@ -36,13 +35,14 @@ fn compare_generated_queries(default_count: usize) {
 #[test]
 #[ignore = "needs PostgreSQL"]
 fn a_sample_of_generated_queries_uses_every_function_and_shows_no_difference() {
-    compare_generated_queries(1_800);
+    // The gate finds what a change breaks, and the long test searches with new seeds.
+    compare_generated_queries(Random::new(1), 1_800);
 }
 
 mod long {
     #[test]
     #[ignore = "needs PostgreSQL"]
     fn twenty_thousand_generated_queries_show_no_difference() {
-        super::compare_generated_queries(20_000);
+        super::compare_generated_queries(super::Random::from_env(), 20_000);
     }
 }

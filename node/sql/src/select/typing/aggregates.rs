@@ -97,6 +97,16 @@ impl<'q> Translator<'_, 'q> {
             None => String::new(),
         };
         let (row, arguments) = self.choose(rows, given.to_vec())?;
+        // When a row leaves a window, SQLite removes the wrong part of a text that has different separators.
+        if let [_, separator] = &arguments[..]
+            && row.result == Text
+            && !over.is_empty()
+            && !separator.is_constant()
+        {
+            return Err(invalid(format!(
+                "with a window, the separator of {name} must be a literal or a parameter"
+            )));
+        }
         let mut values: Vec<String> = arguments.iter().map(|argument| argument.sql.clone()).collect();
         if SUMS.contains(&name) {
             values[0] = arguments[0].unchecked().to_owned();
