@@ -37,7 +37,7 @@ impl<'q> Translator<'_, 'q> {
             )));
         }
         self.within(Clause::Window, |this| {
-            let over = format!(" OVER ({})", this.window(window)?);
+            let over = format!(" OVER ({})", this.window(window, call.filter.is_some())?);
             if rows.is_empty() { this.neighbour(call, &over) } else { this.accumulated(call, rows, &over) }
         })
     }

@@ -19,8 +19,8 @@ struct WindowParts<'q> {
 }
 
 impl<'q> Translator<'_, 'q> {
-    /// The SQL between the parentheses of `OVER`.
-    pub(super) fn window(&mut self, window: &'q Window) -> Checked<String> {
+    /// The SQL between the parentheses of `OVER`. `has_filter` is about the function.
+    pub(super) fn window(&mut self, window: &'q Window, has_filter: bool) -> Checked<String> {
         let WindowParts { partition, order, frame } = inherited(window, self.scope().windows)?;
         if window.base.is_some() {
             self.spend(self.scopes[self.level()].windows.len())?;
@@ -33,7 +33,7 @@ impl<'q> Translator<'_, 'q> {
         }
         let mut keys = order.iter().map(|key| self.expression(&key.value)).collect::<Checked<Vec<Term>>>()?;
         let frame = match frame {
-            Some(frame) => self.frame(frame, &mut keys)?,
+            Some(frame) => self.frame(frame, &mut keys, has_filter)?,
             None => String::new(),
         };
         if !keys.is_empty() {
@@ -43,7 +43,7 @@ impl<'q> Translator<'_, 'q> {
         Ok(sql + &frame)
     }
 
-    fn frame(&mut self, frame: &'q Frame, keys: &mut [Term]) -> Checked<String> {
+    fn frame(&mut self, frame: &'q Frame, keys: &mut [Term], has_filter: bool) -> Checked<String> {
         let mut distances = Vec::new();
         for distance in frame.bounds.iter().filter_map(|bound| bound.distance.as_ref()) {
             distances.push(self.expression(distance)?);
@@ -68,7 +68,12 @@ impl<'q> Translator<'_, 'q> {
                 _ => return Err(invalid("a distance in a window must be a constant that is not negative")),
             });
         }
-        Ok(format!("{} BETWEEN {} {}", frame.unit, bounds.join(" AND "), frame.exclusion))
+        // SQLite 3.55 skips the rows before the first frame by counting those that pass the filter, and so skips rows in
+        // the frame. An exclusion makes it read each frame afresh.
+        let skips_rows = has_filter && frame.unit == "ROWS" && frame.bounds[0].words == "FOLLOWING";
+        let exclusion =
+            if skips_rows && frame.exclusion.is_empty() { "EXCLUDE NO OTHERS" } else { frame.exclusion };
+        Ok(format!("{} BETWEEN {} {exclusion}", frame.unit, bounds.join(" AND ")))
     }
 
     /// SQLite measures distances only between its own numbers, so decimals and times are counted in millionths.

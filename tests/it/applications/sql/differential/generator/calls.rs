@@ -165,6 +165,10 @@ impl Generator {
                 let unit = either(&unit.sql.replace('\'', ""), &unit.sql);
                 format!("{}({unit}, {})", called_name(signature), list(rest))
             }
+            // PostgreSQL's result takes the collation "C" from the name of the encoding, which has a type of its catalog.
+            ("convert_from", _) => {
+                format!("(convert_from({}){})", list(arguments), either("", " COLLATE \"default\""))
+            }
             _ => format!("{}({})", called_name(signature), list(arguments)),
         };
         (sql, ATOM)
