@@ -151,7 +151,10 @@ def from_cell(kind: str, cell: Any) -> Value:
     if kind.startswith("DECIMAL"):
         return decimal_of(cell)
     if kind == "TIMESTAMP":
-        return _utc(datetime.fromisoformat(cell.replace("Z", "+00:00")))
+        time = datetime.fromisoformat(cell.replace("Z", "+00:00"))
+        if time.tzinfo is None:
+            raise ValueError("expected a time with an offset")
+        return _utc(time)
     if kind == "BLOB":
         return bytes.fromhex(cell)
     if kind in _PLAIN_TYPES and isinstance(cell, bool | str) and type(cell) is _PLAIN_TYPES[kind]:
