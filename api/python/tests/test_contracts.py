@@ -21,7 +21,7 @@ ECHO = bytes.fromhex(
 
 def test_a_contract_is_listed_simulated_and_called(node, client, key, name):
     digest = hashlib.sha256(ECHO).hexdigest()
-    deploy_echo(node, client, key, name)
+    deploy_echo(node, client, key, name, "ec0000")
     assert client.contracts()[name]["module"] == {"bytes": len(ECHO), "hash": digest, "problem": None, "schema": None}
 
     simulation = client.simulate(key.public, name, "1.0", b'"hello"')
@@ -70,9 +70,9 @@ def test_a_call_declares_what_it_uses_and_is_not_sent_if_it_would_fail(client, k
         client.simulate(key, "intkey", "1.0", b"")
 
 
-def deploy_echo(node, client, key, name):
+def deploy_echo(node, client, key, name, prefix):
     client.call(key, "dgt_code", "1.0", ECHO)
-    definition = json.dumps({"code": [hashlib.sha256(ECHO).hexdigest()], "versions": ["1.0"], "writes": ["ec0000"]})
+    definition = json.dumps({"code": [hashlib.sha256(ECHO).hexdigest()], "versions": ["1.0"], "writes": [prefix]})
     node.run("proposal", "create", f"dgt.contract.{name}={definition}", "--key", "home/keys/admin.priv")
 
 
@@ -92,7 +92,7 @@ def test_calls_share_requests_and_each_has_its_own_verdict(node, client, proxy, 
         except dgt.Error as error:
             return type(error)
 
-    deploy_echo(node, client, key, name)
+    deploy_echo(node, client, key, name, "ec0001")
     proxy.socket.listen(128)
     busy = dgt.Client(proxy.url, gather=True)
     assert call(0) == 0
