@@ -247,7 +247,7 @@ mod long {
         });
         assert_says(&user.run(&vote).failed(2), &format!("has {}", PREVIOUS.version()));
         user.ok(&format!("{vote} --force"));
-        network.commit(0, &batch("after the vote"));
+        network.client(0).commit(&batch("after the vote"));
         assert_says(&network.await_end(3).failed(1), "install a newer version");
 
         // The release's commands still write, also beside the record of a key that they could not use.
