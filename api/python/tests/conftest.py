@@ -174,12 +174,15 @@ class Relay(BaseHTTPRequestHandler):
         try:
             upstream.request(self.command, self.path, self.body or None, dict(self.headers))
             with upstream.getresponse() as answer:
-                passed = b""
+                passed = bytearray()
                 if keep(passed):
                     names = ("content-type", "content-length")
                     headers = {name: value for name, value in answer.getheaders() if name.startswith(("dgt-", *names))}
                     self.reply(answer.status, headers)
-                    while (line := answer.readline()) and keep(passed := passed + line):
+                    while line := answer.readline():
+                        passed += line
+                        if not keep(passed):
+                            break
                         self.wfile.write(line)
         finally:
             upstream.close()

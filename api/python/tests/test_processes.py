@@ -39,12 +39,12 @@ def test_a_child_inherits_no_lock_that_is_held(client):
         while not is_over.is_set():
             client.see(client.position)
 
-    client.get("/blocks")
+    client.get("/blocks", {"limit": 1})
     is_over = threading.Event()
     with ThreadPoolExecutor(1) as threads:
         threads.submit(see_until_over)
         # The pause lets the other thread run, so that each fork interrupts it somewhere else.
-        children = [time.sleep(0.01) or fork(lambda: client.get("/blocks")) for _ in range(10)]
+        children = [time.sleep(0.01) or fork(lambda: client.get("/blocks", {"limit": 1})) for _ in range(10)]
         is_over.set()
     assert [status_of(child) for child in children] == [0] * 10
 
@@ -62,7 +62,7 @@ def test_a_child_waits_for_no_request_of_its_parent(proxy, key, name):
     client.network_id()
     with ThreadPoolExecutor(33) as threads:
         calls = [threads.submit(client.submit, intkey_batch(key, "set", name, 1))]
-        calls += [threads.submit(client.get, "/blocks") for _ in range(32)]
+        calls += [threads.submit(client.get, "/blocks", {"limit": 1}) for _ in range(32)]
         assert all(arrived.acquire(timeout=60) for _ in calls)
         status = status_of(fork(lambda: (client.get("/dag"), client.submit(intkey_batch(key, "set", f"{name}x", 1)))))
         is_over.set()
