@@ -52,6 +52,12 @@ impl<'q> Translator<'_, 'q> {
             {
                 Err(invalid(hints::SUBSTRING_BY_PATTERN))
             }
+            // PostgreSQL would take it for midnight in UTC.
+            ("timezone", 2) if arguments[1].kind == Date && arguments[1].clocks == Clocks::Local => {
+                Err(invalid(
+                    "for the start of a local date in a zone, write CAST(day AS TIMESTAMP) AT TIME ZONE 'zone'",
+                ))
+            }
             ("nullif", 2) => self.nullif(arguments),
             ("greatest" | "least", 1..) | ("min" | "max", 2..) => self.extreme(name, arguments),
             ("coalesce" | "ifnull" | "iif" | "if" | "nullif" | "greatest" | "least", count) => {
