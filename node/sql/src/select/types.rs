@@ -21,11 +21,11 @@ pub enum SqlType {
     Long,
     /// A whole `numeric`, such as a sum of `Long`s. It is held and shown as an integer, but divides like a decimal.
     Total,
-    /// `numeric`, as the text of an [`ExactNumber`](crate::decimal::ExactNumber) with PostgreSQL's scale.
+    /// `numeric`, as the text of an `ExactNumber` with PostgreSQL's scale.
     Decimal,
     /// A rounded quotient. It is held like a decimal, and shown like a quotient.
     Rounded,
-    /// A `numeric` whose digits may have no end, as the text of a [`Quotient`](crate::quotient::Quotient).
+    /// A `numeric` whose digits may have no end, as the text of a `Quotient`.
     Quotient,
     /// `double precision`, as a finite REAL.
     Double,
